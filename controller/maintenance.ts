@@ -8,6 +8,7 @@ import type { Clock, Logger, Metrics } from '../src/ports.ts'
 import type { ActiveController } from './active-controller.ts'
 import { AutoBalancer, type BalanceSettings } from './balancing/auto-balancer.ts'
 import { Balancer } from './balancing/balancer.ts'
+import { DeletedTopicExpiry } from './deleted-topic-expiry.ts'
 import { BrokerSessions } from './failover/broker-sessions.ts'
 import { DisconnectionMonitor } from './failover/disconnection-monitor.ts'
 import { DiskFaultMonitor } from './failover/disk-fault-monitor.ts'
@@ -55,6 +56,7 @@ export class Maintenance {
   readonly #diskFaults: DiskFaultMonitor
   readonly #isrCleanup: IsrCleanup
   readonly #moves: MoveScheduler
+  readonly #expiry: DeletedTopicExpiry
   /** The brokers for which a fence command is in flight. */
   readonly #fencing = new Set<number>()
 
@@ -105,6 +107,7 @@ export class Maintenance {
       submit
     })
     const image = () => deps.controller().image
+    this.#expiry = new DeletedTopicExpiry({ clock, timers, image, submit })
     const { metrics, balanceSettings: settings } = deps
     const reports = (this.loadReports = new LoadReports({ timers, image }))
     const balancer = (this.balancer = new Balancer(deps, reports, () => this.sessions.limits()))
@@ -148,6 +151,7 @@ export class Maintenance {
     this.#diskFaults.start()
     this.#disconnections.start()
     this.#autoBalancer.start()
+    this.#expiry.schedule()
     this.#moves.metadataChanged(image.topics.keys())
     this.#isrCleanup.scheduleExcept([])
     for (const { id, epoch, fenced } of image.brokers.values()) {
@@ -173,11 +177,13 @@ export class Maintenance {
     this.loadReports.stop()
     this.leaderRecovery.stop()
     this.#moves.stop()
+    this.#expiry.stop()
   }
 
   /** Keeps sessions in step with broker registrations. Called for each committed entry on the active controller. */
   committed(delta: MetadataDelta): void {
     this.leaderRecovery.committed(delta)
+    this.#expiry.schedule()
     this.#moves.metadataChanged(delta.changedTopicIds)
     for (const id of delta.changedBrokers) {
       const broker = this.#deps.controller().image.brokers.get(id)

@@ -54,6 +54,7 @@ import { restoreService } from './service/restore-service.ts'
 import { nodeService } from './service/node-service.ts'
 import { raftService } from './service/raft-service.ts'
 import { StopService } from './service/stop-service.ts'
+import { deletedTopicService } from './service/deleted-topic-service.ts'
 import { topicService } from './service/topic-service.ts'
 import { upgradeService } from './service/upgrade-service.ts'
 import { userService } from './service/user-service.ts'
@@ -405,10 +406,11 @@ function createServices(ports: Ports, services: ServiceDependencies) {
       ...brokerService({ ...ports, ...services, clusterId, nodeId, stranded }),
       ...restoreService({ ...services, clock, random }),
       ...tierService(services),
-      ...mirrorService({ ...services, random })
+      ...mirrorService({ ...services, clock, random })
     ]),
     ...authenticateClients(ports, authenticator, config['tls.mode'], [
       ...topicService({ ...services, clock: ports.clock, network, random }),
+      ...deletedTopicService({ ...services, clock, network, random }, ports.timers),
       ...configService({ ...services, network }),
       ...reassignmentService({ ...services, tracker: sessions.moves }),
       ...balanceService(forwarder, services.balancer),

@@ -7,7 +7,7 @@
 import { getOrCreate } from '../../src/base/maps.ts'
 import { isLossRecord } from '../../src/metadata/data-loss.ts'
 import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { ConfigEntries, MetadataImage } from '../../src/metadata/image.ts'
+import type { ConfigEntries, MetadataImage, TopicImage } from '../../src/metadata/image.ts'
 import { isConflictRecord } from '../../src/metadata/log-conflict.ts'
 import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
 import type {
@@ -90,13 +90,13 @@ class ChangeList {
         this.#draft(`topic ${topicId}`, { type: 'topic-created', topic, topicId, partitionCount, replicationFactor })
         return
       }
-      case 'removeTopic': {
-        const old = before.topics.get(record.topicId)
-        if (old === undefined) return
-        const { id: topicId, name: topic, partitions } = old
-        this.list.push({ type: 'topic-deleted', topic, topicId, partitionCount: partitions.length })
-        return
-      }
+      case 'removeTopic':
+      case 'retainTopic':
+        return this.#addTopic('topic-deleted', before.topics.get(record.topicId))
+      case 'undeleteTopic':
+        return this.#addTopic('topic-undeleted', after.topics.get(record.topicId))
+      case 'purgeTopic':
+        return this.#addTopic('topic-purged', before.deletedTopics.get(record.topicId)?.topic)
       case 'partition': {
         const old = before.topics.get(record.topicId)
         if (record.partition !== old?.partitions.length) return
@@ -156,11 +156,19 @@ class ChangeList {
       case 'topicRestore':
       case 'producerIds':
       case 'jobTopic':
+      case 'missedMarker':
       case 'checkedEpochs':
       case 'request':
       case 'origin':
       case 'history':
     }
+  }
+
+  #addTopic(type: Change['type'], topic: TopicImage | undefined): void {
+    if (topic === undefined) return
+    const change = { type, topic: topic.name, topicId: topic.id, partitionCount: topic.partitions.length }
+    const isEvicted = type === 'topic-purged' && this.list[0]?.type === 'topic-deleted'
+    this.list.push(isEvicted ? { ...change, cause: 'deleted-topic-limit' } : change)
   }
 
   #addBrokerChange({ brokerId: broker, fenced, draining }: BrokerChangeRecord): void {

@@ -38,6 +38,8 @@ const QUEUE_OF: Readonly<Record<HistoryType, QueueName>> = {
   'controller-removed': 'access',
   'topic-created': 'topics',
   'topic-deleted': 'deletions',
+  'topic-undeleted': 'deletions',
+  'topic-purged': 'topics',
   'partitions-added': 'topics',
   'config-changed': 'topics',
   'broker-registered': 'nodes',

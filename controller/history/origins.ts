@@ -10,6 +10,7 @@ const DISCONNECTIONS_MAX = 10
 
 /** The causes of the commands that nodes submit. Admin methods declare theirs in service/admin-operations.ts. */
 const CAUSES: Readonly<Partial<Record<CommandKind, HistoryCause>>> = {
+  purgeExpiredTopics: 'grace-period',
   formCluster: 'bootstrap',
   publishBrokerFile: 'config-file',
   publishHostId: 'config-file',

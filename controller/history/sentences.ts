@@ -27,6 +27,9 @@ const CHANGES: Readonly<Record<HistoryType, Phrase>> = {
     `${settings === undefined ? '' : `, ${settingList(settings, ({ key, after }) => `${key}=${after}`)}`}) was created`,
   'topic-deleted': ({ topic, partitionCount = 0 }) =>
     `Topic ${topic} (${counted(partitionCount, 'partition')}) was deleted`,
+  'topic-undeleted': ({ topic, partitionCount = 0 }) =>
+    `Topic ${topic} (${counted(partitionCount, 'partition')}) was undeleted`,
+  'topic-purged': ({ topic }) => `Deleted topic ${topic} was purged`,
   'partitions-added': ({ topic, partitionCount = 0, partitionTotal = 0 }) =>
     `Topic ${topic} was extended from ${partitionTotal - partitionCount} to ${partitionTotal} partitions`,
   'config-changed': (event) => `The settings of ${configOwner(event)} were changed (${settingChanges(event)})`,
@@ -80,6 +83,8 @@ const REASONS: Readonly<Record<HistoryCause, Phrase>> = {
     if (type === 'topic-deleted') return 'an internal topic of the same name replaced it'
     return type === 'topic-created' ? 'a coordinator needed it' : 'an internal topic had too few replicas'
   },
+  'grace-period': () => 'its grace period had ended (delete.topic.grace.ms)',
+  'deleted-topic-limit': () => 'too many topics were deleted after it',
   bootstrap: () => '',
   'config-file': (event) => `${subject(event)} reported the settings in its configuration file`,
   'broker-started': () => '',

@@ -64,6 +64,7 @@ function exists(acl: Acl, { acls }: MetadataImage): boolean {
 const OPERATIONS: { readonly [Name in keyof AdminMethods]: OperationOf<AdminMethods[Name]> } = {
   describeTopics: { actions: ['describeTopic'] },
   listTopics: { actions: ['describeTopic'] },
+  listDeletedTopics: { actions: ['describeTopic'] },
   listPartitions: { actions: ['describeTopic'] },
   listDataLosses: { actions: ['describeTopic'] },
   listHistory: { actions: ['describeTopic'] },
@@ -90,12 +91,21 @@ const OPERATIONS: { readonly [Name in keyof AdminMethods]: OperationOf<AdminMeth
   },
   deleteTopics: {
     actions: ['deleteTopic'],
-    audit: ({ names }, response) =>
+    audit: ({ names, purge }, response) =>
       names.map((name, index) => ({
         original: { names: [names[index]] },
+        ...(purge === true && { request: { purge } }),
         resource: `TOPIC:${name}`,
         status: response?.topics[index]?.status
       }))
+  },
+  undeleteTopic: {
+    actions: ['createTopic', 'deleteTopic'],
+    audit: ({ force, name, topicId }) => [{ resource: `TOPIC:${name}`, request: { topicId, force } }]
+  },
+  purgeDeletedTopic: {
+    actions: ['deleteTopic'],
+    audit: ({ name, topicId }) => [{ resource: `TOPIC:${name}`, request: { topicId } }]
   },
   addPartitions: {
     actions: ['addPartitions'],

@@ -93,6 +93,14 @@ export function brokerService(deps: BrokerServiceDependencies): readonly Handler
       await controller.submit({ kind: 'markJobTopic', brokerId, brokerEpoch, topicId })
       return {}
     }),
+    unary(methods.brokerLink.discardDeletedTopics, async ({ brokerId, brokerEpoch, topics }) => {
+      await controller.submit({ kind: 'discardDeletedTopics', brokerId, brokerEpoch, topics })
+      return {}
+    }),
+    unary(methods.brokerLink.storeMissedMarker, async ({ brokerId: _brokerId, topicId, ...marker }) => {
+      await controller.submit({ kind: 'storeMissedMarker', topicId, marker })
+      return {}
+    }),
     unary(methods.brokerLink.allocateProducerIds, async ({ brokerId, brokerEpoch }) => {
       const block = await controller.submit({ kind: 'allocateProducerIds', brokerId, brokerEpoch })
       return { status: okStatus, first: block.first, count: block.count }

@@ -10,12 +10,12 @@ import { methods } from '../../src/rpc/protos.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
 import type { CommandOf } from '../state/commands.ts'
 import { clientOrigin } from './request-origin.ts'
-import { placementOptions, waitForBrokers, type TopicServiceDependencies } from './topic-service.ts'
+import { gracePeriod, placementOptions, waitForBrokers, type TopicServiceDependencies } from './topic-service.ts'
 
 const REQUEST_ID_CHARS_MAX = 500
 
 export function mirrorService(
-  deps: Pick<TopicServiceDependencies, 'config' | 'controller' | 'random' | 'sessions'>
+  deps: Pick<TopicServiceDependencies, 'clock' | 'config' | 'controller' | 'random' | 'sessions'>
 ): readonly Handler[] {
   const { controller, random } = deps
   return [
@@ -26,9 +26,10 @@ export function mirrorService(
       }
       const change = changeOf(request)
       const newTopicIds = request.syncTopics?.topics.map(() => random.id()) ?? []
+      const grace = gracePeriod(deps)
       const placement = placementOptions(deps)
       const faults = await controller.submit(
-        { kind: 'alterMirror', brokerId, brokerEpoch, name, change, validateOnly, placement, newTopicIds },
+        { kind: 'alterMirror', brokerId, brokerEpoch, name, change, validateOnly, placement, newTopicIds, grace },
         requestId,
         principal === undefined ? {} : clientOrigin(principal, host)
       )

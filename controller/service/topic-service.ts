@@ -35,7 +35,7 @@ import { viaOf } from './request-origin.ts'
 
 /** The maximum time to wait for brokers to apply a change. */
 const CATCH_UP_MS = 1_000
-const MUTATIONS = 'controller_mutation_rate'
+export const MUTATIONS = 'controller_mutation_rate'
 
 export interface TopicServiceDependencies {
   readonly controller: ActiveController
@@ -51,12 +51,8 @@ export interface TopicServiceDependencies {
 
 export function topicService(deps: TopicServiceDependencies): readonly Handler[] {
   const { access, controller, forwarder, quotas } = deps
-  /** Returns an error if `principal` is not authorized for `action` or has exceeded its mutation quota. */
-  const changeFault = (principal: Principal, action: ActionName, name: string): Fault | undefined =>
-    access.authorize(principal, action, name) ??
-    (quotas.delayMs({ principal }, MUTATIONS) === 0
-      ? undefined
-      : fault('THROTTLING_QUOTA_EXCEEDED', `user ${principal.name} has exceeded the ${MUTATIONS} quota`, 'retry later'))
+  const changeFault = (principal: Principal, action: ActionName, name: string) =>
+    checkTopicChange(deps, principal, action, name)
   const pause = new AutoCreationPause(deps.clock)
   const awaitBrokers = () => waitForBrokers(deps)
   /** Charges the mutation quota for each added or deleted partition. Compares the current metadata with `before`. */
@@ -98,14 +94,15 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       )
       return { topics }
     }),
-    forwarder.idempotent(methods.admin.deleteTopics, async ({ names, requestId }, caller, origin) => {
+    forwarder.idempotent(methods.admin.deleteTopics, async ({ names, purge, requestId }, caller, origin) => {
       const { principal } = caller
       checkItemCount(names)
+      const grace = purge === true ? undefined : gracePeriod(deps)
       const before = controller.image
       const results = await runAuthorized(names, {
         authorize: (name) => changeFault(principal, 'deleteTopic', name),
         denied: (name, error) => ({ name, fault: error }),
-        run: (allowed) => controller.submit({ kind: 'deleteTopics', names: allowed }, requestId, origin)
+        run: (allowed) => controller.submit({ kind: 'deleteTopics', names: allowed, grace }, requestId, origin)
       })
       chargeChanges(principal, before, results)
       await awaitBrokers()
@@ -146,6 +143,22 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       }
     })
   ]
+}
+
+/** Returns an error if `principal` is not authorized for `action` or has exceeded its mutation quota. */
+export function checkTopicChange(
+  { access, quotas }: TopicServiceDependencies,
+  principal: Principal,
+  action: ActionName,
+  name: string
+): Fault | undefined {
+  const denied = access.authorize(principal, action, name)
+  if (denied !== undefined || quotas.delayMs({ principal }, MUTATIONS) === 0) return denied
+  return fault('THROTTLING_QUOTA_EXCEEDED', `user ${principal.name} has exceeded the ${MUTATIONS} quota`, 'retry later')
+}
+
+export function gracePeriod({ clock, config }: Pick<TopicServiceDependencies, 'clock' | 'config'>) {
+  return { nowMs: clock.wallMs(), graceMs: config['delete.topic.grace.ms'] }
 }
 
 /**

@@ -12,11 +12,13 @@ import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
 import { HOST_ID_LENGTH_MAX } from '../../src/base/unknown-node.ts'
 import { retainFileOf, retainValuesOf } from '../../src/config/deletion-settings.ts'
 import { HOST_ID_LEVEL } from '../../src/metadata/broker-host.ts'
+import { isPurged } from '../../src/metadata/deleted-topics.ts'
 import { brokerFileDifference } from '../../src/metadata/delta.ts'
 import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch, notRegistered } from './broker-epoch.ts'
+import { discardRecords } from './deleted-topic-commands.ts'
 import { keptIntent } from './drain.ts'
 import { checkBrokerRelease } from './feature-commands.ts'
 import { completeReplicas } from './eligibility.ts'
@@ -93,6 +95,7 @@ export function registerBroker(
   const removal = { diskLost, restarted: true, responsive: command.responsive }
   return accept({ brokerEpoch }, [
     ...(diskLost ? retainFileOf(image, brokerId) : []),
+    ...(diskLost ? discardRecords(image.deletedTopics.values(), [brokerId]) : []),
     ...(before === undefined ? [] : removeFromPartitions(image, brokerId, removal, keepAlive)),
     {
       kind: 'registerBroker',
@@ -185,7 +188,7 @@ function invalidFieldReason(command: RegisterBroker): string | undefined {
 function checkSameHistory(image: MetadataImage, command: RegisterBroker): Err | undefined {
   const { brokerId, directoryId, hasState, topicIds } = command
   if (!hasState || image.brokers.get(brokerId)?.directoryId === directoryId) return undefined
-  if (topicIds.some((topicId) => image.topics.has(topicId))) return undefined
+  if (topicIds.some((topicId) => !isPurged(image, topicId))) return undefined
   return err(
     'INCONSISTENT_CLUSTER_ID',
     `broker ${brokerId} has data, but the controllers have no record of its data directory or any of its topics. The ` +
@@ -302,6 +305,7 @@ export function unregistrationRecords(image: MetadataImage, brokers: readonly Br
   const ids = brokers.map(({ id }) => id)
   return [
     ...retainValuesOf(image, ids),
+    ...discardRecords(image.deletedTopics.values(), ids),
     ...brokers.flatMap(({ id, epoch }): MetadataRecord[] => [
       ...brokerFileDifference(id, image.configs.files.get(id), undefined),
       { kind: 'unregisterBroker', brokerId: id, brokerEpoch: epoch }

@@ -31,7 +31,15 @@ import { applyPlannedMoves } from './planned-moves.ts'
 import { completeMoves, movePartitions } from './reassignment-commands.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { alterPartition } from './alter-partition.ts'
-import { addPartitions, createTopics, deleteTopics } from './topic-commands.ts'
+import { addPartitions, createTopics } from './topic-commands.ts'
+import {
+  deleteTopics,
+  discardDeletedTopics,
+  purgeDeletedTopic,
+  purgeExpiredTopics,
+  storeMissedMarker
+} from './deleted-topic-commands.ts'
+import { undeleteTopic } from './undelete-topic.ts'
 import { withAbandonedRecords } from './abandoned-records.ts'
 import { createAcls, deleteAcls } from './acl-commands.ts'
 import { commitBackup } from './backup-commands.ts'
@@ -53,6 +61,7 @@ export { PARTITIONS_MAX } from '../../src/metadata/item-limit.ts'
 export type { AlterConfigs, AlterConfigResult, ConfigAlteration } from './config-commands.ts'
 export type { AlterPartitionResult, IsrProposal } from './alter-partition.ts'
 export type { CreateTopicResult, CreateTopics, NewTopic, TopicResult } from './topic-commands.ts'
+export { lostPartitions } from './undelete-topic.ts'
 export { canTransferAny } from './leadership.ts'
 export { awaitsCompletion } from './reassignment-commands.ts'
 export { explainIneffective } from './ineffective-settings.ts'
@@ -70,6 +79,11 @@ const HANDLERS = {
   acknowledgeDataLosses,
   createTopics,
   deleteTopics,
+  undeleteTopic,
+  purgeDeletedTopic,
+  purgeExpiredTopics,
+  discardDeletedTopics,
+  storeMissedMarker,
   addPartitions,
   alterConfigs,
   publishBrokerFile,

@@ -1,12 +1,13 @@
 // Builds the initial metadata of a recovered quorum. See recovery-elections.ts for the elections that follow.
 
 import { ANY_NAME, withDeletedNames } from '../../src/metadata/deleted-topic-names.ts'
+import { NEVER_EXPIRES_MS } from '../../src/metadata/deleted-topics.ts'
 import { JOB_TOPIC_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
+import type { DeletedTopic, MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
-import { withPausedMirrors } from './mirror/recovered-mirrors.ts'
 import { rolledBackRemote } from './remote/archive-commands.ts'
+import { withPausedMirrors, withStoppedCopy } from './mirror/recovered-mirrors.ts'
 
 /**
  * Returns the metadata image that the recovered quorum starts from. `epoch` must exceed every `epochCeiling` of the
@@ -23,6 +24,13 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     // A partition that had lost its last in-sync replica still needs an unclean election.
     leaderRecovering: old.isr.length > 0 || eligible !== undefined || awaitsLogEnds(old)
   })
+  // The topic may have been undeleted and used after this image, so only an operator may purge it.
+  const recoveredDeletion = (deleted: DeletedTopic): DeletedTopic => ({
+    ...deleted,
+    topic: withStoppedCopy(recoveredTopic(deleted.topic)),
+    expiresMs: NEVER_EXPIRES_MS,
+    nextProducerId: epoch * PRODUCER_ID_BLOCK
+  })
   const recoveredTopic = (topic: TopicImage): TopicImage => ({
     ...topic,
     partitions: topic.partitions.map(recovered),
@@ -37,6 +45,7 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     nextProducerId: epoch * PRODUCER_ID_BLOCK,
     // Treat every topic name as previously used, because the surviving controller may have missed topic creations.
     deletedTopicNames: withDeletedNames(image.deletedTopicNames, [ANY_NAME]),
+    deletedTopics: new Map([...image.deletedTopics].map(([id, deleted]) => [id, recoveredDeletion(deleted)])),
     brokers: new Map([...image.brokers].map(([id, broker]) => [id, { ...broker, fenced: true }])),
     topics: new Map([...image.topics].map(([id, topic]) => [id, recoveredTopic(topic)]))
   })

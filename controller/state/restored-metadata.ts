@@ -9,11 +9,18 @@ import { BROKER_KEYS } from '../../src/config/keys.ts'
 import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
 import { brokerFileDifference, MetadataDelta } from '../../src/metadata/delta.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
-import { topicByName, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
+import {
+  topicByName,
+  withDeletedAsLive,
+  type MetadataImage,
+  type PartitionImage,
+  type TopicImage
+} from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { DEAD_JOBS_TOPIC, isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { dropIneffectiveSettings } from './broker-settings.ts'
 import { PARTITIONS_MAX } from '../../src/metadata/item-limit.ts'
+import { discardRecords } from './deleted-topic-commands.ts'
 
 export interface StoredReplica {
   readonly topic: string
@@ -119,7 +126,7 @@ function checkBrokers(backup: MetadataImage, { inventories, lostBrokers }: Broke
 }
 
 function checkReplicas(backup: MetadataImage, inventories: readonly BrokerInventory[]): Err | undefined {
-  const names = new Map([...backup.topics.values()].map(({ id, name }) => [id, name]))
+  const names = new Map([...withDeletedAsLive(backup).topics.values()].map(({ id, name }) => [id, name]))
   for (const { brokerId, replicas } of inventories) {
     for (const { partition, topic, topicId } of replicas) {
       const name = names.get(topicId) ?? topic
@@ -158,6 +165,7 @@ function* surveyRecords(
 ): Generator<MetadataRecord> {
   const found = findTopics(inventories)
   const surviving = inventories.map(({ brokerId }) => brokerId)
+  yield* discardRecords(backup.deletedTopics.values(), lostBrokers)
   for (const name of [...new Set([...backup.topicIdByName.keys(), ...found.keys()])].sort()) {
     const old = topicByName(backup, name)
     const current = currentTopic(old, [...(found.get(name)?.values() ?? [])])
@@ -174,6 +182,13 @@ function* surveyRecords(
     })
     if (old !== undefined) yield { kind: 'removeTopic', topicId: old.id }
     if (current === undefined) continue
+    const undeleted = backup.deletedTopics.get(current.id)?.topic
+    if (undeleted !== undefined) {
+      yield { kind: 'undeleteTopic', topicId: current.id }
+      differences.push(...partitionDifferences(undeleted, current.holders))
+      yield* partitionRecords(current.id, undeleted.partitions, current.holders, surviving)
+      continue
+    }
     yield { kind: 'topic', topicId: current.id, name }
     differences.push(...emptyPartitions(name, [], current.holders))
     yield* partitionRecords(current.id, [], current.holders, surviving)

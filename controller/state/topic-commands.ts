@@ -1,8 +1,9 @@
-// Commands that create and delete topics and add partitions.
+// Commands that create topics and add partitions.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { checkTopicConfigs } from '../../src/config/admin-keys.ts'
 import { mayHaveExisted } from '../../src/metadata/deleted-topic-names.ts'
+import { deletedTopicsNamed } from '../../src/metadata/deleted-topics.ts'
 import { OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { PARTITIONS_MAX } from '../../src/metadata/item-limit.ts'
@@ -16,7 +17,6 @@ import { ReplicaCapacity, NO_LIMITS, type BrokerLimits } from './replica-capacit
 import { activeIn, type CanLead } from './election.ts'
 import { checkTopicSettingLevels } from './feature-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
-import { deletedTopicLossRecords } from './data-loss-commands.ts'
 import { addReplicas, compactionFault, newTopicConfigs, replacedTopic } from './internal-topic-commands.ts'
 import { defaultReplicasMax, Placement, replicasFault } from './placement.ts'
 import { checkTierSettings } from './remote/tier-settings.ts'
@@ -75,7 +75,9 @@ interface CreationBatch {
   commandPartitions: number
 }
 
-function startBatch(image: MetadataImage, command: CreateTopics | AddPartitions): CreationBatch {
+export type PlacementLimits = Pick<CreateTopics, 'seed' | 'partitionsMax' | 'limits'>
+
+function startBatch(image: MetadataImage, command: PlacementLimits): CreationBatch {
   const { seed, partitionsMax: clusterMax, limits = NO_LIMITS } = command
   let clusterPartitions = 0
   for (const topic of image.topics.values()) clusterPartitions += topic.partitions.length
@@ -163,9 +165,13 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
  * At feature level 1, any name may have been used, because release 0.2 omits the deleted names from its snapshots. In a
  * restored cluster, clients may have cached the epochs of the old one.
  */
-function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: TopicImage): number {
+export function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: TopicImage): number {
   if (image.featureLevel === OLDEST_FEATURE_LEVEL || image.restore !== undefined) return epochCeiling(image) + 1
-  return replaced !== undefined || mayHaveExisted(image.deletedTopicNames, name) ? image.offset + 1 : 0
+  return replaced !== undefined ||
+    deletedTopicsNamed(image, name).length > 0 ||
+    mayHaveExisted(image.deletedTopicNames, name)
+    ? image.offset + 1
+    : 0
 }
 
 function newPartition(
@@ -191,6 +197,21 @@ function newPartition(
 }
 
 // ---- checks ---------------------------------------------------------------------------------------------
+
+/** Applies the checks of a new topic's name and size to a topic that already has its replicas. */
+export function checkPlacedTopic(
+  image: MetadataImage,
+  limits: PlacementLimits,
+  name: string,
+  assignment: ReplicaAssignment
+): Fault | undefined {
+  const batch = startBatch(image, limits)
+  return (
+    checkName(batch, name, undefined) ??
+    reservePartitions(batch, assignment.length) ??
+    batch.capacity.reserve(assignment)
+  )
+}
 
 function checkName(
   { collisions, image, takenNames }: CreationBatch,
@@ -293,32 +314,11 @@ function reservePartitions(batch: CreationBatch, partitions: number): Fault | un
   return undefined
 }
 
-// ---- delete, add partitions -----------------------------------------------------------------------------
+// ---- add partitions -------------------------------------------------------------------------------------
 
 export interface TopicResult {
   readonly name: string
   readonly fault: Fault | undefined
-}
-
-export interface DeleteTopics {
-  readonly kind: 'deleteTopics'
-  readonly names: readonly string[]
-}
-
-export function deleteTopics(image: MetadataImage, command: DeleteTopics): CommandResult<readonly TopicResult[]> {
-  const records: MetadataRecord[] = []
-  const seen = new Set<string>()
-  const reply = command.names.map((name): TopicResult => {
-    const topic = topicByName(image, name)
-    if (topic === undefined) return { name, fault: fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`) }
-    if (coordinatorTopic(image, name) !== undefined) {
-      return { name, fault: fault('INVALID_TOPIC_EXCEPTION', `topic ${name} is internal and cannot be deleted`) }
-    }
-    if (!seen.has(topic.id)) records.push({ kind: 'removeTopic', topicId: topic.id })
-    seen.add(topic.id)
-    return { name, fault: undefined }
-  })
-  return accept(reply, seen.size === 0 ? [] : [...records, ...deletedTopicLossRecords(image, seen)])
 }
 
 export interface AddPartitions {

@@ -176,6 +176,8 @@ export const ACTIONS = {
     'BrokerLink/Register',
     'BrokerLink/Watch',
     'BrokerLink/AlterPartitions',
+    'BrokerLink/DiscardDeletedTopics',
+    'BrokerLink/StoreMissedMarker',
     'BrokerLink/AllocateProducerIds',
     'BrokerLink/AlterRestore',
     'BrokerLink/CommitBackup',

@@ -9,6 +9,8 @@ export const HISTORY_TYPES = [
   'controller-removed',
   'topic-created',
   'topic-deleted',
+  'topic-undeleted',
+  'topic-purged',
   'partitions-added',
   'config-changed',
   'broker-registered',
@@ -42,6 +44,8 @@ export type HistoryCause =
   | 'admin-request'
   | 'auto-creation'
   | 'internal-topic'
+  | 'grace-period'
+  | 'deleted-topic-limit'
   | 'bootstrap'
   | 'config-file'
   | 'broker-started'

@@ -65,6 +65,7 @@ import type {
   TransactionListing
 } from './transaction/transaction-types.ts'
 import type { ActiveJob, JobHandler, Worker, WorkerOptions } from './worker/worker-types.ts'
+import type { DeletedTopicAdmin } from './admin/deleted-topic-types.ts'
 
 export type * from './admin/access-types.ts'
 export type * from './admin/balance-types.ts'
@@ -79,6 +80,7 @@ export type * from './admin/health-types.ts'
 export type * from './admin/bucket-types.ts'
 export type * from './admin/history-types.ts'
 export type * from './admin/job-types.ts'
+export type * from './admin/deleted-topic-types.ts'
 export type * from './admin/mirror-types.ts'
 export type * from './admin/queue-types.ts'
 export type * from './admin/move-types.ts'
@@ -378,6 +380,7 @@ export interface Admin
     DiagnosisAdmin,
     HistoryAdmin,
     MirrorAdmin,
+    DeletedTopicAdmin,
     QueueAdmin,
     JobAdmin {
   /** Creates a topic. Rejects with TOPIC_ALREADY_EXISTS if the topic exists, unless `ifNotExists` is set. */
@@ -387,8 +390,6 @@ export interface Admin
     topics: readonly NewTopic[],
     options?: { readonly validateOnly?: boolean }
   ): Promise<readonly Outcome<CreatedTopic>[]>
-  /** Permanently deletes a topic and all its records. */
-  deleteTopic(name: string): Promise<void>
   /** Lists all topics with their partition counts and replication factors. */
   listTopics(): Promise<readonly TopicListing[]>
   /** Returns the partitions, replicas and configuration overrides of a topic. */

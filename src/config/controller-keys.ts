@@ -169,6 +169,16 @@ export const CONTROLLER_KEYS = {
     dynamic: true,
     doc: 'How long a broker must be fenced before balance.mode=continuous replaces its replicas'
   },
+  'delete.topic.grace.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 0,
+    max: 365 * 86_400_000,
+    default: 86_400_000,
+    dynamic: true,
+    featureLevel: 3,
+    doc: 'How long a deleted topic can be undeleted; 0 erases it at once. A change applies to later deletions'
+  },
   'leader.recovery.timeout.ms': {
     type: 'int',
     unit: 'ms',

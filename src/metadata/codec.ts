@@ -298,6 +298,35 @@ const SCHEMAS: Schemas = {
   jobTopic: { number: 25, version: 0, level: 3, fields: { topicId } },
   checkedEpochs: { number: 33, version: 0, level: 3, fields: { topicId, epochs: ids } },
   removeTopic: { number: 5, version: 0, level: 1, fields: { topicId } },
+  retainTopic: {
+    number: 34,
+    version: 0,
+    level: 3,
+    fields: {
+      topicId,
+      deletedOffset: offset,
+      deletedMs: offset,
+      expiresMs: offset,
+      nextProducerId: offset,
+      discardedBy: ids
+    }
+  },
+  undeleteTopic: { number: 35, version: 0, level: 3, fields: { topicId } },
+  purgeTopic: { number: 36, version: 0, level: 3, fields: { topicId } },
+  missedMarker: {
+    number: 37,
+    version: 0,
+    level: 3,
+    fields: {
+      topicId,
+      producerId: offset,
+      producerEpoch: int,
+      coordinatorEpoch: int,
+      isCommitted: flag,
+      partitions: ids,
+      leaderEpoch: int
+    }
+  },
   config: { number: 6, version: 0, level: 1, fields: { scope, name: text, key: text, value: nullableText } },
   brokerFile: { number: 19, version: 0, level: 2, fields: { brokerId: int, key: text, value: nullableText } },
   groupConfig: { number: 20, version: 0, level: 2, fields: { group: text, key: text, value: nullableText } },

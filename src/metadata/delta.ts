@@ -8,10 +8,13 @@ import { deletedNameRecords, withDeletedNames } from './deleted-topic-names.ts'
 import {
   NO_CONFIGS,
   brokerRecords,
+  retainRecord,
   topicRecords,
   withChange,
+  withDeletedAsLive,
   type BrokerImage,
   type ConfigEntries,
+  type DeletedTopic,
   type MetadataImage,
   type CompletedRequest,
   type TopicImage,
@@ -24,8 +27,10 @@ import type {
   BrokerChangeRecord,
   BrokerFileRecord,
   ConfigRecord,
+  DeletedTopicRecord,
   GroupConfigRecord,
   MetadataRecord,
+  MissedMarker,
   PartitionChangeRecord,
   PartitionImage,
   RegisterBrokerRecord,
@@ -47,6 +52,7 @@ interface TopicDraft {
   readonly partitions: PartitionImage[]
   readonly touched: Set<number>
   hasJobs?: true
+  missedMarkers?: readonly MissedMarker[]
   firstCheckedEpochs?: readonly number[]
   mirror?: TopicMirror
   restored?: TopicRestore
@@ -61,7 +67,8 @@ export class MetadataDelta {
   readonly base: MetadataImage
   readonly #drafts = new Map<string, TopicDraft>()
   readonly #deletedTopics = new Map<string, TopicImage>()
-  readonly #removedNames = new Set<string>()
+  /** The changes to `MetadataImage.deletedTopics`. */
+  readonly #retained = new Map<string, DeletedTopic | undefined>()
   /** The names of removed topics in record order, including topics that were not in `base`. */
   readonly #deletedNames: string[] = []
   readonly #moves: MoveQueueDraft
@@ -103,7 +110,7 @@ export class MetadataDelta {
   changedPartitions(topicId: string): ReadonlySet<number> {
     return this.#drafts.get(topicId)?.touched ?? NONE
   }
-  /** Deleted topics by topic id, as they were in `base`. */
+  /** Deleted topics by topic id, as they were in `base`, whether they can be undeleted or not. */
   get deletedTopics(): ReadonlyMap<string, TopicImage> {
     return this.#deletedTopics
   }
@@ -162,7 +169,12 @@ export class MetadataDelta {
       case 'cancelQueuedMove':
         return this.#moves.remove(record.topicId, record.partition)
       case 'removeTopic':
-        return this.#removeTopic(record.topicId)
+        return void this.#deletedNames.push(this.#removeTopic(record.topicId).name)
+      case 'retainTopic':
+      case 'undeleteTopic':
+      case 'purgeTopic':
+      case 'missedMarker':
+        return this.#changeDeleted(record)
       case 'config':
       case 'brokerFile':
       case 'groupConfig':
@@ -248,6 +260,7 @@ export class MetadataDelta {
       brokers,
       topics,
       topicIdByName,
+      deletedTopics: patched(this.base.deletedTopics, this.#retained),
       moveQueue: this.#moves.queue,
       mirrors: this.#mirrors.mirrors,
       remote: this.#remote.remote,
@@ -266,7 +279,9 @@ export class MetadataDelta {
   /** Returns a delta that transforms `base` into `next`. Used when the metadata feed restarts with a full image. */
   static between(base: MetadataImage, next: MetadataImage): MetadataDelta {
     const delta = new MetadataDelta(base)
-    for (const record of difference(base, next)) delta.replay(record)
+    for (const topicId of base.deletedTopics.keys()) delta.replay({ kind: 'undeleteTopic', topicId })
+    for (const record of difference(withDeletedAsLive(base), withDeletedAsLive(next))) delta.replay(record)
+    for (const deleted of next.deletedTopics.values()) delta.replay(retainRecord(deleted))
     return delta
   }
 
@@ -332,19 +347,45 @@ export class MetadataDelta {
     if (record.replicas !== undefined) this.#moves.remove(record.topicId, record.partition)
   }
 
-  #removeTopic(topicId: string): void {
-    const topic = this.#topic(topicId)
-    assert(topic !== undefined, () => `topic id ${topicId} does not exist`)
+  /** Returns the last state of the topic. */
+  #removeTopic(topicId: string): TopicImage {
+    const { touched: _touched, ...topic } = this.#draft(topicId)
     this.#drafts.delete(topicId)
     this.#moves.removeTopic(topicId, topic.partitions.length)
-    this.#deletedNames.push(topic.name)
     const inBase = this.base.topics.get(topicId)
-    if (inBase !== undefined) {
-      this.#deletedTopics.set(topicId, inBase)
-      this.#removedNames.add(inBase.name)
-    }
+    if (inBase !== undefined) this.#deletedTopics.set(topicId, inBase)
     if (this.base.configs.topics.has(topicId)) this.#topicConfigs.set(topicId, new Map())
     else this.#topicConfigs.delete(topicId)
+    return topic
+  }
+
+  #changeDeleted(record: DeletedTopicRecord): void {
+    const { topicId } = record
+    const old = this.#retained.has(topicId) ? this.#retained.get(topicId) : this.base.deletedTopics.get(topicId)
+    if (record.kind === 'retainTopic') {
+      const { kind: _kind, topicId: _id, ...deletion } = record
+      const configs =
+        old?.configs ?? this.#topicConfigs.get(topicId) ?? this.base.configs.topics.get(topicId) ?? NO_CONFIGS
+      this.#retained.set(topicId, { ...deletion, configs, topic: old?.topic ?? this.#removeTopic(topicId) })
+    } else if (record.kind === 'missedMarker') {
+      const { kind: _kind, topicId: _id, ...marker } = record
+      const missedMarkers = [...((old?.topic ?? this.#draft(topicId)).missedMarkers ?? []), marker]
+      if (old === undefined) this.#draft(topicId).missedMarkers = missedMarkers
+      else this.#retained.set(topicId, { ...old, topic: { ...old.topic, missedMarkers } })
+    } else {
+      assert(old !== undefined, () => `topic id ${topicId} is not a deleted topic`)
+      this.#retained.set(topicId, undefined)
+      if (record.kind === 'purgeTopic') this.#deletedNames.push(old.topic.name)
+      else this.#undelete(old)
+    }
+  }
+
+  /** If the same delta has deleted the topic, it counts as changed instead. */
+  #undelete({ configs, topic }: DeletedTopic): void {
+    const { id, partitions } = topic
+    this.#deletedTopics.delete(id)
+    this.#drafts.set(id, { ...topic, partitions: [...partitions], touched: new Set(partitions.keys()) })
+    this.#topicConfigs.set(id, new Map(configs))
   }
 
   #applyTopics(): Pick<MetadataImage, 'topics' | 'topicIdByName'> {
@@ -354,9 +395,9 @@ export class MetadataDelta {
     for (const topicId of this.#deletedTopics.keys()) nextTopics.delete(topicId)
     for (const { touched: _touched, ...topic } of this.#drafts.values()) nextTopics.set(topic.id, topic)
     const created = [...this.#drafts.values()].filter(({ id }) => !topics.has(id))
-    if (created.length === 0 && this.#removedNames.size === 0) return { topics: nextTopics, topicIdByName }
+    if (created.length === 0 && this.#deletedTopics.size === 0) return { topics: nextTopics, topicIdByName }
     const nextNames = new Map(topicIdByName)
-    for (const name of this.#removedNames) nextNames.delete(name)
+    for (const { name } of this.#deletedTopics.values()) nextNames.delete(name)
     for (const { id, name } of created) {
       assert(!nextNames.has(name), () => `topic name ${name} is already in use`)
       nextNames.set(name, id)
@@ -544,6 +585,9 @@ function* topicDifference(old: TopicImage | undefined, next: TopicImage): Genera
   if (old === undefined) {
     yield* topicRecords(next)
     return
+  }
+  for (const marker of next.missedMarkers?.slice(old.missedMarkers?.length) ?? []) {
+    yield { kind: 'missedMarker', topicId: next.id, ...marker }
   }
   if (next.mirror && JSON.stringify(next.mirror) !== JSON.stringify(old.mirror)) {
     yield { kind: 'topicMirror', topicId: next.id, ...next.mirror }

@@ -15,10 +15,12 @@ import type { QuotaEntityKey } from './quota.ts'
 import type {
   BrokerIntent,
   MetadataRecord,
+  MissedMarker,
   PartitionChangeRecord,
   PartitionImage,
   ScramCredential,
-  ScramMechanism
+  ScramMechanism,
+  TopicDeletion
 } from './records.ts'
 import { remoteRecords } from './remote-records.ts'
 import { NO_REMOTE, type RemoteImage } from './remote.ts'
@@ -58,10 +60,18 @@ export interface TopicImage {
   readonly hasJobs?: true
   /** For each partition, the leader epoch before which a delayed job may not have set `hasJobs`. The default is 0. */
   readonly firstCheckedEpochs?: readonly number[]
+  /** The markers that leaders must still write if the transaction is open in their log, oldest first. */
+  readonly missedMarkers?: readonly MissedMarker[]
   /** Set if a mirror created the topic. Use `isMirrored` to check whether the topic is still read-only. */
   readonly mirror?: TopicMirror
   /** Set if a restore from a bucket created the topic. */
   readonly restored?: TopicRestore
+}
+
+/** A topic that clients no longer see, as it was when it was deleted. */
+export interface DeletedTopic extends TopicDeletion {
+  readonly topic: TopicImage
+  readonly configs: ConfigEntries
 }
 
 export type ConfigEntries = ReadonlyMap<string, string>
@@ -101,6 +111,8 @@ export interface MetadataImage {
   /** All topics, keyed by topic id. */
   readonly topics: ReadonlyMap<string, TopicImage>
   readonly topicIdByName: ReadonlyMap<string, string>
+  /** The topics that can be undeleted, keyed by topic id. Their names enter `deletedTopicNames` when they are purged. */
+  readonly deletedTopics: ReadonlyMap<string, DeletedTopic>
   readonly deletedTopicNames: DeletedTopicNames
   readonly moveQueue: MoveQueue
   /** All mirrors, keyed by name. They contain secrets. */
@@ -132,6 +144,7 @@ export const EMPTY_IMAGE: MetadataImage = {
   brokers: new Map(),
   topics: new Map(),
   topicIdByName: new Map(),
+  deletedTopics: new Map(),
   moveQueue: new Map(),
   mirrors: new Map(),
   remote: NO_REMOTE,
@@ -209,6 +222,27 @@ export function canJoinIsr(broker: BrokerImage): boolean {
  * images produce equal records.
  */
 export function recordsOf(image: MetadataImage): MetadataRecord[] {
+  const records = liveRecords(withDeletedAsLive(image))
+  for (const [, deleted] of sorted(image.deletedTopics, byText)) records.push(retainRecord(deleted))
+  return records
+}
+
+/** Deleted topics are stored like existing ones, followed by `retainRecord`. The names of the result are not unique. */
+export function withDeletedAsLive(image: MetadataImage): MetadataImage {
+  if (image.deletedTopics.size === 0) return image
+  const [topics, topicConfigs] = [new Map(image.topics), new Map(image.configs.topics)]
+  for (const [id, { configs, topic }] of image.deletedTopics) {
+    topics.set(id, topic)
+    if (configs.size > 0) topicConfigs.set(id, configs)
+  }
+  return { ...image, topics, deletedTopics: new Map(), configs: { ...image.configs, topics: topicConfigs } }
+}
+
+export function retainRecord({ topic, configs: _configs, ...deletion }: DeletedTopic): MetadataRecord {
+  return { kind: 'retainTopic', topicId: topic.id, ...deletion }
+}
+
+function liveRecords(image: MetadataImage): MetadataRecord[] {
   // The image hash does not cover the deleted topic names, so it could not detect their loss at the end of a truncated
   // snapshot. Write them first, so that truncation always removes records that the hash covers.
   const records = [...deletedNameRecords(image.deletedTopicNames)]
@@ -269,6 +303,7 @@ export function topicRecords(topic: TopicImage): MetadataRecord[] {
   topic.partitions.forEach((image, partition) => {
     records.push({ kind: 'partition', topicId: topic.id, partition, ...image })
   })
+  for (const marker of topic.missedMarkers ?? []) records.push({ kind: 'missedMarker', topicId: topic.id, ...marker })
   if (topic.mirror) records.push({ kind: 'topicMirror', topicId: topic.id, ...topic.mirror })
   if (topic.restored) records.push({ kind: 'topicRestore', topicId: topic.id, ...topic.restored })
   if (topic.firstCheckedEpochs)

@@ -140,6 +140,38 @@ export interface RemoveTopicRecord {
   readonly topicId: string
 }
 
+export interface TopicDeletion {
+  /** The metadata offset of the deletion, which orders deletions without a clock. */
+  readonly deletedOffset: number
+  readonly deletedMs: number
+  readonly expiresMs: number
+  /** Producers from this id on started after the deletion. */
+  readonly nextProducerId: number
+  /** The brokers that no longer have their replicas of the topic. */
+  readonly discardedBy: readonly number[]
+}
+
+/** The outcome of a transaction that ended while its topic was deleted. */
+export interface MissedMarker {
+  readonly producerId: number
+  readonly producerEpoch: number
+  readonly coordinatorEpoch: number
+  readonly isCommitted: boolean
+  readonly partitions: readonly number[]
+  /** The `lastLeaderEpoch` of the deleted topic. The marker does not apply to transactions that began after it. */
+  readonly leaderEpoch: number
+}
+
+/**
+ * `retainTopic` moves a topic to `MetadataImage.deletedTopics`, or updates its entry there. `undeleteTopic` moves it
+ * back, and `purgeTopic` removes the entry. All need feature level 3.
+ */
+export type DeletedTopicRecord =
+  | ({ readonly kind: 'retainTopic'; readonly topicId: string } & TopicDeletion)
+  | { readonly kind: 'undeleteTopic'; readonly topicId: string }
+  | { readonly kind: 'purgeTopic'; readonly topicId: string }
+  | ({ readonly kind: 'missedMarker'; readonly topicId: string } & MissedMarker)
+
 /** Sets one configuration key. A null value resets the key to its default. */
 export interface ConfigRecord {
   readonly kind: 'config'
@@ -321,6 +353,7 @@ export type MetadataRecord =
   | QueueMoveRecord
   | CancelQueuedMoveRecord
   | RemoveTopicRecord
+  | DeletedTopicRecord
   | ConfigRecord
   | BrokerFileRecord
   | GroupConfigRecord

@@ -17,7 +17,7 @@ import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { createAcls } from '../acl-commands.ts'
 import { checkBrokerEpoch } from '../broker-epoch.ts'
 import { accept } from '../command-result.ts'
-import { deleteTopics } from '../topic-commands.ts'
+import { deleteTopics } from '../deleted-topic-commands.ts'
 import type { AlterMirror, MirrorContext, MirrorResult } from './mirror-request.ts'
 import { syncTopics } from './sync-topics.ts'
 import { promote, resumeTopics, stopTopics } from './topic-states.ts'
@@ -112,7 +112,10 @@ function setPaused({ mirror }: MirrorContext, { paused }: MirrorChanges['setPaus
   return accept([], state === mirror.state ? [] : [mirrorRecord({ ...mirror, state })])
 }
 
-function remove({ image, mirror: { name } }: MirrorContext, change: MirrorChanges['remove']): MirrorResult {
+function remove(
+  { command: { grace }, image, mirror: { name } }: MirrorContext,
+  change: MirrorChanges['remove']
+): MirrorResult {
   const names = mirroredTopics(image, name).map((topic) => topic.name)
   if (names.length > 0 && !change.deleteTopics) {
     return err(
@@ -121,7 +124,7 @@ function remove({ image, mirror: { name } }: MirrorContext, change: MirrorChange
       `keep the copies with \`weir mirror promote ${name}\`, or delete them with --delete-topics`
     )
   }
-  const { records } = valueOf(deleteTopics(image, { kind: 'deleteTopics', names }))
+  const { records } = valueOf(deleteTopics(image, { kind: 'deleteTopics', names, grace }))
   return accept([], [...records, { kind: 'removeMirror', name }])
 }
 

@@ -6,6 +6,7 @@ import type { MirrorAction, MirrorChanges } from '../../../src/metadata/mirror-c
 import type { MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { CommandResult } from '../command-result.ts'
 import type { CreateTopics } from '../topic-commands.ts'
+import type { GracePeriod } from '../deleted-topic-commands.ts'
 
 export type MirrorChange = { [A in MirrorAction]: { readonly action: A } & MirrorChanges[A] }[MirrorAction]
 
@@ -15,6 +16,8 @@ export interface AlterMirror {
   readonly brokerEpoch: number
   readonly name: string
   readonly change: MirrorChange
+  /** Applies to the topics that are deleted with the mirror. */
+  readonly grace?: GracePeriod
   readonly validateOnly: boolean
   readonly placement: Pick<CreateTopics, 'defaults' | 'partitionsMax' | 'limits' | 'seed'>
   /** One unused topic id for each topic of a `syncTopics` change. */

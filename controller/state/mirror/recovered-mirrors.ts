@@ -20,11 +20,11 @@ export function withPausedMirrors(image: MetadataImage): MetadataImage {
   return {
     ...image,
     mirrors: new Map([...image.mirrors].map(([name, mirror]) => [name, paused(mirror)])),
-    topics: new Map([...image.topics].map(([id, topic]) => [id, stopped(topic)]))
+    topics: new Map([...image.topics].map(([id, topic]) => [id, withStoppedCopy(topic)]))
   }
 }
 
-function stopped(topic: TopicImage): TopicImage {
+export function withStoppedCopy(topic: TopicImage): TopicImage {
   const { mirror, partitions } = topic
   if (mirror === undefined || !isMirrored(topic)) return topic
   // The brokers' inventories may have added partitions.

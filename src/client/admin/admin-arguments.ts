@@ -31,6 +31,9 @@ import type {
   ConfigChange,
   ConfigResource,
   ControllerAddress,
+  DeletedTopicSelection,
+  DeleteTopicOptions,
+  UndeleteTopicOptions,
   DrainOptions,
   CreateTopicOptions,
   DataLossQuery,
@@ -70,6 +73,15 @@ function orIndex(options: ArgumentRule): ArgumentRule {
   return {
     check: (value, call, path) => {
       if (value && typeof value !== 'number') applyRule(options, value, call, path)
+    }
+  }
+}
+
+/** For options that an earlier release did not have, and in whose place it ignored anything but an object. */
+function ifObject(options: ArgumentRule): ArgumentRule {
+  return {
+    check: (value, call, path) => {
+      if (Object.prototype.toString.call(value) === '[object Object]') applyRule(options, value, call, path)
     }
   }
 }
@@ -289,7 +301,19 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
       orIndex(shape<NonNullable<Parameters<Admin['createTopics']>[1]>>({ validateOnly: TRUTHY }, { aliases: DRY_RUN }))
     ]
   ],
-  deleteTopic: [['name', NAME]],
+  deleteTopic: [
+    ['name', NAME],
+    ['options', ifObject(shape<DeleteTopicOptions>({ purge: BOOLEAN }, { aliases: NO_DRY_RUN }))]
+  ],
+  listDeletedTopics: [],
+  undeleteTopic: [
+    ['name', NAME],
+    ['options', shape<UndeleteTopicOptions>({ topicId: STRING, force: BOOLEAN }, { aliases: NO_DRY_RUN })]
+  ],
+  purgeDeletedTopic: [
+    ['name', NAME],
+    ['options', shape<DeletedTopicSelection>({ topicId: STRING }, { aliases: NO_DRY_RUN })]
+  ],
   listTopics: [],
   describeTopic: [['name', NAME]],
   addPartitions: [

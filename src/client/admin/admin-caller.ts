@@ -1,6 +1,6 @@
 // Sends the requests of the admin API.
 
-import { throwIf } from '../../base/error-code.ts'
+import { throwIf, weirError } from '../../base/error-code.ts'
 import type { Method } from '../../ports.ts'
 import type { Status } from '../../rpc/messages.ts'
 import { faultOf } from '../../rpc/status-codec.ts'
@@ -34,4 +34,10 @@ export function mutate<Req extends { readonly requestId: string }, Res>(
 
 export function throwIfFailed(status: Status | null | undefined): void {
   throwIf(faultOf(status))
+}
+
+export function singleResult<T>(items: readonly T[]): T {
+  const [item] = items
+  if (item === undefined) throw weirError('UNKNOWN_SERVER_ERROR', 'the response contains no results')
+  return item
 }

@@ -13,7 +13,7 @@ import { accessAdmin } from './access-admin.ts'
 import { downloadBackup } from './backup-download.ts'
 import { canStop } from './can-stop.ts'
 import { toClusterDescription } from './cluster-description.ts'
-import { call, mutate, deadlineOf, throwIfFailed, type AdminPart } from './admin-caller.ts'
+import { call, mutate, singleResult, deadlineOf, throwIfFailed, type AdminPart } from './admin-caller.ts'
 import { asWeirError } from '../errors.ts'
 import { previewRetention } from './retention-preview.ts'
 import { groupAdmin } from './group-admin.ts'
@@ -43,6 +43,7 @@ import type {
   PartitionDescription,
   DrainOptions
 } from '../types.ts'
+import { deletedTopicAdmin } from './deleted-topic-admin.ts'
 
 /** After a broker has restarted, calls to it fail until the connection's reconnect backoff has passed. */
 const RECONNECT_WITHIN_MS = 2_000
@@ -59,6 +60,7 @@ const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
 export function createAdmin(cluster: ClusterClient, diagnosis: DiagnosisAdmin): Admin {
   return {
     ...topicAdmin(cluster),
+    ...deletedTopicAdmin(cluster),
     ...configAdmin(cluster),
     ...partitionAdmin(cluster),
     ...moveAdmin(cluster),
@@ -108,11 +110,6 @@ function topicAdmin(cluster: ClusterClient) {
         replicationFactor,
         error: errorOf(status)
       }))
-    },
-
-    async deleteTopic(name) {
-      const response = await mutate(cluster, methods.admin.deleteTopics, { names: [name] })
-      throwIfFailed(singleResult(response.topics).status)
     },
 
     async listTopics() {
@@ -495,12 +492,6 @@ function brokerNotRegistered(id: number | string): WeirError {
     `broker ${id} is not registered`,
     'run `weir node list` to see the registered brokers'
   )
-}
-
-function singleResult<T>(items: readonly T[]): T {
-  const [item] = items
-  if (item === undefined) throw weirError('UNKNOWN_SERVER_ERROR', 'the response contains no results')
-  return item
 }
 
 function toWireTopic(topic: NewTopic): WireTopic {
