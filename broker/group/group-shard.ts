@@ -5,6 +5,7 @@ import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base
 import { indexedItems, indexPartitions } from '../../src/base/partition-index.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
+import { isPurged } from '../../src/metadata/deleted-topics.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
@@ -16,6 +17,7 @@ import { STRING_BYTES_MAX } from './consumer/consumer-checks.ts'
 import { expiredOffsets } from './offsets/offset-expiration.ts'
 import { GroupRegistry } from './group-registry.ts'
 import { CommittedOffsets, offsetTombstone, type StoredOffset } from './offsets/committed-offsets.ts'
+import { DisplacedOffsets } from './offsets/displaced-offsets.ts'
 import { MirroredOffsets } from './offsets/mirrored-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
 import type { UncheckedOffset } from './offsets/trimmed-offsets.ts'
@@ -53,6 +55,7 @@ export class GroupShard implements Shard<GroupRecord> {
   readonly mirrored: MirroredOffsets
   readonly #offsets = new CommittedOffsets()
   readonly #pending = new PendingOffsets()
+  readonly #displaced: DisplacedOffsets
   #isStarted = false
   #expiryCheck: { readonly timer: Timer; readonly intervalMs: number } | undefined
 
@@ -71,12 +74,14 @@ export class GroupShard implements Shard<GroupRecord> {
       has: (id) => this.groups.get(id) !== undefined,
       checkLimit
     })
+    this.#displaced = new DisplacedOffsets(context, this.#offsets, this.#pending)
     this.mirrored = new MirroredOffsets({
       context,
       groups: this.groups,
       shares: this.shares,
       offsets: this.#offsets,
       pending: this.#pending,
+      displaced: this.#displaced,
       checkMetadata: (metadata) => this.#checkMetadata(metadata)
     })
   }
@@ -98,6 +103,7 @@ export class GroupShard implements Shard<GroupRecord> {
     for (const { offset, record } of this.#pending.end(producerId)) {
       if (!isCommitted) continue
       this.replay(record, offset)
+      this.#displaced.committed(record)
       // While the log is loading, do not create the group yet. `start` creates the groups afterward.
       if (this.#isStarted) this.groups.getOrCreate(record.group)
     }
@@ -120,7 +126,8 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
-    if (delta.deletedTopics.size > 0) this.#deleteOffsetsOfDeletedTopics()
+    if (delta.deletedTopics.size > 0 || next.deletedTopics !== previous.deletedTopics)
+      this.#deleteOffsetsOfDeletedTopics()
     if (this.#expiryCheck?.intervalMs !== this.#settings.offsetsCheckIntervalMs) this.#scheduleExpiry()
     this.groups.metadataChanged(delta, previous, next)
   }
@@ -137,20 +144,21 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   /**
-   * Writes tombstones for the offsets of deleted topics, so that a re-created topic does not inherit them. The writes
-   * may fail, so requests also ignore any offset whose topic id no longer exists.
+   * Writes tombstones for the offsets of purged topics. Requests ignore any offset whose topic id does not exist, so
+   * that a re-created topic does not inherit it.
    */
   #deleteOffsetsOfDeletedTopics(): void {
     this.shares.deleteStatesOfDeletedTopics()
-    const obsolete = [
-      ...this.#offsets.find((committed) => !this.#topicExists(committed)),
-      ...this.#pending.all.filter(({ value }) => !this.#topicExists(value))
-    ]
+    if (this.#displaced.settle() !== undefined) return
+    const isObsolete = (value: CommittedOffset | null) => isPurged(this.#context.image(), value?.topicId ?? '')
+    const obsolete = [...this.#offsets.find(isObsolete), ...this.#pending.all.filter(({ value }) => isObsolete(value))]
     // If the topic was re-created, a transaction may have a pending offset for the same partition. Skip such
     // partitions, because the tombstone would delete the pending offset too.
     this.#writeInBatches(
       obsolete
-        .filter((record) => !this.#hasPending(record.group, record))
+        .filter(({ group, partition, topic }) =>
+          this.#pending.get(group, topic, partition).every(({ value }) => isObsolete(value))
+        )
         .map((record) => offsetTombstone(record.group, record))
     )
   }
@@ -182,7 +190,7 @@ export class GroupShard implements Shard<GroupRecord> {
     for (const group of [...this.groups.all]) {
       const offsets = this.#offsets.of(group.id)
       const due = expiredOffsets(group, offsets, { nowMs, retentionMs }).filter(
-        (one) => !this.#hasPending(group.id, one)
+        (one) => !this.#hasPending(group.id, one) && !this.#context.image().deletedTopics.has(one.committed.topicId)
       )
       const expired = due.filter((one) => this.mirrored.mayExpire(one, retentionMs))
       // Keep the group if a pending member is about to join it.
@@ -217,7 +225,7 @@ export class GroupShard implements Shard<GroupRecord> {
     request: CommitRequest,
     producer?: ProducerIdAndEpoch
   ): Promise<Result<readonly PartitionCommitResult[]>> {
-    const rejection = this.#checkCommit(request)
+    const rejection = this.#checkCommit(request) ?? this.#displaced.settle()
     if (rejection !== undefined) return errFrom(rejection)
     const image = this.#context.image()
     const commitTimestamp = this.#context.clock.wallMs()
@@ -316,7 +324,7 @@ export class GroupShard implements Shard<GroupRecord> {
     requireStable = false
   }: OffsetFetchRequest): Promise<Result<readonly UncheckedOffset[]>> {
     // As in Kafka, a share group has no offsets here. Monitoring tools ask for the offsets of every listed group.
-    const error = this.groups.get(groupId)?.checkFetch({ groupId, memberId, memberEpoch })
+    const error = this.groups.get(groupId)?.checkFetch({ groupId, memberId, memberEpoch }) ?? this.#displaced.settle()
     if (error !== undefined) return errFrom(error)
     const requested = partitions ?? this.#offsets.of(groupId).filter(({ committed }) => this.#topicExists(committed))
     const found = requested.map(({ partition, topic }): UncheckedOffset => {
@@ -346,6 +354,8 @@ export class GroupShard implements Shard<GroupRecord> {
         'stop the members of the group first'
       )
     }
+    const unsettled = this.#displaced.settle()
+    if (unsettled !== undefined) return errFrom(unsettled)
     const image = this.#context.image()
     const subscribed = group.subscribedTopics()
     const isUnused = (topic: string) => subscribed?.has(topic) === false

@@ -94,6 +94,13 @@ export class EpochJournal {
     this.#write(copies, encodeEpochEntry(entry))
   }
 
+  /** Durably supersedes all entries of `name`, before an existing log takes that name. Rejects with DiskError. */
+  async clear(name: string): Promise<void> {
+    if (!this.#entries.has(name)) return
+    this.add(name, { epoch: -1, startOffset: -1 })
+    await this.sync()
+  }
+
   #write(copies: readonly DiskFile[], bytes: Uint8Array): void {
     // A file takes no entries after a failed write.
     this.#current = undefined

@@ -19,6 +19,8 @@ export interface LoadRequest {
   readonly failed: PartitionLog | undefined
   /** True if an earlier attempt to open the log has failed. It then needs recovery even after a clean shutdown. */
   readonly isRetry: boolean
+  /** True if the topic was undeleted. The log then needs recovery too. */
+  readonly isUndeleted: boolean
 }
 
 export class LogLoader {
@@ -40,7 +42,10 @@ export class LogLoader {
   }
 
   /** Rejects with DiskError, in which case the call can be retried. */
-  async load(deps: LoadDependencies, { config, failed, isRetry, topicId }: LoadRequest): Promise<LoadedLog> {
+  async load(
+    deps: LoadDependencies,
+    { config, failed, isRetry, isUndeleted, topicId }: LoadRequest
+  ): Promise<LoadedLog> {
     const { checkpoints, dirs, previousBrokerEpoch, summaries } = this.#directory
     const name = partitionDirName(deps.topic, deps.partition)
     let stored = checkpoints.get(name)
@@ -69,7 +74,7 @@ export class LogLoader {
     const record = stored ?? { ...EMPTY_RECORD, abortedChecksum: isVerified ? 0 : -1 }
     const damage = isNew ? NEW_LOG : record.damage
     if (claimed === 'new' && localStartOf(record) === 0) return { ...(await createLog(deps, config)), damage }
-    const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && failed === undefined && !isRetry
+    const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && failed === undefined && !isRetry && !isUndeleted
     // New fields come first, because V8 is much slower at adding fields to a spread copy.
     return loadLog(deps, config, { clean, isVerified, isRetry, ...record, damage })
   }

@@ -25,6 +25,7 @@ import { JournalFlusher } from './journal/journal-flusher.ts'
 import { Journal } from './journal/journal.ts'
 import { LogCleaner } from './compaction/log-cleaner.ts'
 import { LogCheckpointer } from './log-checkpointer.ts'
+import { worseOf } from './log-integrity.ts'
 import { LogLoader } from './log-loader.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogScrubber, type ScrubSettings } from './repair/log-scrubber.ts'
@@ -33,6 +34,7 @@ import type { PartitionLogDependencies } from './log-core.ts'
 import { PartitionLog } from './partition-log.ts'
 import { PeriodicTask } from './periodic-task.ts'
 import { Quarantine, type QuarantineLimits } from './quarantine/quarantine.ts'
+import { RetainedLogs } from './retained-logs.ts'
 import type { SegmentCleaning } from './compaction/segment-cleaner.ts'
 import type { StoredTopics } from './directory/stored-topics.ts'
 import { writeSummaries } from './directory/summary-file.ts'
@@ -90,6 +92,7 @@ interface OpenLogRequest {
 }
 
 export class LogManager {
+  readonly retained: RetainedLogs
   readonly #options: LogManagerOptions
   readonly #opened: DataDirectory
   /** The open logs, keyed by directory name. */
@@ -152,6 +155,15 @@ export class LogManager {
     this.#dirs = opened.dirs
     this.#checkpointer = new LogCheckpointer(opened, timers)
     this.#loader = new LogLoader(opened, this.#checkpointer)
+    this.retained = new RetainedLogs({
+      ...opened,
+      timers,
+      logger,
+      beginChanges: () => this.#beginChanges(),
+      serialize: (name, act) => this.#serialize(name, act),
+      restoreJournal: (name) => this.#journal.restore(name),
+      saveCheckpoints: () => this.#checkpointer.save()
+    })
     this.#maintenance = new LogMaintenance(options)
     this.#scrubber = new LogScrubber(options)
     this.#tailBudget = new TailBudget(options.tailCacheBytes)
@@ -184,7 +196,7 @@ export class LogManager {
     manager.#runPeriodically(
       () => VERIFY_MS,
       'failed to verify the checkpoint files',
-      () => manager.#checkpointer.verify()
+      () => manager.#checkpointer.verify().then(() => manager.retained.verify())
     )
     manager.#runPeriodically(
       () => options.checkpointIntervalMs,
@@ -208,6 +220,7 @@ export class LogManager {
         await manager.#files.buffers.writeOutAll(options.timers)
         await space.measure()
         manager.#journal.tick()
+        manager.retained.maintain()
         if (space.isFull) await manager.#maintenance.applyRetention()
         await manager.#maintenance.checkFiles()
       }
@@ -293,6 +306,7 @@ export class LogManager {
       // The recovered log may end before the checkpointed recovery point.
       await this.#lowerRecoveryPoint(hosted)
       this.#failedDirs.delete(name)
+      this.retained.unrecovered.delete(name)
       return hosted.log
     } catch (error) {
       this.#failedDirs.add(name)
@@ -344,6 +358,7 @@ export class LogManager {
     const { disk, clock, timers, logger, metrics } = this.#options
     const { partition, topic, topicId } = request
     await failed?.log.abandon()
+    await this.retained.prepareOpen(request)
     await this.#journal.restore(name)
     const dir = `${this.#options.dir}/${name}`
     const deps: PartitionLogDependencies = {
@@ -379,8 +394,15 @@ export class LogManager {
         this.onCorruption?.(hosted)
       }
     }
+    const isUndeleted = this.retained.unrecovered.has(name)
     const isRetry = this.#failedDirs.has(name)
-    const loaded = await this.#loader.load(deps, { topicId, config: request.config, failed: failed?.log, isRetry })
+    const loaded = await this.#loader.load(deps, {
+      topicId,
+      config: request.config,
+      failed: failed?.log,
+      isRetry,
+      isUndeleted
+    })
     const log = new PartitionLog(deps, request.config, loaded)
     const hosted: HostedLog = { topic, partition, topicId, name, log }
     if (failed !== undefined) this.#drop(failed)
@@ -430,6 +452,27 @@ export class LogManager {
     })
   }
 
+  /** Flushes and closes the log of a deleted topic, and leaves its files and its record to `retained`. */
+  closeDeleted({ partition, topic, topicId }: Omit<OpenLogRequest, 'config'>): Promise<void> {
+    const name = partitionDirName(topic, partition)
+    return this.#serialize(name, async () => {
+      const hosted = this.#hosted.get(name)
+      if (hosted?.topicId !== topicId) return
+      const { checkpoints } = this.#opened
+      const { checkpoint, integrity } = hosted.log
+      this.#maintenance.remove(hosted)
+      await this.#journal.syncLog(name)
+      const isClean = !hosted.log.offline && (await hosted.log.close())
+      await hosted.log.abandon()
+      this.#drop(hosted)
+      this.retained.unrecovered.add(name)
+      const record = isClean
+        ? checkpoint.toRecord(topicId, integrity.storedDamage)
+        : checkpoint.toRecoveryRecord(topicId, worseOf(integrity.storedDamage, checkpoints.get(name)?.damage))
+      checkpoints.set(name, record)
+    })
+  }
+
   /** Serializes the open and delete operations of one partition. */
   #serialize<T>(name: string, act: () => Promise<T>): Promise<T> {
     const result = (this.#pendingOperations.get(name) ?? Promise.resolve()).then(act)
@@ -449,7 +492,7 @@ export class LogManager {
     await this.#beginChanges()
     const isExpected = (name: string) => {
       const { topic, partition } = parsePartitionDir(name)!
-      return expected(topic, partition)
+      return this.retained.owns(name) || expected(topic, partition)
     }
     for (const name of await this.#dirs.list()) {
       if (isExpected(name)) continue
@@ -535,6 +578,7 @@ export class LogManager {
     for (const task of this.#tasks) task.close()
     this.#scrubber.close()
     await this.#cleaner.close()
+    await this.retained.close()
     await Promise.all(this.#pendingOperations.values())
     let isClean = true
     await forEachYielding(this.#options.timers, [...this.#hosted.values()], LOG_CONCURRENCY, async ({ log }) => {
@@ -566,7 +610,7 @@ export class LogManager {
 
   /** Checks the logs that this process never opened. Returns true if all of them were last shut down cleanly. */
   async #areUnopenedLogsClean(): Promise<boolean> {
-    if (this.#failedDirs.size > 0) return false
+    if (this.#failedDirs.size > 0 || this.retained.unrecovered.size > 0) return false
     if (this.#opened.previousBrokerEpoch >= 0) return true
     return (await this.#dirs.list()).every((name) => this.#hosted.has(name))
   }

@@ -6,6 +6,7 @@ import { forEachYielding, SerialQueue, sleep } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
+import { isRetainedBy } from '../../src/metadata/deleted-topics.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import { canJoinIsr, EMPTY_IMAGE, partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
 import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/metadata/local-changes.ts'
@@ -18,6 +19,8 @@ import { REPORT_RETRY_MS, type ReportMissingRecords } from '../cluster/missing-r
 import type { LogManager } from '../log/log-manager.ts'
 import type { RemovalOptions } from '../log/log-truncation.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import { keepDeletedReplicas } from './deleted-replicas.ts'
+import { appendMissedMarkers } from './produce/write-marker.ts'
 import { LeaderPreparations } from './leader-preparations.ts'
 import type { JobTopicMarker } from './produce/job-topic-marker.ts'
 import { ValidationQueue, type ValidateBatch } from './produce/validation-queue.ts'
@@ -189,6 +192,10 @@ export class ReplicaManager {
     await forEachYielding(timers, of('delete'), LOG_CONCURRENCY, (change) =>
       this.#remove(change, next, mayHoldLostRecords(this.#deps.brokerId, change, previous, next))
     )
+    const { retained } = this.#deps.logs
+    const mayAffectRetained =
+      next.deletedTopics !== previous.deletedTopics || of('delete').length > 0 || !this.#hasCheckedStrays
+    if (mayAffectRetained) keepDeletedReplicas(retained, this.#deps.brokerId, () => this.#image)
     // A new leader must know the last head of its predecessor.
     for (const { head, partition, topicId } of changedHeads(previous.remote, next.remote)) {
       this.partition(topicId, partition)?.log.tier.setHead(head)
@@ -206,7 +213,9 @@ export class ReplicaManager {
     if (changes.length > 0 || !this.#hasCheckedStrays) this.#updateGauges(changes)
     // An unfenced broker can rejoin ISRs right away, even for idle partitions where no write would trigger a check.
     if ([...delta.changedBrokers].length > 0) await this.checkIsrs()
+    if (mayAffectRetained) await retained.moveAll()
     if (!this.#hasCheckedStrays) await this.#moveStraysAside(next)
+    if (mayAffectRetained) retained.maintain()
   }
 
   async #takeRoles(changes: readonly LocalChange[], image: MetadataImage): Promise<void> {
@@ -360,6 +369,12 @@ export class ReplicaManager {
   async #serve(partition: Partition, change: LocalChange, logLevel: 'info' | 'debug'): Promise<void> {
     await this.#guard(change, () => partition.lead(change.image, logLevel))
     if (partition.leader === undefined) return
+    const missed = this.#image.topics.get(change.topicId)?.missedMarkers
+    if (missed !== undefined && !appendMissedMarkers(this.#deps.ports.clock, partition, missed)) {
+      // The replica must not serve, because the producer's next marker would decide the open transaction.
+      this.#deps.onReplicaFailed(change)
+      return this.#stop(change, this.#image)
+    }
     if (partition.log.integrity.storedDamage !== undefined) void reportOwnLoss(this.#deps, partition)
     this.onBecomeLeader?.(partition)
   }
@@ -437,6 +452,9 @@ export class ReplicaManager {
       byIndex?.delete(change.partition)
       this.#hostedList = undefined
       if (byIndex?.size === 0) this.#hosted.delete(change.topicId)
+    }
+    if (isRetainedBy(image.deletedTopics.get(change.topicId), change.partition, this.#deps.brokerId)) {
+      return this.#guard(change, () => this.#deps.logs.closeDeleted(change))
     }
     // Internal topics are never deleted. If the deleted topic has the name of an internal topic, a client must have
     // created it, and the controller has now replaced it with the internal topic. Keep the records that the client

@@ -4,12 +4,15 @@ import { backoffMs, sleep } from '../../src/base/async.ts'
 import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
 import { groupByKey } from '../../src/base/maps.ts'
 import { NODE } from '../../src/base/principal.ts'
+import { UNDELETE_LEVEL } from '../../src/metadata/deleted-topics.ts'
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
+import { isMirrored } from '../../src/metadata/mirror.ts'
 import type { Random, Timers } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { AdminCalls } from '../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { MarkerQueue } from './marker-queue.ts'
+import { hasMissedMarkers, storeMissedMarkers, type MissedMarkerDependencies } from './missed-markers.ts'
 import type { TransactionPartitions } from './transaction-records.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 
@@ -29,11 +32,13 @@ export interface MarkerWriter {
   write(marker: TransactionMarker, partitions: TransactionPartitions, timers: Timers): Promise<void>
 }
 
-export interface MarkerWriterDependencies {
+export interface MarkerWriterDependencies extends MissedMarkerDependencies {
   readonly brokerCalls: BrokerCalls
   readonly calls: AdminCalls
   readonly image: () => MetadataImage
 }
+
+type AddressedMarker = TransactionMarker & TopicPartition & { readonly topicId?: string | undefined }
 
 const CALLER = { principal: NODE, timeoutMs: 5_000 }
 const RETRY_MS = 10
@@ -50,24 +55,23 @@ const NOT_NEEDED: ReadonlySet<number> = new Set([
 /** The errors of a partition that does not exist, or whose name now belongs to a mirrored topic. */
 const MAYBE_DELETED: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.POLICY_VIOLATION])
 
-export function createMarkerWriter(
-  { brokerCalls, calls, image }: MarkerWriterDependencies,
-  random: Random
-): MarkerWriter {
+export function createMarkerWriter(deps: MarkerWriterDependencies, random: Random): MarkerWriter {
+  const { brokerCalls, calls, image } = deps
   /**
    * Sends markers and resolves with one flag per marker, which is true if the marker must be retried. The leaders are
    * looked up again because they may have changed while the markers were queued.
    */
-  const send = async (markers: readonly (TransactionMarker & TopicPartition)[]) => {
+  const send = async (markers: readonly AddressedMarker[]) => {
     // The call is never split, because later parts would have to wait until the slowest partition has replicated.
     const responses = await brokerCalls.callLeaders(methods.replica.writeMarkers, markers, CALLER, Infinity)
     const codes = responses.map((response) => ('code' in response ? response.code : (response.status?.code ?? 0)))
-    const unknown = markers.filter((_marker, index) => MAYBE_DELETED.has(codes[index]!))
+    // A marker with a topic id is retried until the local metadata shows the deletion, so that it is stored first.
+    const unknown = markers.filter(({ topicId }, index) => topicId === undefined && MAYBE_DELETED.has(codes[index]!))
     const deleted = new Set(unknown.length === 0 ? [] : await findDeletedPartitions(unknown, calls))
     return codes.map((code, index) => code !== 0 && !NOT_NEEDED.has(code) && !deleted.has(markers[index]!))
   }
   /** One queue per broker id, so that an unresponsive broker does not delay the markers for other brokers. */
-  const queues = new Map<number, MarkerQueue<TransactionMarker & TopicPartition, boolean>>()
+  const queues = new Map<number, MarkerQueue<AddressedMarker, boolean>>()
   const queueOf = (leader: number) => {
     if (!queues.has(leader)) queues.set(leader, new MarkerQueue(send))
     return queues.get(leader)!
@@ -81,13 +85,18 @@ export function createMarkerWriter(
   /** Resolves with the partitions that still need the marker. */
   const writeOnce = async (
     marker: TransactionMarker,
-    pending: readonly TopicPartition[]
+    pending: readonly TopicPartition[],
+    known: MetadataImage
   ): Promise<readonly TopicPartition[]> => {
     const key = `${marker.producerId} ${marker.coordinatorEpoch}`
     while (attempts.has(key)) await attempts.get(key)
     const writes = Array.from(groupByLeader(image(), pending), async ([leader, topicPartitions]) => {
       const isNeeded = await queueOf(leader).write(
-        topicPartitions.map((topicPartition) => ({ ...topicPartition, ...marker }))
+        topicPartitions.map((topicPartition) => ({
+          topicId: topicIdIn(known, topicPartition),
+          ...topicPartition,
+          ...marker
+        }))
       )
       return topicPartitions.filter((_place, index) => isNeeded[index])
     })
@@ -103,7 +112,11 @@ export function createMarkerWriter(
         Array.from(ids, (partition) => ({ topic, partition }))
       )
       for (let attempt = 1; remaining.length > 0; attempt++) {
-        remaining = await writeOnce(marker, remaining)
+        const known = image()
+        const isStored = !hasMissedMarkers(known, marker, partitions)
+        if (isStored) remaining = await writeOnce(marker, remaining, known)
+        // The markers follow on a timer, which does not fire if the shard has stopped meanwhile.
+        else await storeMissedMarkers(deps, known, marker, partitions)
         if (remaining.length === 0) return
         await sleep(
           timers,
@@ -117,6 +130,13 @@ export function createMarkerWriter(
       }
     }
   }
+}
+
+/** The id keeps a marker from reaching a successor of the topic while the topic itself would miss it. */
+function topicIdIn(image: MetadataImage, { partition, topic: name }: TopicPartition): string | undefined {
+  const topic = topicByName(image, name)
+  const isWritable = topic?.partitions[partition] !== undefined && !isMirrored(topic)
+  return isWritable && image.featureLevel >= UNDELETE_LEVEL ? topic.id : undefined
 }
 
 /**

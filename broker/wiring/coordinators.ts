@@ -68,6 +68,8 @@ export function createCoordinators(
   const transactionShards = createTransactionRuntime(config, ports, {
     brokerCalls,
     calls: adminCalls,
+    brokerId,
+    link,
     image,
     producerIds
   })

@@ -8,6 +8,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import { createMissingRecordsReporter } from '../cluster/missing-records-reporter.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { RecompressBatch } from '../replica/produce/batch-recompression.ts'
+import { reportDiscardedReplicas } from '../replica/deleted-replicas.ts'
 import { FailedReplicas } from '../replica/recovery/failed-replicas.ts'
 import { IsrUpdates } from '../replica/replication/isr-updates.ts'
 import { MoveReports } from '../replica/status/move-reports.ts'
@@ -92,6 +93,7 @@ export function createReplication(
     replicas.scheduleIsrCheck()
   })
   metadata.subscribe((delta, previous, next) => replicas.apply(delta, previous, next))
+  reportDiscardedReplicas(logs.retained, membership)
   const moveReports = new MoveReports({
     clock,
     image,

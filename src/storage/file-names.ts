@@ -199,9 +199,9 @@ export function isLeftover(name: string): boolean {
 
 /**
  * Marks an unused partition directory. `delete` means that it is waiting to be deleted, and `stray` means that it does
- * not belong to a replica on this broker.
+ * not belong to a replica on this broker. `retained` means that its topic is deleted, but can be undeleted.
  */
-export type DirSuffix = 'delete' | 'stray'
+export type DirSuffix = 'delete' | 'stray' | 'retained'
 
 export interface PartitionDir {
   readonly topic: string
@@ -221,8 +221,22 @@ export function suffixedDirName(topic: string, partition: number, id: string, su
   return topic.slice(0, NAME_LENGTH_MAX - tail.length) + tail
 }
 
+export function retainedDirName({
+  partition,
+  topic,
+  topicId
+}: Omit<PartitionDir, 'suffix'> & { readonly topicId: string }): string {
+  return suffixedDirName(topic, partition, topicId, 'retained')
+}
+
+/** Returns the topic id in a name built by `retainedDirName`, or undefined for any other name. */
+export function retainedTopicId(name: string): string | undefined {
+  if (!name.endsWith('-retained') || parsePartitionDir(name) === undefined) return undefined
+  return name.slice(name.lastIndexOf('.') + 1, name.lastIndexOf('-'))
+}
+
 const PARTITION_DIR = /^([A-Za-z0-9._-]+)-(0|[1-9]\d{0,9})$/
-const SUFFIXED_DIR = /^(.+)\.[0-9a-f]{32}-(delete|stray)$/
+const SUFFIXED_DIR = /^(.+)\.[0-9a-f]{32}-(delete|stray|retained)$/
 
 /**
  * Parses the name of a partition directory. The topic name may contain dashes and dots. Returns undefined if `name` is

@@ -47,12 +47,12 @@ export class CommittedOffsets {
   }
 
   /** Returns the offsets, across all groups, that satisfy `matches`. */
-  find(matches: (committed: CommittedOffset) => boolean): readonly OffsetRecord[] {
+  find(matches: (committed: CommittedOffset, topic: string) => boolean): readonly OffsetRecord[] {
     const found: OffsetRecord[] = []
     for (const [group, topics] of this.#groups) {
       for (const [topic, partitions] of topics) {
         for (const [partition, value] of partitions) {
-          if (matches(value)) found.push({ kind: 'offset', group, topic, partition, value })
+          if (matches(value, topic)) found.push({ kind: 'offset', group, topic, partition, value })
         }
       }
     }

@@ -13,6 +13,7 @@ import { notConsumerGroup } from '../share/share-checks.ts'
 import type { ShareGroups } from '../share/share-groups.ts'
 import type { CommittedOffsets, StoredOffset } from './committed-offsets.ts'
 import type { CopiedGroup, CopiedTopic, CopyOutcome, CopyRound } from './copy-requests.ts'
+import type { DisplacedOffsets } from './displaced-offsets.ts'
 import type { OffsetRecord, PendingOffsets } from './pending-offsets.ts'
 
 export interface MirroredOffsetsDependencies {
@@ -21,6 +22,7 @@ export interface MirroredOffsetsDependencies {
   readonly shares: ShareGroups
   readonly offsets: CommittedOffsets
   readonly pending: PendingOffsets
+  readonly displaced: DisplacedOffsets
   checkMetadata(metadata: string): Fault | undefined
 }
 
@@ -45,7 +47,10 @@ export class MirroredOffsets {
     if (request.coordinatorEpoch !== context.leaderEpoch) {
       return err('NOT_COORDINATOR', `the coordinator epoch is ${context.leaderEpoch}, not ${request.coordinatorEpoch}`)
     }
-    const error = this.#enter(round) ?? request.topics.map((one) => this.#checkTopic(round, one)).find(Boolean)
+    const error =
+      this.#enter(round) ??
+      this.#deps.displaced.settle() ??
+      request.topics.map((one) => this.#checkTopic(round, one)).find(Boolean)
     if (error !== undefined) return errFrom(error)
     return request.isQueue ? shares.copy(request) : this.#copyOffsets(round, request)
   }

@@ -3,6 +3,7 @@
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
+import { isPurged } from '../../../src/metadata/deleted-topics.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { BATCH_HEADER_BYTES } from '../../../src/records/batch.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
@@ -92,9 +93,9 @@ export class ShareGroups {
     for (const group of this.#groups.values()) group.stop()
   }
 
-  /** The write may fail, so requests also ignore the states of topics that no longer exist. */
+  /** The states of a deleted topic stay until it is purged. Requests ignore them from the deletion on. */
   deleteStatesOfDeletedTopics(): void {
-    const isDeleted = (topicId: string) => !this.#context.image().topics.has(topicId)
+    const isDeleted = (topicId: string) => isPurged(this.#context.image(), topicId)
     const affected = [...this.#groups.values()].filter(
       (group) => hasAny(group.tombstones(isDeleted)) || hasAny(group.states.obsoletePages(isDeleted))
     )

@@ -7,7 +7,7 @@
 
 import type { Disk, Logger } from '../../../src/ports.ts'
 import { crc32c } from '../../../src/records/crc32c.ts'
-import { REPLICA_STATE_FILES } from '../../../src/storage/file-names.ts'
+import { REPLICA_STATE_FILES, retainedTopicId } from '../../../src/storage/file-names.ts'
 import {
   EMPTY_RECORD,
   encodeReplicaState,
@@ -72,6 +72,10 @@ export class Checkpoints {
     this.#staleFiles.add(REPLICA_STATE_FILES[0]!)
   }
 
+  get names(): Iterable<string> {
+    return this.#records.keys()
+  }
+
   /** Returns the most recent record of a log. A new log has none until it differs from an empty one. */
   get(name: string): ReplicaRecord | undefined {
     return this.#records.get(name)
@@ -80,7 +84,9 @@ export class Checkpoints {
   /** Sets the record that the next `write` saves. Passing undefined removes it. */
   set(name: string, record: ReplicaRecord | undefined): void {
     const before = this.#records.get(name)
-    if (record === undefined ? before === undefined : isUnchanged(before, record)) return
+    // A retained log needs a record even if it was empty at its last checkpoint.
+    const isRequired = before === undefined && retainedTopicId(name) !== undefined
+    if (record === undefined ? before === undefined : !isRequired && isUnchanged(before, record)) return
     this.#staleFiles.add(REPLICA_STATE_FILES[0]!)
     for (const [key, file] of OFFSET_FILES) {
       if ((before ?? EMPTY_RECORD)[key] !== record?.[key]) this.#staleFiles.add(file)

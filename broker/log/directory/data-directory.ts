@@ -47,7 +47,7 @@ export interface DataDirectory {
   readonly summaries: Map<string, LogSummary>
 }
 
-const LOST_RECORD: ReplicaRecord = {
+export const LOST_RECORD: ReplicaRecord = {
   ...EMPTY_RECORD,
   purgedOffset: UNKNOWN_PURGED_OFFSET,
   abortedChecksum: 0,

@@ -14,6 +14,7 @@ import { fault, type Fault } from '../../../src/base/error-code.ts'
 const MIB = 1024 * 1024
 const AUTO_DIVISOR = 20
 const AUTO_BYTES_MAX = 256 * MIB
+const DELETED_TOPICS_MARGIN_MAX = 2048 * MIB
 const RESERVE_BYTES_MAX = MIB
 /** An append that did not fit is forgotten after this many measurements, unless it is retried. */
 const REJECTION_MEASUREMENTS = 5
@@ -69,6 +70,11 @@ export class FreeSpace {
    */
   get hasSpaceForMoves(): boolean {
     return this.#freeBytes >= this.#moveLimitBytes
+  }
+  /** The threshold is higher still, so that the files of deleted topics are erased before they affect anything else. */
+  get hasSpaceForDeletedTopics(): boolean {
+    const margin = Math.min(this.#measured.totalBytes / AUTO_DIVISOR, DELETED_TOPICS_MARGIN_MAX)
+    return !this.isFull && this.#freeBytes >= this.#moveLimitBytes + margin
   }
   get #moveLimitBytes(): number {
     return this.#limitBytes + Math.min(this.#limitBytes, AUTO_BYTES_MAX)

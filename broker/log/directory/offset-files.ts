@@ -11,7 +11,8 @@ import {
   partitionDirName,
   PURGED_OFFSETS_FILE,
   RECOVERY_POINTS_FILE,
-  REPAIRED_OFFSETS_FILE
+  REPAIRED_OFFSETS_FILE,
+  retainedTopicId
 } from '../../../src/storage/file-names.ts'
 import { EMPTY_RECORD, type LogOffsets, type ReplicaRecord } from '../../../src/storage/replica-state.ts'
 import { readTextOrEmpty } from '../../../src/storage/unreadable-file.ts'
@@ -70,7 +71,7 @@ export function encodeOffsetFile(
 ): string {
   const entries: CheckpointEntry[] = []
   for (const [name, { [key]: offset }] of records) {
-    if (offset < 0) continue
+    if (offset < 0 || retainedTopicId(name) !== undefined) continue
     const dash = name.lastIndexOf('-')
     entries.push({ topic: name.slice(0, dash), partition: Number(name.slice(dash + 1)), offset })
   }

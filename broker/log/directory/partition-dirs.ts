@@ -167,9 +167,39 @@ export class PartitionDirs {
     this.#unsynced.delete(name)
   }
 
-  /** Returns the names of the partition directories, excluding those marked as deleted or stray. */
+  exists(name: string): Promise<boolean> {
+    return this.#deps.disk.exists(`${this.#deps.dir}/${name}`)
+  }
+
+  /** Unlike `claim`, this requires evidence of the owner. `storedOwner` is the topic id in the replica state. */
+  async isOwnedBy(name: string, topicId: string, storedOwner: string | undefined): Promise<boolean> {
+    const { dir, disk } = this.#deps
+    if (!this.#known.has(name) || (storedOwner ?? topicId) !== topicId || !(await this.exists(name))) return false
+    const found = decodePartitionMetadata(
+      (await readTextOrEmpty(disk, `${dir}/${name}/${PARTITION_METADATA_FILE}`)) ?? ''
+    )
+    return (storedOwner ?? found) !== undefined && findOtherOwner(topicId, storedOwner, found) === undefined
+  }
+
+  /** The new name is durable only after `sync`. */
+  async rename(from: string, to: string): Promise<void> {
+    const { dir, disk } = this.#deps
+    this.#known.add(to)
+    await disk.rename(`${dir}/${from}`, `${dir}/${to}`)
+    this.#known.delete(from)
+  }
+
+  sync(): Promise<void> {
+    return this.#sync.sync()
+  }
+
+  listAll(): Promise<readonly string[]> {
+    return this.#deps.disk.list(this.#deps.dir)
+  }
+
+  /** Returns the names of the partition directories that have no suffix. */
   async list(): Promise<readonly string[]> {
-    return (await this.#deps.disk.list(this.#deps.dir)).filter(isLogDir)
+    return (await this.listAll()).filter(isLogDir)
   }
 
   /**
@@ -220,7 +250,7 @@ export async function restoreOwner(
   await writeSmallFile(disk, path, encodePartitionMetadata(topicId))
 }
 
-/** Returns true for the name of a partition directory that is not marked as deleted or stray. */
+/** Returns true for the name of a partition directory that has no suffix. */
 export function isLogDir(name: string): boolean {
   const found = parsePartitionDir(name)
   return found !== undefined && found.suffix === undefined

@@ -5,6 +5,7 @@ import { assert } from '../../../src/base/assert.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { NODE, type Principal } from '../../../src/base/principal.ts'
 import { awaitParked } from '../../../src/base/timed-wait.ts'
+import type { MissedMarker } from '../../../src/metadata/records.ts'
 import type { Clock, Timers } from '../../../src/ports.ts'
 import { buildControlBatch } from '../../../src/records/builder.ts'
 import { NO_COORDINATOR_EPOCH } from '../../../src/records/record.ts'
@@ -18,6 +19,7 @@ export interface MarkerDependencies extends LookupDependencies {
 
 export interface TransactionMarkerRequest {
   readonly topic: string
+  readonly topicId?: string | undefined
   readonly partition: number
   readonly producerId: number
   readonly producerEpoch: number
@@ -61,32 +63,10 @@ function appendMarker(
 ): Promise<Fault | undefined> {
   const { leader, log } = partition
   assert(leader !== undefined, 'the lookup must return a leader replica')
-  const error = checkWritable(deps, partition) ?? checkMarker(partition, marker)
+  const error = checkWritable(deps, partition) ?? checkFencing(partition, marker) ?? checkReplication(partition)
   if (error !== undefined) return Promise.resolve(error)
-  if (!isWritten(partition, marker)) {
-    const { coordinatorEpoch, isCommitted, producerEpoch, producerId } = marker
-    const endBefore = log.logEndOffset
-    try {
-      const appended = leader.append(
-        buildControlBatch({
-          type: markerType(marker),
-          producerId,
-          producerEpoch,
-          // A lower value would mark the producer as a copied one.
-          coordinatorEpoch: Math.max(coordinatorEpoch, NO_COORDINATOR_EPOCH),
-          timestamp: deps.clock.wallMs()
-        })
-      )
-      if (!appended.ok) return Promise.resolve(appended.fault)
-    } finally {
-      // Notify the watchers even if `append` threw after writing the marker. A retry would find the marker in the log
-      // and never reach this code.
-      if (log.logEndOffset > endBefore) {
-        partition.admission.onMarkerAppended(marker, marker.raisesEpoch)
-        partition.watchers.markerAppended(producerId, isCommitted)
-      }
-    }
-  }
+  const failure = isWritten(partition, marker) ? undefined : appendControlBatch(deps.clock, partition, marker)
+  if (failure !== undefined) return Promise.resolve(failure)
   return awaitParked(deps.timers, timeoutMs, (wake) => leader.awaitHighWatermark(log.logEndOffset, wake), {
     woken: (code) =>
       code === 0 ? undefined : leadershipFault(deps.image(), partition.topicId, { ...marker, leaderEpoch: -1 }, code),
@@ -96,11 +76,56 @@ function appendMarker(
   })
 }
 
+function appendControlBatch(clock: Clock, partition: Partition, marker: TransactionMarkerRequest): Fault | undefined {
+  const { leader, log } = partition
+  const { coordinatorEpoch, isCommitted, producerEpoch, producerId } = marker
+  const endBefore = log.logEndOffset
+  try {
+    const appended = leader!.append(
+      buildControlBatch({
+        type: markerType(marker),
+        producerId,
+        producerEpoch,
+        // A lower value would mark the producer as a copied one.
+        coordinatorEpoch: Math.max(coordinatorEpoch, NO_COORDINATOR_EPOCH),
+        timestamp: clock.wallMs()
+      })
+    )
+    return appended.ok ? undefined : appended.fault
+  } finally {
+    // Notify the watchers even if `append` threw after writing the marker. A retry would find the marker in the log
+    // and never reach this code.
+    if (log.logEndOffset > endBefore) {
+      partition.admission.onMarkerAppended(marker, marker.raisesEpoch)
+      partition.watchers.markerAppended(producerId, isCommitted)
+    }
+  }
+}
+
+/**
+ * Completes the transactions that ended while the topic was deleted. Every new leader calls this before it serves a
+ * request, because the markers of its predecessor may not have been replicated. Returns false if an append fails.
+ */
+export function appendMissedMarkers(clock: Clock, partition: Partition, markers: readonly MissedMarker[]): boolean {
+  const { index, leader, log, topic } = partition
+  if (leader!.copies?.isMirrored === true) return true
+  return markers.every((missed) => {
+    const firstOffset = log.producers.transactions.firstOffsetOf(missed.producerId)
+    if (firstOffset === undefined || !missed.partitions.includes(index)) return true
+    const producerEpoch = log.producers.find(missed.producerId)?.epoch ?? missed.producerEpoch
+    const marker = { ...missed, topic, partition: index, raisesEpoch: producerEpoch < missed.producerEpoch }
+    const firstEpoch = log.epochs.epochAt(Math.max(firstOffset, log.logStartOffset))
+    const beganBefore = marker.raisesEpoch || (firstEpoch >= 0 && firstEpoch <= missed.leaderEpoch)
+    if (!beganBefore || checkFencing(partition, marker) !== undefined) return true
+    return appendControlBatch(clock, partition, marker) === undefined
+  })
+}
+
 function isWritten({ log }: Partition, { producerEpoch, producerId, raisesEpoch }: TransactionMarkerRequest): boolean {
   return raisesEpoch && log.producers.find(producerId)?.epoch === producerEpoch
 }
 
-function checkMarker({ index, leader, log, topic }: Partition, marker: TransactionMarkerRequest): Fault | undefined {
+function checkFencing({ index, log, topic }: Partition, marker: TransactionMarkerRequest): Fault | undefined {
   const producer = log.producers.find(marker.producerId)
   if (producer !== undefined && marker.producerEpoch < producer.epoch) {
     return fault(
@@ -116,6 +141,10 @@ function checkMarker({ index, leader, log, topic }: Partition, marker: Transacti
         `${producer.coordinatorEpoch} in ${topic}-${index}`
     )
   }
+  return undefined
+}
+
+function checkReplication({ index, leader, topic }: Partition): Fault | undefined {
   if (leader!.hasMinIsr && leader!.canPark) return undefined
   const reason = leader!.hasMinIsr
     ? leader!.describeParkedLimit()

@@ -67,12 +67,12 @@ export function partitionDirs(dir: string): readonly string[] {
     if (entries.some((entry) => entry.isFile() && isLog(entry.name))) found.push(at)
     if (entries.some(({ name }) => REPLICA_STATE_FILES.includes(name))) {
       for (const [name, { logStartOffset = 0, recoveryPoint = 0 }] of readStoredState(at).records) {
-        if (recoveryPoint > logStartOffset) found.push(join(at, name))
+        if (recoveryPoint > logStartOffset && parsePartitionDir(name)?.suffix === undefined) found.push(join(at, name))
       }
     }
     for (const entry of entries) {
       if (!isScannedDir(entry) || parseEntryName(entry.name) !== undefined) continue
-      if (parsePartitionDir(entry.name)?.suffix !== 'delete') walk(join(at, entry.name))
+      if (!['delete', 'retained'].includes(parsePartitionDir(entry.name)?.suffix ?? '')) walk(join(at, entry.name))
     }
   }
   walk(dir)

@@ -57,6 +57,7 @@ import type { DeleteAclsResponse as _weir_v1_DeleteAclsResponse, DeleteAclsRespo
 import type { DeleteTopicsRequest as _weir_v1_DeleteTopicsRequest, DeleteTopicsRequest__Output as _weir_v1_DeleteTopicsRequest__Output } from './weir/v1/DeleteTopicsRequest.ts';
 import type { DeleteTopicsResponse as _weir_v1_DeleteTopicsResponse, DeleteTopicsResponse__Output as _weir_v1_DeleteTopicsResponse__Output } from './weir/v1/DeleteTopicsResponse.ts';
 import type { DeletedAcls as _weir_v1_DeletedAcls, DeletedAcls__Output as _weir_v1_DeletedAcls__Output } from './weir/v1/DeletedAcls.ts';
+import type { DeletedTopicListing as _weir_v1_DeletedTopicListing, DeletedTopicListing__Output as _weir_v1_DeletedTopicListing__Output } from './weir/v1/DeletedTopicListing.ts';
 import type { DescribeAclsRequest as _weir_v1_DescribeAclsRequest, DescribeAclsRequest__Output as _weir_v1_DescribeAclsRequest__Output } from './weir/v1/DescribeAclsRequest.ts';
 import type { DescribeAclsResponse as _weir_v1_DescribeAclsResponse, DescribeAclsResponse__Output as _weir_v1_DescribeAclsResponse__Output } from './weir/v1/DescribeAclsResponse.ts';
 import type { DescribeClusterRequest as _weir_v1_DescribeClusterRequest, DescribeClusterRequest__Output as _weir_v1_DescribeClusterRequest__Output } from './weir/v1/DescribeClusterRequest.ts';
@@ -113,6 +114,8 @@ import type { LeaderlessPartition as _weir_v1_LeaderlessPartition, LeaderlessPar
 import type { ListConfigResourcesRequest as _weir_v1_ListConfigResourcesRequest, ListConfigResourcesRequest__Output as _weir_v1_ListConfigResourcesRequest__Output } from './weir/v1/ListConfigResourcesRequest.ts';
 import type { ListConfigResourcesResponse as _weir_v1_ListConfigResourcesResponse, ListConfigResourcesResponse__Output as _weir_v1_ListConfigResourcesResponse__Output } from './weir/v1/ListConfigResourcesResponse.ts';
 import type { ListDataLossesRequest as _weir_v1_ListDataLossesRequest, ListDataLossesRequest__Output as _weir_v1_ListDataLossesRequest__Output } from './weir/v1/ListDataLossesRequest.ts';
+import type { ListDeletedTopicsRequest as _weir_v1_ListDeletedTopicsRequest, ListDeletedTopicsRequest__Output as _weir_v1_ListDeletedTopicsRequest__Output } from './weir/v1/ListDeletedTopicsRequest.ts';
+import type { ListDeletedTopicsResponse as _weir_v1_ListDeletedTopicsResponse, ListDeletedTopicsResponse__Output as _weir_v1_ListDeletedTopicsResponse__Output } from './weir/v1/ListDeletedTopicsResponse.ts';
 import type { ListHistoryRequest as _weir_v1_ListHistoryRequest, ListHistoryRequest__Output as _weir_v1_ListHistoryRequest__Output } from './weir/v1/ListHistoryRequest.ts';
 import type { ListHistoryResponse as _weir_v1_ListHistoryResponse, ListHistoryResponse__Output as _weir_v1_ListHistoryResponse__Output } from './weir/v1/ListHistoryResponse.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from './weir/v1/ListMovesRequest.ts';
@@ -152,6 +155,8 @@ import type { ProducePartition as _weir_v1_ProducePartition, ProducePartition__O
 import type { ProduceRequest as _weir_v1_ProduceRequest, ProduceRequest__Output as _weir_v1_ProduceRequest__Output } from './weir/v1/ProduceRequest.ts';
 import type { ProduceResponse as _weir_v1_ProduceResponse, ProduceResponse__Output as _weir_v1_ProduceResponse__Output } from './weir/v1/ProduceResponse.ts';
 import type { ProduceResult as _weir_v1_ProduceResult, ProduceResult__Output as _weir_v1_ProduceResult__Output } from './weir/v1/ProduceResult.ts';
+import type { PurgeDeletedTopicRequest as _weir_v1_PurgeDeletedTopicRequest, PurgeDeletedTopicRequest__Output as _weir_v1_PurgeDeletedTopicRequest__Output } from './weir/v1/PurgeDeletedTopicRequest.ts';
+import type { PurgeDeletedTopicResponse as _weir_v1_PurgeDeletedTopicResponse, PurgeDeletedTopicResponse__Output as _weir_v1_PurgeDeletedTopicResponse__Output } from './weir/v1/PurgeDeletedTopicResponse.ts';
 import type { QuorumVoter as _weir_v1_QuorumVoter, QuorumVoter__Output as _weir_v1_QuorumVoter__Output } from './weir/v1/QuorumVoter.ts';
 import type { Quota as _weir_v1_Quota, Quota__Output as _weir_v1_Quota__Output } from './weir/v1/Quota.ts';
 import type { QuotaAlteration as _weir_v1_QuotaAlteration, QuotaAlteration__Output as _weir_v1_QuotaAlteration__Output } from './weir/v1/QuotaAlteration.ts';
@@ -183,6 +188,8 @@ import type { TransferLeadershipRequest as _weir_v1_TransferLeadershipRequest, T
 import type { TransferLeadershipResponse as _weir_v1_TransferLeadershipResponse, TransferLeadershipResponse__Output as _weir_v1_TransferLeadershipResponse__Output } from './weir/v1/TransferLeadershipResponse.ts';
 import type { TrimPartitionRequest as _weir_v1_TrimPartitionRequest, TrimPartitionRequest__Output as _weir_v1_TrimPartitionRequest__Output } from './weir/v1/TrimPartitionRequest.ts';
 import type { TrimPartitionResponse as _weir_v1_TrimPartitionResponse, TrimPartitionResponse__Output as _weir_v1_TrimPartitionResponse__Output } from './weir/v1/TrimPartitionResponse.ts';
+import type { UndeleteTopicRequest as _weir_v1_UndeleteTopicRequest, UndeleteTopicRequest__Output as _weir_v1_UndeleteTopicRequest__Output } from './weir/v1/UndeleteTopicRequest.ts';
+import type { UndeleteTopicResponse as _weir_v1_UndeleteTopicResponse, UndeleteTopicResponse__Output as _weir_v1_UndeleteTopicResponse__Output } from './weir/v1/UndeleteTopicResponse.ts';
 import type { UnregisterBrokerRequest as _weir_v1_UnregisterBrokerRequest, UnregisterBrokerRequest__Output as _weir_v1_UnregisterBrokerRequest__Output } from './weir/v1/UnregisterBrokerRequest.ts';
 import type { UnregisterBrokerResponse as _weir_v1_UnregisterBrokerResponse, UnregisterBrokerResponse__Output as _weir_v1_UnregisterBrokerResponse__Output } from './weir/v1/UnregisterBrokerResponse.ts';
 import type { User as _weir_v1_User, User__Output as _weir_v1_User__Output } from './weir/v1/User.ts';
@@ -255,6 +262,7 @@ export interface ProtoGrpcType {
       DeleteTopicsRequest: MessageTypeDefinition<_weir_v1_DeleteTopicsRequest, _weir_v1_DeleteTopicsRequest__Output>
       DeleteTopicsResponse: MessageTypeDefinition<_weir_v1_DeleteTopicsResponse, _weir_v1_DeleteTopicsResponse__Output>
       DeletedAcls: MessageTypeDefinition<_weir_v1_DeletedAcls, _weir_v1_DeletedAcls__Output>
+      DeletedTopicListing: MessageTypeDefinition<_weir_v1_DeletedTopicListing, _weir_v1_DeletedTopicListing__Output>
       DescribeAclsRequest: MessageTypeDefinition<_weir_v1_DescribeAclsRequest, _weir_v1_DescribeAclsRequest__Output>
       DescribeAclsResponse: MessageTypeDefinition<_weir_v1_DescribeAclsResponse, _weir_v1_DescribeAclsResponse__Output>
       DescribeClusterRequest: MessageTypeDefinition<_weir_v1_DescribeClusterRequest, _weir_v1_DescribeClusterRequest__Output>
@@ -313,6 +321,8 @@ export interface ProtoGrpcType {
       ListConfigResourcesRequest: MessageTypeDefinition<_weir_v1_ListConfigResourcesRequest, _weir_v1_ListConfigResourcesRequest__Output>
       ListConfigResourcesResponse: MessageTypeDefinition<_weir_v1_ListConfigResourcesResponse, _weir_v1_ListConfigResourcesResponse__Output>
       ListDataLossesRequest: MessageTypeDefinition<_weir_v1_ListDataLossesRequest, _weir_v1_ListDataLossesRequest__Output>
+      ListDeletedTopicsRequest: MessageTypeDefinition<_weir_v1_ListDeletedTopicsRequest, _weir_v1_ListDeletedTopicsRequest__Output>
+      ListDeletedTopicsResponse: MessageTypeDefinition<_weir_v1_ListDeletedTopicsResponse, _weir_v1_ListDeletedTopicsResponse__Output>
       ListHistoryRequest: MessageTypeDefinition<_weir_v1_ListHistoryRequest, _weir_v1_ListHistoryRequest__Output>
       ListHistoryResponse: MessageTypeDefinition<_weir_v1_ListHistoryResponse, _weir_v1_ListHistoryResponse__Output>
       ListMovesRequest: MessageTypeDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesRequest__Output>
@@ -352,6 +362,8 @@ export interface ProtoGrpcType {
       ProduceRequest: MessageTypeDefinition<_weir_v1_ProduceRequest, _weir_v1_ProduceRequest__Output>
       ProduceResponse: MessageTypeDefinition<_weir_v1_ProduceResponse, _weir_v1_ProduceResponse__Output>
       ProduceResult: MessageTypeDefinition<_weir_v1_ProduceResult, _weir_v1_ProduceResult__Output>
+      PurgeDeletedTopicRequest: MessageTypeDefinition<_weir_v1_PurgeDeletedTopicRequest, _weir_v1_PurgeDeletedTopicRequest__Output>
+      PurgeDeletedTopicResponse: MessageTypeDefinition<_weir_v1_PurgeDeletedTopicResponse, _weir_v1_PurgeDeletedTopicResponse__Output>
       QuorumVoter: MessageTypeDefinition<_weir_v1_QuorumVoter, _weir_v1_QuorumVoter__Output>
       Quota: MessageTypeDefinition<_weir_v1_Quota, _weir_v1_Quota__Output>
       QuotaAlteration: MessageTypeDefinition<_weir_v1_QuotaAlteration, _weir_v1_QuotaAlteration__Output>
@@ -383,6 +395,8 @@ export interface ProtoGrpcType {
       TransferLeadershipResponse: MessageTypeDefinition<_weir_v1_TransferLeadershipResponse, _weir_v1_TransferLeadershipResponse__Output>
       TrimPartitionRequest: MessageTypeDefinition<_weir_v1_TrimPartitionRequest, _weir_v1_TrimPartitionRequest__Output>
       TrimPartitionResponse: MessageTypeDefinition<_weir_v1_TrimPartitionResponse, _weir_v1_TrimPartitionResponse__Output>
+      UndeleteTopicRequest: MessageTypeDefinition<_weir_v1_UndeleteTopicRequest, _weir_v1_UndeleteTopicRequest__Output>
+      UndeleteTopicResponse: MessageTypeDefinition<_weir_v1_UndeleteTopicResponse, _weir_v1_UndeleteTopicResponse__Output>
       UnregisterBrokerRequest: MessageTypeDefinition<_weir_v1_UnregisterBrokerRequest, _weir_v1_UnregisterBrokerRequest__Output>
       UnregisterBrokerResponse: MessageTypeDefinition<_weir_v1_UnregisterBrokerResponse, _weir_v1_UnregisterBrokerResponse__Output>
       User: MessageTypeDefinition<_weir_v1_User, _weir_v1_User__Output>

@@ -77,6 +77,7 @@ import type { DeleteAclsResponse as _weir_v1_DeleteAclsResponse, DeleteAclsRespo
 import type { DeleteTopicsRequest as _weir_v1_DeleteTopicsRequest, DeleteTopicsRequest__Output as _weir_v1_DeleteTopicsRequest__Output } from './weir/v1/DeleteTopicsRequest.ts';
 import type { DeleteTopicsResponse as _weir_v1_DeleteTopicsResponse, DeleteTopicsResponse__Output as _weir_v1_DeleteTopicsResponse__Output } from './weir/v1/DeleteTopicsResponse.ts';
 import type { DeletedAcls as _weir_v1_DeletedAcls, DeletedAcls__Output as _weir_v1_DeletedAcls__Output } from './weir/v1/DeletedAcls.ts';
+import type { DeletedTopicListing as _weir_v1_DeletedTopicListing, DeletedTopicListing__Output as _weir_v1_DeletedTopicListing__Output } from './weir/v1/DeletedTopicListing.ts';
 import type { DescribeAclsRequest as _weir_v1_DescribeAclsRequest, DescribeAclsRequest__Output as _weir_v1_DescribeAclsRequest__Output } from './weir/v1/DescribeAclsRequest.ts';
 import type { DescribeAclsResponse as _weir_v1_DescribeAclsResponse, DescribeAclsResponse__Output as _weir_v1_DescribeAclsResponse__Output } from './weir/v1/DescribeAclsResponse.ts';
 import type { DescribeClusterRequest as _weir_v1_DescribeClusterRequest, DescribeClusterRequest__Output as _weir_v1_DescribeClusterRequest__Output } from './weir/v1/DescribeClusterRequest.ts';
@@ -101,6 +102,9 @@ import type { DescribeStaticConfigRequest as _weir_v1_DescribeStaticConfigReques
 import type { DescribeStaticConfigResponse as _weir_v1_DescribeStaticConfigResponse, DescribeStaticConfigResponse__Output as _weir_v1_DescribeStaticConfigResponse__Output } from './weir/v1/DescribeStaticConfigResponse.ts';
 import type { DescribeTopicsRequest as _weir_v1_DescribeTopicsRequest, DescribeTopicsRequest__Output as _weir_v1_DescribeTopicsRequest__Output } from './weir/v1/DescribeTopicsRequest.ts';
 import type { DescribeTopicsResponse as _weir_v1_DescribeTopicsResponse, DescribeTopicsResponse__Output as _weir_v1_DescribeTopicsResponse__Output } from './weir/v1/DescribeTopicsResponse.ts';
+import type { DiscardDeletedTopicsRequest as _weir_v1_DiscardDeletedTopicsRequest, DiscardDeletedTopicsRequest__Output as _weir_v1_DiscardDeletedTopicsRequest__Output } from './weir/v1/DiscardDeletedTopicsRequest.ts';
+import type { DiscardDeletedTopicsResponse as _weir_v1_DiscardDeletedTopicsResponse, DiscardDeletedTopicsResponse__Output as _weir_v1_DiscardDeletedTopicsResponse__Output } from './weir/v1/DiscardDeletedTopicsResponse.ts';
+import type { DiscardedTopic as _weir_v1_DiscardedTopic, DiscardedTopic__Output as _weir_v1_DiscardedTopic__Output } from './weir/v1/DiscardedTopic.ts';
 import type { DrainBrokerRequest as _weir_v1_DrainBrokerRequest, DrainBrokerRequest__Output as _weir_v1_DrainBrokerRequest__Output } from './weir/v1/DrainBrokerRequest.ts';
 import type { DrainBrokerResponse as _weir_v1_DrainBrokerResponse, DrainBrokerResponse__Output as _weir_v1_DrainBrokerResponse__Output } from './weir/v1/DrainBrokerResponse.ts';
 import type { ElectLeadersRequest as _weir_v1_ElectLeadersRequest, ElectLeadersRequest__Output as _weir_v1_ElectLeadersRequest__Output } from './weir/v1/ElectLeadersRequest.ts';
@@ -140,6 +144,8 @@ import type { LeaderlessPartition as _weir_v1_LeaderlessPartition, LeaderlessPar
 import type { ListConfigResourcesRequest as _weir_v1_ListConfigResourcesRequest, ListConfigResourcesRequest__Output as _weir_v1_ListConfigResourcesRequest__Output } from './weir/v1/ListConfigResourcesRequest.ts';
 import type { ListConfigResourcesResponse as _weir_v1_ListConfigResourcesResponse, ListConfigResourcesResponse__Output as _weir_v1_ListConfigResourcesResponse__Output } from './weir/v1/ListConfigResourcesResponse.ts';
 import type { ListDataLossesRequest as _weir_v1_ListDataLossesRequest, ListDataLossesRequest__Output as _weir_v1_ListDataLossesRequest__Output } from './weir/v1/ListDataLossesRequest.ts';
+import type { ListDeletedTopicsRequest as _weir_v1_ListDeletedTopicsRequest, ListDeletedTopicsRequest__Output as _weir_v1_ListDeletedTopicsRequest__Output } from './weir/v1/ListDeletedTopicsRequest.ts';
+import type { ListDeletedTopicsResponse as _weir_v1_ListDeletedTopicsResponse, ListDeletedTopicsResponse__Output as _weir_v1_ListDeletedTopicsResponse__Output } from './weir/v1/ListDeletedTopicsResponse.ts';
 import type { ListHistoryRequest as _weir_v1_ListHistoryRequest, ListHistoryRequest__Output as _weir_v1_ListHistoryRequest__Output } from './weir/v1/ListHistoryRequest.ts';
 import type { ListHistoryResponse as _weir_v1_ListHistoryResponse, ListHistoryResponse__Output as _weir_v1_ListHistoryResponse__Output } from './weir/v1/ListHistoryResponse.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from './weir/v1/ListMovesRequest.ts';
@@ -191,6 +197,8 @@ import type { ProduceRequest as _weir_v1_ProduceRequest, ProduceRequest__Output 
 import type { ProduceResponse as _weir_v1_ProduceResponse, ProduceResponse__Output as _weir_v1_ProduceResponse__Output } from './weir/v1/ProduceResponse.ts';
 import type { ProduceResult as _weir_v1_ProduceResult, ProduceResult__Output as _weir_v1_ProduceResult__Output } from './weir/v1/ProduceResult.ts';
 import type { PromoteTopicsChange as _weir_v1_PromoteTopicsChange, PromoteTopicsChange__Output as _weir_v1_PromoteTopicsChange__Output } from './weir/v1/PromoteTopicsChange.ts';
+import type { PurgeDeletedTopicRequest as _weir_v1_PurgeDeletedTopicRequest, PurgeDeletedTopicRequest__Output as _weir_v1_PurgeDeletedTopicRequest__Output } from './weir/v1/PurgeDeletedTopicRequest.ts';
+import type { PurgeDeletedTopicResponse as _weir_v1_PurgeDeletedTopicResponse, PurgeDeletedTopicResponse__Output as _weir_v1_PurgeDeletedTopicResponse__Output } from './weir/v1/PurgeDeletedTopicResponse.ts';
 import type { QuorumVoter as _weir_v1_QuorumVoter, QuorumVoter__Output as _weir_v1_QuorumVoter__Output } from './weir/v1/QuorumVoter.ts';
 import type { Quota as _weir_v1_Quota, Quota__Output as _weir_v1_Quota__Output } from './weir/v1/Quota.ts';
 import type { QuotaAlteration as _weir_v1_QuotaAlteration, QuotaAlteration__Output as _weir_v1_QuotaAlteration__Output } from './weir/v1/QuotaAlteration.ts';
@@ -231,6 +239,8 @@ import type { StartArchiveResponse as _weir_v1_StartArchiveResponse, StartArchiv
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from './weir/v1/Status.ts';
 import type { StopReason as _weir_v1_StopReason, StopReason__Output as _weir_v1_StopReason__Output } from './weir/v1/StopReason.ts';
 import type { StopTopicsChange as _weir_v1_StopTopicsChange, StopTopicsChange__Output as _weir_v1_StopTopicsChange__Output } from './weir/v1/StopTopicsChange.ts';
+import type { StoreMissedMarkerRequest as _weir_v1_StoreMissedMarkerRequest, StoreMissedMarkerRequest__Output as _weir_v1_StoreMissedMarkerRequest__Output } from './weir/v1/StoreMissedMarkerRequest.ts';
+import type { StoreMissedMarkerResponse as _weir_v1_StoreMissedMarkerResponse, StoreMissedMarkerResponse__Output as _weir_v1_StoreMissedMarkerResponse__Output } from './weir/v1/StoreMissedMarkerResponse.ts';
 import type { StoredMirrorConnection as _weir_v1_StoredMirrorConnection, StoredMirrorConnection__Output as _weir_v1_StoredMirrorConnection__Output } from './weir/v1/StoredMirrorConnection.ts';
 import type { StoredMirrorSecrets as _weir_v1_StoredMirrorSecrets, StoredMirrorSecrets__Output as _weir_v1_StoredMirrorSecrets__Output } from './weir/v1/StoredMirrorSecrets.ts';
 import type { StoredMirrorSettings as _weir_v1_StoredMirrorSettings, StoredMirrorSettings__Output as _weir_v1_StoredMirrorSettings__Output } from './weir/v1/StoredMirrorSettings.ts';
@@ -252,6 +262,8 @@ import type { TransferLeadershipRequest as _weir_v1_TransferLeadershipRequest, T
 import type { TransferLeadershipResponse as _weir_v1_TransferLeadershipResponse, TransferLeadershipResponse__Output as _weir_v1_TransferLeadershipResponse__Output } from './weir/v1/TransferLeadershipResponse.ts';
 import type { TrimPartitionRequest as _weir_v1_TrimPartitionRequest, TrimPartitionRequest__Output as _weir_v1_TrimPartitionRequest__Output } from './weir/v1/TrimPartitionRequest.ts';
 import type { TrimPartitionResponse as _weir_v1_TrimPartitionResponse, TrimPartitionResponse__Output as _weir_v1_TrimPartitionResponse__Output } from './weir/v1/TrimPartitionResponse.ts';
+import type { UndeleteTopicRequest as _weir_v1_UndeleteTopicRequest, UndeleteTopicRequest__Output as _weir_v1_UndeleteTopicRequest__Output } from './weir/v1/UndeleteTopicRequest.ts';
+import type { UndeleteTopicResponse as _weir_v1_UndeleteTopicResponse, UndeleteTopicResponse__Output as _weir_v1_UndeleteTopicResponse__Output } from './weir/v1/UndeleteTopicResponse.ts';
 import type { UnregisterBrokerRequest as _weir_v1_UnregisterBrokerRequest, UnregisterBrokerRequest__Output as _weir_v1_UnregisterBrokerRequest__Output } from './weir/v1/UnregisterBrokerRequest.ts';
 import type { UnregisterBrokerResponse as _weir_v1_UnregisterBrokerResponse, UnregisterBrokerResponse__Output as _weir_v1_UnregisterBrokerResponse__Output } from './weir/v1/UnregisterBrokerResponse.ts';
 import type { UpdateMirrorChange as _weir_v1_UpdateMirrorChange, UpdateMirrorChange__Output as _weir_v1_UpdateMirrorChange__Output } from './weir/v1/UpdateMirrorChange.ts';
@@ -348,6 +360,7 @@ export interface ProtoGrpcType {
       DeleteTopicsRequest: MessageTypeDefinition<_weir_v1_DeleteTopicsRequest, _weir_v1_DeleteTopicsRequest__Output>
       DeleteTopicsResponse: MessageTypeDefinition<_weir_v1_DeleteTopicsResponse, _weir_v1_DeleteTopicsResponse__Output>
       DeletedAcls: MessageTypeDefinition<_weir_v1_DeletedAcls, _weir_v1_DeletedAcls__Output>
+      DeletedTopicListing: MessageTypeDefinition<_weir_v1_DeletedTopicListing, _weir_v1_DeletedTopicListing__Output>
       DescribeAclsRequest: MessageTypeDefinition<_weir_v1_DescribeAclsRequest, _weir_v1_DescribeAclsRequest__Output>
       DescribeAclsResponse: MessageTypeDefinition<_weir_v1_DescribeAclsResponse, _weir_v1_DescribeAclsResponse__Output>
       DescribeClusterRequest: MessageTypeDefinition<_weir_v1_DescribeClusterRequest, _weir_v1_DescribeClusterRequest__Output>
@@ -372,6 +385,9 @@ export interface ProtoGrpcType {
       DescribeStaticConfigResponse: MessageTypeDefinition<_weir_v1_DescribeStaticConfigResponse, _weir_v1_DescribeStaticConfigResponse__Output>
       DescribeTopicsRequest: MessageTypeDefinition<_weir_v1_DescribeTopicsRequest, _weir_v1_DescribeTopicsRequest__Output>
       DescribeTopicsResponse: MessageTypeDefinition<_weir_v1_DescribeTopicsResponse, _weir_v1_DescribeTopicsResponse__Output>
+      DiscardDeletedTopicsRequest: MessageTypeDefinition<_weir_v1_DiscardDeletedTopicsRequest, _weir_v1_DiscardDeletedTopicsRequest__Output>
+      DiscardDeletedTopicsResponse: MessageTypeDefinition<_weir_v1_DiscardDeletedTopicsResponse, _weir_v1_DiscardDeletedTopicsResponse__Output>
+      DiscardedTopic: MessageTypeDefinition<_weir_v1_DiscardedTopic, _weir_v1_DiscardedTopic__Output>
       DrainBrokerRequest: MessageTypeDefinition<_weir_v1_DrainBrokerRequest, _weir_v1_DrainBrokerRequest__Output>
       DrainBrokerResponse: MessageTypeDefinition<_weir_v1_DrainBrokerResponse, _weir_v1_DrainBrokerResponse__Output>
       ElectLeadersRequest: MessageTypeDefinition<_weir_v1_ElectLeadersRequest, _weir_v1_ElectLeadersRequest__Output>
@@ -413,6 +429,8 @@ export interface ProtoGrpcType {
       ListConfigResourcesRequest: MessageTypeDefinition<_weir_v1_ListConfigResourcesRequest, _weir_v1_ListConfigResourcesRequest__Output>
       ListConfigResourcesResponse: MessageTypeDefinition<_weir_v1_ListConfigResourcesResponse, _weir_v1_ListConfigResourcesResponse__Output>
       ListDataLossesRequest: MessageTypeDefinition<_weir_v1_ListDataLossesRequest, _weir_v1_ListDataLossesRequest__Output>
+      ListDeletedTopicsRequest: MessageTypeDefinition<_weir_v1_ListDeletedTopicsRequest, _weir_v1_ListDeletedTopicsRequest__Output>
+      ListDeletedTopicsResponse: MessageTypeDefinition<_weir_v1_ListDeletedTopicsResponse, _weir_v1_ListDeletedTopicsResponse__Output>
       ListHistoryRequest: MessageTypeDefinition<_weir_v1_ListHistoryRequest, _weir_v1_ListHistoryRequest__Output>
       ListHistoryResponse: MessageTypeDefinition<_weir_v1_ListHistoryResponse, _weir_v1_ListHistoryResponse__Output>
       ListMovesRequest: MessageTypeDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesRequest__Output>
@@ -464,6 +482,8 @@ export interface ProtoGrpcType {
       ProduceResponse: MessageTypeDefinition<_weir_v1_ProduceResponse, _weir_v1_ProduceResponse__Output>
       ProduceResult: MessageTypeDefinition<_weir_v1_ProduceResult, _weir_v1_ProduceResult__Output>
       PromoteTopicsChange: MessageTypeDefinition<_weir_v1_PromoteTopicsChange, _weir_v1_PromoteTopicsChange__Output>
+      PurgeDeletedTopicRequest: MessageTypeDefinition<_weir_v1_PurgeDeletedTopicRequest, _weir_v1_PurgeDeletedTopicRequest__Output>
+      PurgeDeletedTopicResponse: MessageTypeDefinition<_weir_v1_PurgeDeletedTopicResponse, _weir_v1_PurgeDeletedTopicResponse__Output>
       QuorumVoter: MessageTypeDefinition<_weir_v1_QuorumVoter, _weir_v1_QuorumVoter__Output>
       Quota: MessageTypeDefinition<_weir_v1_Quota, _weir_v1_Quota__Output>
       QuotaAlteration: MessageTypeDefinition<_weir_v1_QuotaAlteration, _weir_v1_QuotaAlteration__Output>
@@ -504,6 +524,8 @@ export interface ProtoGrpcType {
       Status: MessageTypeDefinition<_weir_v1_Status, _weir_v1_Status__Output>
       StopReason: MessageTypeDefinition<_weir_v1_StopReason, _weir_v1_StopReason__Output>
       StopTopicsChange: MessageTypeDefinition<_weir_v1_StopTopicsChange, _weir_v1_StopTopicsChange__Output>
+      StoreMissedMarkerRequest: MessageTypeDefinition<_weir_v1_StoreMissedMarkerRequest, _weir_v1_StoreMissedMarkerRequest__Output>
+      StoreMissedMarkerResponse: MessageTypeDefinition<_weir_v1_StoreMissedMarkerResponse, _weir_v1_StoreMissedMarkerResponse__Output>
       StoredMirrorConnection: MessageTypeDefinition<_weir_v1_StoredMirrorConnection, _weir_v1_StoredMirrorConnection__Output>
       StoredMirrorSecrets: MessageTypeDefinition<_weir_v1_StoredMirrorSecrets, _weir_v1_StoredMirrorSecrets__Output>
       StoredMirrorSettings: MessageTypeDefinition<_weir_v1_StoredMirrorSettings, _weir_v1_StoredMirrorSettings__Output>
@@ -525,6 +547,8 @@ export interface ProtoGrpcType {
       TransferLeadershipResponse: MessageTypeDefinition<_weir_v1_TransferLeadershipResponse, _weir_v1_TransferLeadershipResponse__Output>
       TrimPartitionRequest: MessageTypeDefinition<_weir_v1_TrimPartitionRequest, _weir_v1_TrimPartitionRequest__Output>
       TrimPartitionResponse: MessageTypeDefinition<_weir_v1_TrimPartitionResponse, _weir_v1_TrimPartitionResponse__Output>
+      UndeleteTopicRequest: MessageTypeDefinition<_weir_v1_UndeleteTopicRequest, _weir_v1_UndeleteTopicRequest__Output>
+      UndeleteTopicResponse: MessageTypeDefinition<_weir_v1_UndeleteTopicResponse, _weir_v1_UndeleteTopicResponse__Output>
       UnregisterBrokerRequest: MessageTypeDefinition<_weir_v1_UnregisterBrokerRequest, _weir_v1_UnregisterBrokerRequest__Output>
       UnregisterBrokerResponse: MessageTypeDefinition<_weir_v1_UnregisterBrokerResponse, _weir_v1_UnregisterBrokerResponse__Output>
       UpdateMirrorChange: MessageTypeDefinition<_weir_v1_UpdateMirrorChange, _weir_v1_UpdateMirrorChange__Output>

@@ -56,6 +56,8 @@ import type { FinalizeUpgradeResponse as _weir_v1_FinalizeUpgradeResponse, Final
 import type { ListConfigResourcesRequest as _weir_v1_ListConfigResourcesRequest, ListConfigResourcesRequest__Output as _weir_v1_ListConfigResourcesRequest__Output } from '../../weir/v1/ListConfigResourcesRequest.ts';
 import type { ListConfigResourcesResponse as _weir_v1_ListConfigResourcesResponse, ListConfigResourcesResponse__Output as _weir_v1_ListConfigResourcesResponse__Output } from '../../weir/v1/ListConfigResourcesResponse.ts';
 import type { ListDataLossesRequest as _weir_v1_ListDataLossesRequest, ListDataLossesRequest__Output as _weir_v1_ListDataLossesRequest__Output } from '../../weir/v1/ListDataLossesRequest.ts';
+import type { ListDeletedTopicsRequest as _weir_v1_ListDeletedTopicsRequest, ListDeletedTopicsRequest__Output as _weir_v1_ListDeletedTopicsRequest__Output } from '../../weir/v1/ListDeletedTopicsRequest.ts';
+import type { ListDeletedTopicsResponse as _weir_v1_ListDeletedTopicsResponse, ListDeletedTopicsResponse__Output as _weir_v1_ListDeletedTopicsResponse__Output } from '../../weir/v1/ListDeletedTopicsResponse.ts';
 import type { ListHistoryRequest as _weir_v1_ListHistoryRequest, ListHistoryRequest__Output as _weir_v1_ListHistoryRequest__Output } from '../../weir/v1/ListHistoryRequest.ts';
 import type { ListHistoryResponse as _weir_v1_ListHistoryResponse, ListHistoryResponse__Output as _weir_v1_ListHistoryResponse__Output } from '../../weir/v1/ListHistoryResponse.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from '../../weir/v1/ListMovesRequest.ts';
@@ -69,12 +71,16 @@ import type { ListUsersResponse as _weir_v1_ListUsersResponse, ListUsersResponse
 import type { MovePartitionsRequest as _weir_v1_MovePartitionsRequest, MovePartitionsRequest__Output as _weir_v1_MovePartitionsRequest__Output } from '../../weir/v1/MovePartitionsRequest.ts';
 import type { MovePartitionsResponse as _weir_v1_MovePartitionsResponse, MovePartitionsResponse__Output as _weir_v1_MovePartitionsResponse__Output } from '../../weir/v1/MovePartitionsResponse.ts';
 import type { MovePlan as _weir_v1_MovePlan, MovePlan__Output as _weir_v1_MovePlan__Output } from '../../weir/v1/MovePlan.ts';
+import type { PurgeDeletedTopicRequest as _weir_v1_PurgeDeletedTopicRequest, PurgeDeletedTopicRequest__Output as _weir_v1_PurgeDeletedTopicRequest__Output } from '../../weir/v1/PurgeDeletedTopicRequest.ts';
+import type { PurgeDeletedTopicResponse as _weir_v1_PurgeDeletedTopicResponse, PurgeDeletedTopicResponse__Output as _weir_v1_PurgeDeletedTopicResponse__Output } from '../../weir/v1/PurgeDeletedTopicResponse.ts';
 import type { RemoveControllerRequest as _weir_v1_RemoveControllerRequest, RemoveControllerRequest__Output as _weir_v1_RemoveControllerRequest__Output } from '../../weir/v1/RemoveControllerRequest.ts';
 import type { RemoveControllerResponse as _weir_v1_RemoveControllerResponse, RemoveControllerResponse__Output as _weir_v1_RemoveControllerResponse__Output } from '../../weir/v1/RemoveControllerResponse.ts';
 import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerRequest__Output as _weir_v1_ResumeBrokerRequest__Output } from '../../weir/v1/ResumeBrokerRequest.ts';
 import type { ResumeBrokerResponse as _weir_v1_ResumeBrokerResponse, ResumeBrokerResponse__Output as _weir_v1_ResumeBrokerResponse__Output } from '../../weir/v1/ResumeBrokerResponse.ts';
 import type { TransferLeadershipRequest as _weir_v1_TransferLeadershipRequest, TransferLeadershipRequest__Output as _weir_v1_TransferLeadershipRequest__Output } from '../../weir/v1/TransferLeadershipRequest.ts';
 import type { TransferLeadershipResponse as _weir_v1_TransferLeadershipResponse, TransferLeadershipResponse__Output as _weir_v1_TransferLeadershipResponse__Output } from '../../weir/v1/TransferLeadershipResponse.ts';
+import type { UndeleteTopicRequest as _weir_v1_UndeleteTopicRequest, UndeleteTopicRequest__Output as _weir_v1_UndeleteTopicRequest__Output } from '../../weir/v1/UndeleteTopicRequest.ts';
+import type { UndeleteTopicResponse as _weir_v1_UndeleteTopicResponse, UndeleteTopicResponse__Output as _weir_v1_UndeleteTopicResponse__Output } from '../../weir/v1/UndeleteTopicResponse.ts';
 import type { UnregisterBrokerRequest as _weir_v1_UnregisterBrokerRequest, UnregisterBrokerRequest__Output as _weir_v1_UnregisterBrokerRequest__Output } from '../../weir/v1/UnregisterBrokerRequest.ts';
 import type { UnregisterBrokerResponse as _weir_v1_UnregisterBrokerResponse, UnregisterBrokerResponse__Output as _weir_v1_UnregisterBrokerResponse__Output } from '../../weir/v1/UnregisterBrokerResponse.ts';
 
@@ -331,6 +337,15 @@ export interface AdminClient extends grpc.Client {
   listDataLosses(argument: _weir_v1_ListDataLossesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DataLossList__Output>): grpc.ClientUnaryCall;
   listDataLosses(argument: _weir_v1_ListDataLossesRequest, callback: grpc.requestCallback<_weir_v1_DataLossList__Output>): grpc.ClientUnaryCall;
   
+  ListDeletedTopics(argument: _weir_v1_ListDeletedTopicsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  ListDeletedTopics(argument: _weir_v1_ListDeletedTopicsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  ListDeletedTopics(argument: _weir_v1_ListDeletedTopicsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  ListDeletedTopics(argument: _weir_v1_ListDeletedTopicsRequest, callback: grpc.requestCallback<_weir_v1_ListDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  listDeletedTopics(argument: _weir_v1_ListDeletedTopicsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  listDeletedTopics(argument: _weir_v1_ListDeletedTopicsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  listDeletedTopics(argument: _weir_v1_ListDeletedTopicsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  listDeletedTopics(argument: _weir_v1_ListDeletedTopicsRequest, callback: grpc.requestCallback<_weir_v1_ListDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  
   ListHistory(argument: _weir_v1_ListHistoryRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
   ListHistory(argument: _weir_v1_ListHistoryRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
   ListHistory(argument: _weir_v1_ListHistoryRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
@@ -394,6 +409,15 @@ export interface AdminClient extends grpc.Client {
   planBalance(argument: _weir_v1_BalanceRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
   planBalance(argument: _weir_v1_BalanceRequest, callback: grpc.requestCallback<_weir_v1_MovePlan__Output>): grpc.ClientUnaryCall;
   
+  PurgeDeletedTopic(argument: _weir_v1_PurgeDeletedTopicRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_PurgeDeletedTopicResponse__Output>): grpc.ClientUnaryCall;
+  PurgeDeletedTopic(argument: _weir_v1_PurgeDeletedTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_PurgeDeletedTopicResponse__Output>): grpc.ClientUnaryCall;
+  PurgeDeletedTopic(argument: _weir_v1_PurgeDeletedTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_PurgeDeletedTopicResponse__Output>): grpc.ClientUnaryCall;
+  PurgeDeletedTopic(argument: _weir_v1_PurgeDeletedTopicRequest, callback: grpc.requestCallback<_weir_v1_PurgeDeletedTopicResponse__Output>): grpc.ClientUnaryCall;
+  purgeDeletedTopic(argument: _weir_v1_PurgeDeletedTopicRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_PurgeDeletedTopicResponse__Output>): grpc.ClientUnaryCall;
+  purgeDeletedTopic(argument: _weir_v1_PurgeDeletedTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_PurgeDeletedTopicResponse__Output>): grpc.ClientUnaryCall;
+  purgeDeletedTopic(argument: _weir_v1_PurgeDeletedTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_PurgeDeletedTopicResponse__Output>): grpc.ClientUnaryCall;
+  purgeDeletedTopic(argument: _weir_v1_PurgeDeletedTopicRequest, callback: grpc.requestCallback<_weir_v1_PurgeDeletedTopicResponse__Output>): grpc.ClientUnaryCall;
+  
   RemoveController(argument: _weir_v1_RemoveControllerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
   RemoveController(argument: _weir_v1_RemoveControllerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
   RemoveController(argument: _weir_v1_RemoveControllerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RemoveControllerResponse__Output>): grpc.ClientUnaryCall;
@@ -429,6 +453,15 @@ export interface AdminClient extends grpc.Client {
   transferLeadership(argument: _weir_v1_TransferLeadershipRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_TransferLeadershipResponse__Output>): grpc.ClientUnaryCall;
   transferLeadership(argument: _weir_v1_TransferLeadershipRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_TransferLeadershipResponse__Output>): grpc.ClientUnaryCall;
   transferLeadership(argument: _weir_v1_TransferLeadershipRequest, callback: grpc.requestCallback<_weir_v1_TransferLeadershipResponse__Output>): grpc.ClientUnaryCall;
+  
+  UndeleteTopic(argument: _weir_v1_UndeleteTopicRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UndeleteTopicResponse__Output>): grpc.ClientUnaryCall;
+  UndeleteTopic(argument: _weir_v1_UndeleteTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_UndeleteTopicResponse__Output>): grpc.ClientUnaryCall;
+  UndeleteTopic(argument: _weir_v1_UndeleteTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UndeleteTopicResponse__Output>): grpc.ClientUnaryCall;
+  UndeleteTopic(argument: _weir_v1_UndeleteTopicRequest, callback: grpc.requestCallback<_weir_v1_UndeleteTopicResponse__Output>): grpc.ClientUnaryCall;
+  undeleteTopic(argument: _weir_v1_UndeleteTopicRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UndeleteTopicResponse__Output>): grpc.ClientUnaryCall;
+  undeleteTopic(argument: _weir_v1_UndeleteTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_UndeleteTopicResponse__Output>): grpc.ClientUnaryCall;
+  undeleteTopic(argument: _weir_v1_UndeleteTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UndeleteTopicResponse__Output>): grpc.ClientUnaryCall;
+  undeleteTopic(argument: _weir_v1_UndeleteTopicRequest, callback: grpc.requestCallback<_weir_v1_UndeleteTopicResponse__Output>): grpc.ClientUnaryCall;
   
   UnregisterBroker(argument: _weir_v1_UnregisterBrokerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UnregisterBrokerResponse__Output>): grpc.ClientUnaryCall;
   UnregisterBroker(argument: _weir_v1_UnregisterBrokerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_UnregisterBrokerResponse__Output>): grpc.ClientUnaryCall;
@@ -498,6 +531,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   ListDataLosses: grpc.handleUnaryCall<_weir_v1_ListDataLossesRequest__Output, _weir_v1_DataLossList>;
   
+  ListDeletedTopics: grpc.handleUnaryCall<_weir_v1_ListDeletedTopicsRequest__Output, _weir_v1_ListDeletedTopicsResponse>;
+  
   ListHistory: grpc.handleUnaryCall<_weir_v1_ListHistoryRequest__Output, _weir_v1_ListHistoryResponse>;
   
   ListMoves: grpc.handleUnaryCall<_weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse>;
@@ -512,6 +547,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   PlanBalance: grpc.handleUnaryCall<_weir_v1_BalanceRequest__Output, _weir_v1_MovePlan>;
   
+  PurgeDeletedTopic: grpc.handleUnaryCall<_weir_v1_PurgeDeletedTopicRequest__Output, _weir_v1_PurgeDeletedTopicResponse>;
+  
   RemoveController: grpc.handleUnaryCall<_weir_v1_RemoveControllerRequest__Output, _weir_v1_RemoveControllerResponse>;
   
   ReserveStop: grpc.handleUnaryCall<_weir_v1_CheckStopRequest__Output, _weir_v1_CheckStopResponse>;
@@ -519,6 +556,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   ResumeBroker: grpc.handleUnaryCall<_weir_v1_ResumeBrokerRequest__Output, _weir_v1_ResumeBrokerResponse>;
   
   TransferLeadership: grpc.handleUnaryCall<_weir_v1_TransferLeadershipRequest__Output, _weir_v1_TransferLeadershipResponse>;
+  
+  UndeleteTopic: grpc.handleUnaryCall<_weir_v1_UndeleteTopicRequest__Output, _weir_v1_UndeleteTopicResponse>;
   
   UnregisterBroker: grpc.handleUnaryCall<_weir_v1_UnregisterBrokerRequest__Output, _weir_v1_UnregisterBrokerResponse>;
   
@@ -553,6 +592,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   FinalizeUpgrade: MethodDefinition<_weir_v1_FinalizeUpgradeRequest, _weir_v1_FinalizeUpgradeResponse, _weir_v1_FinalizeUpgradeRequest__Output, _weir_v1_FinalizeUpgradeResponse__Output>
   ListConfigResources: MethodDefinition<_weir_v1_ListConfigResourcesRequest, _weir_v1_ListConfigResourcesResponse, _weir_v1_ListConfigResourcesRequest__Output, _weir_v1_ListConfigResourcesResponse__Output>
   ListDataLosses: MethodDefinition<_weir_v1_ListDataLossesRequest, _weir_v1_DataLossList, _weir_v1_ListDataLossesRequest__Output, _weir_v1_DataLossList__Output>
+  ListDeletedTopics: MethodDefinition<_weir_v1_ListDeletedTopicsRequest, _weir_v1_ListDeletedTopicsResponse, _weir_v1_ListDeletedTopicsRequest__Output, _weir_v1_ListDeletedTopicsResponse__Output>
   ListHistory: MethodDefinition<_weir_v1_ListHistoryRequest, _weir_v1_ListHistoryResponse, _weir_v1_ListHistoryRequest__Output, _weir_v1_ListHistoryResponse__Output>
   ListMoves: MethodDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesResponse, _weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse__Output>
   ListPartitions: MethodDefinition<_weir_v1_ListPartitionsRequest, _weir_v1_ListPartitionsResponse, _weir_v1_ListPartitionsRequest__Output, _weir_v1_ListPartitionsResponse__Output>
@@ -560,9 +600,11 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ListUsers: MethodDefinition<_weir_v1_ListUsersRequest, _weir_v1_ListUsersResponse, _weir_v1_ListUsersRequest__Output, _weir_v1_ListUsersResponse__Output>
   MovePartitions: MethodDefinition<_weir_v1_MovePartitionsRequest, _weir_v1_MovePartitionsResponse, _weir_v1_MovePartitionsRequest__Output, _weir_v1_MovePartitionsResponse__Output>
   PlanBalance: MethodDefinition<_weir_v1_BalanceRequest, _weir_v1_MovePlan, _weir_v1_BalanceRequest__Output, _weir_v1_MovePlan__Output>
+  PurgeDeletedTopic: MethodDefinition<_weir_v1_PurgeDeletedTopicRequest, _weir_v1_PurgeDeletedTopicResponse, _weir_v1_PurgeDeletedTopicRequest__Output, _weir_v1_PurgeDeletedTopicResponse__Output>
   RemoveController: MethodDefinition<_weir_v1_RemoveControllerRequest, _weir_v1_RemoveControllerResponse, _weir_v1_RemoveControllerRequest__Output, _weir_v1_RemoveControllerResponse__Output>
   ReserveStop: MethodDefinition<_weir_v1_CheckStopRequest, _weir_v1_CheckStopResponse, _weir_v1_CheckStopRequest__Output, _weir_v1_CheckStopResponse__Output>
   ResumeBroker: MethodDefinition<_weir_v1_ResumeBrokerRequest, _weir_v1_ResumeBrokerResponse, _weir_v1_ResumeBrokerRequest__Output, _weir_v1_ResumeBrokerResponse__Output>
   TransferLeadership: MethodDefinition<_weir_v1_TransferLeadershipRequest, _weir_v1_TransferLeadershipResponse, _weir_v1_TransferLeadershipRequest__Output, _weir_v1_TransferLeadershipResponse__Output>
+  UndeleteTopic: MethodDefinition<_weir_v1_UndeleteTopicRequest, _weir_v1_UndeleteTopicResponse, _weir_v1_UndeleteTopicRequest__Output, _weir_v1_UndeleteTopicResponse__Output>
   UnregisterBroker: MethodDefinition<_weir_v1_UnregisterBrokerRequest, _weir_v1_UnregisterBrokerResponse, _weir_v1_UnregisterBrokerRequest__Output, _weir_v1_UnregisterBrokerResponse__Output>
 }

@@ -14,6 +14,8 @@ import type { CommitBackupRequest as _weir_v1_CommitBackupRequest, CommitBackupR
 import type { CommitBackupResponse as _weir_v1_CommitBackupResponse, CommitBackupResponse__Output as _weir_v1_CommitBackupResponse__Output } from '../../weir/v1/CommitBackupResponse.ts';
 import type { CommitTiersRequest as _weir_v1_CommitTiersRequest, CommitTiersRequest__Output as _weir_v1_CommitTiersRequest__Output } from '../../weir/v1/CommitTiersRequest.ts';
 import type { CommitTiersResponse as _weir_v1_CommitTiersResponse, CommitTiersResponse__Output as _weir_v1_CommitTiersResponse__Output } from '../../weir/v1/CommitTiersResponse.ts';
+import type { DiscardDeletedTopicsRequest as _weir_v1_DiscardDeletedTopicsRequest, DiscardDeletedTopicsRequest__Output as _weir_v1_DiscardDeletedTopicsRequest__Output } from '../../weir/v1/DiscardDeletedTopicsRequest.ts';
+import type { DiscardDeletedTopicsResponse as _weir_v1_DiscardDeletedTopicsResponse, DiscardDeletedTopicsResponse__Output as _weir_v1_DiscardDeletedTopicsResponse__Output } from '../../weir/v1/DiscardDeletedTopicsResponse.ts';
 import type { FailReplicasRequest as _weir_v1_FailReplicasRequest, FailReplicasRequest__Output as _weir_v1_FailReplicasRequest__Output } from '../../weir/v1/FailReplicasRequest.ts';
 import type { FailReplicasResponse as _weir_v1_FailReplicasResponse, FailReplicasResponse__Output as _weir_v1_FailReplicasResponse__Output } from '../../weir/v1/FailReplicasResponse.ts';
 import type { MarkJobTopicRequest as _weir_v1_MarkJobTopicRequest, MarkJobTopicRequest__Output as _weir_v1_MarkJobTopicRequest__Output } from '../../weir/v1/MarkJobTopicRequest.ts';
@@ -28,6 +30,8 @@ import type { ReportMissingRecordsRequest as _weir_v1_ReportMissingRecordsReques
 import type { ReportMissingRecordsResponse as _weir_v1_ReportMissingRecordsResponse, ReportMissingRecordsResponse__Output as _weir_v1_ReportMissingRecordsResponse__Output } from '../../weir/v1/ReportMissingRecordsResponse.ts';
 import type { StartArchiveRequest as _weir_v1_StartArchiveRequest, StartArchiveRequest__Output as _weir_v1_StartArchiveRequest__Output } from '../../weir/v1/StartArchiveRequest.ts';
 import type { StartArchiveResponse as _weir_v1_StartArchiveResponse, StartArchiveResponse__Output as _weir_v1_StartArchiveResponse__Output } from '../../weir/v1/StartArchiveResponse.ts';
+import type { StoreMissedMarkerRequest as _weir_v1_StoreMissedMarkerRequest, StoreMissedMarkerRequest__Output as _weir_v1_StoreMissedMarkerRequest__Output } from '../../weir/v1/StoreMissedMarkerRequest.ts';
+import type { StoreMissedMarkerResponse as _weir_v1_StoreMissedMarkerResponse, StoreMissedMarkerResponse__Output as _weir_v1_StoreMissedMarkerResponse__Output } from '../../weir/v1/StoreMissedMarkerResponse.ts';
 import type { WatchRequest as _weir_v1_WatchRequest, WatchRequest__Output as _weir_v1_WatchRequest__Output } from '../../weir/v1/WatchRequest.ts';
 import type { WatchResponse as _weir_v1_WatchResponse, WatchResponse__Output as _weir_v1_WatchResponse__Output } from '../../weir/v1/WatchResponse.ts';
 
@@ -85,6 +89,15 @@ export interface BrokerLinkClient extends grpc.Client {
   commitTiers(argument: _weir_v1_CommitTiersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
   commitTiers(argument: _weir_v1_CommitTiersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
   commitTiers(argument: _weir_v1_CommitTiersRequest, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
+  
+  DiscardDeletedTopics(argument: _weir_v1_DiscardDeletedTopicsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DiscardDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  DiscardDeletedTopics(argument: _weir_v1_DiscardDeletedTopicsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DiscardDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  DiscardDeletedTopics(argument: _weir_v1_DiscardDeletedTopicsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DiscardDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  DiscardDeletedTopics(argument: _weir_v1_DiscardDeletedTopicsRequest, callback: grpc.requestCallback<_weir_v1_DiscardDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  discardDeletedTopics(argument: _weir_v1_DiscardDeletedTopicsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DiscardDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  discardDeletedTopics(argument: _weir_v1_DiscardDeletedTopicsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DiscardDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  discardDeletedTopics(argument: _weir_v1_DiscardDeletedTopicsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DiscardDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
+  discardDeletedTopics(argument: _weir_v1_DiscardDeletedTopicsRequest, callback: grpc.requestCallback<_weir_v1_DiscardDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
   
   FailReplicas(argument: _weir_v1_FailReplicasRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_FailReplicasResponse__Output>): grpc.ClientUnaryCall;
   FailReplicas(argument: _weir_v1_FailReplicasRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_FailReplicasResponse__Output>): grpc.ClientUnaryCall;
@@ -149,6 +162,15 @@ export interface BrokerLinkClient extends grpc.Client {
   startArchive(argument: _weir_v1_StartArchiveRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_StartArchiveResponse__Output>): grpc.ClientUnaryCall;
   startArchive(argument: _weir_v1_StartArchiveRequest, callback: grpc.requestCallback<_weir_v1_StartArchiveResponse__Output>): grpc.ClientUnaryCall;
   
+  StoreMissedMarker(argument: _weir_v1_StoreMissedMarkerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_StoreMissedMarkerResponse__Output>): grpc.ClientUnaryCall;
+  StoreMissedMarker(argument: _weir_v1_StoreMissedMarkerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_StoreMissedMarkerResponse__Output>): grpc.ClientUnaryCall;
+  StoreMissedMarker(argument: _weir_v1_StoreMissedMarkerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_StoreMissedMarkerResponse__Output>): grpc.ClientUnaryCall;
+  StoreMissedMarker(argument: _weir_v1_StoreMissedMarkerRequest, callback: grpc.requestCallback<_weir_v1_StoreMissedMarkerResponse__Output>): grpc.ClientUnaryCall;
+  storeMissedMarker(argument: _weir_v1_StoreMissedMarkerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_StoreMissedMarkerResponse__Output>): grpc.ClientUnaryCall;
+  storeMissedMarker(argument: _weir_v1_StoreMissedMarkerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_StoreMissedMarkerResponse__Output>): grpc.ClientUnaryCall;
+  storeMissedMarker(argument: _weir_v1_StoreMissedMarkerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_StoreMissedMarkerResponse__Output>): grpc.ClientUnaryCall;
+  storeMissedMarker(argument: _weir_v1_StoreMissedMarkerRequest, callback: grpc.requestCallback<_weir_v1_StoreMissedMarkerResponse__Output>): grpc.ClientUnaryCall;
+  
   Watch(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WatchRequest, _weir_v1_WatchResponse__Output>;
   Watch(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WatchRequest, _weir_v1_WatchResponse__Output>;
   watch(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_WatchRequest, _weir_v1_WatchResponse__Output>;
@@ -169,6 +191,8 @@ export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
   
   CommitTiers: grpc.handleUnaryCall<_weir_v1_CommitTiersRequest__Output, _weir_v1_CommitTiersResponse>;
   
+  DiscardDeletedTopics: grpc.handleUnaryCall<_weir_v1_DiscardDeletedTopicsRequest__Output, _weir_v1_DiscardDeletedTopicsResponse>;
+  
   FailReplicas: grpc.handleUnaryCall<_weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse>;
   
   MarkJobTopic: grpc.handleUnaryCall<_weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse>;
@@ -183,6 +207,8 @@ export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
   
   StartArchive: grpc.handleUnaryCall<_weir_v1_StartArchiveRequest__Output, _weir_v1_StartArchiveResponse>;
   
+  StoreMissedMarker: grpc.handleUnaryCall<_weir_v1_StoreMissedMarkerRequest__Output, _weir_v1_StoreMissedMarkerResponse>;
+  
   Watch: grpc.handleBidiStreamingCall<_weir_v1_WatchRequest__Output, _weir_v1_WatchResponse>;
   
 }
@@ -194,6 +220,7 @@ export interface BrokerLinkDefinition extends grpc.ServiceDefinition {
   AlterRestore: MethodDefinition<_weir_v1_AlterRestoreRequest, _weir_v1_AlterRestoreResponse, _weir_v1_AlterRestoreRequest__Output, _weir_v1_AlterRestoreResponse__Output>
   CommitBackup: MethodDefinition<_weir_v1_CommitBackupRequest, _weir_v1_CommitBackupResponse, _weir_v1_CommitBackupRequest__Output, _weir_v1_CommitBackupResponse__Output>
   CommitTiers: MethodDefinition<_weir_v1_CommitTiersRequest, _weir_v1_CommitTiersResponse, _weir_v1_CommitTiersRequest__Output, _weir_v1_CommitTiersResponse__Output>
+  DiscardDeletedTopics: MethodDefinition<_weir_v1_DiscardDeletedTopicsRequest, _weir_v1_DiscardDeletedTopicsResponse, _weir_v1_DiscardDeletedTopicsRequest__Output, _weir_v1_DiscardDeletedTopicsResponse__Output>
   FailReplicas: MethodDefinition<_weir_v1_FailReplicasRequest, _weir_v1_FailReplicasResponse, _weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse__Output>
   MarkJobTopic: MethodDefinition<_weir_v1_MarkJobTopicRequest, _weir_v1_MarkJobTopicResponse, _weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse__Output>
   Register: MethodDefinition<_weir_v1_RegisterBrokerRequest, _weir_v1_RegisterBrokerResponse, _weir_v1_RegisterBrokerRequest__Output, _weir_v1_RegisterBrokerResponse__Output>
@@ -201,5 +228,6 @@ export interface BrokerLinkDefinition extends grpc.ServiceDefinition {
   ReportLogEnds: MethodDefinition<_weir_v1_ReportLogEndsRequest, _weir_v1_ReportLogEndsResponse, _weir_v1_ReportLogEndsRequest__Output, _weir_v1_ReportLogEndsResponse__Output>
   ReportMissingRecords: MethodDefinition<_weir_v1_ReportMissingRecordsRequest, _weir_v1_ReportMissingRecordsResponse, _weir_v1_ReportMissingRecordsRequest__Output, _weir_v1_ReportMissingRecordsResponse__Output>
   StartArchive: MethodDefinition<_weir_v1_StartArchiveRequest, _weir_v1_StartArchiveResponse, _weir_v1_StartArchiveRequest__Output, _weir_v1_StartArchiveResponse__Output>
+  StoreMissedMarker: MethodDefinition<_weir_v1_StoreMissedMarkerRequest, _weir_v1_StoreMissedMarkerResponse, _weir_v1_StoreMissedMarkerRequest__Output, _weir_v1_StoreMissedMarkerResponse__Output>
   Watch: MethodDefinition<_weir_v1_WatchRequest, _weir_v1_WatchResponse, _weir_v1_WatchRequest__Output, _weir_v1_WatchResponse__Output>
 }

@@ -4,9 +4,13 @@
 export interface DeleteTopicsRequest {
   'names'?: (string)[];
   'requestId'?: (string);
+  'purge'?: (boolean);
+  '_purge'?: "purge";
 }
 
 export interface DeleteTopicsRequest__Output {
   'names': (string)[];
   'requestId': (string);
+  'purge'?: (boolean);
+  '_purge'?: "purge";
 }

@@ -10,6 +10,8 @@ export interface TransactionMarker {
   'coordinatorEpoch'?: (number);
   'isCommitted'?: (boolean);
   'raisesEpoch'?: (boolean);
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }
 
 export interface TransactionMarker__Output {
@@ -20,4 +22,6 @@ export interface TransactionMarker__Output {
   'coordinatorEpoch': (number);
   'isCommitted': (boolean);
   'raisesEpoch': (boolean);
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }

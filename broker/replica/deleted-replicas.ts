@@ -1,0 +1,57 @@
+// Derives from the metadata which deleted replicas this broker keeps, and reports those that it has given up.
+
+import { WeirError } from '../../src/base/error-code.ts'
+import { inDeletionOrder, isRetainedBy, NEVER_EXPIRES_MS } from '../../src/metadata/deleted-topics.ts'
+import { partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
+import { NetworkError } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { ControllerLink } from '../cluster/controller-link.ts'
+import type { RetainedLogs } from '../log/retained-logs.ts'
+
+const REPORT_TIMEOUT_MS = 2_000
+const REPORTED_TOPICS_MAX = 1_000
+
+/** `applied` returns the image that the replicas have applied, or are applying. */
+export function keepDeletedReplicas(retained: RetainedLogs, brokerId: number, applied: () => MetadataImage): void {
+  const topics = inDeletionOrder(applied()).map((deleted) => ({
+    topic: deleted.topic.name,
+    topicId: deleted.topic.id,
+    partitions: [...deleted.topic.partitions.keys()].filter((index) => isRetainedBy(deleted, index, brokerId)),
+    isErasable: deleted.expiresMs !== NEVER_EXPIRES_MS
+  }))
+  retained.keep(
+    topics.filter(({ partitions }) => partitions.length > 0),
+    (topicId, partition) =>
+      partitionOf(applied(), topicId, partition)?.replicas.includes(brokerId) === true ||
+      isRetainedBy(applied().deletedTopics.get(topicId), partition, brokerId)
+  )
+}
+
+interface ReporterDependencies {
+  readonly brokerId: number
+  readonly link: ControllerLink
+  brokerEpoch(): number
+  image(): MetadataImage
+}
+
+/** The report is repeated until the metadata shows it, which removes the topics from `retained.discarded`. */
+export function reportDiscardedReplicas(retained: RetainedLogs, deps: ReporterDependencies): void {
+  let isReporting = false
+  const report = async () => {
+    const topics = [...retained.discarded]
+      .slice(0, REPORTED_TOPICS_MAX)
+      .map((topicId) => ({ topicId, deletedOffset: deps.image().deletedTopics.get(topicId)?.deletedOffset ?? -1 }))
+    isReporting = true
+    try {
+      const request = { brokerId: deps.brokerId, brokerEpoch: deps.brokerEpoch(), topics }
+      await deps.link.call(methods.brokerLink.discardDeletedTopics, request, REPORT_TIMEOUT_MS)
+    } catch (error) {
+      if (!(error instanceof WeirError || error instanceof NetworkError)) throw error
+    } finally {
+      isReporting = false
+    }
+  }
+  retained.onDiscarded = () => {
+    if (!isReporting) void report()
+  }
+}

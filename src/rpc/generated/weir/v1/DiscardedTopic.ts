@@ -1,0 +1,13 @@
+// Original file: proto/link.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface DiscardedTopic {
+  'topicId'?: (string);
+  'deletedOffset'?: (number | string | Long);
+}
+
+export interface DiscardedTopic__Output {
+  'topicId': (string);
+  'deletedOffset': (number);
+}

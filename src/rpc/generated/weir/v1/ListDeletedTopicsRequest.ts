@@ -1,0 +1,8 @@
+// Original file: proto/admin.proto
+
+
+export interface ListDeletedTopicsRequest {
+}
+
+export interface ListDeletedTopicsRequest__Output {
+}

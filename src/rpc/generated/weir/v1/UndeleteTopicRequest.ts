@@ -1,0 +1,16 @@
+// Original file: proto/admin.proto
+
+
+export interface UndeleteTopicRequest {
+  'name'?: (string);
+  'topicId'?: (string);
+  'force'?: (boolean);
+  'requestId'?: (string);
+}
+
+export interface UndeleteTopicRequest__Output {
+  'name': (string);
+  'topicId': (string);
+  'force': (boolean);
+  'requestId': (string);
+}

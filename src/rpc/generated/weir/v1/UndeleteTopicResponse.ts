@@ -1,0 +1,14 @@
+// Original file: proto/admin.proto
+
+
+export interface UndeleteTopicResponse {
+  'topicId'?: (string);
+  'partitions'?: (number);
+  'offlinePartitions'?: (number)[];
+}
+
+export interface UndeleteTopicResponse__Output {
+  'topicId': (string);
+  'partitions': (number);
+  'offlinePartitions': (number)[];
+}
