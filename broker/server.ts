@@ -204,6 +204,7 @@ async function createComponents(
   const { groups, internalTopics, shares } = coordinators
   const mirrors = createMirrors(ports, membership, { access: security.access, internalTopics, memory, replicas })
   const remote = createRemote(ports, membership, {
+    search: options.search,
     access: security.access,
     archives,
     coordinators,

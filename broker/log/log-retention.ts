@@ -77,6 +77,7 @@ export class LogRetention {
       for (const segment of core.segments.all) if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
       const count = this.#countDeletable(this.#inputAt(nowMs), limit)
       if (count > 0) await this.#retire(count)
+      this.#sealForUpload(nowMs)
       if (core.deps.space.isFull) await core.segments.removeRetired()
     })
   }
@@ -151,6 +152,14 @@ export class LogRetention {
       if (start <= core.flushedOffset) this.#moveStart(start)
       return Promise.resolve()
     })
+  }
+
+  /** Only sealed segments are uploaded, so an idle log would otherwise keep records past its local retention. */
+  #sealForUpload(nowMs: number): void {
+    const core = this.#core
+    const [{ localRetention }, { all }] = [core.config, core.segments]
+    if (localRetention === undefined || all.length > 1 || !core.state.isOpen) return
+    if (segmentsToDelete({ ...this.#inputAt(nowMs), ...localRetention }) > 0) core.roll()
   }
 
   #moveStart(start: number): void {

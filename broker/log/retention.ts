@@ -29,7 +29,7 @@ export interface RetentionInput {
  * segment, in which case the caller must roll the log first.
  */
 export function segmentsToDelete(input: RetentionInput): number {
-  const { segments, retentionMs, retentionBytes, highWatermark, logStartOffset, nowMs } = input
+  const { segments, highWatermark, logStartOffset } = input
   let bytesLeft = 0
   for (const segment of segments) bytesLeft += segment.sizeBytes
   let count = 0
@@ -38,13 +38,22 @@ export function segmentsToDelete(input: RetentionInput): number {
     const end = segments[count + 1]?.baseOffset ?? segment.nextOffset
     if (end > highWatermark || (isActive && segment.sizeBytes === 0)) break
     const isBeforeStart = end <= logStartOffset
-    const isOverSizeLimit = retentionBytes >= 0 && bytesLeft - segment.sizeBytes >= retentionBytes
-    const isTooOld = retentionMs >= 0 && segment.newestMs >= 0 && nowMs - segment.newestMs > retentionMs
-    if (!isBeforeStart && !isOverSizeLimit && !isTooOld) break
+    if (!isBeforeStart && !isExpired(input, segment.newestMs, bytesLeft - segment.sizeBytes)) break
     bytesLeft -= segment.sizeBytes
     count++
   }
   return count
+}
+
+/** The rule for local and remote segments alike. `bytesAfter` is the size of the log after the segment. */
+export function isExpired(
+  { nowMs, retentionBytes, retentionMs }: RetentionInput,
+  newestMs: number,
+  bytesAfter: number
+): boolean {
+  const isOverSizeLimit = retentionBytes >= 0 && bytesAfter >= retentionBytes
+  const isTooOld = retentionMs >= 0 && newestMs >= 0 && nowMs - newestMs > retentionMs
+  return isOverSizeLimit || isTooOld
 }
 
 export type RetentionLimits = Pick<RetentionInput, 'retentionMs' | 'retentionBytes'>

@@ -21,8 +21,8 @@ export class Archives {
   readonly #config: BucketConfig
   readonly #image: () => MetadataImage
   readonly #buckets = new Map<string, Bucket>()
-  /** The archive whose identity was last found at `url`. */
-  #verifiedId: string | undefined
+  /** The archives whose identity was found at `url`. */
+  readonly #verified = new Set<string>()
   #isClosed = false
 
   constructor(
@@ -43,8 +43,8 @@ export class Archives {
 
   /** Undefined until `verify` has found the current archive in this broker's bucket. */
   get writable(): WritableArchive | undefined {
-    const id = this.#verifiedId
-    return id !== undefined && id === currentArchive(this.#image())?.id ? { id, bucket: this.own! } : undefined
+    const id = currentArchive(this.#image())?.id
+    return id !== undefined && this.#verified.has(id) ? { id, bucket: this.own! } : undefined
   }
 
   get faults(): BucketFault[] {
@@ -55,10 +55,16 @@ export class Archives {
   async verify(archiveId: string): Promise<void> {
     try {
       await readIdentity(this.#bucketAt(this.url), archiveId)
-      this.#verifiedId = archiveId
+      this.#verified.add(archiveId)
     } catch (error) {
-      if (error instanceof ObjectStoreError && error.code === 'missing') this.#verifiedId = undefined
-      throw error
+      if (!(error instanceof ObjectStoreError) || error.code !== 'missing') throw error
+      this.#verified.delete(archiveId)
+      const expected = this.#image().remote.archives.get(archiveId)?.url
+      throw new ObjectStoreError(
+        'missing',
+        `remote.storage.url=${this.url} lacks archive ${archiveId}, which this cluster started at ${expected}; ` +
+          'correct the URL or the mount, or raise remote.storage.generation if the archive is lost'
+      )
     }
   }
 
@@ -71,7 +77,7 @@ export class Archives {
     const url = this.#image().remote.archives.get(archiveId)?.url ?? this.url
     if (url === '') throw new ObjectStoreError('unavailable', `set remote.storage.url to read archive ${archiveId}`)
     // The bucket may have been copied, or be mounted elsewhere on this broker.
-    return (url === currentArchive(this.#image())?.url ? this.writable?.bucket : undefined) ?? this.#bucketAt(url)
+    return this.#bucketAt(this.#verified.has(archiveId) ? this.url : url)
   }
 
   /** Opens a bucket for the duration of `use`. Its faults do not affect the broker's health. */

@@ -10,7 +10,8 @@ const SAME_AS_TOTAL = -2
 export function buildLogConfig(topic: TopicConfig, broker: BrokerConfig): LogConfig {
   const policies = topic['cleanup.policy'].split(',')
   const isDeleted = policies.includes('delete')
-  const isCompacted = policies.includes('compact')
+  // A tiered topic can inherit the policy from a default that was changed later.
+  const isCompacted = policies.includes('compact') && !topic['remote.storage.enable']
   const maxLagMs = topic['max.compaction.lag.ms']
   return {
     segmentBytes: topic['internal.segment.bytes'] > 0 ? topic['internal.segment.bytes'] : topic['segment.bytes'],

@@ -5,11 +5,14 @@ import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
 import type { Handler, Ports } from '../../src/ports.ts'
 import type { BucketStatus } from '../../src/rpc/messages.ts'
 import type { LogManager } from '../log/log-manager.ts'
+import type { SearchBatches } from '../log/segment/timestamp-search.ts'
 import type { Archives } from '../remote/archives.ts'
+import { RemoteReader } from '../remote/read/remote-reader.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
 import { createRestore } from './restore.ts'
+import { createTiering } from './tiering.ts'
 
 export interface Remote {
   readonly forClients: readonly Handler[]
@@ -26,6 +29,7 @@ interface RemoteBackends {
   readonly logs: LogManager
   readonly memory: MemoryBudget
   readonly replicas: ReplicaManager
+  readonly search: SearchBatches | undefined
 }
 
 interface RemotePart {
@@ -38,9 +42,14 @@ interface RemotePart {
 }
 
 export function createRemote(ports: Ports, membership: ClusterMembership, backends: RemoteBackends): Remote {
-  const { archives } = backends
+  const { archives, logs, memory, search } = backends
+  let opened: RemoteReader | undefined
+  const reader = () => (opened ??= new RemoteReader({ ...ports, source: archives, search }, memory.remoteCacheBytes))
+  logs.openRemote = (root) => reader().open(root)
+  const reads = { problems: () => opened?.problems() ?? [], close: () => opened?.close() }
+  const tiering = createTiering(ports, membership, { ...backends, loadNode: (ref) => reader().loadNode(ref) })
   const restore = createRestore(ports, membership, backends)
-  const parts: RemotePart[] = [restore]
+  const parts: RemotePart[] = [tiering, reads, restore]
   return {
     forClients: parts.flatMap((part) => part.forClients ?? []),
     forBrokers: parts.flatMap((part) => part.forBrokers ?? []),

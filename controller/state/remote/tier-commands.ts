@@ -89,7 +89,7 @@ function checkHead(
 export function withPurgedTiers(image: MetadataImage, records: readonly MetadataRecord[]): readonly MetadataRecord[] {
   if (image.remote.heads.size === 0) return records
   const purges = records.flatMap((record): MetadataRecord[] =>
-    record.kind === 'removeTopic' && image.remote.heads.has(record.topicId)
+    (record.kind === 'removeTopic' || record.kind === 'purgeTopic') && image.remote.heads.has(record.topicId)
       ? [{ kind: 'purgeTier', topicId: record.topicId, metadataOffset: image.offset + 1 }]
       : []
   )

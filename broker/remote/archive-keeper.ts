@@ -1,0 +1,148 @@
+// Starts the cluster's archive, checks that this broker's bucket still holds it, and notices other clusters there.
+
+import { listPoints } from '../../src/archive/backup/point.ts'
+import type { Bucket } from '../../src/archive/bucket.ts'
+import { encodeObject } from '../../src/archive/envelope.ts'
+import { ARCHIVE_IDENTITY, identityKey, readIdentity, type ArchiveIdentity } from '../../src/archive/identity.ts'
+import { archiveIdOf } from '../../src/archive/keys.ts'
+import { byNumber } from '../../src/base/compare.ts'
+import type { BrokerConfig } from '../../src/config/keys.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import { currentArchive, needsArchive, REMOTE_LEVEL, type Archive } from '../../src/metadata/remote.ts'
+import { ObjectStoreError, type Ports } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { BrokerIdentity } from '../cluster/admin-calls.ts'
+import type { ControllerLink } from '../cluster/controller-link.ts'
+import { PeriodicTask } from '../log/periodic-task.ts'
+import type { Archives } from './archives.ts'
+import { TaskFault } from './task-fault.ts'
+
+const FIRST_PAUSE_MS = 50
+const RETRY_MS_MAX = 2_000
+const CALL_TIMEOUT_MS = 5_000
+/** How long each broker leaves it to the previous one to start the archive. */
+const TURN_MS = 3_000
+const CHECKS_PER_SURVEY = 10
+const SURVEYED_ARCHIVES_MAX = 32
+/** Another cluster counts as active for this many upload intervals after its newest restore point. */
+const ACTIVE_INTERVALS = 60
+
+export interface ArchiveKeeperDependencies
+  extends BrokerIdentity,
+    Pick<Ports, 'clock' | 'logger' | 'onInternalError' | 'random' | 'timers'> {
+  readonly archives: Archives
+  readonly config: BrokerConfig
+  readonly link: Pick<ControllerLink, 'call'>
+  image(): MetadataImage
+}
+
+/** Returns the unfenced brokers that have a bucket, in order. The first one does the work that only one needs to do. */
+export function brokersWithBucket({ brokers, configs }: MetadataImage): number[] {
+  const hasBucket = (id: number) =>
+    !brokers.get(id)!.fenced && configs.files.get(id)?.has('remote.storage.url') === true
+  return [...brokers.keys()].filter(hasBucket).sort(byNumber)
+}
+
+/** Needs remote.storage.url. */
+export class ArchiveKeeper {
+  readonly fault: TaskFault
+  warnings: readonly string[] = []
+  readonly #deps: ArchiveKeeperDependencies
+  readonly #task: PeriodicTask
+  /** The earlier archives that this broker has searched for in its own bucket. */
+  readonly #searched = new Set<string>()
+  /** The archive that this broker has offered to the controller. */
+  #offer: ArchiveIdentity | undefined
+  #neededSinceMs: number | undefined
+  #checks = 0
+
+  constructor(deps: ArchiveKeeperDependencies) {
+    this.#deps = deps
+    this.fault = new TaskFault(deps, 'use the bucket')
+    this.#task = new PeriodicTask(
+      deps.timers,
+      () => this.#pauseMs,
+      () => this.fault.attempt(() => this.#check())
+    )
+  }
+
+  /** Must be called after each metadata change. */
+  refresh(): void {
+    this.#task.reschedule()
+  }
+
+  close(): void {
+    this.#task.close()
+  }
+
+  get #pauseMs(): number {
+    const { archives, config } = this.#deps
+    const isSettled = archives.writable !== undefined && this.fault.count === 0 && !needsArchive(this.#deps.image())
+    if (isSettled || this.#rank < 0) return config['remote.upload.interval.ms']
+    return Math.min(FIRST_PAUSE_MS * 4 ** this.fault.count, RETRY_MS_MAX)
+  }
+
+  /** The position among `brokersWithBucket`, or -1 if this broker cannot use its bucket yet. */
+  get #rank(): number {
+    const image = this.#deps.image()
+    return image.featureLevel < REMOTE_LEVEL ? -1 : brokersWithBucket(image).indexOf(this.#deps.brokerId)
+  }
+
+  async #check(): Promise<void> {
+    if (this.#rank < 0) return
+    const [image, bucket] = [this.#deps.image(), this.#deps.archives.own!]
+    if (this.#offer !== undefined && image.remote.archives.has(this.#offer.archiveId)) this.#offer = undefined
+    if (needsArchive(image)) return this.#start(bucket)
+    this.#neededSinceMs = undefined
+    const current = currentArchive(image)!
+    for (const archive of image.remote.archives.values()) await this.#search(archive)
+    const lost = this.#offer
+    this.#offer = undefined
+    if (lost !== undefined) await bucket.delete([identityKey(lost.archiveId)])
+    if (this.#rank > 0) this.warnings = []
+    else if (++this.#checks % CHECKS_PER_SURVEY === 2) this.warnings = await this.#survey(bucket, current)
+  }
+
+  async #start(bucket: Bucket): Promise<void> {
+    const { brokerId, clock, link, random } = this.#deps
+    this.#neededSinceMs ??= clock.monotonicMs()
+    if (clock.monotonicMs() - this.#neededSinceMs < this.#rank * TURN_MS) return
+    this.#offer ??= {
+      archiveId: random.id(),
+      clusterId: this.#deps.image().clusterId,
+      createdMs: Math.floor(clock.wallMs())
+    }
+    const { archiveId } = this.#offer
+    await bucket.put(identityKey(archiveId), encodeObject(ARCHIVE_IDENTITY, this.#offer))
+    const request = { brokerId, brokerEpoch: this.#deps.brokerEpoch(), archiveId, url: bucket.url }
+    await link.call(methods.brokerLink.startArchive, request, CALL_TIMEOUT_MS, { isIdempotent: true })
+  }
+
+  async #search({ id, state, url }: Archive): Promise<void> {
+    const { archives } = this.#deps
+    if (state !== 'current' && (url === archives.url || this.#searched.has(id))) return
+    await archives.verify(id).catch((error: unknown) => {
+      if (state !== 'current' && error instanceof ObjectStoreError && error.code === 'missing') return
+      throw error
+    })
+    this.#searched.add(id)
+  }
+
+  async #survey(bucket: Bucket, current: Archive): Promise<string[]> {
+    const { clock, config } = this.#deps
+    const isOther = (id: string) =>
+      /^[0-9a-f]{32}$/.test(id) && (this.#deps.image().remote.archives.get(id)?.state ?? 'foreign') === 'foreign'
+    const others: string[] = []
+    for await (const keys of bucket.list('', { isShallow: true })) {
+      if (others.push(...keys.map(archiveIdOf).filter(isOther)) >= SURVEYED_ARCHIVES_MAX) break
+    }
+    if (others.length === 0) return []
+    const { createdMs } = await readIdentity(bucket, current.id)
+    const sinceMs = Math.max(createdMs, clock.wallMs() - ACTIVE_INTERVALS * config['remote.upload.interval.ms'])
+    for (const id of others.slice(0, SURVEYED_ARCHIVES_MAX)) {
+      if (!(await listPoints(bucket, id)).some(({ timeMs }) => timeMs > sinceMs)) continue
+      return [`another cluster also writes to ${bucket.url}, in archive ${id}; give each cluster its own prefix`]
+    }
+    return []
+  }
+}

@@ -1,0 +1,209 @@
+// The remote tier of one partition during one leadership. It prepares and commits one head after another.
+
+import type { TierTarget } from '../../../src/archive/keys.ts'
+import type { ManifestEntry } from '../../../src/archive/manifest-node.ts'
+import { updateManifest } from '../../../src/archive/manifest-update.ts'
+import type { Semaphore } from '../../../src/base/async.ts'
+import { throwIf, weirError } from '../../../src/base/error-code.ts'
+import { NO_TIER, tierHeadOf, type HeadProposal, type TierHead } from '../../../src/metadata/remote.ts'
+import type { PartitionLeader } from '../../replica/partition-leader.ts'
+import type { Partition } from '../../replica/partition.ts'
+import type { WritableArchive } from '../archives.ts'
+import { TaskFault } from '../task-fault.ts'
+import type { HeadCommits } from './head-commits.ts'
+import { needsRecovery, recoverHead } from './head-recovery.ts'
+import { uploadSegment } from './segment-upload.ts'
+import type { TierContext } from './tier-context.ts'
+import { dueSegments, type DueSegment } from './upload-plan.ts'
+
+/** A head is committed once it has this many new segments or bytes. */
+const COMMIT_SEGMENTS = 32
+const COMMIT_BYTES = 128 * 1024 * 1024
+const SMALL_SEGMENT_BYTES = 2 * 1024 * 1024
+const SKIPPED_CHECKS_MAX = 8
+
+export interface LedTierDependencies extends TierContext {
+  readonly commits: HeadCommits
+  /** These bound the memory of all uploads. Small ones are limited by latency, so more of them run at once. */
+  readonly slots: { readonly small: Semaphore; readonly large: Semaphore }
+  isClosed(): boolean
+}
+
+export class LedTier {
+  readonly partition: Partition
+  readonly fault: TaskFault
+  /** The highest sequence that the sweeper has seen in a key. Orphans can only be swept once a head has reached it. */
+  highestSequence = 0
+  readonly #deps: LedTierDependencies
+  readonly #leader: PartitionLeader
+  readonly #leaderEpoch: number
+  /** A proposal whose outcome is unknown. It is sent again, so that a controller outage does not repeat uploads. */
+  #pending: { readonly archiveId: string; readonly proposal: HeadProposal } | undefined
+  /** The monotonic time at which each waiting segment was first due, keyed by its end offset. */
+  #dueSinceMs = new Map<number, number>()
+  #isUpdating = false
+  #checksToSkip = 0
+
+  constructor(deps: LedTierDependencies, partition: Partition) {
+    this.#deps = deps
+    this.partition = partition
+    this.#leader = partition.leader!
+    this.#leaderEpoch = partition.leaderEpoch
+    this.fault = new TaskFault(deps, 'update a remote tier', { topic: partition.topic, partition: partition.index })
+  }
+
+  get isLeader(): boolean {
+    return this.partition.leader === this.#leader && !this.#deps.isClosed()
+  }
+
+  get head(): TierHead {
+    return tierHeadOf(this.#deps.image(), this.partition.topicId, this.partition.index)
+  }
+
+  /** The size of the segments that wait for their upload, and how long the oldest has waited. */
+  get lag(): { readonly bytes: number; readonly ms: number } {
+    const [due, nowMs] = [this.#due, this.#deps.clock.monotonicMs()]
+    const sinceMs = this.#dueSinceMs.get(due[0]?.endOffset ?? -1) ?? nowMs
+    return { bytes: due.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0), ms: Math.round(nowMs - sinceMs) }
+  }
+
+  /** Starts an update if one is needed. */
+  check(): void {
+    const [due, since, nowMs] = [this.#due, this.#dueSinceMs, this.#deps.clock.monotonicMs()]
+    if (due.length + since.size > 0)
+      this.#dueSinceMs = new Map(due.map(({ endOffset }) => [endOffset, since.get(endOffset) ?? nowMs]))
+    if (this.#isUpdating || this.#checksToSkip-- > 0) return
+    if (this.#hasWork) void this.#update()
+    else this.fault.count = 0
+  }
+
+  /** The first offset to upload. */
+  #nextOffset({ endOffset, root }: TierHead): number {
+    return Math.max(this.partition.log.logStartOffset, root === undefined ? 0 : endOffset)
+  }
+
+  get #due(): DueSegment[] {
+    const { config, log } = this.partition
+    return dueSegments(log.segments.all, this.#nextOffset(this.head), config, this.#deps.clock.wallMs())
+  }
+
+  get #uploadable(): DueSegment[] {
+    return this.#due.filter(({ endOffset }) => endOffset <= this.partition.log.lastStableOffset)
+  }
+
+  /** Lost settings look like disabled tiering, so only the explicit confirmation discards a tier. */
+  get #isDiscarded(): boolean {
+    const { config } = this.partition
+    return (
+      !config['remote.storage.enable'] &&
+      config['remote.log.delete.on.disable'] &&
+      !this.#deps.config['log.cleanup.paused']
+    )
+  }
+
+  get #hasWork(): boolean {
+    const { head, partition } = this
+    if (!this.isLeader || this.#deps.archives.writable === undefined) return false
+    if (needsRecovery(this.#deps.image(), partition) || head.sequence + 1 === this.highestSequence) return true
+    if (head.root !== undefined && (this.#isDiscarded || partition.log.logStartOffset > head.startOffset)) return true
+    return this.#uploadable.length > 0
+  }
+
+  async #update(): Promise<void> {
+    this.#isUpdating = true
+    let before: TierHead
+    do {
+      before = this.head
+      await this.fault.attempt(() => this.#commitNext(this.#deps.archives.writable!, before))
+    } while (
+      this.fault.count === 0 &&
+      (before === NO_TIER ? this.head !== before : this.head.endOffset > before.endOffset) &&
+      this.#hasWork
+    )
+    this.#checksToSkip = Math.min(this.fault.count - 1, SKIPPED_CHECKS_MAX)
+    this.#isUpdating = false
+  }
+
+  async #commitNext(archive: WritableArchive, base: TierHead): Promise<void> {
+    const { archives, commits } = this.#deps
+    const { index: partition, topicId } = this.partition
+    if (this.#pending?.archiveId !== archive.id || this.#pending.proposal.baseSequence !== base.sequence) {
+      const isRecovered = needsRecovery(this.#deps.image(), this.partition)
+      const head = await (isRecovered ? recoverHead(this.#deps, this.partition) : this.#nextHead(archive, base))
+      if (head === undefined || !this.isLeader) return
+      const proposal = {
+        topicId,
+        partition,
+        leaderEpoch: this.#leaderEpoch,
+        baseSequence: base.sequence,
+        isRecovered,
+        head
+      }
+      this.#pending = { archiveId: archive.id, proposal }
+    }
+    try {
+      const rejection = await commits.commit(archive.id, this.#pending.proposal)
+      this.#pending = undefined
+      throwIf(rejection)
+    } finally {
+      if (archives.writable === undefined) this.#pending = undefined
+    }
+  }
+
+  /** Resolves once all objects of the next head are durable, or with undefined if there is nothing to commit. */
+  async #nextHead({ bucket: sink, id: archiveId }: WritableArchive, base: TierHead): Promise<TierHead | undefined> {
+    const { index: partition, log, topicId } = this.partition
+    const { loadNode: load, random, slots } = this.#deps
+    const sequence = base.sequence + 1
+    const empty = { ...NO_TIER, sequence, discardedOffset: Math.max(base.discardedOffset, base.endOffset) }
+    // The first head is empty. It ensures that a purge of the topic also sweeps uploads that were never committed.
+    if (base === NO_TIER || this.#isDiscarded) return empty
+    const target = { archiveId, topicId, partition, sequence }
+    const uploaded = await this.#upload(sink, target, this.#nextOffset(base))
+    if (!this.isLeader) return undefined
+    const startOffset = Math.max(log.logStartOffset, base.startOffset)
+    const append = uploaded.filter(({ endOffset }) => endOffset > startOffset)
+    if (append.length === 0 && (base.root === undefined || startOffset === base.startOffset)) {
+      return sequence === this.highestSequence ? { ...base, sequence } : undefined
+    }
+    // A manifest that has expired completely is not read, so that trimming also gets past lost objects.
+    const kept = base.endOffset > startOffset ? base.root : undefined
+    const top = await slots.small.run(() =>
+      updateManifest({ load, sink, random, target }, kept, { startOffset, append })
+    )
+    if (top === undefined) return empty
+    const { bytes, endOffset, lastEpoch, maxTimestamp, ref: root } = top
+    return { ...base, sequence, root, startOffset, endOffset, lastEpoch, bytes, maxTimestamp }
+  }
+
+  async #upload(sink: WritableArchive['bucket'], target: TierTarget, from: number): Promise<ManifestEntry[]> {
+    const { log } = this.partition
+    if (from < log.localLogStartOffset) {
+      throw weirError('KAFKA_STORAGE_ERROR', `offsets ${from} to ${log.localLogStartOffset} are in neither tier`)
+    }
+    const entries: ManifestEntry[] = []
+    let bytes = 0
+    for (const segment of this.#uploadable) {
+      const upload = {
+        ...segment,
+        log,
+        sink,
+        target,
+        startOffset: entries.at(-1)?.endOffset ?? from,
+        isLeader: () => this.isLeader
+      }
+      try {
+        const slots = this.#deps.slots[segment.sizeBytes <= SMALL_SEGMENT_BYTES ? 'small' : 'large']
+        const entry = await slots.run(() => uploadSegment(this.#deps, upload))
+        if (entry === undefined) continue
+        bytes += entry.bytes
+        if (entries.push(entry) === COMMIT_SEGMENTS || bytes >= COMMIT_BYTES) break
+      } catch (error) {
+        // Keep the progress. If the fault persists, the next head reports it.
+        if (entries.length > 0) break
+        throw error
+      }
+    }
+    return entries
+  }
+}

@@ -1,0 +1,61 @@
+// Copies a range of a leader's log to the bucket as one remote segment.
+
+import type { ManifestEntry } from '../../../src/archive/manifest-node.ts'
+import { SegmentWriter, type SegmentWriterOptions } from '../../../src/archive/segment-writer.ts'
+import { yieldToEventLoop } from '../../../src/base/async.ts'
+import { weirError } from '../../../src/base/error-code.ts'
+import type { Ports } from '../../../src/ports.ts'
+import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
+import { releaseBuffer } from '../../log/buffer-pool.ts'
+import type { PartitionLog } from '../../log/partition-log.ts'
+import type { DueSegment } from './upload-plan.ts'
+
+const READ_BYTES = 1024 * 1024
+
+export interface SegmentUpload extends Pick<SegmentWriterOptions, 'sink' | 'startOffset' | 'target'>, DueSegment {
+  readonly log: PartitionLog
+  isLeader(): boolean
+}
+
+/**
+ * `endOffset` must not exceed the last stable offset. Resolves with undefined if the range has no batches, if leadership
+ * is lost, or if the log start offset overtakes the upload.
+ */
+export async function uploadSegment(
+  { clock, random, timers }: Pick<Ports, 'clock' | 'random' | 'timers'>,
+  upload: SegmentUpload
+): Promise<ManifestEntry | undefined> {
+  const { endOffset, log, newestMs, sink, startOffset, target } = upload
+  const writer = new SegmentWriter({ sink, random, target, startOffset, release: releaseBuffer })
+  const canContinue = () => upload.isLeader() && writer.endOffset >= log.localLogStartOffset
+  if (!canContinue()) return undefined
+  // An incomplete producer state may lack aborted transactions.
+  if (
+    !log.producers.isComplete ||
+    log.corruptRanges.some(({ from, to }) => from.offset < endOffset && to.offset > startOffset)
+  ) {
+    throw weirError('KAFKA_STORAGE_ERROR', 'a local log has corrupt records that must be repaired first')
+  }
+  const state = {
+    aborted: log.producers.aborted.within(startOffset, endOffset),
+    epochs: [...log.epochs.entries],
+    producers: log.producers.snapshotBefore(endOffset) ?? encodeProducers([])
+  }
+  while (writer.endOffset < endOffset) {
+    await yieldToEventLoop(timers)
+    if (!canContinue()) return undefined
+    const offset = writer.endOffset
+    const { bytes } = await log.read({
+      offset,
+      endOffset,
+      maxBytes: READ_BYTES,
+      atLeastOneBatch: true,
+      borrows: true,
+      skipsCache: true
+    })
+    if (!canContinue()) return undefined
+    if (bytes.length === 0) break
+    await writer.append(bytes)
+  }
+  return writer.bytes === 0 ? undefined : writer.finish(state, newestMs < 0 ? clock.wallMs() : newestMs)
+}

@@ -1,0 +1,21 @@
+// What the components of tiered storage share.
+
+import type { LoadNode } from '../../../src/archive/manifest-node.ts'
+import type { BrokerConfig } from '../../../src/config/keys.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { Ports } from '../../../src/ports.ts'
+import type { BrokerIdentity } from '../../cluster/admin-calls.ts'
+import type { ControllerLink } from '../../cluster/controller-link.ts'
+import type { Archives } from '../archives.ts'
+import type { PointHeads } from './point-heads.ts'
+
+export interface TierContext
+  extends BrokerIdentity,
+    Pick<Ports, 'clock' | 'logger' | 'onInternalError' | 'random' | 'timers'> {
+  readonly archives: Archives
+  readonly config: BrokerConfig
+  readonly link: Pick<ControllerLink, 'call'>
+  readonly loadNode: LoadNode
+  readonly points: PointHeads
+  image(): MetadataImage
+}

@@ -1,0 +1,94 @@
+// Runs the uploads, the retention and the sweeps of the tiered partitions that this broker leads.
+
+import { forEachYielding, Semaphore } from '../../../src/base/async.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
+import type { MetricSamples } from '../../../src/ports.ts'
+import type { CleanupGuard } from '../../log/hosted-log.ts'
+import { PeriodicTask } from '../../log/periodic-task.ts'
+import type { PartitionLeader } from '../../replica/partition-leader.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { TaskFault } from '../task-fault.ts'
+import { forEachTier } from './for-each-tier.ts'
+import { HeadCommits } from './head-commits.ts'
+import { LedTier, type LedTierDependencies } from './led-tier.ts'
+import type { TierContext } from './tier-context.ts'
+import { applyRetention } from './tier-retention.ts'
+import { TierSweeper } from './tier-sweeper.ts'
+
+const CHECK_INTERVAL_MS_MAX = 2_000
+const SMALL_UPLOADS = 8
+const LARGE_UPLOADS = 2
+
+export class TierManager {
+  readonly #deps: LedTierDependencies
+  readonly #replicas: ReplicaManager
+  readonly #byLeader = new WeakMap<PartitionLeader, LedTier>()
+  readonly #tasks: PeriodicTask[] = []
+  readonly #faults: TaskFault[] = []
+  #isClosed = false
+
+  constructor(context: TierContext, replicas: ReplicaManager, createGuard: () => CleanupGuard) {
+    const { config, timers } = context
+    const slots = { small: new Semaphore(SMALL_UPLOADS), large: new Semaphore(LARGE_UPLOADS) }
+    this.#deps = { ...context, slots, commits: new HeadCommits(context), isClosed: () => this.#isClosed }
+    this.#replicas = replicas
+    const sweeper = new TierSweeper(this.#deps)
+    const uploadMs = () => config['remote.upload.interval.ms']
+    const retentionMs = () => config['log.retention.check.interval.ms']
+    const checkMs = () => Math.min(uploadMs(), retentionMs(), CHECK_INTERVAL_MS_MAX)
+    this.#repeat('check the remote tiers', checkMs, () =>
+      forEachYielding(timers, this.#tiers, 1, (tier) => tier.check())
+    )
+    this.#repeat('apply retention to a remote tier', retentionMs, () => this.#applyRetention(createGuard()))
+    this.#repeat('delete unused objects', uploadMs, () => sweeper.sweep(this.#tiers))
+  }
+
+  /** Must be called after each metadata change. */
+  refresh(): void {
+    for (const task of this.#tasks) task.reschedule()
+  }
+
+  /** Partitions usually fail for the same reason, so only one is reported. */
+  problems(): string[] {
+    const ofTiers = this.#tiers.flatMap(({ fault }) => fault.problems)
+    return [...ofTiers.slice(0, 1), ...this.#faults.flatMap(({ problems }) => problems)]
+  }
+
+  sample(samples: MetricSamples): void {
+    let [bytes, lagBytes, lagMs] = [0, 0, 0]
+    for (const { head, lag } of this.#tiers) {
+      bytes += head.bytes
+      lagBytes += lag.bytes
+      lagMs = Math.max(lagMs, lag.ms)
+    }
+    samples.add('weir_tier_bytes', bytes)
+    samples.add('weir_tier_upload_lag_bytes', lagBytes)
+    samples.add('weir_tier_upload_lag_ms', lagMs)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const task of this.#tasks) task.close()
+  }
+
+  get #tiers(): LedTier[] {
+    return this.#replicas
+      .partitions()
+      .filter(({ leader, log }) => leader !== undefined && (log.retention.isTiered || log.tier.head !== undefined))
+      .map((partition) => getOrCreate(this.#byLeader, partition.leader!, () => new LedTier(this.#deps, partition)))
+  }
+
+  #repeat(action: string, intervalMs: () => number, task: () => Promise<void>): void {
+    const fault = new TaskFault(this.#deps, action)
+    this.#faults.push(fault)
+    this.#tasks.push(new PeriodicTask(this.#deps.timers, intervalMs, () => fault.attempt(task)))
+  }
+
+  #applyRetention(guard: CleanupGuard): Promise<void> {
+    return forEachTier(this.#deps.timers, this.#tiers, (tier) => {
+      const { index: partition, log, topic, topicId } = tier.partition
+      const hosted = { topic, topicId, partition, name: `${topic}-${partition}`, log }
+      return applyRetention(this.#deps, tier, (end) => guard(hosted, 'retention', end))
+    })
+  }
+}

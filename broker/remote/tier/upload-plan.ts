@@ -1,0 +1,38 @@
+// Decides which local segments are due for upload.
+
+import type { TopicConfig } from '../../../src/config/keys.ts'
+import type { RetainedSegment } from '../../log/retention.ts'
+
+export interface DueSegment {
+  readonly endOffset: number
+  readonly sizeBytes: number
+  readonly newestMs: number
+}
+
+/** Returns the sealed segments with records from `from` on whose copy lag has passed, even if they are not stable yet. */
+export function dueSegments(
+  segments: readonly RetainedSegment[],
+  from: number,
+  config: TopicConfig,
+  nowMs: number
+): DueSegment[] {
+  if (!config['remote.storage.enable'] || config['remote.log.copy.disable']) return []
+  const [lagMs, lagBytes] = [copyLag(config, 'ms'), copyLag(config, 'bytes')]
+  const due: DueSegment[] = []
+  let bytesAfter = 0
+  for (let index = segments.length - 2; index >= 0 && segments[index]!.nextOffset > from; index--) {
+    const [{ newestMs, sizeBytes }, next] = [segments[index]!, segments[index + 1]!]
+    bytesAfter += next.sizeBytes
+    // Segments are uploaded in order, so one that is due makes all earlier ones due.
+    const isDue = due.length > 0 || Math.max(nowMs - newestMs, 0) >= lagMs || bytesAfter >= lagBytes
+    if (isDue && sizeBytes > 0) due.push({ endOffset: next.baseOffset, sizeBytes, newestMs })
+  }
+  return due.reverse()
+}
+
+/** A lag never exceeds the local retention, which can only delete what has been uploaded. */
+function copyLag(config: TopicConfig, unit: 'ms' | 'bytes'): number {
+  const local = config[`local.retention.${unit}`]
+  const limits = [config[`remote.copy.lag.${unit}`], local === -2 ? config[`retention.${unit}`] : local]
+  return Math.min(...limits.filter((limit) => limit >= 0))
+}

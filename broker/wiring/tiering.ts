@@ -1,0 +1,84 @@
+// Creates the components of tiered storage. No task runs unless the broker or the cluster has a bucket.
+
+import type { LoadNode } from '../../src/archive/manifest-node.ts'
+import { currentArchive, isTieringEnabled, REMOTE_LEVEL } from '../../src/metadata/remote.ts'
+import type { Ports } from '../../src/ports.ts'
+import { ArchiveKeeper } from '../remote/archive-keeper.ts'
+import type { Archives } from '../remote/archives.ts'
+import { tierPreparation } from '../remote/tier/head-recovery.ts'
+import { PointHeads } from '../remote/tier/point-heads.ts'
+import { TierManager } from '../remote/tier/tier-manager.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { Coordinators } from './coordinators.ts'
+import type { ClusterMembership } from './membership.ts'
+
+/** A failed request stops being reported after this many upload intervals, because it may never be repeated. */
+const FAULT_INTERVALS = 2
+
+export interface Tiering {
+  problems(): readonly string[]
+  warnings(): readonly string[]
+  close(): void
+}
+
+interface TieringBackends {
+  readonly archives: Archives
+  readonly coordinators: Coordinators
+  readonly loadNode: LoadNode
+  readonly replicas: ReplicaManager
+}
+
+export function createTiering(
+  ports: Ports,
+  { brokerEpoch, brokerId, image, link, live: { values: config }, metadata }: ClusterMembership,
+  { archives, coordinators, loadNode, replicas }: TieringBackends
+): Tiering {
+  const points = new PointHeads(archives, ports.timers)
+  const context = { ...ports, archives, brokerEpoch, brokerId, config, image, link, loadNode, points }
+  const hasBucket = archives.url !== ''
+  let keeper: ArchiveKeeper | undefined
+  let manager: TierManager | undefined
+  let isClosed = false
+  replicas.preparations.all.unshift(tierPreparation(context))
+  metadata.subscribe((delta, _previous, { configs, remote }) => {
+    if (isClosed) return Promise.resolve()
+    if (hasBucket) keeper ??= new ArchiveKeeper(context)
+    if (
+      hasBucket ||
+      remote.archives.size > 0 ||
+      [...delta.changedTopicConfigs].some((id) => isTieringEnabled(configs.topics.get(id)))
+    ) {
+      manager ??= new TierManager(context, replicas, () => coordinators.jobGuard.startCheck())
+    }
+    keeper?.refresh()
+    manager?.refresh()
+    return Promise.resolve()
+  })
+  ports.metrics.onScrape((samples) => manager?.sample(samples))
+  return {
+    problems: () => {
+      const sinceMs = ports.clock.wallMs() - FAULT_INTERVALS * config['remote.upload.interval.ms']
+      const tasks = [...(keeper?.fault.problems ?? []), ...(manager?.problems() ?? [])]
+      const requests = archives.faults.filter(({ lastMs }) => lastMs >= sinceMs).map(({ message }) => message)
+      const waiting = [...replicas.preparations.failures.values()].slice(0, 1)
+      const lacksBucket =
+        !hasBucket &&
+        currentArchive(image()) !== undefined &&
+        [...image().configs.topics.values()].some(isTieringEnabled)
+      return [
+        ...(tasks.length > 0 ? tasks : requests),
+        ...waiting.map((reason) => `a partition is unavailable until its leader has read the bucket: ${reason}`),
+        ...(lacksBucket ? ['remote.storage.url is not set, so this broker uploads no segments of tiered topics'] : [])
+      ]
+    },
+    warnings: () =>
+      hasBucket && image().featureLevel < REMOTE_LEVEL
+        ? ['the bucket is not used until `weir cluster upgrade finalize` has been run']
+        : (keeper?.warnings ?? []),
+    close: () => {
+      isClosed = true
+      keeper?.close()
+      manager?.close()
+    }
+  }
+}
