@@ -278,6 +278,7 @@ function createClientHandlers(
       controllers,
       countStrays: () => backends.logs.strays.count(timers),
       kafka,
+      remote: backends.remote,
       usage: backends.usage
     }),
     ...transactionService({

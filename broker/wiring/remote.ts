@@ -2,11 +2,14 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
+import { isRestoring } from '../../src/metadata/restore.ts'
 import type { Handler, Ports } from '../../src/ports.ts'
 import type { BucketStatus } from '../../src/rpc/messages.ts'
+import { backupService } from '../listener/grpc/backup-service.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { SearchBatches } from '../log/segment/timestamp-search.ts'
 import type { Archives } from '../remote/archives.ts'
+import { bucketProber } from '../remote/bucket-prober.ts'
 import { RemoteReader } from '../remote/read/remote-reader.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { Coordinators } from './coordinators.ts'
@@ -33,7 +36,6 @@ interface RemoteBackends {
 }
 
 interface RemotePart {
-  readonly forClients?: readonly Handler[]
   readonly forBrokers?: readonly Handler[]
   /** Sentences for the health report. They name no topics. */
   problems?(): readonly string[]
@@ -51,12 +53,20 @@ export function createRemote(ports: Ports, membership: ClusterMembership, backen
   const restore = createRestore(ports, membership, backends)
   const parts: RemotePart[] = [tiering, reads, restore]
   return {
-    forClients: parts.flatMap((part) => part.forClients ?? []),
+    forClients: backupService({
+      access: backends.access,
+      image: membership.image,
+      probeBucket: bucketProber(ports, archives, membership.image),
+      describeBackup: (caller) => backup.describe(caller),
+      restoreCluster: (request, caller) => restore.admin.start(request, caller),
+      describeRestore: () => restore.admin.describe()
+    }),
     forBrokers: parts.flatMap((part) => part.forBrokers ?? []),
     status: () => {
       if (archives.url === '' && membership.image().remote.archives.size === 0) return undefined
       return {
         url: archives.url,
+        restoring: isRestoring(membership.image()),
         problems: [...new Set(parts.flatMap((part) => part.problems?.() ?? []))],
         warnings: parts.flatMap((part) => part.warnings?.() ?? [])
       }

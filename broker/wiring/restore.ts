@@ -14,7 +14,6 @@ export interface Restore {
   readonly admin: RestoreAdmin
   readonly forBrokers: readonly Handler[]
   problems(): readonly string[]
-  warnings(): readonly string[]
   close(): void
 }
 
@@ -58,7 +57,6 @@ export function createRestore(
       )
     ],
     problems: () => (running?.problem === undefined ? [] : [`the restore cannot continue: ${running.problem}`]),
-    warnings: () => (running === undefined ? [] : ['a restore is running, so some partitions may be unavailable']),
     close: () => {
       isClosed = true
       refresh()

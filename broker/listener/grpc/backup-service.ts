@@ -1,7 +1,7 @@
 // The gRPC Backups service: authorization, auditing, and hiding the topics that the caller may not describe.
 
 import { NO_METADATA, type Access } from '../../../src/access/authorizer.ts'
-import { bucketUrlFault, withoutCredentials } from '../../../src/base/bucket-url.ts'
+import { withoutCredentials } from '../../../src/base/bucket-url.ts'
 import { throwIf, valueOf } from '../../../src/base/error-code.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { unary, type Handler, type Method } from '../../../src/ports.ts'
@@ -25,7 +25,7 @@ export interface BackupServiceDependencies {
   probeBucket(): Promise<ProbeBucketResponse>
   describeBackup(caller: RoutedCaller): Promise<DescribeBackupResponse>
   restoreCluster(request: RestoreClusterRequest, caller: RoutedCaller): Promise<RestoreClusterResponse>
-  describeRestore(caller: RoutedCaller): Promise<DescribeRestoreResponse>
+  describeRestore(): Promise<DescribeRestoreResponse>
 }
 
 export function backupService(deps: BackupServiceDependencies): readonly Handler[] {
@@ -45,10 +45,6 @@ export function backupService(deps: BackupServiceDependencies): readonly Handler
   // Omitting a problem would make a failing backup look healthy.
   const redact = (caller: RoutedCaller, problems: readonly BackupProblem[]) =>
     problems.map((problem) => (isVisible(caller, problem) ? problem : { ...problem, ...HIDDEN }))
-  const restore = async (caller: RoutedCaller, request: RestoreClusterRequest) => {
-    throwIf(bucketUrlFault(request.url))
-    return await deps.restoreCluster(request, caller)
-  }
   return [
     serve('describeCluster', backups.probeBucket, () => deps.probeBucket()),
     serve('describeCluster', backups.describeBackup, async (caller) => {
@@ -57,11 +53,11 @@ export function backupService(deps: BackupServiceDependencies): readonly Handler
       return { ...status, leftOut, problems: redact(caller, status.problems) }
     }),
     serve('describeCluster', backups.describeRestore, async (caller) => {
-      const status = await deps.describeRestore(caller)
+      const status = await deps.describeRestore()
       return { ...status, problems: redact(caller, status.problems) }
     }),
     serve('backUpCluster', backups.restoreCluster, async (caller, request) => {
-      const result = await resultOf(restore(caller, request))
+      const result = await resultOf(deps.restoreCluster(request, caller))
       const { dryRun, url, ...selection } = request
       if (dryRun) return valueOf(result)
       access.audit(caller.principal, {

@@ -6,7 +6,7 @@ import { WeirError } from '../../../src/base/error-code.ts'
 import { isStalled, STALL_MS } from '../../../src/base/stall.ts'
 import { OWN_RELEASE } from '../../../src/metadata/feature-level.ts'
 import { unary, type Handler } from '../../../src/ports.ts'
-import type { DescribeNodeResponse, NodeEndpoint } from '../../../src/rpc/messages.ts'
+import type { BucketStatus, DescribeNodeResponse, NodeEndpoint } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { BrokerReadiness } from '../../cluster/broker-readiness.ts'
 import type { MetadataLoader } from '../../cluster/metadata-loader.ts'
@@ -27,6 +27,7 @@ export interface NodeServiceDependencies {
   readonly replicas: ReplicaManager
   readonly usage: UsageMeter
   readonly kafka: { readonly reachedLimit: string | undefined }
+  readonly remote: { status(): BucketStatus | undefined }
   readonly countStrays: () => Promise<number>
   readonly coordinators: readonly CoordinatorShardCounter[]
   readonly controllers: () => readonly NodeEndpoint[]
@@ -75,6 +76,7 @@ function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
     metadataStalled: metadata.publishingMs >= STALL_MS,
     unavailableCoordinators,
     reachedConnectionLimit: deps.kafka.reachedLimit,
+    bucket: deps.remote.status(),
     usage: deps.usage.read(deps.replicas.partitions())
   }
 }

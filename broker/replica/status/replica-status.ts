@@ -136,6 +136,7 @@ function describeStorage({ log }: Partition): ReplicaStorage {
   const retention = log.retention.input
   const { segments } = retention
   const { progress, range } = log.compaction
+  const { head } = log.tier
   return {
     sizeBytes: log.sizeBytes,
     segments: segments.length,
@@ -145,7 +146,14 @@ function describeStorage({ log }: Partition): ReplicaStorage {
     compaction: progress ?? null,
     cleanableOffset: range?.endOffset ?? -1,
     dirtyRatio: range?.dirtyRatio ?? 0,
-    compactionDue: range?.isDue ?? false
+    compactionDue: range?.isDue ?? false,
+    ...(log.retention.isTiered && {
+      tier: {
+        localStartOffset: log.localLogStartOffset,
+        endOffset: head?.root ? head.endOffset : -1,
+        sizeBytes: head?.bytes ?? 0
+      }
+    })
   }
 }
 

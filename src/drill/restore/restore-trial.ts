@@ -105,6 +105,7 @@ export async function restoreAndCheck(
   const found = checkTransactions({ ...old, logs, latest })
   const wrongCopies = groupsAhead > 0 ? 0 : await finishCopy(context)
   // Neither a purge nor the new cluster's own backup may affect the old objects.
+  await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { unset: ['log.cleanup.paused'] })
   await weir.admin.deleteTopic('tiered', { purge: true })
   await waitForPoint(context, clock.wallMs())
   return { ...found, unavailableMs, coldOffsets, lostRecords, groupsAhead, wrongWrites, wrongCopies }
