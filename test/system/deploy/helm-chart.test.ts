@@ -99,6 +99,24 @@ describe('the Helm chart', () => {
     expect(spec).to.include({ serviceAccountName: 'default', automountServiceAccountToken: false })
   })
 
+  it('gives the bucket and its credentials only to the brokers', async () => {
+    const values = [
+      'url=s3://b/p',
+      'endpoint=http://127.0.0.1:9000',
+      'credentialsSecret=keys',
+      'serviceAccountName=role'
+    ]
+    const resources = await render('broker.rackLabel=zone', ...values.map((value) => `bucket.${value}`))
+    const [controller, broker] = ofKind(resources, 'StatefulSet').map((set) => JSON.stringify(set))
+    expect(controller).not.to.match(/REMOTE_STORAGE|AWS_/)
+    expect(broker)
+      .to.include('"WEIR_REMOTE_STORAGE_URL","value":"s3://b/p"')
+      .and.include('WEIR_REMOTE_STORAGE_ENDPOINT')
+      .and.include('{"name":"keys","key":"AWS_SECRET_ACCESS_KEY"}')
+      .and.include('"serviceAccountName":"role"')
+    expect(JSON.stringify(resources)).to.include('{"kind":"ServiceAccount","name":"role"')
+  })
+
   it('passes settings to the nodes of the right role', async () => {
     const resources = await render(
       String.raw`config.log\.level=debug`,

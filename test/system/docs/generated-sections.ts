@@ -55,6 +55,7 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   'queues-methods': () => methods('queues.proto', 'Queues'),
   'admin-methods': () => methods('admin.proto', 'Admin'),
   'node-methods': () => methods('node.proto', 'Node'),
+  'backups-methods': () => methods('backups.proto', 'Backups'),
   'mirrors-methods': () => methods('mirrors.proto', 'Mirrors'),
   'transactions-methods': () => methods('transactions.proto', 'Transactions'),
   'headline-figures': headlineTable,

@@ -210,6 +210,9 @@ const CLUSTER_STEPS: readonly Step[] = [
     'failed CreateMirror MIRROR:m INVALID_REQUEST'
   ],
   ['Mirrors/CreateMirror', { name: 'm', dryRun: true, ...id }],
+  ['Backups/RestoreCluster', { url: `file://user:${PASSWORD}@` }, 'failed RestoreCluster CLUSTER INVALID_REQUEST'],
+  ['Backups/RestoreCluster', { url: '', dryRun: true }],
+  ['Backups/ProbeBucket', {}],
   ['Mirrors/VerifyMirror', { name: 'm', ...partition, offset: 0 }],
   ...['Update', 'Pause', 'Resume', 'Promote', 'Delete'].map(
     (verb): Step => [`Mirrors/${verb}Mirror`, { name: 'm' }, `failed ${verb}Mirror MIRROR:m RESOURCE_NOT_FOUND`]

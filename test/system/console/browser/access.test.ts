@@ -29,6 +29,8 @@ const CHANGES = [
   ['POST', 'transaction/abort', { id: 'pay', startTime: 1 }],
   ['POST', 'moves/cancel', { topic: 'orders', partition: 0 }],
   ['POST', 'mirror/pause', { name: 'old', paused: true }],
+  ['POST', 'deleted-topics/undelete', { name: 'orders', topicId: 'f'.repeat(32) }],
+  ['POST', 'deleted-topics/purge', { name: 'orders', topicId: 'f'.repeat(32) }],
   ['POST', 'balance', {}],
   ['POST', 'users', { name: 'x', password: 'a long password' }],
   ['PUT', 'users', { name: 'admin', password: 'a long password' }],
@@ -183,6 +185,7 @@ describe('console in a browser: access', () => {
       'transactions/pay',
       'moves',
       'moves/balance',
+      'backup',
       'mirrors'
     ]
     for (const path of [...forbidden, 'access/acls', 'access/quotas', 'access']) {

@@ -207,6 +207,11 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Transactions/EndTransaction',
   'Transactions/AbortTransaction',
   'Transactions/AbortHangingTransaction',
+  // This cluster has no bucket. The unit tests of the Backups service check what a status reveals.
+  'Backups/DescribeBackup',
+  'Backups/ProbeBucket',
+  'Backups/RestoreCluster',
+  'Backups/DescribeRestore',
   // This cluster has no mirror. The unit tests of mirrors check what a status reveals.
   'Mirrors/ListMirrors',
   'Mirrors/CreateMirror',

@@ -1,0 +1,124 @@
+// Runs the code blocks of docs/bucket.md with a directory as the bucket, and checks what a failure reports.
+
+import { expect } from 'chai'
+import { renameSync } from 'node:fs'
+import { join } from 'node:path'
+
+import { allCommands } from '../../../src/cli/command-list.ts'
+import { connect } from '../../../src/client/index.ts'
+import type { Diagnosis, Weir } from '../../../src/client/types.ts'
+import { startCluster, type Cluster, type ClusterOptions } from '../../../src/testing/cluster.ts'
+import { until } from '../../support/ledger.ts'
+import { makeTempDir } from '../../support/paths.ts'
+import { run } from '../../unit/src/cli/fake-process.ts'
+import { commandsUnder } from './procedure.ts'
+
+const WAIT_MS = 60_000
+const VALUES = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(700))
+const TOPICS = [
+  { name: 'orders', partitions: 1, configs: { 'segment.bytes': '1024' } },
+  { name: 'cache', partitions: 1, configs: { 'remote.backup.enable': 'false' } }
+]
+
+describe('the manual: the bucket guide', function () {
+  this.timeout(180_000)
+  let dir: ReturnType<typeof makeTempDir>
+  let cluster: Cluster
+  let client: Weir
+
+  async function start(options: ClusterOptions): Promise<void> {
+    const brokerConfig = { 'log.retention.check.interval.ms': '200' }
+    cluster = await startCluster({ controllers: 1, brokers: 1, brokerConfig, ...options })
+    client = await cluster.connect()
+  }
+
+  async function weir(command: string, expectedCode = 0): Promise<string> {
+    const args = command.split(/\s+/).map((word) => (word.startsWith('s3:') ? dir.path : word))
+    const { code, err, out } = await run(await allCommands(), [...args.slice(1), '--timeout', '60s'], {
+      io: {
+        connect: (options) => connect({ ...options, bootstrap: cluster.bootstrap }),
+        nowMs: () => performance.now(),
+        sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms))
+      }
+    })
+    expect(code, `${command}: ${out}${err}`).to.equal(expectedCode)
+    return out + err
+  }
+
+  async function follow(heading: string): Promise<string> {
+    let output = ''
+    for (const command of commandsUnder('docs/bucket.md', heading)) output += await weir(command)
+    return output
+  }
+
+  async function untilPrinted(command: string, pattern: RegExp): Promise<void> {
+    await until(() => weir(command).then((output) => (pattern.test(output) ? undefined : output)), WAIT_MS)
+  }
+
+  async function valuesOf(topic: string): Promise<string[]> {
+    const values = []
+    for await (const { value } of client.consumer({ topics: [topic], from: 'start', until: 'end' }))
+      values.push(Buffer.from(value!).toString())
+    return values
+  }
+
+  const codesOf = ({ findings }: Diagnosis) => findings.map(({ code }) => code)
+
+  beforeEach(async () => {
+    dir = makeTempDir('bucket-guide')
+    await start({ bucket: `file://${dir.path}`, topics: TOPICS })
+    const producer = client.producer()
+    for (const { name: topic } of TOPICS)
+      for (const value of VALUES) await producer.send({ topic, value, timestamp: Date.now() - 7_200_000 })
+    expect(await follow('Checking the backup')).to.match(/backup:? +current[^]*cache +.*remote\.backup\.enable=false/)
+  })
+
+  afterEach(async () => {
+    await cluster.close()
+    dir.remove()
+  })
+
+  it('tiers a topic and restores the cluster', async () => {
+    await follow('Tiering a topic')
+    await untilPrinted('weir topic describe orders', /0 to [23] \(.*\) +(3 to 3|none)/)
+    expect(codesOf(await client.admin.explain({ topic: 'orders' }))).to.include('tiered')
+    expect(codesOf(await client.admin.explain({ topic: 'cache' }))).to.include('not-backed-up')
+    expect(JSON.stringify((await client.admin.doctor()).passed)).to.include('can put, read, list and delete')
+    await follow('Checking the backup')
+    await cluster.close()
+    await start({ bucket: `file://${dir.path}` })
+    expect(await follow('Restoring a cluster'))
+      .to.include('nothing was changed')
+      .and.include('restored 2 topics')
+    expect([await valuesOf('orders'), await valuesOf('cache')]).to.deep.equal([VALUES, []])
+  })
+
+  it('restores one topic to an earlier point, and only after a confirmation', async () => {
+    const [, time] = /newest restore point:? +(\S+)/.exec(await weir('weir cluster backup status'))!
+    await client.producer().send({ topic: 'orders', value: 'a mistake' })
+    await follow('Checking the backup')
+    await cluster.close()
+    await start({})
+    expect(await weir('weir cluster backup status --check', 4)).to.include('there is no backup')
+    expect(await weir('weir cluster restore --from file://user:hidden@/x', 2)).not.to.include('hidden')
+    const command = `weir cluster restore --from ${dir.path} --topic orders --at ${time}`
+    await weir(command, 2)
+    expect(await client.admin.describeRestore()).to.include({ state: 'none' })
+    await weir(`${command} --yes`)
+    expect(await valuesOf('orders')).to.deep.equal(VALUES)
+    expect(await weir('weir topic list')).not.to.include('cache')
+  })
+
+  it('names the cause of a failure, and resumes after it', async () => {
+    const identity = join(dir.path, (await client.admin.describeBackup()).archiveId, 'identity')
+    renameSync(identity, `${identity}-moved`)
+    await client.producer().send({ topic: 'orders', value: 'new' })
+    await untilPrinted('weir cluster health', /warning: broker 1: .*(identity|archive)/)
+    await untilPrinted('weir cluster backup status', /backup:? +failing/)
+    await weir('weir cluster backup status --check', 4)
+    expect(codesOf(await client.admin.doctor())).to.include.members(['bucket-unusable', 'backup-behind'])
+    expect(codesOf(await client.admin.explain({ broker: 1 }))).to.include('bucket-failing')
+    renameSync(`${identity}-moved`, identity)
+    await follow('Checking the backup')
+  })
+})

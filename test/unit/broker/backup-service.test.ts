@@ -1,0 +1,40 @@
+// Tests what the Backups service reveals to callers and to the audit log.
+
+import { expect } from 'chai'
+
+import { backupService, type BackupServiceDependencies } from '../../../broker/listener/grpc/backup-service.ts'
+import { weirError } from '../../../src/base/error-code.ts'
+
+const PROBLEMS = ['', 'open', 'secret'].map((topic) => ({ code: 'round', topic, message: `${topic} fails` }))
+
+function call(name: string, request: object, audited: unknown[] = []): Promise<unknown> {
+  const deps = {
+    access: {
+      authorize: () => undefined,
+      isAuthorized: (_principal: unknown, _action: string, topic: string) => topic === 'open',
+      audit: (_principal: unknown, entry: unknown) => audited.push(entry)
+    },
+    image: () => ({ offset: 1 }),
+    describeBackup: () => Promise.resolve({ leftOut: PROBLEMS.slice(1), problems: PROBLEMS }),
+    describeRestore: () => Promise.resolve({ problems: PROBLEMS }),
+    restoreCluster: () => Promise.reject(weirError('INVALID_REQUEST', 'invalid URL'))
+  } as unknown as BackupServiceDependencies
+  const handler = backupService(deps).find(({ method }) => method.path.endsWith(name))
+  return (handler as unknown as { handle(request: object, caller: object): Promise<unknown> }).handle(request, {})
+}
+
+describe('the Backups service', () => {
+  for (const name of ['DescribeBackup', 'DescribeRestore']) {
+    it(`hides the name of a forbidden topic in ${name}, but not that it has a problem`, async () => {
+      const response = await call(name, {})
+      expect(response).to.have.property('problems').with.length(3)
+      expect(JSON.stringify(response)).to.include('open fails').and.not.include('secret')
+    })
+  }
+
+  it('keeps the credentials in an invalid URL out of the audit log', async () => {
+    const audited: unknown[] = []
+    await call('RestoreCluster', { url: 's3://key:secret@bucket/prefix' }, audited).catch(String)
+    expect(JSON.stringify(audited)).to.include('bucket/prefix').and.not.include('secret')
+  })
+})
