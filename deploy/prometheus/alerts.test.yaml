@@ -674,3 +674,38 @@ tests:
         eval_time: 30m
         exp_samples:
           - { labels: '{job="bad", mirror="old"}', value: 1 }
+
+  - name: WeirBackupBehind
+    interval: 1m
+    input_series:
+      - { series: 'weir_backup_age_ms{job="bad", instance="a"}', values: 0+60000x40 }
+      - { series: 'weir_backup_interval_ms{job="bad", instance="a"}', values: 60000x40 }
+      - { series: 'weir_backup_age_ms{job="hourly", instance="a"}', values: 0+60000x40 }
+      - { series: 'weir_backup_interval_ms{job="hourly", instance="a"}', values: 3600000x40 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirBackupBehind", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad"}', value: 1 }
+
+  - name: WeirTierUploadLagging
+    interval: 1m
+    input_series:
+      - { series: 'weir_tier_upload_lag_ms{job="bad", instance="a"}', values: 0+60000x40 }
+      - { series: 'weir_tier_upload_lag_ms{job="healthy", instance="a"}', values: 30000x40 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirTierUploadLagging", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", instance="a"}', value: 1 }
+
+  - name: WeirBucketFailing
+    interval: 1m
+    input_series:
+      - { series: 'weir_remote_request_errors_total{job="bad", instance="a"}', values: 0+1x40 }
+      - { series: 'weir_remote_request_errors_total{job="once", instance="a"}', values: 0x27 3x12 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirBucketFailing", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", instance="a"}', value: 1 }

@@ -530,3 +530,35 @@ groups:
           description: 'A forced promotion of mirror {{ $labels.mirror }} may lose recent records.'
           next_step: Run `weir mirror status NAME`. Lag is expected during the initial copy.
           runbook: docs/migration.md#if-a-mirror-stops
+
+  - name: weir-bucket
+    rules:
+      - alert: WeirBackupBehind
+        expr: max by (job) (weir_backup_age_ms - 3 * weir_backup_interval_ms) > 300000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The backup is more than five minutes late.
+          description: 'A restore would lose the recent records of {{ $labels.job }}.'
+          next_step: Run `weir cluster backup status` for the cause.
+          runbook: docs/bucket.md#if-the-bucket-fails
+
+      - alert: WeirTierUploadLagging
+        expr: weir_tier_upload_lag_ms > 600000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A segment has waited more than ten minutes for its upload.
+          description: 'The tiered topics that {{ $labels.instance }} leads keep growing on the disks.'
+          next_step: Run `weir doctor`, and watch the free space.
+          runbook: docs/bucket.md#if-the-bucket-fails
+
+      - alert: WeirBucketFailing
+        expr: increase(weir_remote_request_errors_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Requests to the bucket keep failing.
+          description: 'Uploads or reads of tiered records fail on {{ $labels.instance }}.'
+          next_step: Run `weir cluster health` for the cause.
+          runbook: docs/bucket.md#if-the-bucket-fails

@@ -90,7 +90,7 @@ function tiered(log: Log, { endOffset, localStartOffset, sizeBytes }: ReplicaTie
       : `No segment of ${name} is in the bucket yet`
   const next =
     Math.max(endOffset, localStartOffset) >= active.baseOffset
-      ? `The active segment is uploaded once it is closed. ${rollText(log)}`
+      ? 'The active segment is uploaded once segment.bytes, segment.ms or local retention closes it.'
       : replica.lastStableOffset < active.baseOffset
         ? `Uploads cannot pass the last stable offset, which is ${replica.lastStableOffset}.`
         : `The closed segments before offset ${active.baseOffset} are waiting for their upload.`

@@ -58,7 +58,12 @@ describe('Prometheus', () => {
   before(async function () {
     requirePrograms(this, 'prometheus')
     dir = makeTempDir('prometheus')
-    cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free' })
+    cluster = await LocalCluster.start({
+      controllers: 3,
+      brokers: 3,
+      port: 'free',
+      bucket: { url: `file://${dir.path}/bucket` }
+    })
     const targets = [...cluster.controllers, ...cluster.brokers].map(({ http }) => http)
     const config = {
       global: { scrape_interval: '1s', evaluation_interval: '1s' },

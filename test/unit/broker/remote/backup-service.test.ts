@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { backupService, type BackupServiceDependencies } from '../../../broker/listener/grpc/backup-service.ts'
-import { weirError } from '../../../src/base/error-code.ts'
+import { backupService, type BackupServiceDependencies } from '../../../../broker/listener/grpc/backup-service.ts'
+import { weirError } from '../../../../src/base/error-code.ts'
 
 const PROBLEMS = ['', 'open', 'secret'].map((topic) => ({ code: 'round', topic, message: `${topic} fails` }))
 
@@ -20,7 +20,7 @@ function call(name: string, request: object, audited: unknown[] = []): Promise<u
     restoreCluster: () => Promise.reject(weirError('INVALID_REQUEST', 'invalid URL'))
   } as unknown as BackupServiceDependencies
   const handler = backupService(deps).find(({ method }) => method.path.endsWith(name))
-  return (handler as unknown as { handle(request: object, caller: object): Promise<unknown> }).handle(request, {})
+  return (handler as unknown as { run(request: object, caller: object): Promise<unknown> }).run(request, {})
 }
 
 describe('the Backups service', () => {
