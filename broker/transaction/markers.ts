@@ -65,9 +65,13 @@ export function createMarkerWriter(deps: MarkerWriterDependencies, random: Rando
     // The call is never split, because later parts would have to wait until the slowest partition has replicated.
     const responses = await brokerCalls.callLeaders(methods.replica.writeMarkers, markers, CALLER, Infinity)
     const codes = responses.map((response) => ('code' in response ? response.code : (response.status?.code ?? 0)))
-    // A marker with a topic id is retried until the local metadata shows the deletion, so that it is stored first.
+    // A marker is retried until the local metadata shows the deletion, so that its outcome is stored.
     const unknown = markers.filter(({ topicId }, index) => topicId === undefined && MAYBE_DELETED.has(codes[index]!))
     const deleted = new Set(unknown.length === 0 ? [] : await findDeletedPartitions(unknown, calls))
+    if (deleted.size > 0 && image().featureLevel >= UNDELETE_LEVEL) {
+      const isCurrent = await hasCurrentMetadata(deps)
+      for (const one of deleted) if (!isCurrent || topicIdIn(image(), one) !== undefined) deleted.delete(one)
+    }
     return codes.map((code, index) => code !== 0 && !NOT_NEEDED.has(code) && !deleted.has(markers[index]!))
   }
   /** One queue per broker id, so that an unresponsive broker does not delay the markers for other brokers. */
@@ -111,13 +115,13 @@ export function createMarkerWriter(deps: MarkerWriterDependencies, random: Rando
       let remaining: readonly TopicPartition[] = [...partitions].flatMap(([topic, ids]) =>
         Array.from(ids, (partition) => ({ topic, partition }))
       )
-      for (let attempt = 1; remaining.length > 0; attempt++) {
+      for (let attempt = 1; ; attempt++) {
         const known = image()
         const isStored = !hasMissedMarkers(known, marker, partitions)
         if (isStored) remaining = await writeOnce(marker, remaining, known)
         // The markers follow on a timer, which does not fire if the shard has stopped meanwhile.
         else await storeMissedMarkers(deps, known, marker, partitions)
-        if (remaining.length === 0) return
+        if (remaining.length === 0 && !hasMissedMarkers(image(), marker, partitions)) return
         await sleep(
           timers,
           backoffMs({
@@ -129,6 +133,16 @@ export function createMarkerWriter(deps: MarkerWriterDependencies, random: Rando
         )
       }
     }
+  }
+}
+
+async function hasCurrentMetadata({ calls, image }: MarkerWriterDependencies): Promise<boolean> {
+  try {
+    const { metadataOffset = 0 } = await calls.describeConfigs({ resources: [], keys: [] }, CALLER)
+    return image().offset >= metadataOffset
+  } catch (error) {
+    if (error instanceof WeirError) return false
+    throw error
   }
 }
 

@@ -41,7 +41,7 @@ export async function benchPartitions(
     context.onProgress(partitions)
   } finally {
     deletingMs = clock.monotonicMs()
-    await admin.deleteTopic(name)
+    await admin.deleteTopic(name, { purge: true })
   }
   return {
     partitions,

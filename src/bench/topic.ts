@@ -40,7 +40,7 @@ export async function withTopic<T>(
     await admin.waitForTopic(name, READY_TIMEOUT_MS)
     return await run({ name, partitions, isTemporary: true })
   } finally {
-    await admin.deleteTopic(name)
+    await admin.deleteTopic(name, { purge: true })
   }
 }
 

@@ -24,7 +24,7 @@ const MAY_BE_LOST = [
   'new topics, new partitions and reassignments (if these are lost, brokers keep the affected partition directories and add -stray to the directory names)',
   'changed settings (if these are lost, the old retention and cleanup settings may delete records)',
   'changes to users, passwords, ACLs and quotas (if these are lost, users may regain access that was revoked)',
-  'topic deletions (if these are lost, the deleted topics reappear empty)'
+  'topic deletions (if these are lost, the deleted topics reappear, empty if they were purged)'
 ]
 export const BOOTSTRAP_STEP = 'start this controller, then start the other controllers with an empty data.dir'
 export const JOIN_STEP =

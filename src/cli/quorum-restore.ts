@@ -29,7 +29,7 @@ const ALWAYS_LOST = [
 const LOST_WITHOUT_INVENTORIES = [
   'new and re-created topics, new partitions and reassignments (brokers keep the affected partition directories and add -stray to their names, and a partition that was moved may be empty)',
   'committed offsets and transaction state, if their internal topics were created after the backup',
-  'topic deletions (the deleted topics reappear empty)'
+  'topic deletions (the deleted topics reappear, empty if they were purged)'
 ]
 
 export async function restore(run: CommandRun, from: string, options: RecoverOptions): Promise<void> {

@@ -141,5 +141,5 @@ async function verifyOperationsOnFullDisk(weir: Weir): Promise<void> {
     throw weirError('KAFKA_STORAGE_ERROR', `only ${records} of ${RECORDS} records were readable on a full volume`)
   }
   await weir.admin.trimPartition({ topic: TOPIC, partition: 0 }, 'end')
-  await weir.admin.deleteTopic(TOPIC)
+  await weir.admin.deleteTopic(TOPIC, { purge: true })
 }

@@ -201,7 +201,11 @@ export class TestNode {
       })
       return { config, start: (ports) => startBroker(config, ports, { findLocalHost, httpAddress: this.httpAddress }) }
     }
-    const config = loadConfig(CONTROLLER_KEYS, 'controller', { flags: { ...flags, ...options.controllerConfig } })
+    // A disk in memory never runs low, so deleted topics would pile up for the whole test run.
+    const grace = this.#storage !== DISK_STORAGE && { 'delete.topic.grace.ms': '60000' }
+    const config = loadConfig(CONTROLLER_KEYS, 'controller', {
+      flags: { ...flags, ...grace, ...options.controllerConfig }
+    })
     return { config, start: (ports) => startController(config, ports) }
   }
 

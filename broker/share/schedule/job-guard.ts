@@ -50,6 +50,8 @@ export class JobGuard {
     return async (hosted, cleanup, end) => {
       const [{ partition, topic, topicId }, { holds }] = [hosted, hosted.log.retention]
       const checked = await this.#unchecked.limit(hosted, cleanup, end, Math.floor(deadlineMs - clock.monotonicMs()))
+      // The log of a deleted topic is about to close, and its queues no longer hold their jobs.
+      if (this.#deps.image().deletedTopics.has(topicId)) return 0
       if (replicas.jobTopics?.hasJobs(topicId) !== true)
         return holds.all.size === 0 ? checked : Math.min(checked, holds.apply(cleanup, end).allowed)
       const replica = replicas.partition(topicId, partition)

@@ -12,6 +12,7 @@ import { alterReplicationFactor } from '../run-plan.ts'
 import { keyValueTable, table } from '../output/table.ts'
 import { tierText } from '../output/bucket-text.ts'
 import { partitionCells, partitionHeaders } from '../output/partition-text.ts'
+import { addDeletedTopicCommands, listDeleted, noteUndelete } from './deleted-topic.ts'
 
 interface CreateOptions {
   readonly partitions?: number
@@ -53,7 +54,11 @@ export function addTopic(program: Command, cli: CommandLine): void {
     .option('--dry-run', 'validate the request without creating the topic')
     .option('--if-not-exists', 'succeed without changes if the topic already exists')
     .action(cli.action(create))
-  topic.command('list').description('list topics').action(cli.action(list))
+  topic
+    .command('list')
+    .description('list topics')
+    .option('--deleted', 'list the deleted topics that can be undeleted instead')
+    .action(cli.action(list))
   topic
     .command('describe')
     .argument('<name>')
@@ -67,10 +72,12 @@ export function addTopic(program: Command, cli: CommandLine): void {
   topic
     .command('delete')
     .argument('<name>')
-    .description('delete a topic and its records')
+    .description('delete a topic, which can be undeleted for delete.topic.grace.ms')
+    .option('--purge', 'erase its records at once, so that it cannot be undeleted')
     .option('-y, --yes', 'skip the confirmation prompt')
     .option('--dry-run', 'show what would be deleted without deleting it')
     .action(cli.action(remove))
+  addDeletedTopicCommands(topic, cli)
   topic
     .command('alter')
     .argument('<name>')
@@ -143,7 +150,8 @@ async function createOne(run: CommandRun, admin: Admin, name: string, options: C
   return created
 }
 
-async function list(run: CommandRun): Promise<void> {
+async function list(run: CommandRun, options: { readonly deleted?: boolean }): Promise<void> {
+  if (options.deleted === true) return listDeleted(run)
   const { admin } = await run.connect()
   const topics = await admin.listTopics()
   await run.print({ topics }, () =>
@@ -226,23 +234,29 @@ async function offsets(run: CommandRun, name: string): Promise<void> {
   )
 }
 
-async function remove(run: CommandRun, name: string, options: TopicDeleteOptions): Promise<void> {
+async function remove(
+  run: CommandRun,
+  name: string,
+  options: TopicDeleteOptions & { readonly purge?: boolean }
+): Promise<void> {
   const { admin } = await run.connect()
-  const { mirror, partitions } = await admin.describeTopic(name)
+  const { mirror, partitions, topicId } = await admin.describeTopic(name)
   if (mirror !== undefined) {
     const exclusion = `weir mirror update ${mirror.name} --exclude-topic ${name}`
     run.note(`a mirror copies a deleted topic again, unless it was first excluded with \`${exclusion}\``)
   }
   const dryRun = options.dryRun === true
+  const purge = options.purge === true
   const what = `topic ${name}: ${count(partitions.length, 'partition')} and all records, on every replica`
   if (!dryRun) {
-    if (!(await run.confirm(`this deletes ${what}`, options.yes))) return
-    await admin.deleteTopic(name)
+    if (!(await run.confirm(`this ${purge ? 'permanently ' : ''}deletes ${what}`, options.yes))) return
+    await admin.deleteTopic(name, { purge })
   }
   await run.print(
     { name, partitions: partitions.length, dryRun },
     () => `${dryRun ? 'would delete' : 'deleted'} ${what}\n`
   )
+  if (!dryRun && !purge && !run.json) await noteUndelete(run, admin, topicId)
 }
 
 function alter(run: CommandRun, name: string, options: SettingChanges & { readonly replicationFactor?: number }) {

@@ -89,7 +89,7 @@ export class MirrorTrial {
       const originals = await this.#read(source)
       await standby.weir.admin.deleteMirror(name)
       for (const { weir } of [source, standby]) {
-        for (const topic of [name, this.#transactionTopic]) await weir.admin.deleteTopic(topic)
+        for (const topic of [name, this.#transactionTopic]) await weir.admin.deleteTopic(topic, { purge: true })
       }
       const found = checkFailover(
         PARTITIONS.map((at) => ({

@@ -83,6 +83,9 @@ const TOPIC_STEPS: readonly Step[] = [
     'refused DELETE TOPIC:denied',
     'changed DeleteTopics TOPIC:b'
   ],
+  ['Admin/UndeleteTopic', { name: 'a' }, 'changed UndeleteTopic TOPIC:a'],
+  ['Admin/DeleteTopics', { names: ['a'], purge: true }, 'changed DeleteTopics TOPIC:a'],
+  ['Admin/PurgeDeletedTopic', { name: 'b' }, 'changed PurgeDeletedTopic TOPIC:b'],
   [
     'Admin/AlterConfigs',
     { resources: [setting('t', '7000000')], validateOnly: false, ...id },

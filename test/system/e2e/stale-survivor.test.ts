@@ -52,7 +52,7 @@ describe('a quorum recovered from a controller that missed changes', () => {
     movedFrom = (await replicasOf('moved'))[0]!
     movedTo = 3 - movedFrom
     await admin.movePartitions([{ topic: 'moved', partition: 0, replicas: [movedTo] }])
-    await admin.deleteTopic('deleted')
+    await admin.deleteTopic('deleted', { purge: true })
     await admin.setQuota({ user: 'alice' }, { producer_byte_rate: null })
     await until(
       async () =>

@@ -41,11 +41,11 @@ describe('topics under load', () => {
     await expectSameReplicas(fixture.cluster, fixture.weir, topic)
   })
 
-  it('removes the files of a deleted topic', async () => {
+  it('removes the files of a purged topic', async () => {
     const { topic, ledger } = await fixture.startWorkload({ partitions: 3 })
     await ledger.stop()
     expect(await filesOf(topic)).to.have.length.above(8)
-    await fixture.weir.admin.deleteTopic(topic)
+    await fixture.weir.admin.deleteTopic(topic, { purge: true })
     await until(async () => {
       const left = await filesOf(topic)
       return left.length === 0 ? undefined : `remaining files: ${left.join(', ')}`
@@ -54,12 +54,22 @@ describe('topics under load', () => {
     expect(error).to.be.instanceOf(WeirError).with.property('name', 'UNKNOWN_TOPIC_OR_PARTITION')
   })
 
-  it('marks directories as stray when their topic was deleted while the broker was down', async () => {
+  it('undeletes a topic with all its records', async () => {
+    const { topic, ledger } = await fixture.startWorkload({ partitions: 3 })
+    await ledger.stop()
+    await fixture.weir.admin.deleteTopic(topic)
+    await fixture.weir.admin.undeleteTopic(topic)
+    await fixture.weir.admin.waitForTopic(topic, 10_000)
+    expect(await ledger.check()).to.include({ ...NO_VIOLATIONS, failed: 0 })
+    await expectSameReplicas(fixture.cluster, fixture.weir, topic)
+  })
+
+  it('marks directories as stray when their topic was purged while the broker was down', async () => {
     const { topic, ledger } = await fixture.startWorkload({ partitions: 3 })
     await ledger.stop()
     const [down] = fixture.cluster.brokers
     await down!.kill()
-    await fixture.weir.admin.deleteTopic(topic)
+    await fixture.weir.admin.deleteTopic(topic, { purge: true })
     await down!.restart()
     await fixture.cluster.ready()
     const names = (await down!.disk.list(down!.directory)).filter((name) => name.startsWith(`${topic}-`))

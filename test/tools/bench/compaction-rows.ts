@@ -222,7 +222,7 @@ async function measureProduceLatency(
     await untilCompacting(weir, name)
     return { baselineMs, busyMs: await latency() }
   } finally {
-    await weir.admin.deleteTopic(name)
+    await weir.admin.deleteTopic(name, { purge: true })
   }
 }
 

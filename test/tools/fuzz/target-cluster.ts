@@ -153,7 +153,8 @@ export class TargetCluster {
     for (const { entity, limits } of quotas) {
       await admin.setQuota(entity, Object.fromEntries(Object.keys(limits).map((key) => [key, null])))
     }
-    for (const { name } of await admin.listTopics()) if (name.startsWith('topic')) await admin.deleteTopic(name)
+    for (const { name } of await admin.listTopics())
+      if (name.startsWith('topic')) await admin.deleteTopic(name, { purge: true })
     const isRegistered = this.#cluster.clientFile !== undefined || (await this.#registerSecondBroker())
     await this.#restoreFixtures()
     return isRegistered

@@ -65,6 +65,16 @@ describe('the definition of a mirror', () => {
     expect(cluster.copy().promotedEpochs).to.deep.equal([1])
   })
 
+  it('resumes an undeleted copy, which is promoted instead once the mirror is gone', () => {
+    const cluster = MirrorCluster.with(sourceTopic('t'))
+    for (const state of ['copying', 'promoted']) {
+      cluster.run({ kind: 'deleteTopics', names: ['t'], grace: { nowMs: 0, graceMs: 1 } })
+      if (state === 'promoted') cluster.alter({ action: 'remove', deleteTopics: false })
+      cluster.run({ kind: 'undeleteTopic', name: 't', topicId: '', force: false, partitionsMax: 9, seed: 1 })
+      expect(cluster.copy().state).to.equal(state)
+    }
+  })
+
   it('matches whole names against its patterns', () => {
     const filter = { include: ['a.*z', 'b?', `${'*c'.repeat(50)}d`], exclude: ['*-old*'] }
     const names = ['a.z', 'a.zyz', 'axz', 'a.zy', 'a.-oldz', 'b1', 'b', 'b12', 'c'.repeat(249)]

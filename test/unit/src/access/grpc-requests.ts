@@ -133,6 +133,9 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
     ...change
   }),
   'Admin/DeleteTopics': of({ names: ['secret-gone'], ...change }),
+  'Admin/ListDeletedTopics': list({}),
+  'Admin/UndeleteTopic': of({ name: 'secret-gone', topicId: '', force: false, ...change }),
+  'Admin/PurgeDeletedTopic': of({ name: 'secret-gone', topicId: '', ...change }),
   'Admin/AddPartitions': of({ topics: [{ name: 'secret', total: 2, assignment: [] }], validateOnly: true, ...change }),
   'Admin/DescribeTopics': of({ names: ['secret'] }),
   'Admin/ListTopics': list({}),
@@ -217,6 +220,8 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
     key: '',
     timeMs: 0
   }),
+  'BrokerLink/DiscardDeletedTopics': of({ brokerId: 1, brokerEpoch: 0, topics: [] }),
+  'BrokerLink/StoreMissedMarker': of({ brokerId: 1, topicId: '', partitions: [] }),
   'BrokerLink/MarkJobTopic': of({ brokerId: 1, brokerEpoch: 0, topicId: '' }),
   'BrokerLink/AllocateProducerIds': of({ brokerId: 1, brokerEpoch: 0 }),
   'BrokerLink/StartArchive': of({ brokerId: 1, brokerEpoch: 0, archiveId: '', url: '' }),

@@ -127,7 +127,8 @@ describe('weir topic', () => {
     function cluster() {
       const deleted: string[] = []
       const weir = new FakeWeir({
-        deleteTopic: (name) => {
+        listDeletedTopics: () => Promise.resolve([]),
+        deleteTopic: (name: string) => {
           deleted.push(name)
           return Promise.resolve()
         }
@@ -163,6 +164,31 @@ describe('weir topic', () => {
       weir.admin.describeTopic = () => Promise.resolve(copy)
       const { err } = await run([addTopic], ['topic', 'delete', 'a', '--yes'], { weir })
       expect(err).to.contain('weir mirror update old --exclude-topic a')
+    })
+
+    it('says how to undelete, and passes on the options of undelete and purge', async () => {
+      const calls: unknown[] = []
+      const { weir } = cluster()
+      const { topicId } = await weir.admin.describeTopic!('a')
+      const topic = { name: 'a', topicId, partitions: 3 }
+      const topics = [{ ...topic, deletedAtMs: 0, expiresAtMs: 86_400_000, lostPartitions: [] }]
+      const record = (...values: unknown[]) => Promise.resolve(void calls.push(values))
+      const topicCommand = (line: string) => run([addTopic], ['topic', ...line.split(' ')], { weir })
+      weir.admin.listDeletedTopics = () => Promise.resolve(topics)
+      expect((await topicCommand('delete a -y')).err).to.contain(
+        '`weir topic undelete a` brings it back until 1970-01-02'
+      )
+      expect((await topicCommand('list --deleted --format json')).json()).to.deep.equal({ topics })
+      weir.admin.deleteTopic = record
+      weir.admin.purgeDeletedTopic = record
+      weir.admin.undeleteTopic = (...values) => record(...values).then(() => ({ ...topic, offlinePartitions: [] }))
+      for (const line of ['delete a -y --purge', 'undelete a --id x --force', 'purge a', 'purge a --id y -y'])
+        await topicCommand(line)
+      expect(calls).to.deep.equal([
+        ['a', { purge: true }],
+        ['a', { topicId: 'x', force: true }],
+        ['a', { topicId: 'y' }]
+      ])
     })
 
     it('deletes nothing with --dry-run', async () => {

@@ -15,6 +15,8 @@ import { NEWEST_FEATURE_LEVEL } from '../../../../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.ts'
 import { MetadataDelta } from '../../../../src/metadata/delta.ts'
 
+const DELETION = { deletedOffset: 5, deletedMs: 1_000, expiresMs: 2_000, nextProducerId: 7, discardedBy: [1] }
+
 type Body<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }>, 'kind'>
 
 const TEXTS = ['', 'a', '__proto__', 'constructor', 'ünïcode ✓', '\u{feff}x', 'x'.repeat(300)]
@@ -155,6 +157,25 @@ export function samplesFor(random: () => number) {
     }),
     topicRestore: () => ({ topicId: text(), leaderEpoch: int(), startOffsets: [offset()], endOffsets: [offset()] }),
     checkedEpochs: () => ({ topicId: text(), epochs: [int(), int()] }),
+    retainTopic: () => ({
+      topicId: text(),
+      deletedOffset: int(),
+      deletedMs: int(),
+      expiresMs: 8.64e15,
+      nextProducerId: int(),
+      discardedBy: [int()]
+    }),
+    undeleteTopic: () => ({ topicId: text() }),
+    purgeTopic: () => ({ topicId: text() }),
+    missedMarker: () => ({
+      topicId: text(),
+      producerId: int(),
+      producerEpoch: int(),
+      coordinatorEpoch: int(),
+      isCommitted: true,
+      partitions: [int()],
+      leaderEpoch: int()
+    }),
     jobTopic: () => ({ topicId: text() }),
     groupConfig: () => ({ group: text(), key: text(), value: flag() ? null : text() }),
     mirror: () => ({ ...MIRROR, name: text(), id: offset(), source: { ...MIRROR.source, ca: text().repeat(200) } }),
@@ -330,6 +351,24 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   },
   { kind: 'mirror', ...MIRROR, name: 'gone' },
   { kind: 'removeMirror', name: 'gone' },
+  { kind: 'topic', topicId: 'd1', name: 'deleted' },
+  { kind: 'config', scope: 'topic', name: 'd1', key: 'retention.ms', value: '1' },
+  { kind: 'retainTopic', topicId: 'd1', ...DELETION },
+  {
+    kind: 'missedMarker',
+    topicId: 'd1',
+    producerId: 1,
+    producerEpoch: 2,
+    coordinatorEpoch: 3,
+    isCommitted: true,
+    partitions: [0],
+    leaderEpoch: 4
+  },
+  { kind: 'undeleteTopic', topicId: 'd1' },
+  { kind: 'retainTopic', topicId: 'd1', ...DELETION },
+  { kind: 'topic', topicId: 'd2', name: 'deleted' },
+  { kind: 'retainTopic', topicId: 'd2', ...DELETION },
+  { kind: 'purgeTopic', topicId: 'd2' },
   { kind: 'origin', timeMs: 1_800_000_000_000, json: '{"cause":"admin-request"}' },
   { kind: 'history', id: 7, ordinal: 2, timeMs: 1_800_000_000_000, type: 'topic-deleted', json: '{"topic":"a"}' },
   { kind: 'request', requestId: 'r1', command: 'createTopics', reply: '[]' }

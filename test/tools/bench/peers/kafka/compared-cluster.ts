@@ -141,7 +141,7 @@ export function weirSide(cluster: LocalCluster, weir: Weir, release?: string): C
       })
       await admin.waitForTopic(name, 120_000)
     },
-    deleteTopic: (name) => admin.deleteTopic(name),
+    deleteTopic: (name) => admin.deleteTopic(name, { purge: true }),
     killTargets: async (topic, role) => {
       const { leader } = (await admin.describeTopic(topic)).partitions[0]!
       const { leaderId } = await admin.describeQuorum()

@@ -1,0 +1,284 @@
+// Tests that a deleted topic returns whole, or says that it cannot: beside successors, across crashes, and on full disks.
+
+import { expect } from 'chai'
+
+import { coordinatorPartition } from '../../../broker/coordinator/coordinator-location.ts'
+import { noop } from '../../../src/base/async.ts'
+import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import { bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
+import type { SimNode } from './sim-node.ts'
+
+function actionsOf(fixture: BucketScenario) {
+  const { cluster, until, weir } = fixture
+  const { admin } = weir
+  const peer = () => cluster.clientPorts('raw').network.dial(cluster.brokers[0]!.address)
+  const send = async (...values: string[]) => {
+    const producer = (await cluster.connect()).producer()
+    for (const value of values) await producer.send({ topic: 't', partition: 0, value })
+    await producer.close()
+  }
+  return {
+    ...fixture,
+    admin,
+    send,
+    /** Creates the topic `t` with these records, and resolves with its id. */
+    create: async (values: string[], replicas = [1, 2, 3]) => {
+      const { topicId } = await admin.createTopic({ name: 't', assignment: [replicas] })
+      await send(...values)
+      return topicId
+    },
+    /** Appends a last record, and resolves with the committed values before it. */
+    read: async () => {
+      await send('end')
+      const consumer = (await cluster.connect()).consumer({ topics: ['t'], from: 'start', isolation: 'read_committed' })
+      const values: string[] = []
+      await until(async () => {
+        for (const { value } of await consumer.poll(500)) values.push(Buffer.from(value!).toString())
+        return values.includes('end')
+      })
+      await consumer.close()
+      return values.slice(0, -1)
+    },
+    commit: (offset: number) => {
+      const partitions = [{ topic: 't', partition: 0, offset, metadata: '' }]
+      return peer().call(
+        methods.groups.commitOffsets,
+        { group: 'g', memberId: '', partitions, transaction: null },
+        20_000
+      )
+    },
+    committed: async () => {
+      const { partitions } = await peer().call(methods.groups.fetchOffsets, { group: 'g', partitions: [] }, 20_000)
+      return partitions.map(({ offset, topic }) => `${topic}@${offset}`)
+    },
+    crash: async (nodes: readonly SimNode[], whileDown: () => unknown = noop) => {
+      for (const node of nodes) node.losePower()
+      await until(() => nodes.every(({ id }) => cluster.image!.brokers.get(id)!.fenced))
+      await whileDown()
+      for (const node of nodes) node.start()
+      await until(() => cluster.isFullyUp)
+    },
+    directories: () =>
+      cluster.brokers.flatMap(({ disk }) => disk.names('/data').filter((name) => name.startsWith('t-')))
+  }
+}
+
+function test(
+  title: string,
+  act: (actions: ReturnType<typeof actionsOf>) => Promise<void>,
+  options: BucketClusterOptions = {}
+): void {
+  const brokerConfig = { 'remote.storage.url': '', ...options.brokerConfig }
+  it(title, () => bucketScenario({ ...options, brokerConfig }, (fixture) => act(actionsOf(fixture))))
+}
+
+const errorOf = (promise: Promise<unknown>) => promise.then(noop, (error: Error) => error.name)
+
+describe('undelete scenarios', () => {
+  test('records, settings and offsets return after a power loss', async (s) => {
+    const topicId = await s.create(['a', 'b'])
+    await s.admin.alterConfigs({ scope: 'topic', name: 't' }, [{ key: 'retention.ms', value: '-1' }])
+    await s.commit(1)
+    await s.admin.deleteTopic('t')
+    expect(await errorOf(s.admin.describeTopic('t'))).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
+    expect(await s.committed()).to.deep.equal([])
+    await s.crash(s.cluster.brokers)
+    expect(await s.admin.undeleteTopic('t')).to.deep.include({ topicId, offlinePartitions: [] })
+    expect((await s.admin.describeTopic('t')).configs).to.deep.equal({ 'retention.ms': '-1' })
+    expect([await s.read(), await s.committed()]).to.deep.equal([['a', 'b'], ['t@1']])
+    expect(s.directories()).to.deep.equal(['t-0', 't-0', 't-0'])
+  })
+
+  test('a topic and its successor each keep their records and offsets', async (s) => {
+    const first = await s.create(['a'])
+    await s.commit(1)
+    await s.admin.deleteTopic('t')
+    const second = await s.create(['x', 'y', 'z'])
+    expect(await s.committed()).to.deep.equal([])
+    await s.commit(3)
+    expect(await errorOf(s.admin.undeleteTopic('t'))).to.equal('TOPIC_ALREADY_EXISTS')
+    await s.admin.deleteTopic('t')
+    expect(await errorOf(s.admin.undeleteTopic('t'))).to.equal('INVALID_REQUEST')
+    await s.admin.undeleteTopic('t', { topicId: first })
+    expect([await s.read(), await s.committed()]).to.deep.equal([['a'], ['t@1']])
+    await s.crash(s.cluster.brokers, () => s.admin.deleteTopic('t'))
+    await s.admin.undeleteTopic('t', { topicId: second })
+    await s.admin.purgeDeletedTopic('t')
+    expect([await s.read(), await s.committed()]).to.deep.equal([['x', 'y', 'z'], ['t@3']])
+  })
+
+  test(
+    'a sole replica that was down keeps the epochs after its last checkpoint',
+    async (s) => {
+      const broker = s.cluster.node('b1')
+      await s.create(['a'], [1])
+      broker.stop()
+      await s.until(() => !broker.isRunning)
+      broker.start()
+      await s.send('b')
+      await s.crash([broker], async () => {
+        await s.admin.deleteTopic('t')
+        await s.admin.createTopic({ name: 't', assignment: [[2, 3, 1]] })
+      })
+      await s.send('x')
+      await s.crash([s.cluster.node('b2')])
+      await s.send('y')
+      await s.admin.deleteTopic('t', { purge: true })
+      await s.admin.undeleteTopic('t')
+      expect(await s.read()).to.deep.equal(['a', 'b'])
+    },
+    { brokerConfig: { 'log.checkpoint.interval.ms': '600000' } }
+  )
+
+  for (const action of ['deleteTopic', 'undeleteTopic'] as const) {
+    for (const fault of ['power loss', 'disk error']) {
+      test(`a sole replica survives a ${fault} at any step of ${action}`, async (s) => {
+        const broker = s.cluster.node('b1')
+        const values = ['a']
+        await s.create(values, [1])
+        for (let step = 1, steps = 1; steps >= step - 1; step++) {
+          if (action === 'undeleteTopic') await s.admin.deleteTopic('t')
+          steps = 0
+          broker.disk.onBegin = (op) => {
+            if ((op !== 'rename' && op !== 'syncDir') || ++steps !== step) return
+            if (fault === 'disk error') broker.disk.failNext(op, /./, 'EIO')
+            else void s.world.sleep(0).then(() => broker.losePower())
+          }
+          await s.admin[action]('t')
+          broker.disk.onBegin = undefined
+          if (action === 'deleteTopic') await s.admin.undeleteTopic('t')
+          if (fault === 'power loss' && steps >= step) broker.start()
+          values.push(String(step))
+          await s.send(String(step))
+        }
+        expect(await s.read())
+          .to.deep.equal(values)
+          .and.to.have.length.above(4)
+        expect(s.directories()).to.deep.equal(['t-0'])
+      })
+    }
+  }
+
+  for (const isCommitted of [true, false]) {
+    test(`a transaction that ${isCommitted ? 'committed' : 'aborted'} meanwhile keeps its outcome`, async (s) => {
+      await s.create(['a'])
+      const producer = s.weir.producer({ transactionalId: 'p' })
+      const run = async (value: string, commits: boolean, meanwhile: () => unknown = noop) => {
+        const done = producer.transaction(async (transaction) => {
+          await transaction.send({ topic: 't', value })
+          await meanwhile()
+          if (!commits) throw new RangeError('abort')
+        })
+        expect(await errorOf(done)).to.equal(commits ? undefined : 'RangeError')
+        await s.until(async () => (await s.admin.describeTransaction('p')).state.startsWith('Complete'))
+      }
+      await run('first', isCommitted, () => s.admin.deleteTopic('t').then(() => s.create([])))
+      await run('successor', !isCommitted)
+      await s.admin.deleteTopic('t', { purge: true })
+      await s.admin.undeleteTopic('t')
+      // The next leader must not apply the stored outcome to this transaction.
+      await run('later', !isCommitted, () => s.crash([s.cluster.leaderOf('t')]))
+      expect(await s.read()).to.deep.equal(['a', isCommitted ? 'first' : 'later'])
+    })
+  }
+
+  test(
+    'a coordinator that has not seen the topic yet still stores the outcome',
+    async (s) => {
+      await s.admin.createTopic({ name: 'other' })
+      const producer = s.weir.producer({ transactionalId: 'p' })
+      await producer.transaction((transaction) => transaction.send({ topic: 'other', value: 'x' }))
+      const coordinator = coordinatorPartition(s.cluster.image!, TRANSACTIONS_TOPIC, 'p')!.leader
+      const { disk } = s.cluster.node(`b${coordinator}`)
+      disk.syncMs = 300
+      await s.admin.createTopic({ name: 'large', assignment: Array.from({ length: 400 }, () => [coordinator]) })
+      await s.create(
+        [],
+        [1, 2, 3].filter((id) => id !== coordinator)
+      )
+      await producer.transaction((transaction) => transaction.send({ topic: 't', value: 'a' }))
+      await s.admin.deleteTopic('t')
+      await s.until(async () => (await s.admin.describeTransaction('p')).state === 'CompleteCommit')
+      disk.syncMs = 1
+      await s.admin.undeleteTopic('t')
+      expect(await s.read()).to.deep.equal(['a'])
+    },
+    { brokerConfig: { 'replica.lag.time.max.ms': '10000' } }
+  )
+
+  test('a running worker keeps its finished, dead and delayed jobs', async (s) => {
+    await s.create(['done', 'dead'])
+    await s.weir.producer().send({ topic: 't', value: 'delayed', delayMs: 20_000 })
+    const starts: string[] = []
+    let settled = 0
+    const worker = s.weir.worker(
+      { group: 'q', topics: ['t'], maxAttempts: 1, onWarning: noop, onSettled: () => void settled++ },
+      ({ value }) => {
+        starts.push(Buffer.from(value!).toString())
+        if (starts.length === 2) throw new Error('failed')
+      }
+    )
+    await s.until(() => settled === 2)
+    await s.world.sleep(2_000)
+    await s.admin.deleteTopic('t')
+    await s.world.sleep(10_000)
+    await s.admin.undeleteTopic('t')
+    await s.until(() => settled === 3)
+    await s.admin.redriveQueue('q')
+    await s.until(() => settled === 4)
+    expect(starts).to.deep.equal(['done', 'dead', 'delayed', 'dead'])
+    await worker.close()
+  })
+
+  test(
+    'the grace period ends, also for a broker that is down',
+    async (s) => {
+      await s.create(['a'])
+      await s.admin.deleteTopic('t')
+      expect(s.directories()).to.have.length(3)
+      await s.crash([s.cluster.node('b1')], () => s.until(() => s.cluster.image!.deletedTopics.size === 0))
+      await s.until(() => s.directories().length === 0)
+      expect(await errorOf(s.admin.undeleteTopic('t'))).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
+      const { entries } = await s.admin.listHistory({ topic: 't', types: ['topic-purged'] })
+      expect(entries.map(({ cause }) => cause)).to.deep.equal(['grace-period'])
+    },
+    { controllerConfig: { 'delete.topic.grace.ms': '10000' } }
+  )
+
+  const lowOnSpace = { brokerConfig: { 'log.min.free.bytes': '10000000' }, isChecked: false }
+
+  test(
+    'files give way before the disk is full, and the last copy suffices',
+    async (s) => {
+      await s.create(['a'])
+      await s.admin.deleteTopic('t')
+      for (const { disk } of s.cluster.brokers.slice(0, 2)) disk.fill(15_000_000)
+      await s.until(() => s.directories().length === 1)
+      await s.admin.undeleteTopic('t')
+      expect(await s.read()).to.deep.equal(['a'])
+      await s.admin.deleteTopic('t')
+      s.cluster.node('b3').disk.fill(0)
+      await s.until(async () => (await s.admin.listDeletedTopics())[0]!.lostPartitions.length === 1)
+      expect(await errorOf(s.admin.undeleteTopic('t'))).to.equal('POLICY_VIOLATION')
+      for (const { disk } of s.cluster.brokers) disk.heal()
+      expect((await s.admin.undeleteTopic('t', { force: true })).offlinePartitions).to.deep.equal([0])
+    },
+    lowOnSpace
+  )
+
+  test(
+    'replicas that gave way without telling the controller do not lead',
+    async (s) => {
+      await s.create(['a'])
+      await s.admin.deleteTopic('t')
+      const heal = s.cluster.split(['c1'], ['b1', 'b2', 'b3'])
+      for (const { disk } of s.cluster.brokers) disk.fill(15_000_000)
+      await s.until(() => s.directories().length === 0)
+      await s.crash(s.cluster.brokers, () => s.admin.undeleteTopic('t').then(heal))
+      await s.world.sleep(40_000)
+      expect((await s.admin.describeTopic('t')).partitions[0]!.leader).to.equal(-1)
+    },
+    lowOnSpace
+  )
+})
