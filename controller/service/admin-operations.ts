@@ -100,7 +100,7 @@ const OPERATIONS: { readonly [Name in keyof AdminMethods]: OperationOf<AdminMeth
       }))
   },
   undeleteTopic: {
-    actions: ['createTopic', 'deleteTopic'],
+    actions: ['undeleteTopic'],
     audit: ({ force, name, topicId }) => [{ resource: `TOPIC:${name}`, request: { topicId, force } }]
   },
   purgeDeletedTopic: {

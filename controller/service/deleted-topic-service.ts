@@ -39,9 +39,8 @@ export function deletedTopicService(deps: TopicServiceDependencies, timers: Time
     forwarder.idempotent(
       methods.admin.undeleteTopic,
       async ({ force, name, requestId, topicId }, { principal }, origin) => {
-        // Producers often have CREATE for auto-creation. That alone must not bring back what an operator has deleted.
         throwIf(
-          access.authorize(principal, 'deleteTopic', name) ?? checkTopicChange(deps, principal, 'createTopic', name)
+          access.authorize(principal, 'undeleteTopic', name) ?? checkTopicChange(deps, principal, 'createTopic', name)
         )
         const command = { kind: 'undeleteTopic', name, topicId, force, ...placementOptions(deps) } as const
         const topic = await controller.submit(command, requestId, origin)

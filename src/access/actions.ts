@@ -11,7 +11,7 @@ export interface Action {
   readonly resource: ProtectedResource
   readonly operation: Operation
   /** Additional permissions required on each topic or group named in the request. */
-  readonly also?: readonly ('produce' | 'fetch' | 'describeTopic' | 'joinGroup')[]
+  readonly also?: readonly ('produce' | 'fetch' | 'describeTopic' | 'joinGroup' | 'createTopic')[]
   /** The requests that require this permission: Kafka API names, and gRPC methods written as `Service/Method`. */
   readonly requests: readonly string[]
 }
@@ -37,6 +37,8 @@ export const ACTIONS = {
   describeTopic: on('TOPIC', 'DESCRIBE', 'Metadata', 'DescribeTopicPartitions', 'Data/GetMetadata'),
   createTopic: on('TOPIC', 'CREATE', 'CreateTopics'),
   deleteTopic: on('TOPIC', 'DELETE', 'DeleteTopics'),
+  /** Producers often have CREATE for auto-creation, which alone must not bring back what an operator has deleted. */
+  undeleteTopic: { also: ['createTopic'], ...on('TOPIC', 'DELETE') },
   addPartitions: on('TOPIC', 'ALTER', 'CreatePartitions'),
   deleteRecords: on('TOPIC', 'DELETE', 'DeleteRecords', 'Data/TrimPartition'),
   describeProducers: on('TOPIC', 'READ', 'DescribeProducers', 'Data/DescribeProducers'),

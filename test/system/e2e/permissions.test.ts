@@ -58,6 +58,8 @@ describe('permissions', () => {
     callers = new RequestSender(cluster)
     admin = await connect(file)
     await admin.admin.createTopic({ name: 'secret', partitions: 1, replicationFactor: 1 })
+    await admin.admin.createTopic({ name: 'secret-deleted', partitions: 1, replicationFactor: 1 })
+    await admin.admin.deleteTopic('secret-deleted')
     await admin.admin.resetGroup('hidden', 'start', { partitions: [{ topic: 'secret', partition: 0 }], execute: true })
     await useTransactionalId('covert', readFileSync(file.tls!.cert!))
     // Create one user per action, with permission for that action only.
@@ -117,6 +119,13 @@ describe('permissions', () => {
       expect(resources, name)
         .to.have.length.above(0)
         .and.to.deep.equal([...new Set(resources)])
+    }
+  })
+
+  it('Admin/UndeleteTopic needs both CREATE and DELETE', async () => {
+    const sample = GRPC_REQUESTS['Admin/UndeleteTopic']!
+    for (const user of ['createTopic', 'deleteTopic']) {
+      expect(outcomeOf(await callers.send(user, 'Admin/UndeleteTopic', sample), sample), user).to.equal('denied')
     }
   })
 

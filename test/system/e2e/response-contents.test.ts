@@ -85,6 +85,8 @@ describe('response contents', () => {
       validateOnly: false,
       topics: [{ name: PLANTED.topic, partitions: 2, replicationFactor: 1, configs: [], assignment: [] }]
     })
+    await weir.admin.createTopic({ name: `${PLANTED.topic}-deleted`, partitions: 1, replicationFactor: 1 })
+    await weir.admin.deleteTopic(`${PLANTED.topic}-deleted`)
     topicId = (await weir.admin.describeTopic(PLANTED.topic)).topicId
     await send('root', 'Admin/AlterQuotas', {
       requestId: '',

@@ -6,7 +6,7 @@ import { coordinatorPartition } from '../../../broker/coordinator/coordinator-lo
 import { noop } from '../../../src/base/async.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { methods } from '../../../src/rpc/protos.ts'
-import { bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
+import { BUCKET_URL, bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
 import type { SimNode } from './sim-node.ts'
 
 function actionsOf(fixture: BucketScenario) {
@@ -60,7 +60,7 @@ function actionsOf(fixture: BucketScenario) {
       await until(() => cluster.isFullyUp)
     },
     directories: () =>
-      cluster.brokers.flatMap(({ disk }) => disk.names('/data').filter((name) => name.startsWith('t-')))
+      cluster.brokers.flatMap((node) => node.disk.names(`/${node.name}/data`).filter((name) => name.startsWith('t-')))
   }
 }
 
@@ -78,7 +78,7 @@ const errorOf = (promise: Promise<unknown>) => promise.then(noop, (error: Error)
 describe('undelete scenarios', () => {
   test('records, settings and offsets return after a power loss', async (s) => {
     const topicId = await s.create(['a', 'b'])
-    await s.admin.alterConfigs({ scope: 'topic', name: 't' }, [{ key: 'retention.ms', value: '-1' }])
+    await s.admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'retention.ms': '-1' } })
     await s.commit(1)
     await s.admin.deleteTopic('t')
     expect(await errorOf(s.admin.describeTopic('t'))).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
@@ -114,7 +114,7 @@ describe('undelete scenarios', () => {
       const broker = s.cluster.node('b1')
       await s.create(['a'], [1])
       broker.stop()
-      await s.until(() => !broker.isRunning)
+      await s.until(() => !broker.isUp)
       broker.start()
       await s.send('b')
       await s.crash([broker], async () => {
@@ -244,6 +244,29 @@ describe('undelete scenarios', () => {
       expect(entries.map(({ cause }) => cause)).to.deep.equal(['grace-period'])
     },
     { controllerConfig: { 'delete.topic.grace.ms': '10000' } }
+  )
+
+  test(
+    'a tiered topic returns with the records that only the bucket has',
+    async (s) => {
+      const configs = { 'remote.storage.enable': 'true', 'local.retention.ms': '1', 'segment.ms': '1000' }
+      await s.admin.createTopic({ name: 't', partitions: 1, configs })
+      await s.send('a', 'b')
+      await s.until(() =>
+        s.cluster.brokers.every(({ disk, name }) => !disk.peek(`/${name}/data/t-0/${'0'.repeat(20)}.log`))
+      )
+      await s.admin.deleteTopic('t')
+      await s.world.sleep(20_000)
+      await s.admin.undeleteTopic('t')
+      expect(await s.read()).to.deep.equal(['a', 'b'])
+    },
+    {
+      brokerConfig: {
+        'remote.storage.url': BUCKET_URL,
+        'remote.upload.interval.ms': '500',
+        'remote.backup.retention.ms': '0'
+      }
+    }
   )
 
   const lowOnSpace = { brokerConfig: { 'log.min.free.bytes': '10000000' }, isChecked: false }
