@@ -5,7 +5,7 @@ import { seededRandom, type SeededRandom } from '../../../src/base/seeded-random
 import type { FieldChange, FuzzStep } from './step.ts'
 import { corrupt } from './corruption.ts'
 import { embeddedContent } from './embedded-content.ts'
-import { WrongLength, type FuzzField, type Sample, type FuzzStruct, type Value } from './message.ts'
+import { isAddress, WrongLength, type FuzzField, type Sample, type FuzzStruct, type Value } from './message.ts'
 import type { FuzzReply } from './protocol.ts'
 import { samplesOf, type IssuedValues, type ConversationResources } from './vocabulary.ts'
 
@@ -122,8 +122,9 @@ class RequestBuilder {
     const fitting = change.count > elementsMax ? Infinity : (elementsMax - SPARE_ELEMENTS) / (elements + 1)
     const count = Math.min(change.count, field.itemsMax ?? Infinity)
     const length = Math.min(count, Math.max(1, Math.floor(Math.min(fitting, LIST_BYTES_MAX / (bytes + 8)))))
-    const name = field.fields?.[change.vary % field.fields.length]?.name
-    if (change.vary < 0 || item === null) return new Array<Value>(length).fill(item)
+    const member = field.fields?.[change.vary % field.fields.length]
+    const name = member?.name
+    if (change.vary < 0 || item === null || isAddress(member ?? field)) return new Array<Value>(length).fill(item)
     return Array.from({ length }, (_, index) =>
       name === undefined
         ? varied(item, index)
@@ -150,7 +151,7 @@ class RequestBuilder {
   }
 
   #sample(field: FuzzField, path: string): Sample {
-    const issued = this.#context.issued.get(field.name)
+    const issued = isAddress(field) ? undefined : this.#context.issued.get(field.name)
     if (issued !== undefined && this.#choose(2, 5) === 0) return issued
     const samples = samplesOf(field, `${this.#step.message}:${path}`, this.#context.subject)
     return samples[this.#choose(samples.length, field.isShared === true ? 16 : 2)] ?? null

@@ -4,11 +4,13 @@
 import { expect } from 'chai'
 import * as fc from 'fast-check'
 
-import { conversations } from './conversation.ts'
+import { conversations, validStep } from './conversation.ts'
 import { Fuzzer } from './fuzzer.ts'
 import { LISTENERS } from './listeners.ts'
 import { fieldsByPath, isAddress } from './message.ts'
+import { buildRequest } from './request-builder.ts'
 import { runSlice } from './slice.ts'
+import { IssuedValues } from './vocabulary.ts'
 
 describe('fuzzer', () => {
   it('finds no violation on any listener, and exercises both valid and malformed requests', async () => {
@@ -37,6 +39,25 @@ describe('fuzzer', () => {
       .filter(([, { kind, name }]) => kind === 'string' && /address|endpoint|url/i.test(name))
     expect(fields.map(([path]) => path)).to.include.members(['source.addresses', 'source.tokenEndpoint', 'url'])
     expect(fields.filter(([, field]) => !isAddress(field)).map(([path]) => path)).to.deep.equal([])
+  })
+
+  it('leaves a URL empty, even in a list whose items it varies', () => {
+    const fields = [
+      { name: 'archives', kind: 'struct', repeated: true, fields: [{ name: 'url', kind: 'string' }] }
+    ] as const
+    const edits = [{ path: 'archives', change: { to: 'list', count: 2, vary: 0 } }] as const
+    const subject = {
+      topic: 't',
+      topicId: '',
+      leaderEpoch: 0,
+      fresh: 'f',
+      clusterId: 'c',
+      brokerAddress: '',
+      brokerEpoch: 0
+    }
+    const context = { subject, issued: new IssuedValues(), elementsMax: 100, accepted: new Set<string>() }
+    const empty = { url: Buffer.alloc(0) }
+    expect(buildRequest({ ...validStep('Any'), edits }, fields, context)).to.deep.equal({ archives: [empty, empty] })
   })
 
   it('never changes an address that a node may connect to', () => {
