@@ -72,7 +72,9 @@ export class LogCore {
   /** The result of `PartitionLog.close`, once it has been called. */
   closing: Promise<boolean> | undefined
 
-  /** `loaded` is the result of `loadLog`. All of its batches must be durable. */
+  /** `loaded` is the result of `loadLog`. All of its batches must be durable. */ /** See `LogPin`. */
+  pin: { readonly compactionEnd: number; readonly keptOffset: number } | undefined
+
   constructor(deps: PartitionLogDependencies, config: LogConfig, loaded: LoadedLog, listeners: LogListeners) {
     this.listeners = listeners
     this.deps = deps
@@ -110,7 +112,7 @@ export class LogCore {
           logStartOffset: this.localStartOffset,
           listsGaps: deps.epochJournal.isEnabled
         }),
-        stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),
+        stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset, this.pin?.compactionEnd ?? Infinity),
         evictBefore: (offset) => {
           this.tail.dropBefore(offset)
         },

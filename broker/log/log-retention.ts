@@ -23,6 +23,7 @@ export class LogRetention {
   readonly #tier: LogTier
   /** True if the last check has left expired segments. */
   #isPostponed = false
+  #wasPinned = false
 
   constructor(core: LogCore, tier: LogTier) {
     this.#tier = tier
@@ -75,7 +76,7 @@ export class LogRetention {
       const nowMs = core.deps.clock.wallMs()
       core.producers.expire(nowMs - core.config.producerIdExpirationMs)
       for (const segment of core.segments.all) if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
-      const count = this.#countDeletable(this.#inputAt(nowMs), limit)
+      const count = this.#withoutPinned(this.#countDeletable(this.#inputAt(nowMs), limit))
       if (count > 0) await this.#retire(count)
       this.#sealForUpload(nowMs)
       if (core.deps.space.isFull) await core.segments.removeRetired()
@@ -117,7 +118,7 @@ export class LogRetention {
    */
   get expiryMs(): number {
     const core = this.#core
-    if (core.segments.hasRetired || this.#isPostponed) return 0
+    if (core.segments.hasRetired || this.#isPostponed || this.#wasPinned) return 0
     const { localRetention, producerIdExpirationMs } = core.config
     const { retentionMs } = localRetention ?? core.config
     const { newestMs } = core.segments.all[0]!
@@ -169,6 +170,15 @@ export class LogRetention {
 
   #endOf(segmentCount: number): number {
     return this.#core.segments.all[segmentCount]?.baseOffset ?? this.#core.logEndOffset
+  }
+
+  #withoutPinned(deletable: number): number {
+    const { deps, pin } = this.#core
+    const keptOffset = pin === undefined || deps.space.isFull ? Infinity : pin.keptOffset
+    let count = deletable
+    while (count > 0 && this.#endOf(count) > keptOffset) count--
+    this.#wasPinned = count < deletable
+    return count
   }
 
   #countDeletable(input: RetentionInput, limit: number): number {

@@ -28,6 +28,7 @@ import { LogEpochs } from './log-epochs.ts'
 import type { LogFlusher } from './log-flusher.ts'
 import { LogHealth } from './log-health.ts'
 import { LogIntegrity } from './log-integrity.ts'
+import { LogPin } from './log-pin.ts'
 import { LogProducers } from './log-producers.ts'
 import { LogRetention } from './log-retention.ts'
 import { LogTimestamps } from './log-timestamps.ts'
@@ -342,6 +343,10 @@ export class PartitionLog {
   /** Returns committed batches of one segment that can be sent without a copy, or undefined if they must be read. */
   findRange(request: RangeRequest): BatchRange | undefined {
     return this.#core.reader.findRange(request)
+  }
+
+  pin(): LogPin {
+    return new LogPin(this.#core)
   }
 
   /** Takes the log offline if its directory or one of its segments was deleted externally. */

@@ -11,6 +11,7 @@ import { mirroredTopicFault } from '../../src/metadata/mirror.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
+import type { CommitHold } from './commit-gate.ts'
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import { unknownId, type TransactionListing, type TransactionShard } from './transaction-shard.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
@@ -45,6 +46,11 @@ export class TransactionCoordinator {
     return Promise.resolve(
       err('INVALID_REQUEST', `invalid transactional id length of ${bytes} bytes: expected 1 to ${ID_BYTES_MAX}`)
     )
+  }
+
+  /** Delays the markers of new commits in all shards, until the caller releases the holds. */
+  holdCommits(): Result<readonly CommitHold[]> {
+    return this.#runtime.listAll((shard) => [shard.holdCommits()])
   }
 
   // ---- producers --------------------------------------------------------------------------------------------

@@ -10,6 +10,7 @@ import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { Timer } from '../../src/ports.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { Shard, ShardContext, ShardWrite } from '../coordinator/shard.ts'
+import { CommitGate, type CommitHold } from './commit-gate.ts'
 import type { MarkerWriter } from './markers.ts'
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import {
@@ -72,6 +73,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   readonly #context: ShardContext<TransactionRecord>
   readonly #deps: TransactionShardDependencies
   readonly #transactions = new StringMap<TransactionEntry>()
+  readonly #commits = new CommitGate()
 
   constructor(context: ShardContext<TransactionRecord>, deps: TransactionShardDependencies) {
     this.#context = context
@@ -97,6 +99,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     for (const { completionWaiters: waiting } of this.#transactions.values())
       for (const wake of waiting.splice(0)) wake()
     this.#transactions.clear()
+    this.#commits.open()
   }
 
   metadataChanged(): void {
@@ -122,7 +125,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
       transaction.timer = timers.after(Math.max(transaction.deadlineMs - nowMs, 0), () => {
         this.#onTimeout(transaction)
       })
-    } else if (status === 'PrepareCommit' || status === 'PrepareAbort') this.#context.spawn(this.#complete(transaction))
+    } else if (status === 'PrepareCommit') this.#context.spawn(this.#commits.run(() => this.#complete(transaction)))
+    else if (status === 'PrepareAbort') this.#context.spawn(this.#complete(transaction))
     if (checkNotCompleting(transaction.state) !== undefined) return
     for (const wake of transaction.completionWaiters.splice(0)) wake()
   }
@@ -379,6 +383,11 @@ export class TransactionShard implements Shard<TransactionRecord> {
 
   get size(): number {
     return this.#transactions.size
+  }
+
+  holdCommits(): CommitHold {
+    const { leaderEpoch, partition } = this.#context
+    return { partition, leaderEpoch, ...this.#commits.hold() }
   }
 
   list(): readonly TransactionListing[] {

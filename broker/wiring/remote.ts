@@ -12,6 +12,7 @@ import type { Archives } from '../remote/archives.ts'
 import { bucketProber } from '../remote/bucket-prober.ts'
 import { RemoteReader } from '../remote/read/remote-reader.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
+import { createBackup } from './backup.ts'
 import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
 import { createRestore } from './restore.ts'
@@ -51,7 +52,8 @@ export function createRemote(ports: Ports, membership: ClusterMembership, backen
   const reads = { problems: () => opened?.problems() ?? [], close: () => opened?.close() }
   const tiering = createTiering(ports, membership, { ...backends, loadNode: (ref) => reader().loadNode(ref) })
   const restore = createRestore(ports, membership, backends)
-  const parts: RemotePart[] = [tiering, reads, restore]
+  const backup = createBackup(ports, membership, backends)
+  const parts: RemotePart[] = [tiering, backup, reads, restore]
   return {
     forClients: backupService({
       access: backends.access,

@@ -113,6 +113,8 @@ export const METRICS: readonly MetricRow[] = [
     kind: 'counter',
     help: 'Total bytes of record batches sent to consumers with sendfile.'
   },
+  { name: 'weir_backup_points_total', kind: 'counter', help: 'Total restore points that this broker has published.' },
+  { name: 'weir_backup_failures_total', kind: 'counter', help: 'Total failed attempts to take a restore point.' },
   { name: 'weir_remote_requests_total', kind: 'counter', help: 'Total requests to the bucket, including retries.' },
   {
     name: 'weir_remote_request_errors_total',

@@ -93,6 +93,8 @@ export const BROKER_METRICS: readonly MetricRow[] = [
   gauge('weir_tier_bytes', 'Size of the remote tiers of the partitions that this broker leads.', []),
   gauge('weir_tier_upload_lag_bytes', 'Size of the sealed segments that this broker has yet to upload.', []),
   gauge('weir_tier_upload_lag_ms', 'The longest time for which a segment has been due for upload in milliseconds.', []),
+  gauge('weir_backup_age_ms', 'Time since the backup last had all records in milliseconds, on its coordinator.', []),
+  gauge('weir_backup_interval_ms', 'The value of remote.upload.interval.ms, on the backup coordinator.', []),
   gauge('weir_remote_cache_bytes', 'Size of the cache for reads from the bucket.', []),
   gauge('weir_memory_limit_bytes', 'Size of a pool of the memory budget.', ['pool']),
   gauge('weir_memory_used_bytes', 'Bytes that clients hold in a pool of the memory budget.', ['pool']),

@@ -8,6 +8,7 @@ import { corruptObject, verifyBytes, type ObjectSource } from '../object-ref.ts'
 
 export interface Pack {
   readonly key: string
+  /** A lower bound on its size, which only serves to find sparse packs. */
   readonly bytes: number
 }
 

@@ -1,0 +1,75 @@
+// Pure rules for a partition's chain of extents: what stays valid, and what is rewritten to keep the chain small.
+
+import { batchBytesOf, type Extent } from '../../../src/archive/backup/extent.ts'
+import { chainEnd, type Chain } from '../../../src/archive/backup/partition-index.ts'
+
+/** Smaller extents are merged, because a restore needs one request for each. */
+const SMALL_BYTES = 256 * 1024
+const MERGED_EXTENTS_MIN = 4
+const EXTENTS_PER_PAGE = 16
+
+/** The leader's log, and the offsets that the chain must cover. */
+export interface ChainSource {
+  readonly baseOffset: number
+  readonly endOffset: number
+  /** See `LogCompaction`. */
+  readonly compaction: { readonly appliedOffset: number; readonly purgedOffset: number }
+  readonly epochs: { epochAt(offset: number): number }
+}
+
+/** False if the log may have purged a tombstone or marker that the chain lacks and needs. */
+export function canExtend(chain: Chain, { compaction }: ChainSource): boolean {
+  return compaction.purgedOffset <= Math.max(chainEnd(chain), chain.appliedOffset)
+}
+
+/** Returns the longest part of `previous` that can be continued from the log. */
+export function validPart(previous: Chain | undefined, source: ChainSource): Chain {
+  const { baseOffset, compaction, endOffset, epochs } = source
+  const empty = { baseOffset, appliedOffset: compaction.appliedOffset, extents: [] }
+  if (previous === undefined || previous.baseOffset > baseOffset) return empty
+  // Two logs that have the same leader epoch at an offset are equal up to there.
+  const last = previous.extents.findLastIndex(
+    (one) => one.endOffset <= endOffset && epochs.epochAt(one.endOffset - 1) === one.lastEpoch
+  )
+  const extents = previous.extents.filter((one, index) => index <= last && one.endOffset > baseOffset)
+  const chain = { baseOffset, appliedOffset: Math.min(previous.appliedOffset, compaction.appliedOffset), extents }
+  return extents.length > 0 && canExtend(chain, source) ? chain : empty
+}
+
+/** True if the chain has many records that compaction has removed, or values whose tombstones it has purged. */
+export function needsRewrite(chain: Chain, { compaction }: ChainSource, logBytes: number): boolean {
+  if (compaction.appliedOffset <= Math.max(chain.appliedOffset, chain.baseOffset)) return false
+  return compaction.purgedOffset > chain.appliedOffset || batchBytesOf(chain.extents) > 2 * logBytes
+}
+
+/** Returns the index at which the final run of small extents begins. */
+export function smallStart(extents: readonly Extent[]): number {
+  return extents.findLastIndex(({ bytes, level }) => level > 0 || bytes >= SMALL_BYTES) + 1
+}
+
+/**
+ * Removes the small extents at the end that should be uploaded again as one: some of them if there are `smallMax`, and
+ * those in sparse packs. An extent is only merged with at least as many bytes, which limits how often that happens.
+ */
+export function withoutSmallTail(chain: Chain, smallMax: number, sparsePacks: ReadonlySet<string>): Chain {
+  const { extents } = chain
+  const start = smallStart(extents)
+  let end = extents.length
+  if (end - start >= smallMax) {
+    end -= MERGED_EXTENTS_MIN
+    while (end > start && extents[end - 1]!.bytes <= batchBytesOf(extents.slice(end))) end--
+  }
+  const sparse = extents.findIndex(({ pack }, index) => index >= start && index < end && sparsePacks.has(pack.key))
+  return { ...chain, extents: extents.slice(0, sparse < 0 ? end : sparse) }
+}
+
+/** Returns the indexes of a run of extents that should become a page. */
+export function nextPage(extents: readonly Extent[]): { readonly from: number; readonly to: number } | undefined {
+  // The tail is left for merging, unless that does not happen.
+  const end = Math.max(smallStart(extents), extents.length - 2 * EXTENTS_PER_PAGE)
+  for (let from = 0, to = 1; to <= end; to++) {
+    if (extents[to - 1]!.level !== extents[from]!.level) from = to - 1
+    if (to - from === EXTENTS_PER_PAGE) return { from, to }
+  }
+  return undefined
+}

@@ -1,0 +1,144 @@
+// Schedules the rounds and sweeps of one archive while this broker is the backup coordinator, and keeps their status.
+
+import { ErrorBoundary, INTERNAL_ERROR } from '../../../src/error-boundary.ts'
+import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
+import type { Timer } from '../../../src/ports.ts'
+import type { BackupProblem } from '../../../src/rpc/messages.ts'
+import type { WritableArchive } from '../archives.ts'
+import { openArchive, type BackupDependencies } from './dependencies.ts'
+import { CATCHING_UP, problemOf } from './problems.ts'
+import { RESTORING, Rounds } from './rounds.ts'
+import { BackupSweeper } from './sweeper.ts'
+
+/** The delay of the first round, which lets a failover finish. */
+const START_MS = 1_000
+const RETRY_FIRST_MS = 250
+const RETRY_MAX_MS = 15_000
+/** A failover makes rounds fail too, so failures only affect the cluster's health after this long. */
+const TOLERATED_MS = 15_000
+
+export class BackupCoordinator {
+  readonly archiveId: string
+  readonly rounds: Rounds
+  /** Why the latest attempt has not produced a restore point. */
+  problems: readonly BackupProblem[] = []
+  readonly #deps: BackupDependencies
+  readonly #boundary: ErrorBoundary
+  readonly #sweeper: BackupSweeper
+  readonly #inherited: RoundRef | undefined
+  #timer: Timer
+  #isClosed = false
+  #isSweeping = false
+  #sweepFailure: string | undefined
+  #failures = 0
+  /** Monotonic times: of this object's creation, the first of the current failures, and the last complete round. */
+  readonly #startMs: number
+  #failingSinceMs = Infinity
+  #completeMs: number | undefined
+
+  constructor(deps: BackupDependencies, archiveId: string) {
+    this.#deps = deps
+    this.archiveId = archiveId
+    this.rounds = new Rounds(deps)
+    this.#sweeper = new BackupSweeper(deps, this.rounds)
+    this.#boundary = new ErrorBoundary(deps, { task: 'backup' })
+    this.#inherited = currentBackup(deps.image())?.newest
+    this.#startMs = deps.clock.monotonicMs()
+    this.#timer = this.#schedule(() => this.#startMs + Math.min(START_MS, this.#intervalMs))
+  }
+
+  get newest(): RoundRef | undefined {
+    return this.rounds.published ?? this.#inherited
+  }
+
+  /** The time since the backup last had everything. Without a point, it is how long this broker has been trying. */
+  get ageMs(): number {
+    const { clock } = this.#deps
+    const newest = this.#completeMs === undefined ? this.newest : undefined
+    const ageMs = newest ? clock.wallMs() - newest.timeMs : clock.monotonicMs() - (this.#completeMs ?? this.#startMs)
+    return Math.max(Math.ceil(ageMs), 0)
+  }
+
+  /** Sentences for the health report. They name no topics. */
+  get healthProblems(): string[] {
+    const problem = this.problems.find(isFailure)
+    if (problem === undefined || this.#deps.clock.monotonicMs() - this.#failingSinceMs < TOLERATED_MS) return []
+    const reason =
+      problem.topic === '' ? problem.message : 'a partition is unavailable; see `weir cluster backup status`'
+    return [`the backup is failing: ${reason}`]
+  }
+
+  get healthWarnings(): string[] {
+    const behind = this.problems.find(({ code }) => code === CATCHING_UP)
+    return [
+      ...(behind ? [`the backup is catching up: ${behind.message}`] : []),
+      ...(this.#sweepFailure ? [`expired backup objects cannot be deleted: ${this.#sweepFailure}`] : [])
+    ]
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#boundary.cancel(this.#timer)
+  }
+
+  get #intervalMs(): number {
+    return this.#deps.config['remote.upload.interval.ms']
+  }
+
+  /** `dueMs` is evaluated repeatedly, because the interval can change. */
+  #schedule(dueMs: () => number): Timer {
+    const remainingMs = () => Math.max(Math.ceil(dueMs() - this.#deps.clock.monotonicMs()), 0)
+    return this.#boundary.after(Math.min(remainingMs(), START_MS), () => {
+      if (remainingMs() > 0) this.#timer = this.#schedule(dueMs)
+      else this.#boundary.spawn(this.#run())
+    })
+  }
+
+  async #run(): Promise<void> {
+    const startMs = this.#deps.clock.monotonicMs()
+    let problems: readonly BackupProblem[] = [{ code: 'round', topic: '', message: INTERNAL_ERROR.message }]
+    try {
+      problems = await this.rounds.run(await openArchive(this.#deps, this.archiveId))
+    } catch (error) {
+      problems = [problemOf(error)]
+    } finally {
+      if (!this.#isClosed) this.#finish(startMs, problems)
+    }
+  }
+
+  #finish(startMs: number, problems: readonly BackupProblem[]): void {
+    const { archives, clock, logger, metrics } = this.#deps
+    const failure = problems.find(isFailure)
+    const endMs = clock.monotonicMs()
+    this.problems = problems
+    this.#failures = failure ? this.#failures + 1 : 0
+    this.#failingSinceMs = failure ? Math.min(this.#failingSinceMs, startMs) : Infinity
+    if (problems.length === 0) this.#completeMs = startMs
+    if (failure) metrics.count('weir_backup_failures_total')
+    if (failure && this.#failures >= 4 && Number.isInteger(Math.log2(this.#failures)))
+      logger.warn('failed to take a restore point, retrying', { attempts: this.#failures, reason: failure.message })
+    const retryMs = Math.min(RETRY_FIRST_MS * 2 ** this.#failures, RETRY_MAX_MS)
+    this.#timer = this.#schedule(() =>
+      problems.length === 0 ? startMs + this.#intervalMs : endMs + Math.min(retryMs, this.#intervalMs)
+    )
+    // Sweeping also follows a failed round, because the bucket may be full.
+    if (!this.#isSweeping && archives.writable !== undefined) this.#boundary.spawn(this.#sweep(archives.writable))
+  }
+
+  async #sweep(archive: WritableArchive): Promise<void> {
+    this.#isSweeping = true
+    try {
+      await this.#sweeper.run(archive)
+      this.#sweepFailure = undefined
+    } catch (error) {
+      const { code, message } = problemOf(error)
+      if (code === 'bucket') this.#sweepFailure = message
+    } finally {
+      this.#isSweeping = false
+    }
+  }
+}
+
+function isFailure({ code }: BackupProblem): boolean {
+  return code !== CATCHING_UP && code !== RESTORING.code
+}

@@ -1,0 +1,63 @@
+// What the components of the backup need from the broker, and the helpers that they share.
+
+import { weirError } from '../../../src/base/error-code.ts'
+import type { BrokerConfig } from '../../../src/config/keys.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { ObjectStoreError, type Ports } from '../../../src/ports.ts'
+import type { CommitBackupRequest } from '../../../src/rpc/messages.ts'
+import type { BrokerCalls } from '../../cluster/broker-calls.ts'
+import type { Archives, WritableArchive } from '../archives.ts'
+
+/** A round reads logs for at most this long and then saves its progress, which limits what a failure wastes. */
+export const UPLOAD_MS = 30_000
+
+export interface BackupDependencies
+  extends Pick<Ports, 'clock' | 'timers' | 'random' | 'logger' | 'metrics' | 'onInternalError'> {
+  readonly brokerId: number
+  readonly config: BrokerConfig
+  readonly archives: Archives
+  readonly brokerCalls: BrokerCalls
+  readonly image: () => MetadataImage
+  /** Resolves with metadata that has every change that was committed before the call. Rejects with WeirError. */
+  readonly currentImage: () => Promise<MetadataImage>
+  readonly commit: (round: Omit<CommitBackupRequest, 'brokerId' | 'brokerEpoch'>) => Promise<unknown>
+  /** Yields to the event loop. */
+  readonly pause: () => Promise<void>
+}
+
+/** The time limit for one broker's upload, including the requests before and after it reads the logs. */
+export function uploadTimeoutMs({ config }: BackupDependencies): number {
+  return 2 * UPLOAD_MS + 5 * config['remote.storage.timeout.ms']
+}
+
+export function checkHasBucket({ archives, brokerId }: BackupDependencies): void {
+  if (archives.url === '') throw weirError('INVALID_CONFIG', `remote.storage.url is not set on broker ${brokerId}`)
+}
+
+/** Rejects with WeirError or ObjectStoreError unless this broker may write to the archive. */
+export async function openArchive(deps: BackupDependencies, id: string): Promise<WritableArchive> {
+  const { archives } = deps
+  checkHasBucket(deps)
+  if (archives.writable === undefined) await archives.verify(id)
+  if (archives.writable?.id === id) return archives.writable
+  throw weirError('INVALID_UPDATE_VERSION', 'the archive is no longer current')
+}
+
+/** Resolves with undefined if `read` keeps finding a missing or corrupt object although the archive can be read. */
+export async function unlessLost<T>(
+  deps: BackupDependencies,
+  archiveId: string,
+  read: () => Promise<T>
+): Promise<T | undefined> {
+  for (let isRetry = false; ; isRetry = true) {
+    try {
+      return await read()
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError) || (error.code !== 'missing' && error.code !== 'corrupt')) throw error
+      await deps.archives.verify(archiveId)
+      if (!isRetry) continue
+      deps.logger.warn('a backup object is lost, uploading the records again', { reason: error.message })
+      return undefined
+    }
+  }
+}

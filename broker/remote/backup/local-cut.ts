@@ -1,0 +1,95 @@
+// One broker's part in the cut of a round: the offsets of the partitions that it leads, and its hold on commits.
+
+import { withTimeout } from '../../../src/base/async.ts'
+import { weirError } from '../../../src/base/error-code.ts'
+import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
+import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import type { Timer, Timers } from '../../../src/ports.ts'
+import type { LogPin } from '../../log/log-pin.ts'
+import type { PartitionLeader } from '../../replica/partition-leader.ts'
+import type { Partition } from '../../replica/partition.ts'
+import type { CommitHold } from '../../transaction/commit-gate.ts'
+
+/** The longest delay of a commit's markers, which only occurs if a broker fails during the cut. */
+export const HOLD_MS = 3_000
+const DRAIN_MS = 2_000
+
+export interface PartitionCut {
+  readonly partition: Partition
+  readonly leader: PartitionLeader
+  readonly leaderEpoch: number
+  readonly pin: LogPin
+  readonly logStartOffset: number
+  /** The high watermark, or -1 if the leader did not know it. */
+  endOffset: number
+  lastEpoch: number
+}
+
+export class LocalCut {
+  readonly attempt: string
+  /** Keyed by `partitionKey`. */
+  readonly partitions = new Map<string, PartitionCut>()
+  isClosed = false
+  readonly #timers: Timers
+  readonly #expiry: Timer
+  #holds: readonly CommitHold[] = []
+  #holdExpiry: Timer | undefined
+
+  constructor(timers: Timers, attempt: string, timeoutMs: number) {
+    this.attempt = attempt
+    this.#timers = timers
+    this.#expiry = timers.after(timeoutMs, () => this.close())
+  }
+
+  /** Notes the log start of a partition, and pins its log. */
+  add(partition: Partition, keepsSegments: boolean): void {
+    const { index, leader, leaderEpoch, log, topicId } = partition
+    if (leader === undefined || this.isClosed) return
+    const pin = log.pin()
+    if (!keepsSegments) pin.keptOffset = Infinity
+    const cut = {
+      partition,
+      leader,
+      leaderEpoch,
+      pin,
+      logStartOffset: log.logStartOffset,
+      endOffset: -1,
+      lastEpoch: -1
+    }
+    this.partitions.set(partitionKey({ topicId, partition: index }), cut)
+  }
+
+  /** Resolves when no commit is partly written. */
+  async hold(holds: readonly CommitHold[]): Promise<void> {
+    this.release()
+    this.#holds = holds
+    this.#holdExpiry = this.#timers.after(HOLD_MS, () => this.release())
+    await withTimeout(this.#timers, Promise.all(holds.map(({ drained }) => drained)), DRAIN_MS, () =>
+      weirError('REQUEST_TIMED_OUT', `a committed transaction did not get its markers within ${DRAIN_MS} ms`)
+    )
+  }
+
+  noteEnds(of: 'groups' | 'topics'): void {
+    for (const cut of this.partitions.values()) {
+      const { leader, log, topic } = cut.partition
+      if ((topic === OFFSETS_TOPIC) !== (of === 'groups') || leader !== cut.leader || !leader.knowsCommittedEnd)
+        continue
+      cut.endOffset = log.highWatermark
+      cut.lastEpoch = log.epochs.epochAt(cut.endOffset - 1)
+    }
+  }
+
+  /** Returns the holds that have lasted until now. */
+  release(): readonly CommitHold[] {
+    if (this.#holdExpiry !== undefined) this.#timers.cancel(this.#holdExpiry)
+    return this.#holds.filter((hold) => hold.release())
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.#timers.cancel(this.#expiry)
+    this.release()
+    for (const { pin } of this.partitions.values()) pin.release()
+    this.partitions.clear()
+  }
+}

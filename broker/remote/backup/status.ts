@@ -1,0 +1,92 @@
+// Describes the backup. Only the coordinator knows which point is published and why rounds fail.
+
+import { withTimeout } from '../../../src/base/async.ts'
+import { weirError } from '../../../src/base/error-code.ts'
+import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { currentArchive, REMOTE_LEVEL } from '../../../src/metadata/remote.ts'
+import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import type { BackupProblem, DescribeBackupResponse } from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import { retryAtCoordinator, type RoutedCaller } from '../../cluster/coordinator-routing.ts'
+import type { BackupCoordinator } from './coordinator.ts'
+import type { BackupDependencies } from './dependencies.ts'
+import { PointImages } from './point-images.ts'
+import { problemOf } from './problems.ts'
+import { backupCoordinatorOf, isExcluded } from './selection.ts'
+
+const READ_MS = 1_000
+
+export class BackupStatus {
+  readonly #deps: BackupDependencies
+  readonly #coordinator: () => BackupCoordinator | undefined
+  readonly #images: PointImages
+
+  constructor(deps: BackupDependencies, coordinator: () => BackupCoordinator | undefined) {
+    this.#deps = deps
+    this.#coordinator = coordinator
+    this.#images = new PointImages(deps)
+  }
+
+  describe(caller: RoutedCaller): Promise<DescribeBackupResponse> {
+    const { brokerCalls, brokerId, image } = this.#deps
+    const attempt = async (callFor: Pick<RoutedCaller, 'principal' | 'timeoutMs'>) => {
+      const id = backupCoordinatorOf(image())
+      if (id === brokerId || currentArchive(image()) === undefined) return await this.#describeHere()
+      if (id === Infinity || caller.forwarded?.brokerId === id)
+        throw weirError('NOT_COORDINATOR', 'the backup coordinator is changing', 'retry')
+      return await brokerCalls.call(id, methods.backups.describeBackup, {}, callFor)
+    }
+    // The broker that forwarded this request is responsible for retrying it.
+    return caller.forwarded === undefined ? retryAtCoordinator(this.#deps, caller, attempt) : attempt(caller)
+  }
+
+  async #describeHere(): Promise<DescribeBackupResponse> {
+    const { archives, config } = this.#deps
+    const [image, coordinator] = [this.#deps.image(), this.#coordinator()]
+    const [archive, state] = [currentArchive(image), currentBackup(image)]
+    const newest = coordinator === undefined ? state?.newest : coordinator.newest
+    const summary = (point: RoundRef | undefined) => (point ? { sequence: point.sequence, timeMs: point.timeMs } : null)
+    return {
+      url: archive?.url ?? archives.url,
+      archiveId: archive?.id ?? '',
+      newest: summary(newest),
+      oldest: summary(newest && (state?.floor ?? newest)),
+      ageMs: newest && coordinator ? coordinator.ageMs : -1,
+      intervalMs: config['remote.upload.interval.ms'],
+      retentionMs: config['remote.backup.retention.ms'],
+      problems: coordinator?.problems ?? this.#whyNotStarted(image),
+      leftOut: archive ? leftOut(image, (newest && (await this.#imageOf(newest))) ?? image) : []
+    }
+  }
+
+  /** Resolves with undefined if the bucket fails, because the status is needed most at that time. */
+  async #imageOf(point: RoundRef): Promise<MetadataImage | undefined> {
+    const timedOut = () => weirError('REQUEST_TIMED_OUT', 'timed out reading the restore point')
+    try {
+      return (
+        this.#coordinator()?.rounds.imageOf(point) ??
+        (await withTimeout(this.#deps.timers, this.#images.read(point), READ_MS, timedOut))
+      )
+    } catch (error) {
+      return void problemOf(error)
+    }
+  }
+
+  #whyNotStarted({ featureLevel }: MetadataImage): BackupProblem[] {
+    const { faults, url } = this.#deps.archives
+    if (url === '') return []
+    if (featureLevel >= REMOTE_LEVEL) return faults.map(({ message }) => ({ code: 'bucket', topic: '', message }))
+    return [
+      { code: 'feature-level', topic: '', message: `backups need feature level ${REMOTE_LEVEL}; finalize the upgrade` }
+    ]
+  }
+}
+
+function leftOut(current: MetadataImage, point: MetadataImage): BackupProblem[] {
+  return [...current.topics.values()].flatMap((topic) => {
+    if (isExcluded(point, topic)) return { code: 'excluded', topic: topic.name, message: 'remote.backup.enable=false' }
+    if (point.topics.has(topic.id) || topic.name === TRANSACTIONS_TOPIC) return []
+    return { code: 'new', topic: topic.name, message: 'created after the newest restore point' }
+  })
+}

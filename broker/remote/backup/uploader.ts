@@ -1,0 +1,165 @@
+// Uploads the new batches of all partitions that this broker leads, and the index that locates them.
+
+import { newBackupKey } from '../../../src/archive/backup/keys.ts'
+import { INDEX_FORMAT, partitionKey, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
+import { readRound } from '../../../src/archive/backup/point.ts'
+import { encodeSliced, readSliced } from '../../../src/archive/backup/slices.ts'
+import { putObject, type ObjectRef } from '../../../src/archive/object-ref.ts'
+import { forEachYielding } from '../../../src/base/async.ts'
+import { weirError } from '../../../src/base/error-code.ts'
+import type { BackupProblem, UploadBackupRequest, UploadBackupResponse } from '../../../src/rpc/messages.ts'
+import type { WritableArchive } from '../archives.ts'
+import { openArchive, unlessLost, UPLOAD_MS, type BackupDependencies } from './dependencies.ts'
+import type { LocalCut, PartitionCut } from './local-cut.ts'
+import { PackWriter } from './pack-writer.ts'
+import { PartitionUpload, type UploadPass } from './partition-upload.ts'
+import { CATCHING_UP, partitionProblem, PROBLEMS_MAX } from './problems.ts'
+
+/** Small extents are merged at a random count from this to twice this, so that partitions do it in different rounds. */
+const SMALL_EXTENTS = 8
+const SLICE_BYTES = 512 * 1024
+const SLICE_READS = 32
+
+type Entries = ReadonlyMap<string, PartitionBackup>
+type Assignment = ReturnType<typeof assignmentsOf>[number]
+
+export class Uploader {
+  readonly #deps: BackupDependencies
+  /** The index that this broker wrote last. It only counts if a committed round lists it. */
+  #own: { readonly ref: ObjectRef; readonly entries: Entries } | undefined
+  #previous: { readonly key: string; readonly indexes: readonly ObjectRef[] } | undefined
+
+  constructor(deps: BackupDependencies) {
+    this.#deps = deps
+  }
+
+  /** Rejects with WeirError or ObjectStoreError. */
+  async upload(cut: LocalCut, request: UploadBackupRequest): Promise<UploadBackupResponse> {
+    const { archives, config, pause, random, timers } = this.#deps
+    const archive = await openArchive(this.#deps, request.archiveId)
+    const assignments = assignmentsOf(request)
+    const { own, previous } = await this.#loadPrevious(archive, request.previousKey, assignments)
+    const entries = new Map<string, PartitionBackup>()
+    const problems: BackupProblem[] = []
+    const uploads: PartitionUpload[] = []
+    const sparsePacks = new Set(request.sparsePacks)
+    await forEachYielding(timers, assignments, 1, (assigned) => {
+      const { isExcluded, key, tierEnd } = assigned
+      const found = checkCut(cut.partitions.get(key), assigned)
+      if (typeof found !== 'string') {
+        const smallMax = SMALL_EXTENTS + (random.uint32() % SMALL_EXTENTS)
+        uploads.push(
+          new PartitionUpload(found, { isExcluded, tierEnd, previous: previous.get(key), smallMax, sparsePacks })
+        )
+      } else if (!isExcluded) {
+        problems.push(partitionProblem(assigned.topic, assigned.partition, found))
+        if (previous.has(key)) entries.set(key, previous.get(key)!)
+      }
+    })
+    const packs = new PackWriter(archive.bucket, () => newBackupKey(request, random, 'pack'))
+    const pass = this.#startPass(cut, packs, UPLOAD_MS)
+    await forEachYielding(timers, uploads, 1, (upload) => upload.run(pass))
+    const spare = this.#startPass(cut, packs, Math.min(UPLOAD_MS, config['remote.upload.interval.ms']) / 2)
+    await forEachYielding(timers, uploads, 1, async (upload) => {
+      await upload.rewrite(spare)
+      const { entry } = upload
+      entries.set(partitionKey(entry), entry)
+    })
+    const unfinished = this.#describeUnfinished(uploads.filter(({ isComplete }) => !isComplete))
+    checkOpen(cut)
+    cut.close()
+    await packs.finish()
+    const isSame =
+      own?.entries.size === entries.size && [...entries].every(([key, one]) => own.entries.get(key) === one)
+    let ref = isSame ? own.ref : undefined
+    if (ref === undefined) {
+      const index = await encodeSliced(INDEX_FORMAT, [...entries.values()], pause)
+      ref = await putObject(archive.bucket, newBackupKey(request, random, 'index'), index)
+      await archives.verify(archive.id)
+      this.#own = { ref, entries }
+    }
+    return {
+      indexKey: ref.key,
+      indexBytes: ref.bytes,
+      indexCrc: ref.crc,
+      uploadedBytes: packs.totalBytes,
+      problems: [...unfinished, ...problems].slice(0, PROBLEMS_MAX)
+    }
+  }
+
+  /** Finds the entries of the previous round. Other brokers' indexes are only read after leadership has moved. */
+  async #loadPrevious({ bucket, id }: WritableArchive, key: string, assignments: readonly Assignment[]) {
+    const deps = this.#deps
+    if (this.#previous?.key !== key) {
+      const round = key === '' ? undefined : await unlessLost(deps, id, () => readRound(bucket, key))
+      this.#previous = { key, indexes: round?.indexes ?? [] }
+    }
+    const { indexes } = this.#previous
+    const own = indexes.some((ref) => ref.key === this.#own?.ref.key) ? this.#own : undefined
+    const previous = new Map(own?.entries)
+    const missing = new Set(assignments.flatMap((one) => (one.isExcluded || previous.has(one.key) ? [] : one.key)))
+    for (const ref of indexes) {
+      if (missing.size === 0 || ref.key === own?.ref.key) continue
+      await unlessLost(deps, id, async () => {
+        for await (const slice of readSliced(bucket, INDEX_FORMAT, ref, deps.pause)) {
+          for (const entry of slice) if (missing.delete(partitionKey(entry))) previous.set(partitionKey(entry), entry)
+        }
+      })
+    }
+    return { own, previous }
+  }
+
+  #startPass(cut: LocalCut, packs: PackWriter, durationMs: number): UploadPass {
+    const { clock, pause } = this.#deps
+    const deadlineMs = clock.monotonicMs() + durationMs
+    let [reads, sliceStart] = [0, packs.totalBytes]
+    const mayRead = async () => {
+      if (++reads % SLICE_READS === 0 || packs.totalBytes - sliceStart >= SLICE_BYTES) {
+        sliceStart = packs.totalBytes
+        await pause()
+      }
+      checkOpen(cut)
+      return clock.monotonicMs() < deadlineMs
+    }
+    return { packs, mayRead }
+  }
+
+  #describeUnfinished(uploads: readonly PartitionUpload[]): BackupProblem[] {
+    const failed = uploads.flatMap(({ cut: { partition }, failure }) =>
+      failure === undefined ? [] : partitionProblem(partition.topic, partition.index, failure)
+    )
+    if (failed.length === uploads.length) return failed
+    const mebibytes = Math.ceil(uploads.reduce((sum, upload) => sum + upload.remainingBytes, 0) / 2 ** 20)
+    const message = `broker ${this.#deps.brokerId} has about ${mebibytes} MiB left to upload`
+    return [{ code: CATCHING_UP, topic: '', message }, ...failed]
+  }
+}
+
+/** A cut that is closed no longer protects the logs from compaction. */
+function checkOpen(cut: LocalCut): void {
+  if (cut.isClosed) throw weirError('REQUEST_TIMED_OUT', 'the backup round has expired or was canceled')
+}
+
+function assignmentsOf({ topics }: UploadBackupRequest) {
+  return topics.flatMap(({ isExcluded, leaderEpochs, partitions, tierEnds, tierStarts, topic, topicId }) =>
+    partitions.map((partition, at) => ({
+      key: partitionKey({ topicId, partition }),
+      topic,
+      partition,
+      isExcluded,
+      leaderEpoch: leaderEpochs[at] ?? -1,
+      tierStart: tierStarts[at] ?? 0,
+      tierEnd: tierEnds[at] ?? 0
+    }))
+  )
+}
+
+/** Returns the cut if it agrees with the metadata that was read after it, or else the reason. */
+function checkCut(cut: PartitionCut | undefined, assigned: Assignment): PartitionCut | string {
+  if (cut?.leaderEpoch !== assigned.leaderEpoch || cut.partition.leader !== cut.leader)
+    return 'the leader has changed or is not ready'
+  if (cut.endOffset < 0) return 'the new leader is waiting for its replicas to confirm the high watermark'
+  return assigned.tierStart > cut.logStartOffset || assigned.tierEnd > cut.endOffset
+    ? 'the remote tier changed during the round'
+    : cut
+}

@@ -1,0 +1,94 @@
+// Creates the components that back up the cluster. They are idle until the metadata has an archive.
+
+import { yieldToEventLoop } from '../../src/base/async.ts'
+import { weirError } from '../../src/base/error-code.ts'
+import { NODE } from '../../src/base/principal.ts'
+import { currentArchive } from '../../src/metadata/remote.ts'
+import { unary, type Ports } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { RoutedCaller } from '../cluster/coordinator-routing.ts'
+import { MetadataBarrier } from '../cluster/metadata-barrier.ts'
+import type { Archives } from '../remote/archives.ts'
+import { BackupCoordinator } from '../remote/backup/coordinator.ts'
+import { BackupParticipant, type ParticipantDependencies } from '../remote/backup/participant.ts'
+import { backupCoordinatorOf } from '../remote/backup/selection.ts'
+import { BackupStatus } from '../remote/backup/status.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { Coordinators } from './coordinators.ts'
+import type { ClusterMembership } from './membership.ts'
+
+const COMMIT_TIMEOUT_MS = 10_000
+
+interface BackupBackends {
+  readonly archives: Archives
+  readonly coordinators: Coordinators
+  readonly replicas: ReplicaManager
+}
+
+export function createBackup(ports: Ports, membership: ClusterMembership, backends: BackupBackends) {
+  const deps = dependenciesOf(ports, membership, backends)
+  let coordinator: BackupCoordinator | undefined
+  let isClosed = false
+  const participant = new BackupParticipant(deps)
+  const status = new BackupStatus(deps, () => coordinator)
+  membership.metadata.subscribe((_delta, _previous, next) => {
+    const archive = currentArchive(next)
+    const archiveId = archive && !isClosed && backupCoordinatorOf(next) === deps.brokerId ? archive.id : undefined
+    if (archiveId !== coordinator?.archiveId) {
+      coordinator?.close()
+      coordinator = archiveId === undefined ? undefined : new BackupCoordinator(deps, archiveId)
+    }
+    return Promise.resolve()
+  })
+  ports.metrics.onScrape((samples) => {
+    if (coordinator === undefined) return
+    samples.add('weir_backup_age_ms', coordinator.ageMs)
+    samples.add('weir_backup_interval_ms', deps.config['remote.upload.interval.ms'])
+  })
+  return {
+    forBrokers: [
+      unary(methods.replica.cutBackup, (request) => participant.step(request)),
+      unary(methods.replica.uploadBackup, (request) => participant.upload(request))
+    ],
+    describe: (caller: RoutedCaller) => status.describe(caller),
+    problems: () => coordinator?.healthProblems ?? [],
+    warnings: () => coordinator?.healthWarnings ?? [],
+    close: () => {
+      isClosed = true
+      coordinator?.close()
+      participant.close()
+    }
+  }
+}
+
+function dependenciesOf(
+  { clock, logger, metrics, onInternalError, random, timers }: Ports,
+  { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link, live, metadata }: ClusterMembership,
+  { archives, coordinators, replicas }: BackupBackends
+): ParticipantDependencies {
+  return {
+    clock,
+    timers,
+    random,
+    logger,
+    metrics,
+    onInternalError,
+    brokerId,
+    archives,
+    brokerCalls,
+    image,
+    config: live.values,
+    currentImage: async () => {
+      if (await new MetadataBarrier({ calls: adminCalls, clock, timers, image }).catchUp(NODE)) return image()
+      throw weirError('NOT_CONTROLLER', 'no active controller responds')
+    },
+    commit: (round) => {
+      const request = { ...round, brokerId, brokerEpoch: brokerEpoch() }
+      return link.call(methods.brokerLink.commitBackup, request, COMMIT_TIMEOUT_MS, { isIdempotent: true })
+    },
+    pause: () => yieldToEventLoop(timers),
+    publishedOffset: () => metadata.publishedOffset,
+    partitions: () => replicas.partitions(),
+    holdCommits: () => coordinators.transactions.holdCommits()
+  }
+}
