@@ -30,6 +30,15 @@ describe('swarm seeds', function () {
     expect((await run()).hash).to.equal(hash)
   })
 
+  it('tiers, undeletes and restores the topics, with the same run for the same seed', async () => {
+    const features = 'only bucket restore,tiering,undelete,-retention,-trim'
+    const run = () => simulateSwarm(1, { features, totalMs: 10_000 })
+    const { featureUse, hash, violation } = await run()
+    expect(violation?.message, `make sim SWARM=1 MS=10000 FEATURES='${features}'`).to.equal(undefined)
+    expect(featureUse!.flat()).to.include.members(['tiering', 'bucket restore', 'undelete'])
+    expect((await run()).hash).to.equal(hash)
+  })
+
   it('produces the same run for the same seed', async () => {
     const { hash } = await simulateSwarm(5, { totalMs: 5_000 })
     expect((await simulateSwarm(5, { totalMs: 5_000 })).hash).to.equal(hash)
