@@ -49,7 +49,11 @@ export interface Side {
 export async function withBucket<T>(kind: ObjectServerKind, use: (server: ObjectServer) => Promise<T>): Promise<T> {
   const server = await startObjectServer(kind)
   Object.assign(process.env, server.env)
-  return use(server).finally(() => server.close())
+  try {
+    return await use(server)
+  } finally {
+    await server.close()
+  }
 }
 
 export function openBucket(url: string, endpoint: string): Bucket {
