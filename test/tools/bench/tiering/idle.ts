@@ -25,6 +25,8 @@ function startOnce(release: string): Promise<number[]> {
 }
 
 export async function withoutBucket(baseline: string | undefined): Promise<Row[]> {
+  // The first start of a build writes its code cache.
+  for (const release of [repoPath('.'), baseline]) if (release !== undefined) await startOnce(release)
   const ours: number[][] = []
   const theirs: number[][] = []
   for (let round = 0; round < reduced(7); round++) {
