@@ -100,7 +100,7 @@ export function selectDeletedTopic(
   if (found.length === 1) return ok(found[0]!)
   if (found.length === 0) {
     return err(
-      'UNKNOWN_TOPIC_OR_PARTITION',
+      'RESOURCE_NOT_FOUND',
       `there is no deleted topic ${name.slice(0, 249)}${topicId === '' ? '' : ` with id ${topicId.slice(0, 40)}`}`,
       'run `weir topic list --deleted`; a topic is purged after delete.topic.grace.ms'
     )

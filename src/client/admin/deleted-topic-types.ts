@@ -12,7 +12,7 @@ export interface DeletedTopicAdmin {
   listDeletedTopics(): Promise<readonly DeletedTopicListing[]>
   /**
    * Brings back a deleted topic with its records, settings, group offsets and queue state. Rejects with
-   * TOPIC_ALREADY_EXISTS if another topic has taken the name.
+   * TOPIC_ALREADY_EXISTS if another topic has taken the name, and with RESOURCE_NOT_FOUND if it has been purged.
    */
   undeleteTopic(name: string, options?: UndeleteTopicOptions): Promise<UndeletedTopic>
   /** Permanently erases a topic that has already been deleted. It never affects an existing topic. */

@@ -159,6 +159,7 @@ function numberText(digits: string): string {
 
 const ADDITIONAL_PERMISSIONS = {
   produce: 'write its topics',
+  createTopic: 'create the topic',
   fetch: 'read its topics',
   describeTopic: 'describe its topics',
   joinGroup: 'read its group'

@@ -4,14 +4,17 @@ import { expect } from 'chai'
 
 import { coordinatorPartition } from '../../../broker/coordinator/coordinator-location.ts'
 import { noop } from '../../../src/base/async.ts'
+import { connect } from '../../../src/client/index.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import type { CommitOffsetsRequest } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { BUCKET_URL, bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
 import type { SimNode } from './sim-node.ts'
 
-function actionsOf(fixture: BucketScenario) {
-  const { cluster, until, weir } = fixture
-  const { admin } = weir
+async function actionsOf(fixture: BucketScenario) {
+  const { cluster, until } = fixture
+  // This client also works while all brokers are down.
+  const { admin } = await connect({ bootstrap: [cluster.node('c1').address], ports: cluster.clientPorts('admin') })
   const peer = () => cluster.clientPorts('raw').network.dial(cluster.brokers[0]!.address)
   const send = async (...values: string[]) => {
     const producer = (await cluster.connect()).producer()
@@ -21,6 +24,7 @@ function actionsOf(fixture: BucketScenario) {
   return {
     ...fixture,
     admin,
+    peer,
     send,
     /** Creates the topic `t` with these records, and resolves with its id. */
     create: async (values: string[], replicas = [1, 2, 3]) => {
@@ -40,13 +44,9 @@ function actionsOf(fixture: BucketScenario) {
       await consumer.close()
       return values.slice(0, -1)
     },
-    commit: (offset: number) => {
+    commit: (offset: number, transaction: CommitOffsetsRequest['transaction'] = null) => {
       const partitions = [{ topic: 't', partition: 0, offset, metadata: '' }]
-      return peer().call(
-        methods.groups.commitOffsets,
-        { group: 'g', memberId: '', partitions, transaction: null },
-        20_000
-      )
+      return peer().call(methods.groups.commitOffsets, { group: 'g', memberId: '', partitions, transaction }, 20_000)
     },
     committed: async () => {
       const { partitions } = await peer().call(methods.groups.fetchOffsets, { group: 'g', partitions: [] }, 20_000)
@@ -66,11 +66,11 @@ function actionsOf(fixture: BucketScenario) {
 
 function test(
   title: string,
-  act: (actions: ReturnType<typeof actionsOf>) => Promise<void>,
+  act: (actions: Awaited<ReturnType<typeof actionsOf>>) => Promise<void>,
   options: BucketClusterOptions = {}
 ): void {
   const brokerConfig = { 'remote.storage.url': '', ...options.brokerConfig }
-  it(title, () => bucketScenario({ ...options, brokerConfig }, (fixture) => act(actionsOf(fixture))))
+  it(title, () => bucketScenario({ ...options, brokerConfig }, (fixture) => actionsOf(fixture).then(act)))
 }
 
 const errorOf = (promise: Promise<unknown>) => promise.then(noop, (error: Error) => error.name)
@@ -160,6 +160,23 @@ describe('undelete scenarios', () => {
     }
   }
 
+  test('an offset whose transaction commits beside a successor is kept', async (s) => {
+    const { endTransaction, initProducerId } = methods.transactions
+    await s.create(['a', 'b'])
+    await s.commit(1)
+    const producer = await s.peer().call(initProducerId, { transactionalId: 'p', timeoutMs: 30_000 }, 5_000)
+    const transaction = { transactionalId: 'p', ...producer }
+    await s.commit(2, transaction)
+    await s.admin.deleteTopic('t')
+    await s.create([])
+    await s.peer().call(endTransaction, { transaction, commit: true }, 5_000)
+    await s.until(async () => (await s.admin.describeTransaction('p')).state === 'CompleteCommit')
+    await s.commit(0)
+    await s.admin.deleteTopic('t', { purge: true })
+    await s.admin.undeleteTopic('t')
+    expect(await s.committed()).to.deep.equal(['t@2'])
+  })
+
   for (const isCommitted of [true, false]) {
     test(`a transaction that ${isCommitted ? 'committed' : 'aborted'} meanwhile keeps its outcome`, async (s) => {
       await s.create(['a'])
@@ -171,7 +188,7 @@ describe('undelete scenarios', () => {
           if (!commits) throw new RangeError('abort')
         })
         expect(await errorOf(done)).to.equal(commits ? undefined : 'RangeError')
-        await s.until(async () => (await s.admin.describeTransaction('p')).state.startsWith('Complete'))
+        await s.until(async () => /Complete|Empty/.test((await s.admin.describeTransaction('p')).state))
       }
       await run('first', isCommitted, () => s.admin.deleteTopic('t').then(() => s.create([])))
       await run('successor', !isCommitted)
@@ -213,7 +230,7 @@ describe('undelete scenarios', () => {
     const starts: string[] = []
     let settled = 0
     const worker = s.weir.worker(
-      { group: 'q', topics: ['t'], maxAttempts: 1, onWarning: noop, onSettled: () => void settled++ },
+      { group: 'q', topics: ['t'], attempts: 1, onWarning: noop, onSettled: () => void settled++ },
       ({ value }) => {
         starts.push(Buffer.from(value!).toString())
         if (starts.length === 2) throw new Error('failed')
@@ -239,7 +256,7 @@ describe('undelete scenarios', () => {
       expect(s.directories()).to.have.length(3)
       await s.crash([s.cluster.node('b1')], () => s.until(() => s.cluster.image!.deletedTopics.size === 0))
       await s.until(() => s.directories().length === 0)
-      expect(await errorOf(s.admin.undeleteTopic('t'))).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
+      expect(await errorOf(s.admin.undeleteTopic('t'))).to.equal('RESOURCE_NOT_FOUND')
       const { entries } = await s.admin.listHistory({ topic: 't', types: ['topic-purged'] })
       expect(entries.map(({ cause }) => cause)).to.deep.equal(['grace-period'])
     },

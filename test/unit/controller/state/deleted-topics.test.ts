@@ -40,7 +40,7 @@ describe('a deleted topic', () => {
     cluster.run({ kind: 'purgeExpiredTopics', nowMs: 1_499 })
     expect(cluster.image.deletedTopics.size).to.equal(1)
     cluster.run({ kind: 'purgeExpiredTopics', nowMs: 1_500 })
-    expect(nameOf(cluster.try(UNDELETE))).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
+    expect(nameOf(cluster.try(UNDELETE))).to.equal('RESOURCE_NOT_FOUND')
     expect(cluster.topic([1]).partition().leaderEpoch).to.equal(cluster.image.offset)
   })
 
