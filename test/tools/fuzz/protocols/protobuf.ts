@@ -129,7 +129,7 @@ function typeOf({ name, resolvedType, type }: protobuf.Field): Omit<FuzzField, '
   if (type === 'string') return { kind: type, samples: STANDARD_SAMPLES[name] }
   if (type === 'bytes' || type === 'bool') return { kind: type }
   if (type === 'double') return { kind: 'float' }
-  if (type === 'int32' || type === 'int64') return { kind: 'integer', bits: type === 'int32' ? 32 : 64 }
+  if (['int32', 'uint32', 'int64'].includes(type)) return { kind: 'integer', bits: type === 'int64' ? 64 : 32 }
   throw new Error(`the fuzzer cannot encode ${name} of type ${type}: add the type to typeOf`)
 }
 
