@@ -75,6 +75,8 @@ const NO_REPLICAS: readonly number[] = []
 export class PartitionLeader {
   /** The log end offset when this epoch began. */
   readonly epochStartOffset: number
+  /** The log end offset after the markers that this leader has appended for an undeleted topic. */
+  missedMarkersEnd = 0
   /** Set if the log may have batches from a mirror. */
   readonly copies: CopyWriter | undefined
   readonly #partition: LeaderView

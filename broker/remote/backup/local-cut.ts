@@ -74,6 +74,8 @@ export class LocalCut {
       const { leader, log, topic } = cut.partition
       if ((topic === OFFSETS_TOPIC) !== (of === 'groups') || leader !== cut.leader || !leader.knowsCommittedEnd)
         continue
+      // No transaction coordinator waits for these markers.
+      if (log.highWatermark < leader.missedMarkersEnd) continue
       cut.endOffset = log.highWatermark
       cut.lastEpoch = log.epochs.epochAt(cut.endOffset - 1)
     }

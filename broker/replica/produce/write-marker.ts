@@ -117,7 +117,9 @@ export function appendMissedMarkers(clock: Clock, partition: Partition, markers:
     const firstEpoch = log.epochs.epochAt(Math.max(firstOffset, log.logStartOffset))
     const beganBefore = marker.raisesEpoch || (firstEpoch >= 0 && firstEpoch <= missed.leaderEpoch)
     if (!beganBefore || checkFencing(partition, marker) !== undefined) return true
-    return appendControlBatch(clock, partition, marker) === undefined
+    const error = appendControlBatch(clock, partition, marker)
+    leader!.missedMarkersEnd = log.logEndOffset
+    return error === undefined
   })
 }
 
