@@ -43,7 +43,7 @@ export class BucketOperations implements OperationGroup {
   async #lookUpTime({ random }: OperationStep): Promise<void> {
     const { swarm } = this.#operator
     const log = swarm.pickLog(random)
-    const offset = log.startOffset + random.below(log.endOffset - log.startOffset)
+    const offset = log.startOffset + random.below(log.endOffset - log.startOffset + 1)
     if (log.identity.mayBeCompacted || !log.records.has(offset)) return
     const batch = swarm.recorder.batchAt(log, offset)!
     const [{ leader, leaderEpoch }, timestamp] = [swarm.stateOf(log)!, maxTimestamp(batch)]

@@ -1,6 +1,6 @@
 // The settings of a swarm simulation that has a bucket.
 
-import { FOREVER } from '../../../../../src/config/key.ts'
+import { DAY_MS } from '../../../../../src/config/key.ts'
 import type { Random } from '../../../../../src/ports.ts'
 import { BUCKET_URL } from '../../bucket-scenario.ts'
 import type { Feature } from '../features.ts'
@@ -14,7 +14,7 @@ export function drawBucketSettings(random: Random): Record<string, string> {
     'remote.storage.url': [BUCKET_URL],
     'remote.storage.timeout.ms': [500, 2_000],
     'remote.upload.interval.ms': [500, 1_000, 3_000],
-    'remote.backup.retention.ms': [0, 0, 4_000, FOREVER]
+    'remote.backup.retention.ms': [0, 0, 4_000, DAY_MS]
   })
 }
 

@@ -3,7 +3,7 @@
 
 import { parseMarkerKey, sequenceOfBackupKey } from '../../../../../src/archive/backup/keys.ts'
 import { archiveIdOf, parseTierKey } from '../../../../../src/archive/keys.ts'
-import { FOREVER } from '../../../../../src/config/key.ts'
+import { DAY_MS } from '../../../../../src/config/key.ts'
 import { currentArchive, tierHeadOf } from '../../../../../src/metadata/remote.ts'
 import type { Random } from '../../../../../src/ports.ts'
 import { BUCKET_URL } from '../../bucket-scenario.ts'
@@ -103,7 +103,7 @@ export class BucketRun {
     else if (parseMarkerKey(key) !== undefined) {
       const { sequence } = parseMarkerKey(key)!
       const others = this.#published.filter((one) => one.markerKey !== key && one.archiveId === archiveIdOf(key))
-      const expires = Number(plan.brokerConfig['remote.backup.retention.ms']) < FOREVER
+      const expires = Number(plan.brokerConfig['remote.backup.retention.ms']) < DAY_MS
       if (!others.some((one) => one.sequence === sequence || (expires && one.sequence > sequence)))
         fail('a point that has not expired')
     } else if (this.#tiers.needs(key)) fail('an object of a committed tier')
