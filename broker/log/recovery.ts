@@ -137,11 +137,10 @@ function startOf(
   const recovered = isVerified === true || tierHead === undefined ? undefined : { head: tierHead, epochs: [] }
   const known = tier ?? recovered
   if (known === undefined) return { logStartOffset: localStartOffset }
-  const { endOffset, root, startOffset } = known.head
-  const isCovered = tier !== undefined || (root !== undefined && endOffset >= localStartOffset)
+  const { root, startOffset } = known.head
   const start = tier === undefined ? startOffset : logStartOffset
   return {
-    logStartOffset: isCovered ? Math.min(start, localStartOffset) : localStartOffset,
+    logStartOffset: root === undefined ? localStartOffset : Math.min(start, localStartOffset),
     tier: { ...known, localStartOffset }
   }
 }

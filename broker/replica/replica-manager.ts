@@ -352,6 +352,11 @@ export class ReplicaManager {
       return this.#stop(change, image)
     }
     this.#unfollow(partition)
+    if (partition.log.tier.endOffset >= 0 && partition.role === 'follower') {
+      // A running truncation decides whether the log contains the tier.
+      partition.retire(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+      await partition.transitions.idle()
+    }
     if (partition.log.offline || !this.preparations.isNeeded(partition)) return this.#serve(partition, change, logLevel)
     if (!this.#closed) void this.#prepareAndServe(partition, change, logLevel)
   }

@@ -9,12 +9,12 @@ import type { LogCore } from '../log-core.ts'
 
 export class LogTier {
   readonly #core: LogCore
-  /** True once the replica state says that this log is tiered. */
+  /** True once the replica state has a head with records. Later ones are saved with the local start that needs them. */
   #isStored: boolean
 
   constructor(core: LogCore) {
     this.#core = core
-    this.#isStored = core.tierHead !== undefined
+    this.#isStored = this.endOffset >= 0
   }
 
   /** The newest committed head that this replica knows. It is newer than the metadata's after a rollback. */
@@ -63,6 +63,7 @@ export class LogTier {
     // Batches are cached by offset, and the offsets of a discarded tier are no longer final.
     if (head.discardedOffset !== this.head?.discardedOffset) core.remote = undefined
     core.tierHead = head
+    this.#isStored &&= head.root !== undefined
     this.#followHeadStart()
     core.deps.onChange()
   }
@@ -98,10 +99,10 @@ export class LogTier {
   /** Stores the first head. A disk error postpones that, and with it the deletion of local segments. */
   async store(): Promise<void> {
     const { deps } = this.#core
-    if (this.#isStored || this.head === undefined || !deps.epochJournal.isEnabled) return
+    if (this.#isStored || this.endOffset < 0 || !deps.epochJournal.isEnabled) return
     try {
       await deps.saveReplicaState()
-      this.#isStored = true
+      this.#isStored = this.endOffset >= 0
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       deps.onChange()

@@ -10,6 +10,7 @@ const FIRST = { baseOffset: 2, nextOffset: 5 }
 const EPOCH = { epoch: 1, startOffset: 3 }
 const VALID: CheckedLog = {
   logStartOffset: 3,
+  localStartOffset: 3,
   highWatermark: 7,
   logEndOffset: 9,
   durability: { savedLogStart: 0, flushedOffset: 6 },
@@ -22,8 +23,10 @@ const checking = (change: Partial<CheckedLog>) => () => checkInvariants({ ...VAL
 describe('log invariants', () => {
   it('assert the order of offsets and epochs', () => {
     expect(checking({})).not.to.throw()
+    expect(checking({ logStartOffset: 1 })).not.to.throw()
     for (const change of [
-      { logStartOffset: 1 },
+      { logStartOffset: 1, localStartOffset: 1 },
+      { logStartOffset: 4 },
       { highWatermark: 2 },
       { highWatermark: 10 },
       { durability: { savedLogStart: 4, flushedOffset: 6 } },
