@@ -37,11 +37,7 @@ export function readTiered(core: LogCore, request: ReadRequest, deadlineMs?: num
   const nowMs = core.deps.clock.monotonicMs()
   let read: LogRead | Promise<void>
   try {
-    read = openRemote(core).read({
-      ...request,
-      endOffset: Math.min(request.endOffset, core.localStartOffset),
-      onlyIfImmediate: false
-    })
+    read = readRemote(core, request)
   } catch (error) {
     return Promise.reject(remoteReadError(core, error))
   }
@@ -51,6 +47,13 @@ export function readTiered(core: LogCore, request: ReadRequest, deadlineMs?: num
   if (onDownload === undefined) return read.then(() => readTiered(core, request, deadlineMs ?? nowMs + READ_TIMEOUT_MS))
   onDownload(read)
   return nothing
+}
+
+function readRemote(core: LogCore, request: ReadRequest): LogRead | Promise<void> {
+  const readTo = (end: number) => openRemote(core).read({ ...request, endOffset: Math.min(request.endOffset, end) })
+  // Stopping at the local start keeps the read-ahead from downloading local records, but a batch may span it.
+  const read = readTo(core.localStartOffset)
+  return read instanceof Promise || read.bytes.length > 0 ? read : readTo(core.logEndOffset)
 }
 
 function readLocal(core: LogCore, request: ReadRequest): LogRead | Promise<LogRead> {
