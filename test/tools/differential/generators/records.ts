@@ -323,6 +323,7 @@ function search(fixture: TopicFixture) {
       [2, -3],
       [1, -4],
       [1, -5],
+      [1, -6],
       [1, 0],
       [6, RECORD_TIME + 5 * dice.int(0, 20)]
     ])

@@ -53,7 +53,7 @@ describe('a read of very many batches', () => {
         .then(() => old.close())
         .then(resume)
     }
-    const bounds = { logStartOffset: BASE, highWatermark: end, logEndOffset: end, latestEpoch: 0, epochAt: () => 0 }
+    const bounds = { localStartOffset: BASE, highWatermark: end, logEndOffset: end, latestEpoch: 0, epochAt: () => 0 }
     const reader = new LogReader(deps, bounds, new LogState(deps, noop), segments, new TailCache(deps.tailBudget))
     const { bytes, nextOffset } = await reader.read(ALL)
     expect([bytes.length, nextOffset]).to.deep.equal([BATCH_BYTES, end])
