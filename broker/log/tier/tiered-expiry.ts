@@ -1,7 +1,7 @@
 // Predicts what retention limits would remove from a log, over both tiers. Nothing is deleted on the basis of this.
 
 import type { LogCore } from '../log-core.ts'
-import { segmentsToDelete, type RetentionInput } from '../retention.ts'
+import { isExpired, segmentsToDelete, type RetentionInput } from '../retention.ts'
 import { searchRemote } from './tiered-reads.ts'
 
 export interface Expiry {
@@ -15,15 +15,13 @@ export interface Expiry {
 export async function predictExpiry(core: LogCore, input: RetentionInput): Promise<Expiry> {
   const { localStartOffset, logStartOffset, segments, tierHead: head } = core
   if (logStartOffset < localStartOffset) {
-    const { nowMs, retentionBytes, retentionMs } = input
+    const { retentionBytes, retentionMs } = input
     const totalBytes = head!.bytes + segments.estimateBytesFrom(head!.endOffset)
     if (retentionMs < 0 && retentionBytes < 0) return { offset: logStartOffset, retainedBytes: totalBytes }
     const kept = await searchRemote(core, (remote) =>
       remote.findSegment(
         ({ bytes, endOffset, newestMs }, bytesBefore) =>
-          endOffset > logStartOffset &&
-          (retentionBytes < 0 || totalBytes - bytesBefore - bytes < retentionBytes) &&
-          (retentionMs < 0 || newestMs < 0 || nowMs - newestMs <= retentionMs)
+          endOffset > logStartOffset && !isExpired(input, newestMs, totalBytes - bytesBefore - bytes)
       )
     )
     if (kept !== undefined) {
