@@ -1,5 +1,6 @@
 // Reads a log that has a remote tier. One read returns either local or remote batches, never both.
 
+import { ObjectStoreError } from '../../../src/ports.ts'
 import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 import type { LogCore } from '../log-core.ts'
 import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
@@ -79,7 +80,7 @@ function openRemote(core: LogCore): RemoteRecords {
 }
 
 function remoteReadError({ deps: { partition, topic } }: LogCore, cause: unknown): RemoteReadError {
-  return new RemoteReadError(`failed to read ${topic}-${partition} from the bucket: ${(cause as Error).message}`, {
-    cause
-  })
+  // Any consumer may see this, and the store's own message names the bucket and the account.
+  const reason = cause instanceof ObjectStoreError ? cause.code : (cause as Error).message
+  return new RemoteReadError(`failed to read ${topic}-${partition} from the bucket: ${reason}`, { cause })
 }

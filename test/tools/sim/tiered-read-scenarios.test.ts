@@ -2,10 +2,12 @@
 
 import { expect } from 'chai'
 
+import type { PreparationRun } from '../../../broker/replica/leader-preparations.ts'
 import { noop } from '../../../src/base/async.ts'
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { fetch, listOffsets, offsetForLeaderEpoch } from '../../../src/kafka/messages/record-messages.ts'
 import { baseOffset } from '../../../src/records/batch.ts'
+import { methods } from '../../../src/rpc/protos.ts'
 import { bucketScenario, type BucketScenario } from './bucket-scenario.ts'
 import { drain, numbered, produce, valuesOf } from './scenario-records.ts'
 import type { SimNode } from './sim-node.ts'
@@ -49,6 +51,26 @@ async function withTopic(scenario: BucketScenario) {
       return (await client.send(listOffsets, { replicaId: -1, timeoutMs: 500, topics }, TIMEOUT_MS)).topics[0]!
         .partitions[0]!
     },
+    /** Streams the committed records in the form that the broker decodes, which the SDK does not use. */
+    streamDecoded: async () => {
+      const peer = cluster.clientPorts('plain').network.dial(cluster.leaderOf(topic).address)
+      const [stream, values] = [peer.open(methods.data.fetchStream), [] as string[]]
+      let offset = 0
+      stream.handle({
+        message: ({ partitions }) => {
+          for (const { nextOffset, records } of partitions) {
+            values.push(...records.map(({ value }) => Buffer.from(value!).toString()))
+            offset = nextOffset
+          }
+        },
+        end: noop,
+        close: noop
+      })
+      stream.send({ open: { form: 0, creditBytes: 2 ** 20, isolation: 1 } })
+      stream.send({ subscribe: { subscription: 1, partition: { ...PARTITION, offset, maxBytes: 0 } } })
+      await until(() => offset === logOf().logEndOffset)
+      return values
+    },
     /** Fetches each partition from its entry in `offsets`, with read_committed. */
     fetchAt: async (offsets: readonly number[], maxWaitMs = 0, node = cluster.leaderOf(topic)) => {
       const partitions = offsets.map((fetchOffset, partition) => ({ partition, fetchOffset, partitionMaxBytes: 9_999 }))
@@ -63,10 +85,11 @@ function scenario(act: (tiered: Awaited<ReturnType<typeof withTopic>>) => Promis
   return () => bucketScenario({ brokerConfig }, async (base) => act(await withTopic(base)))
 }
 
-describe('reads of a tiered topic', () => {
+describe('reads of a tiered topic', function () {
+  this.timeout(60_000)
   it(
     'hide aborted records in the bucket and at the seam (redpanda#7819)',
-    scenario(async ({ fetchAt, logOf, offload, weir }) => {
+    scenario(async ({ fetchAt, logOf, offload, streamDecoded, weir }) => {
       const producer = weir.producer({ transactionalId: 't' })
       for (const name of ['a', 'kept', 'b']) {
         await producer
@@ -79,9 +102,8 @@ describe('reads of a tiered topic', () => {
       await offload()
       expect(logOf().localLogStartOffset).to.be.within(51, 73)
       const [isolation, kept] = ['read_committed', numbered('kept', 24)] as const
-      for (const raw of [false, true]) {
-        expect(await drain(weir.consumer({ topics: [topic], from: 'start', isolation, raw }))).to.deep.equal(kept)
-      }
+      expect(await streamDecoded()).to.deep.equal(kept)
+      expect(await drain(weir.consumer({ topics: [topic], from: 'start', isolation }))).to.deep.equal(kept)
       expect(valuesOf((await weir.search({ topic, isolation, order: 'oldest' })).records)).to.deep.equal(kept)
       for (const offset of [0, 12, logOf().localLogStartOffset - 1]) {
         expect((await fetchAt([offset]))[0]!.abortedTransactions, `offset ${offset}`).to.have.length(1)
@@ -101,7 +123,7 @@ describe('reads of a tiered topic', () => {
   it(
     'find offsets by time and by tier',
     scenario(async ({ cluster, list, logOf, offload, send, weir }) => {
-      const baseMs = Math.floor(cluster.node('b1').clock.wallMs()) - 1_000
+      const baseMs = cluster.node('b1').clock.wallMs - 1_000
       await send(VALUES, (index) => baseMs + (index === 7 ? 900 : index))
       await offload()
       const offsetsAt = (...times: number[]) => Promise.all(times.map(async (time) => (await list(time)).offset))
@@ -134,8 +156,12 @@ describe('reads of a tiered topic', () => {
         await weir.admin.alterConfigs({ scope: 'group', name: 'q' }, { set: { 'share.auto.offset.reset': 'earliest' } })
         const heal = store.inject({ kind })
         const jobs: string[] = []
-        weir.worker({ group: 'q', topics: [topic] }, (job) => void jobs.push(job.text()))
-        const consumer = weir.consumer({ topics: [topic], from: 'start', raw: false })
+        const warnings: string[] = []
+        weir.worker(
+          { group: 'q', topics: [topic], onWarning: ({ message }) => void warnings.push(message) },
+          (job) => void jobs.push(job.text())
+        )
+        const consumer = weir.consumer({ topics: [topic], from: 'start' })
         expect(await consumer.poll(5_000)).to.deep.equal([])
         for (const [offset, value] of numbered('hot', 4).entries()) {
           const startMs = world.nowMs
@@ -148,7 +174,8 @@ describe('reads of a tiered topic', () => {
         expect((await fetchAt([0]))[0]!.errorCode).to.equal(ErrorCode.KAFKA_STORAGE_ERROR)
         expect((await list(1)).errorCode).to.be.oneOf([ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.REQUEST_TIMED_OUT])
         expect((await weir.admin.describeGroup('g')).partitions[0]).to.include({ records: VALUES.length, behindMs: -1 })
-        await world.sleep(70_000)
+        await until(() => warnings.length > 0)
+        expect(warnings[0]).to.include('from the bucket').and.not.include('s3://')
         heal()
         expect(await drain(consumer)).to.deep.equal(VALUES)
         expect(jobs.slice(4)).to.deep.equal(VALUES)
@@ -236,6 +263,42 @@ describe('reads of a tiered topic', () => {
       const { localLogStartOffset, logStartOffset, retention } = logOf(node)
       expect([logStartOffset, retention.isTiered]).to.deep.equal([localLogStartOffset, false])
       expect(await drain(weir.consumer({ topics: [topic], from: 'start' }))).to.deep.equal(VALUES.slice(logStartOffset))
+    })
+  )
+})
+
+describe('a leader whose log needs preparation', function () {
+  this.timeout(60_000)
+  it(
+    'serves only once that has succeeded, and gives up when it is replaced',
+    scenario(async ({ cluster, fetchAt, send, until, weir }) => {
+      await send(['a'])
+      const node = cluster.node('b2')
+      const { preparations } = node.broker!.replicas
+      const runs: PreparationRun[] = []
+      let isReady = false
+      preparations.all.push({
+        isNeeded: (partition) => partition.topic === topic && partition.index === 0,
+        prepare: (run) => (runs.push(run) > 0 && isReady ? Promise.resolve() : Promise.reject(new Error('not yet')))
+      })
+      const elect = async (replicas: number[]) => {
+        const partitions = [0, 1].map((partition) => ({ topic, partition }))
+        await weir.admin.movePartitions(partitions.map((one) => ({ ...one, replicas })))
+        await weir.admin.electLeaders(partitions)
+      }
+      await elect([2, 1])
+      await until(() => runs.length > 2)
+      await produce(weir, topic, ['b'], 1)
+      expect((await fetchAt([0], 0, node))[0]!.errorCode).to.equal(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+      expect([...preparations.failures.values()]).to.deep.equal(['not yet'])
+      await elect([1, 2])
+      await until(() => runs[0]!.signal.aborted)
+      expect([await runs[0]!.change(() => expect.fail()), preparations.failures.size]).to.deep.equal([false, 0])
+      await elect([2, 1])
+      await until(() => preparations.failures.size > 0)
+      isReady = true
+      await send(['c'])
+      expect(cluster.leaderOf(topic)).to.equal(node)
     })
   )
 })

@@ -158,7 +158,8 @@ const OPERATIONS: Readonly<Record<string, Operation>> = {
   'a rebuild': { setUp: diverge(6), run: (node) => node.wait(node.log.truncation.clearForCopy(0)), offsets: [0, 2, 2] }
 }
 
-describe('a tiered log after a crash', () => {
+describe('a tiered log after a crash @slow', function () {
+  this.timeout(60_000)
   for (const [name, { offsets, run, setUp }] of Object.entries(OPERATIONS)) {
     for (const stop of ['kill', 'power loss'] as const) {
       it(`is unchanged or complete after a ${stop} at any step of ${name}`, async () => {
