@@ -206,5 +206,11 @@ export function finishRestore(
   const stale = checkBrokerEpoch(image, brokerId, brokerEpoch)
   if (stale !== undefined) return errFrom(stale)
   const { restore } = image
-  return accept(undefined, restore?.state === 'records' ? [{ kind: 'restore', ...restore, state: 'done' }] : [])
+  if (restore?.state !== 'records') return accept(undefined, [])
+  // Nothing would complete these topics after an undelete.
+  const deleted = [...image.deletedTopics.values()].filter(({ topic }) => topic.restored !== undefined)
+  return accept(undefined, [
+    ...deleted.map(({ topic }) => ({ kind: 'purgeTopic', topicId: topic.id }) as const),
+    { kind: 'restore', ...restore, state: 'done' }
+  ])
 }

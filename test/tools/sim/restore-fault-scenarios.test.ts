@@ -1,0 +1,117 @@
+// Tests how a restore selects its point, what it rejects, and that it survives crashes and a faulty bucket.
+
+import { expect } from 'chai'
+
+import { noop } from '../../../src/base/async.ts'
+import { BUCKET_URL } from './bucket-scenario.ts'
+import { contents, fill, localStart, restore, restoreScenario, TIERED } from './restore-scenario.ts'
+import { drain, produce } from './scenario-records.ts'
+
+const SEEDS = [1, 2, 3]
+
+describe('a restore', function () {
+  this.timeout(120_000)
+
+  it('selects topics, a time and an archive, and rejects what it cannot do', () =>
+    restoreScenario({ brokers: 1 }, async ({ addCluster, backUp, store, weir }) => {
+      for (const name of ['a', 'b']) await weir.admin.createTopic({ name, partitions: 1 })
+      await produce(weir, 'a', ['early'])
+      await backUp()
+      const { archiveId, newest } = await weir.admin.describeBackup()
+      await produce(weir, 'a', ['late'])
+      await weir.admin.deleteTopic('a')
+      await backUp()
+      const [next, other] = [await addCluster('r', { brokers: 1 }), await addCluster('q', { brokers: 1 })]
+      const failure = (options: Parameters<typeof restore>[1], target = next.weir) =>
+        restore(target, options).catch(String)
+      expect(await failure({ from: 's3://bucket/none' })).to.match(/has no restore point/)
+      expect(await failure({ atMs: 1 })).to.match(/the oldest restore point/)
+      expect(await failure({ archiveId: '../x' })).to.match(/invalid archive id/)
+      expect(await failure({ topics: ['a'] })).to.match(/has no topic a/)
+      expect(await failure({ archiveId }, weir)).to.match(/its own backup/)
+      const heal = store.inject({ kind: 'denied' })
+      expect(await failure({})).to.match(/cannot list s3:/)
+      heal()
+      await next.weir.admin.restoreCluster({ from: BUCKET_URL, validateOnly: true })
+      expect((await next.weir.admin.describeRestore()).state).to.equal('none')
+      const selection = { topics: ['a'], atMs: newest!.timeMs }
+      await restore(next.weir, selection)
+      await restore(next.weir, selection)
+      expect([...next.cluster.image!.topicIdByName.keys()]).to.deep.equal(['a'])
+      expect(await contents(next.weir, 'a')).to.deep.equal(['a-0@0=early'])
+      expect(await failure({})).to.match(/already has a restore/)
+      await backUp(next)
+      expect(await failure({}, other.weir))
+        .to.match(/several archives/)
+        .and.include(archiveId)
+      await other.weir.admin.createTopic({ name: 'c', partitions: 1 })
+      expect(await failure({ archiveId }, other.weir)).to.match(/needs an empty cluster/)
+    }))
+
+  it('names a missing object, serves nothing of its partition, and continues when it is back', () =>
+    restoreScenario({}, async ({ addCluster, destroy, store, until, weir }) => {
+      for (const name of ['t', 'dropped']) {
+        await weir.admin.createTopic({ name, partitions: 1 })
+        await fill(weir, name, 5)
+      }
+      await destroy()
+      const packs = [...store.objects].filter(([url]) => url.endsWith('.pack'))
+      for (const [url] of packs) store.objects.delete(url)
+      const next = await addCluster('r')
+      const { admin } = next.weir
+      await admin.restoreCluster({ from: BUCKET_URL })
+      await until(async () =>
+        (await admin.describeRestore()).problems.some(({ message }) => /t-0.*\.pack/.test(message))
+      )
+      const sent = next.weir.producer().send({ topic: 't', value: 'new' })
+      expect(await admin.offsets('t', 'end').catch(noop)).to.equal(undefined)
+      await admin.deleteTopic('dropped')
+      for (const [url, bytes] of packs) store.objects.set(url, bytes)
+      await admin.waitForRestore({ timeoutMs: 60_000 })
+      expect((await sent).offset).to.equal(5)
+      // An undelete would return the topic without its records.
+      expect(next.cluster.image!.deletedTopics.size).to.equal(0)
+    }))
+
+  for (const seed of SEEDS) {
+    it(`survives power losses and a faulty bucket (seed ${seed})`, () =>
+      restoreScenario({ seed }, async (old) => {
+        const { addCluster, backUp, destroy, store, until, weir, world } = old
+        const topics = ['plain', 'tiered']
+        for (const name of topics)
+          await weir.admin.createTopic({ name, partitions: 2, configs: name === 'tiered' ? TIERED : {} })
+        for (const broker of old.cluster.brokers) {
+          await weir.admin.drainBroker(broker.id)
+          for (const name of topics) await fill(weir, name, 11)
+          await backUp()
+          await weir.admin.resumeBroker(broker.id)
+        }
+        await weir.admin.trimPartition({ topic: 'plain', partition: 0 }, 3)
+        const consumer = weir.consumer({ group: 'g', topics, from: 'start' })
+        await drain(consumer)
+        await consumer.commit()
+        await produce(weir, 'plain', ['unread'])
+        await until(() => localStart(old, 'tiered') > 0)
+        const before = await contents(weir, ...topics)
+        await destroy()
+        const next = await addCluster('r')
+        await next.weir.admin.restoreCluster({ from: BUCKET_URL })
+        const random = world.random.fork('restore faults')
+        const heals = (['corrupt', 'short', 'unavailable', 'slow'] as const).map((kind) =>
+          store.inject({ kind, delayMs: 700, affects: () => random.chance(0.2) })
+        )
+        for (let round = 0; round < 8; round++) {
+          const victims = next.cluster.nodes.filter(() => random.chance(0.3))
+          for (const node of victims) node.losePower()
+          await world.sleep(random.int(0, 1_000))
+          for (const node of victims) node.start()
+          await until(() => next.cluster.isFullyUp)
+          await world.sleep(random.int(0, 1_000))
+        }
+        for (const heal of heals) heal()
+        await restore(next.weir)
+        expect(await contents(next.weir, ...topics)).to.deep.equal(before)
+        expect(await drain(next.weir.consumer({ group: 'g', topics, from: 'start' }))).to.deep.equal(['unread'])
+      }))
+  }
+})
