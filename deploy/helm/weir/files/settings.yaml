@@ -14,6 +14,7 @@ controller:
   - controllers
   - data.dir
   - default.replication.factor
+  - delete.topic.grace.ms
   - group.consumer.max.heartbeat.interval.ms
   - group.consumer.max.session.timeout.ms
   - group.consumer.min.heartbeat.interval.ms
@@ -193,6 +194,13 @@ broker:
   - offsets.topic.segment.bytes
   - producer.id.expiration.ms
   - rack
+  - remote.backup.retention.ms
+  - remote.storage.endpoint
+  - remote.storage.generation
+  - remote.storage.region
+  - remote.storage.timeout.ms
+  - remote.storage.url
+  - remote.upload.interval.ms
   - replica.fetch.backoff.ms
   - replica.fetch.window.bytes
   - replica.lag.time.max.ms
