@@ -1,6 +1,7 @@
 // Derives from the metadata which deleted replicas this broker keeps, and reports those that it has given up.
 
 import { WeirError } from '../../src/base/error-code.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import { inDeletionOrder, isRetainedBy, NEVER_EXPIRES_MS } from '../../src/metadata/deleted-topics.ts'
 import { partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
 import { NetworkError } from '../../src/ports.ts'
@@ -35,7 +36,12 @@ interface ReporterDependencies {
 }
 
 /** The report is repeated until the metadata shows it, which removes the topics from `retained.discarded`. */
-export function reportDiscardedReplicas(retained: RetainedLogs, deps: ReporterDependencies): void {
+export function reportDiscardedReplicas(
+  retained: RetainedLogs,
+  deps: ReporterDependencies,
+  ports: BoundaryDependencies
+): void {
+  const boundary = new ErrorBoundary(ports, { task: 'reporting erased topics' })
   let isReporting = false
   const report = async () => {
     const topics = [...retained.discarded]
@@ -52,6 +58,6 @@ export function reportDiscardedReplicas(retained: RetainedLogs, deps: ReporterDe
     }
   }
   retained.onDiscarded = () => {
-    if (!isReporting) void report()
+    if (!isReporting) boundary.spawn(report())
   }
 }

@@ -93,7 +93,7 @@ export function createReplication(
     replicas.scheduleIsrCheck()
   })
   metadata.subscribe((delta, previous, next) => replicas.apply(delta, previous, next))
-  reportDiscardedReplicas(logs.retained, membership)
+  reportDiscardedReplicas(logs.retained, membership, ports)
   const moveReports = new MoveReports({
     clock,
     image,

@@ -19,6 +19,7 @@ const NUMBERS = Array.from({ length: COUNT }, (_, index) => index)
 /** Broker 1 leads the even partitions and broker 2 the odd ones. Partition `COUNT` has no leader. */
 const IMAGE = {
   brokers: new Map([1, 2].map((id) => [id, { address: `b${id}` }])),
+  deletedTopics: new Map(),
   topicIdByName: new Map([['t', 'id']]),
   topics: new Map([['id', { partitions: [...NUMBERS.map((index) => ({ leader: 1 + (index % 2) })), { leader: -1 }] }]])
 } as unknown as MetadataImage

@@ -30,6 +30,7 @@ describe('the markers of a reloaded coordinator', () => {
     const markers = createMarkerWriter(
       {
         image: () => ({
+          deletedTopics: new Map(),
           topicIdByName: new Map([['t', 'id']]),
           topics: new Map([['id', { partitions: [partition] }]])
         }),
