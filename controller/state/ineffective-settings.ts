@@ -25,9 +25,14 @@ const PREREQUISITES: ReadonlyMap<string, readonly [keyof TopicConfig, string]> =
   ['compression.zstd.level', ['compression.type', 'zstd']],
   ['delete.retention.ms', ['cleanup.policy', 'compact']],
   ['flush.ms', ['flush.mode', 'replicated']],
+  ['local.retention.bytes', ['remote.storage.enable', 'true']],
+  ['local.retention.ms', ['remote.storage.enable', 'true']],
   ['max.compaction.lag.ms', ['cleanup.policy', 'compact']],
   ['min.cleanable.dirty.ratio', ['cleanup.policy', 'compact']],
   ['min.compaction.lag.ms', ['cleanup.policy', 'compact']],
+  ['remote.copy.lag.bytes', ['remote.storage.enable', 'true']],
+  ['remote.copy.lag.ms', ['remote.storage.enable', 'true']],
+  ['remote.log.copy.disable', ['remote.storage.enable', 'true']],
   ['retention.bytes', ['cleanup.policy', 'delete']],
   ['retention.ms', ['cleanup.policy', 'delete']]
 ])

@@ -100,7 +100,11 @@ export const KAFKA_BROKER_KEYS: KeyTable = {
   'num.io.threads': fixed('int', '1', SINGLE_EVENT_LOOP),
   'num.network.threads': fixed('int', '1', SINGLE_EVENT_LOOP),
   'process.roles': fixed('list', 'broker', 'Controllers always run as separate nodes'),
-  'remote.log.storage.system.enable': fixed('bool', 'false', 'Tiered storage is not supported'),
+  'remote.log.storage.system.enable': fixed(
+    'bool',
+    'false',
+    'Reported as true if remote.storage.url is set, which is what enables tiered storage'
+  ),
   'replica.alter.log.dirs.io.max.bytes.per.second': fixed('long', NO_LIMIT, 'A broker has one data directory'),
   'security.inter.broker.protocol': derived('text', 'PLAINTEXT', 'Derived from tls.mode'),
   'socket.request.max.bytes': derived(
@@ -136,6 +140,7 @@ export function kafkaBrokerValues(
     ['listeners', listener(fileValue('kafka.listen'))],
     ['log.dir', fileValue('data.dir')],
     ['log.dirs', fileValue('data.dir')],
+    ['remote.log.storage.system.enable', fileValue('remote.storage.url') === '' ? '' : 'true'],
     ['socket.request.max.bytes', fileValue('max.request.bytes')]
   ]
   return new Map(values.filter(([, value]) => value !== ''))

@@ -4,6 +4,7 @@
 import { decodeBackup, planRestore, restoreQuorum, type Backup } from '../../../../controller/quorum/quorum-restore.ts'
 import { votersHash } from '../../../../controller/quorum/raft-handshake.ts'
 import type { Random } from '../../../../src/ports.ts'
+import type { SimCluster } from '../cluster.ts'
 import type { SimNode } from '../sim-node.ts'
 import { KafkaConnections } from './kafka-connections.ts'
 import { produceBatch } from './kafka-writers.ts'
@@ -33,6 +34,17 @@ export async function loseAndRestoreQuorum(operator: Operator, random: Random): 
   }
   const [before, after] = [assignmentOf(backup.image), assignmentOf(cluster.image!)]
   if (before !== after) swarm.fail(`B3: partitions move without a cause: ${before}, then ${after}`)
+  const voter = await replaceQuorum(cluster, backup)
+  await swarm.expectNo('every node is serving after the restore', SETTLED_WITHIN_MS, () =>
+    cluster.isFullyUp ? undefined : ''
+  )
+  await operator.retryUntilSuccess(() => admin.alterConfigs(CLUSTER, { unset: ['log.cleanup.paused'] }))
+  swarm.used('restore')
+  return voter
+}
+
+/** Stops all nodes, and starts the brokers with one controller that is restored from `backup`. */
+export async function replaceQuorum(cluster: SimCluster, backup: Backup): Promise<SimNode> {
   for (const node of cluster.brokers) node.losePower()
   for (const node of cluster.controllers) cluster.retire(node)
   const voter = cluster.addController({ join: true })
@@ -42,11 +54,6 @@ export async function loseAndRestoreQuorum(operator: Operator, random: Random): 
     node.reconfigure({ controllers: [{ id: voter.id, address: voter.address }] })
     node.start()
   }
-  await swarm.expectNo('every node is serving after the restore', SETTLED_WITHIN_MS, () =>
-    cluster.isFullyUp ? undefined : ''
-  )
-  await operator.retryUntilSuccess(() => admin.alterConfigs(CLUSTER, { unset: ['log.cleanup.paused'] }))
-  swarm.used('restore')
   return voter
 }
 

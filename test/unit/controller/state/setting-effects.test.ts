@@ -157,7 +157,7 @@ describe('a change without effect', () => {
   it('names the setting or feature that it depends on', () => {
     const cluster = new StateCluster().brokers(1).topic([1])
     expect(alter(cluster, 't', { 'retention.ms': '1', 'cleanup.policy': 'compact' })).to.include('policy is compact')
-    expect(alter(cluster, 't', { 'local.retention.ms': '1' })).to.include('tiered storage is not supported')
+    expect(alter(cluster, 't', { 'local.retention.ms': '1' })).to.include('while remote.storage.enable is false')
     alter(cluster, '', { 'log.cleanup.paused': 'true' })
     expect(alter(cluster, 't', { 'delete.retention.ms': '1' })).to.include('log.cleanup.paused')
   })

@@ -67,7 +67,7 @@ describe('topic settings', () => {
       ['min.cleanable.dirty.ratio', '1e1'],
       ['min.cleanable.dirty.ratio', ''],
       ['leader.replication.throttled.replicas', '0:1,*'],
-      ['remote.storage.enable', 'true'],
+      ['remote.storage.enable', 'yes'],
       ['message.format.version', '2.8']
     ] as const)
       expect(stored(key, value), `${key}=${value}`).to.equal('INVALID_CONFIG')

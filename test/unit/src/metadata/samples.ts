@@ -14,6 +14,7 @@ import { RECORD_KINDS } from '../../../../src/metadata/codec.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../../../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.ts'
 import { MetadataDelta } from '../../../../src/metadata/delta.ts'
+import { NO_TIER } from '../../../../src/metadata/remote.ts'
 
 const DELETION = { deletedOffset: 5, deletedMs: 1_000, expiresMs: 2_000, nextProducerId: 7, discardedBy: [1] }
 
@@ -176,6 +177,19 @@ export function samplesFor(random: () => number) {
       partitions: [int()],
       leaderEpoch: int()
     }),
+    archive: () => ({
+      id: text(),
+      url: text(),
+      state: flag() ? 'current' : 'rolled-back',
+      generation: int(),
+      ...maybe({ nextSequence: offset() })
+    }),
+    tierHead: () => {
+      const root = flag() ? { key: text(), bytes: int(), crc: offset() } : undefined
+      return { topicId: text(), partition: int(), head: { ...NO_TIER, sequence: offset(), root, endOffset: offset() } }
+    },
+    purgeTier: () => ({ topicId: text(), metadataOffset: offset() }),
+    removeTier: () => ({ topicId: text() }),
     jobTopic: () => ({ topicId: text() }),
     groupConfig: () => ({ group: text(), key: text(), value: flag() ? null : text() }),
     mirror: () => ({ ...MIRROR, name: text(), id: offset(), source: { ...MIRROR.source, ca: text().repeat(200) } }),

@@ -1,0 +1,296 @@
+// Tests the uploads, retention, sweeps and recovery of remote tiers in a simulated cluster.
+
+import { expect } from 'chai'
+
+import { decodeBackup } from '../../../controller/quorum/quorum-restore.ts'
+import { currentArchive, tierHeadOf } from '../../../src/metadata/remote.ts'
+import { BUCKET_URL, bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
+import { drain, numbered } from './scenario-records.ts'
+import type { SimNode } from './sim-node.ts'
+import { replaceQuorum } from './swarm/restore.ts'
+
+const topic = 'tiered'
+const PARTITION = { topic, partition: 0 }
+const CLUSTER = { scope: 'broker', name: '' } as const
+const [VALUES, MORE] = [numbered('v', 30), numbered('w', 30)]
+const CONFIGS = { 'remote.storage.enable': 'true', 'internal.segment.bytes': '400', 'local.retention.bytes': '0' }
+const BROKER_CONFIG = { 'remote.upload.interval.ms': '1000', 'remote.backup.retention.ms': '0' }
+
+async function withTopic(base: BucketScenario) {
+  const { cluster, store, until, weir } = base
+  const { topicId } = await weir.admin.createTopic({ name: topic, assignment: [[1, 2]], configs: CONFIGS })
+  const logOf = (node: SimNode = cluster.leaderOf(topic)) => node.broker!.replicas.partition(topicId, 0)!.log
+  const head = () => tierHeadOf(cluster.image!, topicId, 0)
+  const send = async (values: readonly string[]) => {
+    const producer = weir.producer()
+    for (const value of values) await producer.send({ ...PARTITION, value })
+    await producer.close()
+  }
+  const objects = (suffix = '') =>
+    store.urls().filter((url) => url.includes(`/tier/${topicId}/`) && url.endsWith(suffix))
+  const partBytes = () => objects('.part').reduce((sum, url) => sum + store.objects.get(url)!.length, 0)
+  const notices = async () => JSON.stringify(await weir.admin.describeHealth())
+  return {
+    ...base,
+    head,
+    logOf,
+    objects,
+    send,
+    /** Sends records, and waits until the leader's disk has none. */
+    offload: async (values: readonly string[] = []) => {
+      await send(values)
+      await until(() => logOf().localLogStartOffset === logOf().logEndOffset)
+    },
+    read: () => drain(weir.consumer({ topics: [topic], from: 'start', isolation: 'read_committed' })),
+    set: (set: Record<string, string>) => weir.admin.alterConfigs({ scope: 'topic', name: topic }, { set }),
+    untilSwept: () => until(() => partBytes() === head().bytes && objects('.node').length <= 1),
+    untilNotice: (text: string, isPresent = true) => until(async () => (await notices()).includes(text) === isPresent)
+  }
+}
+
+function scenario(
+  act: (tiered: Awaited<ReturnType<typeof withTopic>>) => Promise<void>,
+  options: BucketClusterOptions = {}
+) {
+  return () => bucketScenario({ brokerConfig: BROKER_CONFIG, ...options }, async (base) => act(await withTopic(base)))
+}
+
+describe('uploads of a tiered topic', () => {
+  for (const [kind, cause] of [
+    ['hang', 'remote.storage.timeout.ms'],
+    ['denied', '403'],
+    ['late', '503'],
+    ['lostResponse', '503']
+  ] as const) {
+    it(
+      `keep local records, name the cause and leave no orphans (${kind}; KAFKA-19425, KAFKA-17062)`,
+      scenario(async ({ logOf, offload, read, send, store, untilNotice, untilSwept }) => {
+        await offload(VALUES)
+        const heal = store.inject({
+          kind,
+          affects: ({ operation, url }) => operation === 'put' && url.includes('/tier/')
+        })
+        await send(MORE)
+        await untilNotice('failed to update a remote tier')
+        await untilNotice(cause)
+        expect(logOf().localLogStartOffset).to.equal(VALUES.length)
+        heal()
+        await offload()
+        await untilSwept()
+        await untilNotice('bucket-failing', false)
+        expect(await read()).to.deep.equal([...VALUES, ...MORE])
+      })
+    )
+  }
+
+  it(
+    'stop at an open transaction',
+    scenario(async ({ head, offload, weir, world }) => {
+      await offload(VALUES)
+      await weir.producer({ transactionalId: 't' }).transaction(async (transaction) => {
+        for (const value of MORE) await transaction.send({ ...PARTITION, value })
+        await world.sleep(5_000)
+        expect(head().endOffset).to.equal(VALUES.length)
+      })
+      await offload()
+    })
+  )
+
+  it(
+    'are not repeated, and delete nothing, while the controller is down',
+    scenario(async ({ cluster, logOf, objects, offload, read, send, store, world }) => {
+      await offload(VALUES)
+      const [heal, log] = [store.inject({ kind: 'denied' }), logOf()]
+      await send(MORE)
+      cluster.node('c1').kill()
+      const before = objects('.part')
+      heal()
+      await world.sleep(5_000)
+      const uploaded = objects('.part')
+      expect(uploaded.length).to.be.above(before.length)
+      await world.sleep(20_000)
+      expect(objects('.part')).to.deep.equal(uploaded)
+      expect(log.localLogStartOffset).to.equal(VALUES.length)
+      cluster.node('c1').start()
+      await offload(['last'])
+      expect(await read()).to.deep.equal([...VALUES, ...MORE, 'last'])
+    })
+  )
+
+  it(
+    'of a deposed leader are swept',
+    scenario(async ({ cluster, objects, offload, read, send, store, until, untilSwept, weir }) => {
+      await offload(VALUES)
+      const before = objects('.part').length
+      store.inject({
+        kind: 'slow',
+        delayMs: 1_500,
+        affects: ({ host, url }) => host === 'b1' && url.includes('/tier/')
+      })
+      await send(MORE)
+      await until(() => objects('.part').length > before)
+      await weir.admin.movePartitions([{ ...PARTITION, replicas: [2, 3] }])
+      await until(() => cluster.leaderOf(topic).id !== 1)
+      await offload(['last'])
+      await untilSwept()
+      expect(await read()).to.deep.equal([...VALUES, ...MORE, 'last'])
+    })
+  )
+
+  it(
+    'continue after a trim beyond the tier, inside a segment (redpanda#26052)',
+    scenario(async ({ head, offload, read, send, set, untilSwept, weir, world }) => {
+      await offload(VALUES)
+      await set({ 'remote.log.copy.disable': 'true' })
+      await send(MORE)
+      await world.sleep(3_000)
+      expect(head().endOffset).to.equal(VALUES.length)
+      await weir.admin.trimPartition(PARTITION, 32)
+      await set({ 'remote.log.copy.disable': 'false' })
+      await offload()
+      await untilSwept()
+      expect(await read()).to.deep.equal(MORE.slice(2))
+    })
+  )
+})
+
+describe('retention of a tiered topic', () => {
+  it(
+    'counts the overlap once, also on a new leader (KAFKA-20732)',
+    scenario(async ({ cluster, head, logOf, read, send, set, until, world }) => {
+      await set({ 'local.retention.bytes': '-2', 'retention.bytes': '2500' })
+      await send(VALUES)
+      await until(() => head().bytes + logOf().sizeBytes > 3_500)
+      cluster.node('b1').kill()
+      await world.sleep(15_000)
+      expect(await read()).to.deep.equal(VALUES)
+      await send(MORE)
+      await until(() => head().startOffset > 0)
+    })
+  )
+
+  it(
+    'waits for log.cleanup.paused, and for the restore points (KAFKA-15352)',
+    scenario(async ({ cluster, head, logOf, objects, offload, read, set, until, weir, world }) => {
+      await weir.admin.alterConfigs(CLUSTER, {
+        set: { 'log.cleanup.paused': 'true', 'remote.backup.retention.ms': '3600000' }
+      })
+      await set({ 'retention.ms': '1' })
+      await offload(VALUES)
+      await world.sleep(3_000)
+      expect(await read()).to.deep.equal(VALUES)
+      const before = objects()
+      await weir.admin.alterConfigs(CLUSTER, { unset: ['log.cleanup.paused'] })
+      await until(() => head().root === undefined)
+      await world.sleep(5_000)
+      expect(logOf(cluster.node('b2')).logStartOffset).to.equal(VALUES.length)
+      expect(objects()).to.deep.equal(before)
+      await weir.admin.alterConfigs(CLUSTER, { unset: ['remote.backup.retention.ms'] })
+      await until(() => objects().length === 0)
+    })
+  )
+
+  it(
+    'keeps the tier of a deleted topic until it is purged',
+    scenario(async ({ cluster, objects, offload, read, until, weir, world }) => {
+      await offload(VALUES)
+      await weir.admin.deleteTopic(topic)
+      await world.sleep(10_000)
+      await weir.admin.undeleteTopic(topic)
+      expect(await read()).to.deep.equal(VALUES)
+      await weir.admin.deleteTopic(topic)
+      await weir.admin.purgeDeletedTopic(topic)
+      await until(() => objects().length + cluster.image!.remote.purgedTiers.size === 0)
+    })
+  )
+
+  it(
+    'empties the tier when tiering is turned off, and can start again',
+    scenario(async ({ objects, offload, read, send, set, until }) => {
+      await offload(VALUES)
+      await set({ 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' })
+      await send(MORE)
+      await until(() => objects().length === 0)
+      await set({ 'remote.storage.enable': 'true' })
+      await offload()
+      expect(await read()).to.deep.equal(MORE)
+    })
+  )
+})
+
+describe('a remote tier', () => {
+  const UNCHECKED = { isChecked: false }
+
+  it(
+    'survives an unclean election',
+    scenario(async ({ cluster, logOf, offload, read, send, set, until }) => {
+      const [first, second] = [cluster.node('b1'), cluster.node('b2')]
+      await set({ 'unclean.leader.election.enable': 'true' })
+      await send(['first'])
+      second.kill()
+      await offload(VALUES)
+      first.kill()
+      second.start()
+      await offload(MORE)
+      expect(await read()).to.deep.equal(['first', ...VALUES, ...MORE])
+      first.start()
+      await until(() => first.isServing && logOf(first).logEndOffset === 61)
+    }, UNCHECKED)
+  )
+
+  for (const source of ['the replicas', 'the bucket']) {
+    it(
+      `is recovered from ${source} after a metadata restore`,
+      scenario(
+        async ({ cluster, offload, read, store, untilSwept, weir }) => {
+          await offload(VALUES)
+          const backup = decodeBackup((await weir.admin.backupQuorum()).data, 'the backup')
+          const prefix = `${BUCKET_URL}/${currentArchive(backup.image)!.id}/`
+          await offload(MORE)
+          await untilSwept()
+          if (source === 'the bucket') for (const name of ['b1', 'b2']) cluster.node(name).loseDisks()
+          await replaceQuorum(cluster, backup)
+          if (source === 'the replicas')
+            for (const url of store.urls(prefix)) if (!url.includes('/tier/')) store.objects.delete(url)
+          const before = store.urls(`${prefix}tier/`)
+          await offload(['last'])
+          expect(await read()).to.deep.equal([...VALUES, ...MORE, 'last'])
+          expect(store.urls(`${prefix}tier/`)).to.deep.equal(before)
+        },
+        { ...UNCHECKED, hasChangingQuorum: true }
+      )
+    )
+  }
+
+  it(
+    'is not continued at another URL until the generation is raised',
+    scenario(async ({ cluster, offload, read, send, store, untilNotice, weir, world }) => {
+      await offload(VALUES)
+      for (const node of cluster.brokers) {
+        node.kill()
+        node.reconfigure({ 'remote.storage.url': 's3://other' })
+        node.start()
+      }
+      await send(MORE)
+      await untilNotice('remote.storage.url=s3://other lacks archive')
+      await world.sleep(3_000)
+      expect(store.urls('s3://other')).to.deep.equal([])
+      await weir.admin.alterConfigs(CLUSTER, { set: { 'remote.storage.generation': '1' } })
+      await offload()
+      await untilNotice('bucket-failing', false)
+      expect(await read()).to.deep.equal([...VALUES, ...MORE])
+    }, UNCHECKED)
+  )
+
+  it(
+    'is safe from another cluster on the same prefix',
+    scenario(async (first) => {
+      await first.offload(VALUES)
+      const second = await withTopic({ ...first, ...(await first.addCluster('x', { brokerConfig: BROKER_CONFIG })) })
+      await second.offload(MORE)
+      await second.untilSwept()
+      await first.untilNotice('another cluster also writes')
+      expect([await first.read(), await second.read()]).to.deep.equal([VALUES, MORE])
+    })
+  )
+})

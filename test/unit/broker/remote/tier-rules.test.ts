@@ -1,0 +1,66 @@
+// Tests which segments of a tiered log are uploaded, and which expire.
+
+import { expect } from 'chai'
+
+import { segmentsToDelete } from '../../../../broker/log/retention.ts'
+import { expiredOffset } from '../../../../broker/remote/tier/tier-retention.ts'
+import { dueSegments } from '../../../../broker/remote/tier/upload-plan.ts'
+import { topicConfig } from '../../../../src/config/resolver.ts'
+import { NO_TIER } from '../../../../src/metadata/remote.ts'
+
+const NOW_MS = 100
+const ROOT = { key: 'root', bytes: 0, crc: 0 }
+const SEGMENTS = [10, 30, 20, 40, 50].map((newestMs, index) => ({
+  baseOffset: index * 10,
+  nextOffset: index * 10 + 10,
+  sizeBytes: 100,
+  newestMs
+}))
+const ENTRIES = SEGMENTS.map(({ baseOffset: startOffset, newestMs, nextOffset: endOffset }) => ({
+  ref: ROOT,
+  level: 0,
+  lastEpoch: 0,
+  bytes: 100,
+  segments: 1,
+  startOffset,
+  endOffset,
+  maxTimestamp: newestMs,
+  newestMs
+}))
+
+describe('the rules of a tiered log', () => {
+  it('expire the same records as a local log, wherever they are (KAFKA-16890, KAFKA-17995, KAFKA-20091)', async () => {
+    const limits = [-1, 0, 59, 60, 70, 75, 89, 90, Number.MAX_SAFE_INTEGER].flatMap((retentionMs) =>
+      [-1, 0, 100, 200, 201, 400, 401].flatMap((retentionBytes) =>
+        [0, 25].map((logStartOffset) => ({ retentionMs, retentionBytes, logStartOffset }))
+      )
+    )
+    for (const limit of limits) {
+      const input = { ...limit, segments: SEGMENTS, highWatermark: 50, nowMs: NOW_MS }
+      const expected = Math.max(segmentsToDelete(input) * 10, limit.logStartOffset)
+      for (let uploaded = 0; uploaded < SEGMENTS.length; uploaded++) {
+        const head =
+          uploaded === 0 ? NO_TIER : { ...NO_TIER, root: ROOT, endOffset: uploaded * 10, bytes: uploaded * 100 }
+        for (let removed = 0; removed <= uploaded; removed++) {
+          const offset = await expiredOffset(() => ENTRIES.slice(0, uploaded), head, {
+            ...input,
+            segments: SEGMENTS.slice(removed)
+          })
+          expect(offset, JSON.stringify({ ...limit, uploaded, removed })).to.equal(expected)
+        }
+      }
+    }
+  })
+
+  it('upload sealed segments once either lag has passed', () => {
+    const due = (settings: Record<string, string>, from = 0, nowMs = NOW_MS) => {
+      const config = topicConfig([['topic', new Map(Object.entries({ 'remote.storage.enable': 'true', ...settings }))]])
+      return dueSegments(SEGMENTS, from, config, nowMs).map(({ endOffset }) => endOffset)
+    }
+    expect(due({}, 15, 0)).to.deep.equal([20, 30, 40])
+    expect(due({ 'remote.copy.lag.ms': '80' })).to.deep.equal([10, 20, 30])
+    expect(due({ 'remote.copy.lag.ms': '999', 'remote.copy.lag.bytes': '300' })).to.deep.equal([10, 20])
+    expect(due({ 'remote.copy.lag.ms': '-1', 'local.retention.ms': '90' })).to.deep.equal([10])
+    expect(due({ 'remote.log.copy.disable': 'true' })).to.deep.equal([])
+  })
+})
