@@ -101,7 +101,8 @@ export function copySettings(
     const key = lookup(TOPIC_KEYS, name)
     const isOwn = configSource === SET_ON_TOPIC
     if (key === undefined || !isMirroredSetting(name)) {
-      const why = key === undefined ? 'it does not apply here' : 'this cluster has its own durability and storage settings'
+      const why =
+        key === undefined ? 'it does not apply here' : 'this cluster has its own durability and storage settings'
       if (isOwn && value !== (current.get(name) ?? defaults.get(name))) {
         warnings.push(`${name}=${value} is not copied, because ${why}`)
       }

@@ -39,6 +39,8 @@ export class LedTier {
   readonly #leaderEpoch: number
   /** A proposal whose outcome is unknown. It is sent again, so that a controller outage does not repeat uploads. */
   #pending: { readonly archiveId: string; readonly proposal: HeadProposal } | undefined
+  /** The segments of a head whose manifest could not be written. Uploading them again would pile up orphans. */
+  #unlisted: { readonly target: TierTarget; readonly entries: readonly ManifestEntry[] } | undefined
   /** The monotonic time at which each waiting segment was first due, keyed by its end offset. */
   #dueSinceMs = new Map<number, number>()
   #isUpdating = false
@@ -159,7 +161,10 @@ export class LedTier {
     // The first head is empty. It ensures that a purge of the topic also sweeps uploads that were never committed.
     if (base === NO_TIER || this.#isDiscarded) return empty
     const target = { archiveId, topicId, partition, sequence }
-    const uploaded = await this.#upload(sink, target, this.#nextOffset(base))
+    const earlier = this.#unlisted
+    const isRetry = earlier?.target.archiveId === archiveId && earlier.target.sequence === sequence
+    const uploaded = isRetry ? earlier.entries : await this.#upload(sink, target, this.#nextOffset(base))
+    this.#unlisted = undefined
     if (!this.isLeader) return undefined
     const startOffset = Math.max(log.logStartOffset, base.startOffset)
     const append = uploaded.filter(({ endOffset }) => endOffset > startOffset)
@@ -168,9 +173,13 @@ export class LedTier {
     }
     // A manifest that has expired completely is not read, so that trimming also gets past lost objects.
     const kept = base.endOffset > startOffset ? base.root : undefined
-    const top = await slots.small.run(() =>
-      updateManifest({ load, sink, random, target }, kept, { startOffset, append })
-    )
+    const top = await slots.small
+      .run(() => updateManifest({ load, sink, random, target }, kept, { startOffset, append }))
+      .catch(async (error: unknown) => {
+        if (!isRetry) await this.#deps.archives.verify(archiveId)
+        this.#unlisted = { target, entries: append }
+        throw error
+      })
     if (top === undefined) return empty
     const { bytes, endOffset, lastEpoch, maxTimestamp, ref: root } = top
     return { ...base, sequence, root, startOffset, endOffset, lastEpoch, bytes, maxTimestamp }

@@ -1,8 +1,9 @@
 // Copies a range of a leader's log to the bucket as one remote segment.
 
 import type { ManifestEntry } from '../../../src/archive/manifest-node.ts'
+import type { ObjectSink } from '../../../src/archive/object-ref.ts'
 import { SegmentWriter, type SegmentWriterOptions } from '../../../src/archive/segment-writer.ts'
-import { yieldToEventLoop } from '../../../src/base/async.ts'
+import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import type { Ports } from '../../../src/ports.ts'
 import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
@@ -11,6 +12,8 @@ import type { PartitionLog } from '../../log/partition-log.ts'
 import type { DueSegment } from './upload-plan.ts'
 
 const READ_BYTES = 1024 * 1024
+const RETRY_PAUSE_MS = 500
+const RETRIES_MAX = 8
 
 export interface SegmentUpload extends Pick<SegmentWriterOptions, 'sink' | 'startOffset' | 'target'>, DueSegment {
   readonly log: PartitionLog
@@ -26,7 +29,13 @@ export async function uploadSegment(
   upload: SegmentUpload
 ): Promise<ManifestEntry | undefined> {
   const { endOffset, log, newestMs, sink, startOffset, target } = upload
-  const writer = new SegmentWriter({ sink, random, target, startOffset, release: releaseBuffer })
+  const writer = new SegmentWriter({
+    sink: persistentSink(timers, sink),
+    random,
+    target,
+    startOffset,
+    release: releaseBuffer
+  })
   const canContinue = () => upload.isLeader() && writer.endOffset >= log.localLogStartOffset
   if (!canContinue()) return undefined
   // An incomplete producer state may lack aborted transactions.
@@ -58,4 +67,20 @@ export async function uploadSegment(
     await writer.append(bytes)
   }
   return writer.bytes === 0 ? undefined : writer.finish(state, newestMs < 0 ? clock.wallMs() : newestMs)
+}
+
+/** Each stored part earns one more retry, so that a large segment completes even if some requests keep failing. */
+function persistentSink(timers: Ports['timers'], sink: ObjectSink): ObjectSink {
+  let retries = 0
+  const put: ObjectSink['put'] = async (key, content) => {
+    try {
+      await sink.put(key, content)
+      retries = Math.min(retries + 1, RETRIES_MAX)
+    } catch (error) {
+      if (retries-- <= 0) throw error
+      await sleep(timers, RETRY_PAUSE_MS)
+      await put(key, content)
+    }
+  }
+  return { put }
 }

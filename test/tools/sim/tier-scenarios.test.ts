@@ -118,6 +118,33 @@ describe('uploads of a tiered topic', () => {
   )
 
   it(
+    'are not repeated while the manifest cannot be written',
+    scenario(async ({ objects, offload, read, send, store, untilNotice, world }) => {
+      const heal = store.inject({ kind: 'denied', affects: ({ url }) => url.endsWith('.node') })
+      await send(VALUES)
+      await untilNotice('failed to update a remote tier')
+      const uploaded = objects()
+      await world.sleep(10_000)
+      expect(objects()).to.deep.equal(uploaded)
+      heal()
+      await offload()
+      expect(await read()).to.deep.equal(VALUES)
+    })
+  )
+
+  it(
+    'complete a segment although its index fails once',
+    scenario(async ({ offload, store }) => {
+      const failed = new Set<string>()
+      store.inject({
+        kind: 'denied',
+        affects: ({ url }) => /tier.*index$/.test(url) && !failed.has(url) && failed.add(url).size > 0
+      })
+      await offload(VALUES)
+    })
+  )
+
+  it(
     'of a deposed leader are swept',
     scenario(async ({ cluster, objects, offload, read, send, store, until, untilSwept, weir }) => {
       await offload(VALUES)
