@@ -800,5 +800,13 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       api === 'DeleteAcls' &&
       weir === undefined &&
       structsIn(weirParents.at(-1)).some((acl) => toJson(acl) === toJson(kafka))
+  },
+  {
+    here: 'Topics have the setting `remote.backup.enable`',
+    kafka: 'Has no such setting',
+    why: 'It excludes a topic from backups, which Kafka does not have',
+    cost: 'A tool that copies settings to Kafka must leave it out',
+    allows: ({ path, kafka, weir }) =>
+      path.endsWith('configs') && kafka === undefined && nameOf(weir) === 'remote.backup.enable'
   }
 ]
