@@ -4,7 +4,7 @@ MOCHA := node_modules/.bin/mocha
 SOURCE_DIRS := src controller broker test
 
 # Tests that have their own targets, because they take minutes each or need third-party clients.
-LONG := $(addprefix dist/test/system/,e2e/long/% interop/% console/browser/% deploy/% kubernetes/%)
+LONG := $(addprefix dist/test/system/,e2e/long/% interop/% console/browser/% buckets/% deploy/% kubernetes/%)
 # The system tests and the tests of tools. They belong to `make test-slow`, except for SMOKE.
 SLOW_DIRS := dist/test/system/% dist/test/tools/%
 SMOKE := dist/test/system/e2e/failover.test.js dist/test/system/docs/manual.test.js
@@ -48,7 +48,7 @@ WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
-	drill-upgrade drill-disk-fault test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering
+	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -230,6 +230,11 @@ interop: build
 # with `@slow` in their title.
 interop-mirrors: build
 	@$(MOCHA) --exit $(if $(SHORT),--grep @slow --invert) dist/test/system/interop/mirrors/mirrors.test.js
+
+# Tests tiering and restores on a directory, MinIO and SeaweedFS, which micromamba installs. STORES=directory,minio
+# selects stores.
+test-buckets: build
+	@.ci/with-object-servers $(MOCHA) --exit 'dist/test/system/buckets/*.test.js'
 
 # Tests deploy/ with Prometheus, Helm, Compose and network namespaces. A test is skipped, with the reason, if it lacks a
 # program or root privileges. SHORT=1 omits the tests with `@slow` in their title.

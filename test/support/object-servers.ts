@@ -1,5 +1,5 @@
 // Starts an empty bucket for a test: a directory, or an S3 server on the loopback interface with dummy credentials.
-// .ci/test-buckets installs the servers.
+// .ci/with-object-servers installs the servers.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

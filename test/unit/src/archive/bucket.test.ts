@@ -1,0 +1,66 @@
+// Tests the deadline of a bucket's requests, its URL, and the paging of a directory.
+
+import { expect } from 'chai'
+import { pathToFileURL } from 'node:url'
+
+import { Bucket } from '../../../../src/archive/bucket.ts'
+import { noop } from '../../../../src/base/async.ts'
+import { bucketUrlFault } from '../../../../src/base/bucket-url.ts'
+import { parseValue } from '../../../../src/config/key.ts'
+import { REMOTE_KEYS } from '../../../../src/config/remote-keys.ts'
+import { DirectoryStore } from '../../../../src/os/object-store/directory-store.ts'
+import type { ObjectStore } from '../../../../src/ports.ts'
+import { FakeTime } from '../../../support/fake-time.ts'
+import { BUCKET_PORTS, storeFailure } from '../../../support/real-bucket.ts'
+import { scratch } from '../../../support/scratch.ts'
+
+describe('a bucket', () => {
+  const newDir = scratch('bucket')
+
+  it('aborts a hung upload, and keeps reporting it while other operations succeed', async () => {
+    const [time, signals] = [new FakeTime(), [] as AbortSignal[]]
+    const store: Partial<ObjectStore> = {
+      put: (_key, _parts, signal) => {
+        signals.push(signal)
+        return new Promise(noop)
+      },
+      delete: () => Promise.resolve()
+    }
+    const ports = { ...BUCKET_PORTS, clock: time, timers: time, openObjectStore: () => store as ObjectStore }
+    const config = { 'remote.storage.endpoint': '', 'remote.storage.region': '', 'remote.storage.timeout.ms': 500 }
+    const bucket = new Bucket(ports, config, 's3://b/p/')
+    expect(await time.result(storeFailure(bucket.put('k', [])))).to.equal(
+      'timeout: cannot put s3://b/p/k: timed out after remote.storage.timeout.ms=500'
+    )
+    expect(signals.map(({ aborted }) => aborted)).to.deep.equal([true])
+    await bucket.delete(['k'])
+    expect(bucket.fault).to.include({ operation: 'put', code: 'timeout' })
+  })
+
+  it('accepts only plain URLs, and does not repeat a password', () => {
+    for (const url of ['s3://b', 's3://b/p/q/', 'file:///var/my backups'])
+      expect(bucketUrlFault(url)).to.equal(undefined)
+    for (const url of ['s3://key:se/cret@b', 's3://b?key=cret', 'file://relative', 'file:///', 's3://b/../c', '/var']) {
+      expect(bucketUrlFault(url)!.message).not.to.include('cret')
+      const parsed = parseValue('url', REMOTE_KEYS['remote.storage.url'], url)
+      expect(JSON.stringify(parsed)).to.include('expected s3://').and.not.include('cret')
+    }
+  })
+
+  it('lists each file of a directory once, also if the earlier pages are deleted', () => {
+    const store = new DirectoryStore(pathToFileURL(newDir()).href, 2)
+    const keys = ['a-b/1', 'a/1', 'a/2/x', 'a/2/y', 'a/3', 'a0', 'b/1']
+    for (const key of keys) store.put({ key, bytes: Buffer.from(key) })
+    for (const deletes of [false, true]) {
+      const listed: string[] = []
+      for (let token: string | undefined = ''; token !== undefined; ) {
+        const page = store.list({ prefix: '', isShallow: false, token })
+        listed.push(...page.keys)
+        if (deletes) store.delete(page.keys)
+        token = page.nextToken
+      }
+      expect(listed).to.deep.equal(keys)
+    }
+    expect(store.list({ prefix: '', isShallow: true, token: undefined }).keys).to.deep.equal([])
+  })
+})
