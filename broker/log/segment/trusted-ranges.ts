@@ -9,6 +9,8 @@ const RANGES_MAX = 32
 const PAGE_BYTES_MAX = 64 * 1024
 /** How far the kernel may read ahead. It is twice the largest common value of read_ahead_kb. */
 const READAHEAD_BYTES = 16 * 1024 * 1024
+/** Only large reads benefit from trust, but every read pays for its checks. It ends after this many small reads in a row. */
+export const SMALL_READS_MAX = 256
 
 interface ByteRange {
   readonly from: number
@@ -22,6 +24,7 @@ export class TrustedRanges {
   #ranges: ByteRange[] = []
   #outsideAccesses: number
   #revocations = 0
+  #smallReads = 0
 
   constructor(pages: FilePages, file: { size(): number }) {
     this.pages = pages
@@ -49,7 +52,7 @@ export class TrustedRanges {
 
   /** Call this before a read. The result adds the verified range, unless the file may have changed in between. */
   beginVerification(): (from: number, to: number) => void {
-    this.#checkOutsideAccess()
+    this.#beforeLargeRead()
     const revocations = this.#revocations
     return (from, to) => {
       if (revocations === this.#revocations) this.add(from, to)
@@ -63,7 +66,7 @@ export class TrustedRanges {
 
   /** Returns the end of the trusted bytes that start at `position`. The caller must also check `isCached`. */
   endFrom(position: number): number {
-    this.#checkOutsideAccess()
+    this.#beforeLargeRead()
     return this.#endFrom(position)
   }
 
@@ -75,6 +78,7 @@ export class TrustedRanges {
 
   beforeRead(position: number, length: number): void {
     if (this.#ranges.length === 0) return
+    if (++this.#smallReads > SMALL_READS_MAX) return this.clear()
     const end = Math.min(position + length, this.#file.size())
     if (this.#endFrom(position) >= end && this.isCached(position, end)) return
     this.#dropEvicted(position - PAGE_BYTES_MAX, end + READAHEAD_BYTES)
@@ -100,7 +104,8 @@ export class TrustedRanges {
     )
   }
 
-  #checkOutsideAccess(): void {
+  #beforeLargeRead(): void {
+    this.#smallReads = 0
     const accesses = this.pages.outsideAccesses()
     if (accesses !== this.#outsideAccesses) this.clear()
     this.#outsideAccesses = accesses

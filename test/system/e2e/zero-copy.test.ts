@@ -9,6 +9,7 @@ import { buffer } from 'node:stream/consumers'
 
 import type { PartitionLog } from '../../../broker/log/partition-log.ts'
 import { FilePool, type PooledFile } from '../../../broker/log/segment/file-pool.ts'
+import { SMALL_READS_MAX } from '../../../broker/log/segment/trusted-ranges.ts'
 import { TailBudget } from '../../../broker/log/tail-cache.ts'
 import { parseAddress } from '../../../src/base/address.ts'
 import { deferred, noop } from '../../../src/base/async.ts'
@@ -122,6 +123,20 @@ describe('zero-copy reads', () => {
     }
     log.append(batch(0), 0)
     expect(rangeOf(0, Infinity)!.nextOffset).to.equal(BATCHES)
+  })
+
+  it('stops checking the page cache for a file that gets only small reads', async () => {
+    const readSmall = async (count: number) => {
+      for (let index = 0; index < count; index++) await read(0, 1)
+    }
+    for (let round = 0; round < 10; round++) {
+      await readSmall(SMALL_READS_MAX / 8)
+      expect(rangeOf()).to.include({ length: written.length })
+    }
+    await readSmall(SMALL_READS_MAX)
+    expect(rangeOf()).to.equal(undefined)
+    await read()
+    expect(rangeOf()).to.include({ length: written.length })
   })
 
   it('never selects wrong batches because of a corrupt index entry', async () => {
