@@ -92,8 +92,11 @@ export class BatchReader {
     this.recordBytes = bytes / (nextOffset - baseOffset(parts[0]!))
     const batches: Uint8Array[] = []
     for (const part of withoutAborted(parts, aborted)) {
-      // The log reuses its buffers.
-      for (const at of batchesIn(part)) batches.push(Buffer.from(part.subarray(at, at + batchBytes(part, at))))
+      for (const at of batchesIn(part)) {
+        const batch = part.subarray(at, at + batchBytes(part, at))
+        // A cached batch must not pin the whole read. Other copies would only cause full garbage collections.
+        batches.push(usesCache ? Buffer.from(batch) : batch)
+      }
     }
     return { batches, nextOffset }
   }
