@@ -240,7 +240,7 @@ public class Client {
 
   /** Counts the records whose acknowledgement the broker has confirmed, once every consumer has received records. */
   static void share(String bootstrap, String topic, int consumers, int seconds, long records) throws Exception {
-    String group = "share-" + UUID.randomUUID();
+    String group = remoteGroup(bootstrap, topic);
     try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
       var earliest = new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
       admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), List.of(earliest)))
@@ -286,6 +286,22 @@ public class Client {
     });
     if (failure.get() != null) throw failure.get();
     System.out.printf(Locale.ROOT, "{\"acceptedPerSecond\":%.0f}%n", rate);
+  }
+
+  /** Returns a new group whose coordinator does not lead the topic, because a local coordinator would be faster. */
+  static String remoteGroup(String bootstrap, String topic) throws Exception {
+    try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+      // This creates the offsets topic.
+      admin.listConsumerGroupOffsets("none").all().get(60, TimeUnit.SECONDS);
+      var topics = admin.describeTopics(List.of(topic, "__consumer_offsets")).allTopicNames().get(30, TimeUnit.SECONDS);
+      var leader = topics.get(topic).partitions().get(0).leader();
+      var shards = topics.get("__consumer_offsets").partitions();
+      for (int attempt = 0; attempt < 1000; attempt++) {
+        String group = "share-" + UUID.randomUUID();
+        if (!leader.equals(shards.get(Math.abs(group.hashCode() % shards.size())).leader())) return group;
+      }
+      throw new IllegalStateException("the leader of " + topic + " coordinates every group");
+    }
   }
 
   static void pace(String[] args) throws Exception {
