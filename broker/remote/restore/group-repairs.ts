@@ -3,7 +3,7 @@
 
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { UNKNOWN_END } from '../../../src/metadata/restore.ts'
 import { isControl, isTransactional, producerId } from '../../../src/records/batch.ts'
 import { batchesIn, markerAt, recordsOf } from '../../../src/records/record.ts'
@@ -69,7 +69,9 @@ function repairOf(record: GroupRecord, image: MetadataImage, nowMs: number): Gro
     return { ...record, value: { ...record.value!, ...empty, generation: record.value!.generation + 1 } }
   }
   if (!('partition' in record)) return undefined
-  const topic = record.kind === 'offset' ? topicByName(image, record.topic) : image.topics.get(record.topicId)
+  const topicId =
+    record.kind === 'offset' ? record.value!.topicId || image.topicIdByName.get(record.topic) : record.topicId
+  const topic = image.topics.get(topicId ?? '')
   // The coordinator decides about the state of topics that do not exist, or that were created after the restore.
   if (topic?.restored === undefined) return undefined
   const end = topic.restored.endOffsets[record.partition] ?? UNKNOWN_END

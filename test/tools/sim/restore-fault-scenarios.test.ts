@@ -98,15 +98,15 @@ describe('a restore', function () {
         await next.weir.admin.restoreCluster({ from: BUCKET_URL })
         const random = world.random.fork('restore faults')
         const heals = (['corrupt', 'short', 'unavailable', 'slow'] as const).map((kind) =>
-          store.inject({ kind, delayMs: 700, affects: () => random.chance(0.2) })
+          store.inject({ kind, delayMs: 700, affects: () => random.below(5) === 0 })
         )
         for (let round = 0; round < 8; round++) {
-          const victims = next.cluster.nodes.filter(() => random.chance(0.3))
+          const victims = next.cluster.nodes.filter(() => random.below(3) === 0)
           for (const node of victims) node.losePower()
-          await world.sleep(random.int(0, 1_000))
+          await world.sleep(random.below(1_000))
           for (const node of victims) node.start()
           await until(() => next.cluster.isFullyUp)
-          await world.sleep(random.int(0, 1_000))
+          await world.sleep(random.below(1_000))
         }
         for (const heal of heals) heal()
         await restore(next.weir)

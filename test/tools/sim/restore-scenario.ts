@@ -70,7 +70,8 @@ export async function fill(weir: Weir, topic: string, count: number): Promise<vo
 /** Returns the committed records as `topic-partition@offset=value`, sorted as text. */
 export async function contents(weir: Weir, ...topics: string[]): Promise<string[]> {
   const found: string[] = []
-  for await (const { offset, partition, topic, value } of weir.consumer({ topics, from: 'start', until: 'end' })) {
+  const consumer = weir.consumer({ topics, from: 'start', until: 'end', isolation: 'read_committed' })
+  for await (const { offset, partition, topic, value } of consumer) {
     found.push(`${topic}-${partition}@${offset}=${value && Buffer.from(value).toString().trim()}`)
   }
   return found.sort()

@@ -148,8 +148,11 @@ describe('a restored cluster', function () {
         await weir.producer().send({ topic: 'kept', key: 'gone', value: 'deleted' })
         await backUp()
         await weir.producer().send({ topic: 'kept', key: 'gone', value: null })
-        await fill(weir, 'kept', 30)
-        await until(async () => !/deleted|null/.test((await contents(weir, 'kept')).join()))
+        await until(async () => {
+          await fill(weir, 'kept', 6)
+          await world.sleep(1_000)
+          return !/deleted|null/.test((await contents(weir, 'kept')).join())
+        })
         await weir.admin.createTopic({
           name: 'brief',
           partitions: 1,

@@ -1,5 +1,6 @@
 // Tracks the state of each partition across all replicas and restarts, and checks what is durable on the disks.
 
+import { archiveIdOf } from '../../../../src/archive/keys.ts'
 import { parsePartitionDir } from '../../../../src/storage/file-names.ts'
 import { DurableJournal } from './durable-journal.ts'
 import { mayBeCompacted } from './keyed-history.ts'
@@ -107,7 +108,12 @@ export class PartitionHistories {
   copyStartOf({ index, topicId }: PartitionName): number {
     const history = this.of({ index, topicId })
     const topic = this.#cluster.image?.topics.get(topicId)
-    history.copyStart = (topic?.restored ?? topic?.mirror)?.startOffsets[index] ?? history.copyStart
+    const remote = this.#cluster.image?.remote
+    const head = remote?.heads.get(topicId)?.get(index)
+    const isInherited =
+      head?.root !== undefined && remote?.archives.get(archiveIdOf(head.root.key))?.state === 'foreign'
+    const start = (topic?.restored ?? topic?.mirror)?.startOffsets[index] ?? 0
+    history.copyStart = Math.max(history.copyStart, start, isInherited ? head.endOffset : 0)
     return history.copyStart
   }
 
