@@ -9,8 +9,13 @@ import type { Ports, Timer } from '../../../src/ports.ts'
 /** How long a downloaded chunk stays pinned, and how long a partition counts as being read. */
 export const PIN_MS = 5_000
 const DOWNLOADS_MAX = 64
-/** Read-ahead may use this part of the memory and of the downloads. The rest is kept for reads that are waiting. */
-const READ_AHEAD_SHARE = 0.5
+/**
+ * Downloads have their own part of the memory, so that a chunk is evicted only when its replacement arrives. The total
+ * size of this thread's buffers then stays constant. If it fluctuated, V8 would run a full garbage collection on each rise.
+ */
+const DOWNLOAD_SHARE = 1 / 3
+/** The parts of the limits that a download may use. Read-ahead leaves room for the reads that are waiting. */
+const SHARES = { read: { pinned: 1, downloads: 1 }, 'read-ahead': { pinned: 1 / 2, downloads: 3 / 4 } }
 const RECHECK_MS = 250
 
 export interface CacheEntry {
@@ -21,6 +26,7 @@ export interface CacheEntry {
 export class ChunkCache {
   readonly #ports: Pick<Ports, 'clock' | 'timers'>
   readonly #bytesMax: number
+  readonly #downloadBytesMax: number
   /** The downloaded entries that are pinned, in the order of their expiry times. */
   readonly #unread = new Map<CacheEntry, number>()
   /** The least recently used entry comes first. */
@@ -30,26 +36,32 @@ export class ChunkCache {
   #bytes = 0
   #pinnedBytes = 0
   #downloads = 0
+  #downloadBytes = 0
   #waiting: { readonly change: Deferred<void>; readonly timer: Timer } | undefined
 
   constructor(ports: Pick<Ports, 'clock' | 'timers'>, bytesMax: number) {
     this.#ports = ports
-    this.#bytesMax = bytesMax
+    this.#downloadBytesMax = bytesMax * DOWNLOAD_SHARE
+    this.#bytesMax = bytesMax - this.#downloadBytesMax
   }
 
-  /** Exceeds the limit by at most one entry, so that a batch of any size can be read. */
+  /** Exceeds the limit by at most two entries, so that a batch of any size can be read. */
   get bytes(): number {
-    return this.#bytes
+    return this.#bytes + this.#downloadBytes
   }
 
-  hasRoom(purpose: 'read' | 'read-ahead'): boolean {
+  hasRoom(purpose: keyof typeof SHARES): boolean {
     const nowMs = this.#ports.clock.monotonicMs()
     for (const [entry, expiryMs] of this.#unread) {
       if (expiryMs > nowMs) break
       this.markUsed(entry)
     }
-    const share = purpose === 'read' ? 1 : READ_AHEAD_SHARE
-    return this.#pinnedBytes < this.#bytesMax * share && this.#downloads < DOWNLOADS_MAX * share
+    const { downloads, pinned } = SHARES[purpose]
+    return (
+      this.#pinnedBytes < this.#bytesMax * pinned &&
+      this.#downloads < DOWNLOADS_MAX * downloads &&
+      this.#downloadBytes < this.#downloadBytesMax * downloads
+    )
   }
 
   /** Resolves when `hasRoom` should be called again. */
@@ -67,30 +79,35 @@ export class ChunkCache {
       if (expiryMs > nowMs) break
       this.#streams.delete(other)
     }
-    return (this.#bytesMax * READ_AHEAD_SHARE) / this.#streams.size
+    return (this.#bytesMax * SHARES['read-ahead'].pinned) / this.#streams.size
   }
 
   startDownload({ memoryBytes }: CacheEntry): void {
     this.#downloads++
-    this.#bytes += memoryBytes
+    this.#downloadBytes += memoryBytes
     this.#pinnedBytes += memoryBytes
+  }
+
+  finishDownload(entry: CacheEntry, hasSucceeded: boolean): void {
+    this.#downloads--
+    this.#downloadBytes -= entry.memoryBytes
+    if (hasSucceeded) this.#add(entry)
+    else {
+      this.#pinnedBytes -= entry.memoryBytes
+      entry.evict()
+    }
+    this.wake()
+  }
+
+  #add(added: CacheEntry): void {
+    this.#unread.set(added, this.#ports.clock.monotonicMs() + PIN_MS)
+    this.#bytes += added.memoryBytes
     for (const entry of this.#evictable) {
       if (this.#bytes <= this.#bytesMax) break
       this.#evictable.delete(entry)
       this.#bytes -= entry.memoryBytes
       entry.evict()
     }
-  }
-
-  finishDownload(entry: CacheEntry, hasSucceeded: boolean): void {
-    this.#downloads--
-    if (hasSucceeded) this.#unread.set(entry, this.#ports.clock.monotonicMs() + PIN_MS)
-    else {
-      this.#bytes -= entry.memoryBytes
-      this.#pinnedBytes -= entry.memoryBytes
-      entry.evict()
-    }
-    this.wake()
   }
 
   markUsed(entry: CacheEntry): void {

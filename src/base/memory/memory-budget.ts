@@ -9,7 +9,7 @@ import { MemoryPool, type MemoryDependencies } from './memory-pool.ts'
 
 /** The shares in 32nds. With a budget of 512 MiB, two requests of 100 MiB fit. */
 const SHARES = { requests: 4, largeRequests: 13, unauthenticated: 1, responses: 8, tailCache: 4, fetchSessions: 2 }
-export const REMOTE_CACHE_BYTES_MAX = 160 * 1024 * 1024
+export const REMOTE_CACHE_BYTES_MAX = 192 * 1024 * 1024
 
 export class MemoryBudget {
   readonly bytes: number

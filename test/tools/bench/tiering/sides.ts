@@ -24,7 +24,7 @@ export const MIB = 2 ** 20
 export const PORTS = { clock: systemClock(), timers: systemTimers(), random: systemRandom(), metrics: noMetrics }
 export const RECORDS_OF_1_KIB = ['bytes=1024', ...LARGE_BATCHES]
 export const SEGMENT_BYTES = IS_SMOKE ? MIB : 32 * MIB
-/** About ten times the size of a broker's cache, so that every pass over a backlog is cold. */
+/** Far more than a broker caches, so that every pass over a backlog is cold. */
 const BACKLOG_RECORDS = reduced(1_500_000)
 export const BACKLOG_BYTES = BACKLOG_RECORDS * 1024
 const KAFKA_PORT = 19_692

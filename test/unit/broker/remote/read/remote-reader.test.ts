@@ -14,7 +14,7 @@ const MIB = 1024 * 1024
 const ALL = { endOffset: Infinity, maxBytes: MIB, atLeastOneBatch: true }
 const SMALL = { partBytesMax: 800, blockBytesMax: 250 }
 
-function setUp(cacheBytes = 160 * MIB) {
+function setUp(cacheBytes = 192 * MIB) {
   const tier = new TierFixture()
   const reader = new RemoteReader({ ...tier.ports, source: tier.bucket }, cacheBytes)
   const open = () => reader.open(() => tier.root?.ref)
@@ -132,7 +132,7 @@ describe('remote reader', () => {
     await tier.addSegment(singles(0, 5, 100_000), { blockBytesMax: 1 })
     tier.getDelayMs = () => 30
     const positions = Array.from({ length: 40 }, () => ({ log: open(), offset: 0 }))
-    for (let fetch = 0; fetch < 40; fetch++) {
+    for (let fetch = 0; fetch < 80; fetch++) {
       for (const position of positions) {
         const result = position.log.read({ ...ALL, offset: position.offset, endOffset: 5 })
         if (!(result instanceof Promise)) position.offset = result.nextOffset
