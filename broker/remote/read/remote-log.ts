@@ -74,7 +74,7 @@ export class RemoteLog {
     if (slot instanceof Promise) return slot
     const read = slot.chunk.read(request)
     const isSequential = slot.windowBytes > WINDOW_BYTES_MIN || read.nextOffset === slot.chunk.endOffset
-    if (isSequential) void this.#readAhead(slot, request.endOffset)
+    if (isSequential) this.#readAhead(slot, request.endOffset).catch((error: unknown) => this.#pauseReadAhead(error))
     return read
   }
 
@@ -188,22 +188,18 @@ export class RemoteLog {
     const chunkBytes = Math.min(CHUNK_BYTES_MAX, windowBytes / WINDOW_CHUNKS_MIN)
     const nextWindowBytes = Math.min(WINDOW_BYTES_MAX, current.windowBytes * WINDOW_GROWTH)
     let offset = current.chunk.endOffset
-    try {
-      for (let count = 0, bytes = 0; count < WINDOW_CHUNKS_MAX && bytes < windowBytes && offset < endOffset; count++) {
-        let slot = this.#slotAt(offset)
-        if (slot === undefined) {
-          const segment = chunks.hasRoom('read-ahead') ? await this.#segmentAt(offset) : undefined
-          if (segment === undefined || !chunks.hasRoom('read-ahead')) break
-          slot = this.#slotAt(offset) ?? this.#download(segment, offset, chunkBytes, nextWindowBytes)
-          if (offset === segment.startOffset) await this.#loadIndexesAhead(segment, windowBytes)
-        }
-        offset = slot.chunk.endOffset
-        bytes += slot.chunk.length
+    for (let count = 0, bytes = 0; count < WINDOW_CHUNKS_MAX && bytes < windowBytes && offset < endOffset; count++) {
+      let slot = this.#slotAt(offset)
+      if (slot === undefined) {
+        const segment = chunks.hasRoom('read-ahead') ? await this.#segmentAt(offset) : undefined
+        if (segment === undefined || !chunks.hasRoom('read-ahead')) break
+        slot = this.#slotAt(offset) ?? this.#download(segment, offset, chunkBytes, nextWindowBytes)
+        if (offset === segment.startOffset) await this.#loadIndexesAhead(segment, windowBytes)
       }
-      if (this.#readAheadAfterMs === Infinity) this.#readAheadAfterMs = -Infinity
-    } catch (error) {
-      this.#pauseReadAhead(error)
+      offset = slot.chunk.endOffset
+      bytes += slot.chunk.length
     }
+    if (this.#readAheadAfterMs === Infinity) this.#readAheadAfterMs = -Infinity
   }
 
   /** Without this, small segments would be read at one segment per round trip. */

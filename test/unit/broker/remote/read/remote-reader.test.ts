@@ -144,6 +144,16 @@ describe('remote reader', () => {
     expect(partGets()).to.have.length(200)
   })
 
+  it('keeps a download until its reader returns, although another reader needs the memory', async () => {
+    const { log, open, tier, time } = setUp(1)
+    await tier.addSegment(singles(0, 1))
+    await log.read({ ...ALL, offset: 0 })
+    const other = read(open(), 0)
+    await time.advance(1_000)
+    expect(log.read({ ...ALL, offset: 0 })).to.include({ nextOffset: 1 })
+    expect(await other).to.include({ nextOffset: 1 })
+  })
+
   it('reclaims the chunks of a reader that has left, and leaves no timer after closing', async () => {
     const { log, open, reader, tier, time } = setUp(1)
     await tier.addSegment(singles(0, 1))
