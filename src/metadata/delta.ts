@@ -34,6 +34,7 @@ import type {
   PartitionChangeRecord,
   PartitionImage,
   RegisterBrokerRecord,
+  RequestRecord,
   ScramCredential,
   ScramMechanism,
   TopicMirrorRecord
@@ -194,35 +195,14 @@ export class MetadataDelta {
         assert(record.nextProducerId >= this.#nextProducerId, 'the next producer id must not decrease')
         this.#nextProducerId = record.nextProducerId
         return
-      case 'request': {
-        const { requestId, command, reply } = record
-        this.#requests ??= new Map(this.base.requests)
-        assert(!this.#requests.has(requestId), () => `request ${requestId} was already applied`)
-        this.#requests.set(requestId, { command, reply })
-        return
-      }
-      case 'credential': {
-        const { kind: _kind, mechanism, user, ...credential } = record
-        draftOf(this.#users, user, this.base.users.get(user)).set(mechanism, credential)
-        return
-      }
+      case 'request':
+        return this.#addRequest(record)
+      case 'credential':
       case 'removeCredential':
-        return this.#removeCredential(record.user, record.mechanism)
-      case 'acl': {
-        const { kind: _kind, ...acl } = record
-        this.#acls.set(aclKey(acl), acl)
-        return
-      }
+      case 'acl':
       case 'removeAcl':
-        this.#acls.set(aclKey(record), undefined)
-        return this.#mirrors.forgetAcl(aclKey(record))
-      case 'quota': {
-        const { entity, key, value } = record
-        const limits = draftOf(this.#quotas, entity, this.base.quotas.get(entity))
-        if (value === null) limits.delete(key)
-        else limits.set(key, value)
-        return
-      }
+      case 'quota':
+        return this.#changeAccess(record)
       case 'mirror':
       case 'mirrorManager':
       case 'promotedName':
@@ -283,6 +263,12 @@ export class MetadataDelta {
     for (const record of difference(withDeletedAsLive(base), withDeletedAsLive(next))) delta.replay(record)
     for (const deleted of next.deletedTopics.values()) delta.replay(retainRecord(deleted))
     return delta
+  }
+
+  #addRequest({ command, reply, requestId }: RequestRecord): void {
+    this.#requests ??= new Map(this.base.requests)
+    assert(!this.#requests.has(requestId), () => `request ${requestId} was already applied`)
+    this.#requests.set(requestId, { command, reply })
   }
 
   // ---- topics -------------------------------------------------------------------------------------------
@@ -442,6 +428,37 @@ export class MetadataDelta {
   }
 
   // ---- users --------------------------------------------------------------------------------------------
+
+  #changeAccess(
+    record: Extract<MetadataRecord, { kind: 'credential' | 'removeCredential' | 'acl' | 'removeAcl' | 'quota' }>
+  ): void {
+    switch (record.kind) {
+      case 'credential': {
+        const { kind: _kind, mechanism, user, ...credential } = record
+        draftOf(this.#users, user, this.base.users.get(user)).set(mechanism, credential)
+        return
+      }
+      case 'removeCredential':
+        return this.#removeCredential(record.user, record.mechanism)
+      case 'acl': {
+        const { kind: _kind, ...acl } = record
+        this.#acls.set(aclKey(acl), acl)
+        return
+      }
+      case 'removeAcl':
+        this.#acls.set(aclKey(record), undefined)
+        return this.#mirrors.forgetAcl(aclKey(record))
+      case 'quota': {
+        const { entity, key, value } = record
+        const limits = draftOf(this.#quotas, entity, this.base.quotas.get(entity))
+        if (value === null) limits.delete(key)
+        else limits.set(key, value)
+        return
+      }
+      default:
+        unreachable(record)
+    }
+  }
 
   #removeCredential(user: string, mechanism: ScramMechanism): void {
     const existed = draftOf(this.#users, user, this.base.users.get(user)).delete(mechanism)

@@ -75,7 +75,8 @@ export class LedTier {
     if (due.length + since.size > 0)
       this.#dueSinceMs = new Map(due.map(({ endOffset }) => [endOffset, since.get(endOffset) ?? nowMs]))
     if (this.#isUpdating || this.#checksToSkip-- > 0) return
-    if (this.#hasWork) void this.#update()
+    if (this.#hasWork)
+      this.#update().catch((error: unknown) => this.#deps.onInternalError(error, { task: 'tier update' }))
     else this.fault.count = 0
   }
 

@@ -43,7 +43,10 @@ export async function applyRetention(
   const input = { ...log.retention.input, logStartOffset: log.logStartOffset }
   const end = await expiredOffset(context.loadNode, tier.head, input)
   // The holds stop making way if nothing has expired.
-  if (end <= log.logStartOffset) return void log.retention.holds.apply('retention', 0)
+  if (end <= log.logStartOffset) {
+    log.retention.holds.apply('retention', 0)
+    return
+  }
   const limit = await findLimit(end)
   const { retentionBytes, retentionMs } = log.retention.input
   if (!tier.isLeader || retentionMs !== input.retentionMs || retentionBytes !== input.retentionBytes) return

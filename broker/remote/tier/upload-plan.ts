@@ -27,7 +27,7 @@ export function dueSegments(
     const isDue = due.length > 0 || Math.max(nowMs - newestMs, 0) >= lagMs || bytesAfter >= lagBytes
     if (isDue && sizeBytes > 0) due.push({ endOffset: next.baseOffset, sizeBytes, newestMs })
   }
-  return due.reverse()
+  return due.toReversed()
 }
 
 /** A lag never exceeds the local retention, which can only delete what has been uploaded. */
