@@ -105,9 +105,9 @@ describe('data from another cluster', () => {
   })
 
   describe('when the controllers still have their metadata', () => {
-    it('a broker rejoins after all its topics were deleted', async () => {
+    it('a broker rejoins after all its topics were purged', async () => {
       await cluster.broker(2).stop()
-      await weir.admin.deleteTopic('orders')
+      await weir.admin.deleteTopic('orders', { purge: true })
       await cluster.broker(2).start()
       await cluster.ready()
       expect(cluster.broker(2).isActive).to.equal(true)
@@ -124,9 +124,9 @@ describe('data from another cluster', () => {
       expect(node.isActive).to.equal(true)
     })
 
-    it('a decommissioned broker whose topics were all deleted is rejected', async () => {
+    it('a decommissioned broker whose topics were all purged is rejected', async () => {
       await cluster.broker(2).stop()
-      await weir.admin.deleteTopic('orders')
+      await weir.admin.deleteTopic('orders', { purge: true })
       await unregister(2)
       await cluster.broker(2).start()
       await untilRejected(cluster.broker(2))
