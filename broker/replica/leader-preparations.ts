@@ -63,7 +63,8 @@ export class LeaderPreparations {
     for (let backoffMs = FIRST_BACKOFF_MS; !signal.aborted; backoffMs = Math.min(backoffMs * 2, BACKOFF_MS_MAX)) {
       try {
         if (preparation.isNeeded(partition)) await preparation.prepare(run)
-        return void this.failures.delete(partition)
+        this.failures.delete(partition)
+        return
       } catch (error) {
         this.#failed(run, (error as Error).message)
       }

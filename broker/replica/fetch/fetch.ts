@@ -149,7 +149,7 @@ export async function fetch(
         deps.quotas.record(caller, 'consumer_byte_rate', fetched)
         return failOverdueDownloads(request.maxWaitMs, response)
       }
-      for (const { download } of outcomes) void download?.then(move.signalChange)
+      for (const { download } of outcomes) download?.then(move.signalChange, move.signalChange)
       memory?.release()
       release(outcomes)
       if (outcomes.some(({ bytes }) => bytes > 0)) progress = advanceProgress(progress, outcomes)

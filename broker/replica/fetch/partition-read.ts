@@ -192,7 +192,11 @@ class BatchCollector {
         atLeastOneBatch: atLeastOneBatch && this.ranges === undefined && this.parts.every(isOnlyPadding),
         borrows,
         admit,
-        onDownload: defers ? (download) => void (this.download = download) : undefined
+        onDownload: defers
+          ? (download) => {
+              this.download = download
+            }
+          : undefined
       })
       if (result instanceof Promise) return result
       if (!this.#add(result)) break

@@ -19,8 +19,8 @@ const VALUES = numbered('v', 40)
 const TIMEOUT_MS = 10_000
 const CONFIGS = { 'remote.storage.enable': 'true', 'internal.segment.bytes': '400', 'local.retention.bytes': '400' }
 
-async function withTopic(scenario: BucketScenario) {
-  const { cluster, kafka, until, weir } = scenario
+async function withTopic(base: BucketScenario) {
+  const { cluster, kafka, until, weir } = base
   const assignment = [0, 1].map(() => [1, 2])
   const { topicId } = await weir.admin.createTopic({ name: topic, assignment, configs: CONFIGS })
   const logOf = (node: SimNode = cluster.leaderOf(topic)) => node.broker!.replicas.partition(topicId, 0)!.log
@@ -32,7 +32,7 @@ async function withTopic(scenario: BucketScenario) {
     await producer.close()
   }
   return {
-    ...scenario,
+    ...base,
     logOf,
     send,
     /** Waits until all sealed segments are uploaded, and at most two are left on the leader's disk. */
