@@ -27,12 +27,17 @@ export class CommitGate {
     }
   }
 
+  /** Resolves when the commits that have been decided so far have all their markers. */
+  drain(): Promise<unknown> {
+    return Promise.allSettled(this.#running)
+  }
+
   /** Ends any earlier hold. The caller must limit the duration. */
   hold(): Pick<CommitHold, 'drained' | 'release'> {
     this.#hold?.resolve()
     const hold = (this.#hold = deferred())
     return {
-      drained: Promise.race([Promise.allSettled(this.#running), hold.promise]),
+      drained: Promise.race([this.drain(), hold.promise]),
       release: () => {
         if (this.#hold !== hold) return false
         this.open()

@@ -48,6 +48,11 @@ export class TransactionCoordinator {
     )
   }
 
+  /** See `CommitGate.drain`. */
+  drainCommits(): Result<readonly Promise<unknown>[]> {
+    return this.#runtime.listAll((shard) => [shard.drainCommits()])
+  }
+
   /** Delays the markers of new commits in all shards, until the caller releases the holds. */
   holdCommits(): Result<readonly CommitHold[]> {
     return this.#runtime.listAll((shard) => [shard.holdCommits()])

@@ -385,6 +385,10 @@ export class TransactionShard implements Shard<TransactionRecord> {
     return this.#transactions.size
   }
 
+  drainCommits(): Promise<unknown> {
+    return this.#commits.drain()
+  }
+
   holdCommits(): CommitHold {
     const { leaderEpoch, partition } = this.#context
     return { partition, leaderEpoch, ...this.#commits.hold() }

@@ -89,6 +89,6 @@ function dependenciesOf(
     pause: () => yieldToEventLoop(timers),
     publishedOffset: () => metadata.publishedOffset,
     partitions: () => replicas.partitions(),
-    holdCommits: () => coordinators.transactions.holdCommits()
+    transactions: coordinators.transactions
   }
 }

@@ -64,7 +64,11 @@ export class LocalCut {
     this.release()
     this.#holds = holds
     this.#holdExpiry = this.#timers.after(HOLD_MS, () => this.release())
-    await withTimeout(this.#timers, Promise.all(holds.map(({ drained }) => drained)), DRAIN_MS, () =>
+    await this.awaitCommits(holds.map(({ drained }) => drained))
+  }
+
+  async awaitCommits(commits: readonly Promise<unknown>[]): Promise<void> {
+    await withTimeout(this.#timers, Promise.all(commits), DRAIN_MS, () =>
       weirError('REQUEST_TIMED_OUT', `a committed transaction did not get its markers within ${DRAIN_MS} ms`)
     )
   }

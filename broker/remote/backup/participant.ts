@@ -1,7 +1,7 @@
 // Handles the calls of the backup coordinator. A broker takes part in one attempt at a time.
 
 import { forEachYielding, sleep } from '../../../src/base/async.ts'
-import { valueOf, weirError, type Result } from '../../../src/base/error-code.ts'
+import { valueOf, weirError } from '../../../src/base/error-code.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type {
@@ -12,6 +12,7 @@ import type {
 } from '../../../src/rpc/messages.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { CommitHold } from '../../transaction/commit-gate.ts'
+import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { checkHasBucket, uploadTimeoutMs, type BackupDependencies } from './dependencies.ts'
 import { LocalCut } from './local-cut.ts'
 import { CATCHING_UP } from './problems.ts'
@@ -24,7 +25,7 @@ export interface ParticipantDependencies extends BackupDependencies {
   /** The last metadata offset that the replicas have applied. */
   readonly publishedOffset: () => number
   readonly partitions: () => Iterable<Partition>
-  readonly holdCommits: () => Result<readonly CommitHold[]>
+  readonly transactions: Pick<TransactionCoordinator, 'drainCommits' | 'holdCommits'>
 }
 
 export class BackupParticipant {
@@ -43,7 +44,7 @@ export class BackupParticipant {
   async step({ attempt, metadataOffset, step }: CutBackupRequest): Promise<CutBackupResponse> {
     let held: readonly CommitHold[] = []
     if (step === 'prepare') await this.#prepare(attempt, metadataOffset)
-    else if (step === 'hold') await this.#cutOf(attempt).hold(valueOf(this.#deps.holdCommits()))
+    else if (step === 'hold') await this.#cutOf(attempt).hold(valueOf(this.#deps.transactions.holdCommits()))
     else if (step === 'groups' || step === 'topics') this.#cutOf(attempt).noteEnds(step)
     else if (step === 'release') held = this.#cutOf(attempt).release()
     else if (step !== 'cancel') throw weirError('INVALID_REQUEST', 'unknown step of a backup round')
@@ -86,6 +87,8 @@ export class BackupParticipant {
         )
       await sleep(timers, POLL_MS)
     }
+    // A commit that is stuck must fail the round now, before a hold makes all other commits wait for it.
+    await cut.awaitCommits(valueOf(this.#deps.transactions.drainCommits()))
     await forEachYielding(timers, [...partitions()], 1, (partition) => {
       if (partition.topic !== TRANSACTIONS_TOPIC) cut.add(partition, keepsSegments)
     })

@@ -1,18 +1,18 @@
 // Describes the backup. Only the coordinator knows which point is published and why rounds fail.
 
 import { withTimeout } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
+import { weirError, WeirError } from '../../../src/base/error-code.ts'
 import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { currentArchive, REMOTE_LEVEL } from '../../../src/metadata/remote.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { ObjectStoreError } from '../../../src/ports.ts'
 import type { BackupProblem, DescribeBackupResponse } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { retryAtCoordinator, type RoutedCaller } from '../../cluster/coordinator-routing.ts'
 import type { BackupCoordinator } from './coordinator.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { PointImages } from './point-images.ts'
-import { problemOf } from './problems.ts'
 import { backupCoordinatorOf, isExcluded } from './selection.ts'
 
 const READ_MS = 1_000
@@ -69,7 +69,8 @@ export class BackupStatus {
         (await withTimeout(this.#deps.timers, this.#images.read(point), READ_MS, timedOut))
       )
     } catch (error) {
-      return void problemOf(error)
+      if (error instanceof WeirError || error instanceof ObjectStoreError) return undefined
+      throw error
     }
   }
 

@@ -190,6 +190,10 @@ export function samplesFor(random: () => number) {
     },
     purgeTier: () => ({ topicId: text(), metadataOffset: offset() }),
     removeTier: () => ({ topicId: text() }),
+    backup: () => {
+      const latest = { sequence: offset(), key: text(), timeMs: offset() }
+      return { state: { archiveId: text(), latest, newest: latest, floor: flag() ? latest : undefined } }
+    },
     jobTopic: () => ({ topicId: text() }),
     groupConfig: () => ({ group: text(), key: text(), value: flag() ? null : text() }),
     mirror: () => ({ ...MIRROR, name: text(), id: offset(), source: { ...MIRROR.source, ca: text().repeat(200) } }),
@@ -316,6 +320,10 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'tierHead', topicId: 't0', partition: 0, head: { ...NO_TIER, sequence: 2 } },
   { kind: 'purgeTier', topicId: 't0', metadataOffset: 7 },
   { kind: 'removeTier', topicId: 't0' },
+  {
+    kind: 'backup',
+    state: { archiveId: 'a', latest: { sequence: 1, key: 'a/1', timeMs: 5 }, newest: undefined, floor: undefined }
+  },
   { kind: 'topic', topicId: 't2', name: 'gone' },
   { kind: 'config', scope: 'topic', name: 't2', key: 'retention.ms', value: '1' },
   { kind: 'removeTopic', topicId: 't2' },
