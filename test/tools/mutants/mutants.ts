@@ -1,5 +1,6 @@
 // Lists all mutants, and defines the mutants of Raft, replication, consumer groups and transactions.
 
+import { BUCKET_MUTANTS } from './bucket-mutants.ts'
 import { COORDINATOR_MUTANTS } from './coordinator-mutants.ts'
 import { DIFFERENTIAL_MUTANTS } from './differential-mutants.ts'
 import { DISK_FAULT_MUTANTS } from './disk-fault-mutants.ts'
@@ -525,6 +526,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DISK_FAULT_MUTANTS,
   ...SWARM_MUTANTS,
   ...MIRROR_MUTANTS,
+  ...BUCKET_MUTANTS,
   ...FUZZ_MUTANTS,
   ...DIFFERENTIAL_MUTANTS,
   ...COORDINATOR_MUTANTS

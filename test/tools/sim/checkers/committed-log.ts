@@ -43,6 +43,8 @@ export class CommittedLog {
   isDeleted = false
   /** How often the topic has been deleted. It may have been undeleted since. */
   deletions = 0
+  /** The number of later topics with the same name. */
+  successors = 0
   /** The offset before which a mirror has copied the log from another cluster. */
   copiedEnd = 0
 

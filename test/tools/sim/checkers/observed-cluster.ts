@@ -81,6 +81,7 @@ export type ObservedReplica = Pick<
     Partition['log'],
     'offline' | 'logStartOffset' | 'highWatermark' | 'flushedOffset' | 'logEndOffset'
   > & {
+    readonly localLogStartOffset?: number
     readonly isOpen?: boolean
     readonly segments?: { readonly all: readonly unknown[] }
     readonly epochs?: { readonly latestEpoch: number; epochAt(offset: number): number }
@@ -89,6 +90,7 @@ export type ObservedReplica = Pick<
   }
   readonly leader:
     | {
+        readonly epochStartOffset?: number
         readonly proposedIsr: readonly number[] | undefined
         /** The state of each follower in the current leader epoch, keyed by broker id. */
         readonly followers: ReadonlyMap<number, { readonly id: number; readonly ackOffset: number }>

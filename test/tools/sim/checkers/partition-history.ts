@@ -1,7 +1,7 @@
 // Tracks the state of each partition across all replicas and restarts, and checks what is durable on the disks.
 
 import { archiveIdOf } from '../../../../src/archive/keys.ts'
-import { parsePartitionDir } from '../../../../src/storage/file-names.ts'
+import { parsePartitionDir, retainedDirName } from '../../../../src/storage/file-names.ts'
 import { DurableJournal } from './durable-journal.ts'
 import { mayBeCompacted } from './keyed-history.ts'
 import { KnownBatches } from './known-batches.ts'
@@ -104,7 +104,7 @@ export class PartitionHistories {
     return mayBeCompacted(partition.topic) || this.of(partition).hasCompactableSegment
   }
 
-  /** Returns the offset at which a mirror or a restore begins. It is in the metadata, so no replica has to store it. */
+  /** Returns the offset at which a mirror or a restore begins to copy. No replica has to store what precedes it. */
   copyStartOf({ index, topicId }: PartitionName): number {
     const history = this.of({ index, topicId })
     const topic = this.#cluster.image?.topics.get(topicId)
@@ -135,7 +135,7 @@ export class PartitionHistories {
    * the log start.
    */
   checkDurable(node: BrokerNode, partition: PartitionName, offset: number, claim: string): void {
-    const { topic, index } = partition
+    const { topic, topicId, index } = partition
     const { isFaulty, isOnlyJournalFaulty } = node.disk
     // Compaction rewrites files and batches, so `KeyedHistory` checks compacted topics for missing records instead.
     if ((isFaulty && !isOnlyJournalFaulty) || this.mayBeCompacted(partition)) return
@@ -148,6 +148,10 @@ export class PartitionHistories {
     }
     durable.advance(offset)
     if (Math.max(durable.next, this.copyStartOf(partition)) >= offset) return
+    // The broker may not have learned of an undelete yet.
+    const retained = new LogScanner(node.disk, `${node.dir}/${retainedDirName({ topic, topicId, partition: index })}`)
+    retained.advance(offset)
+    if (retained.next >= offset) return
     this.fail(
       `${node.name} ${claim} ${topic}-${index} up to ${offset}, but its log is durable only up to ${durable.next}`
     )
@@ -161,7 +165,9 @@ export function isDamaged(
 ): boolean {
   for (const path of disk.damagedPaths) {
     const [name = ''] = path.slice(dir.length + 1).split('/', 1)
-    if (name === `${topic}-${index}` || parsePartitionDir(name) === undefined) return true
+    const owner = parsePartitionDir(name)
+    const mayReturn = owner?.suffix === 'retained' && owner.topic === topic && owner.partition === index
+    if (name === `${topic}-${index}` || owner === undefined || mayReturn) return true
   }
   return false
 }

@@ -19,6 +19,7 @@ export class ReaderChecker {
   readonly #rules: ReaderGuarantees
   readonly #fail: (what: string) => void
   readonly #positions = new Map<CommittedLog, number>()
+  readonly #restarts = new Map<CommittedLog, number>()
   readonly #delivered = new Set<LoggedRecord>()
 
   /** `logs` is a live array to which the caller adds new partitions. */
@@ -53,6 +54,7 @@ export class ReaderChecker {
     if (isolation === 'read_committed' && !isCommitted(record)) {
       return `W3: ${this.#name} received a record whose transaction is ${record.transaction!.outcome}: ${what}`
     }
+    if (delivery === 'exactly-once' && record.offset < this.#position(log)) this.#allowRestart(log)
     const isRepeated =
       delivery === 'at-most-once'
         ? this.#delivered.has(record)
@@ -60,6 +62,15 @@ export class ReaderChecker {
     if (isRepeated && !mayRepeat) return `W5: ${this.#name} received a record twice or out of order: ${what}`
     if (delivery === 'at-most-once') this.#delivered.add(record)
     return this.#moveTo(log, record.offset, record.offset + 1)
+  }
+
+  /** A consumer without a group that has moved on to a successor reads an undeleted topic from its start again. */
+  #allowRestart(log: CommittedLog): void {
+    const restarts = this.#restarts.get(log) ?? 0
+    const undeletes = log.deletions - Number(log.isDeleted)
+    if (restarts >= Math.min(log.successors, undeletes)) return
+    this.#restarts.set(log, restarts + 1)
+    this.#positions.delete(log)
   }
 
   /**

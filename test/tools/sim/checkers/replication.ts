@@ -134,7 +134,13 @@ export class Replication implements GroundTruth {
     seen: LastReplicaState,
     { isLossy }: PartitionHistory
   ): void {
-    const { highWatermark, isOpen, logEndOffset: end, logStartOffset: start } = partition.log
+    const {
+      highWatermark,
+      isOpen,
+      logEndOffset: end,
+      logStartOffset,
+      localLogStartOffset: start = logStartOffset
+    } = partition.log
     if (isOpen !== false) this.#histories.checkReplayIsHarmless(node, partition)
     if (this.mayBeCompacted(partition) || (isLossy && this.losses.isUnprotected)) return
     if (highWatermark > seen.highWatermark || end > seen.logEndOffset || seen.role !== partition.role) {
@@ -299,7 +305,10 @@ export class Replication implements GroundTruth {
   #recordLeader(node: BrokerNode, partition: ObservedReplica, history: PartitionHistory): void {
     const { coverage } = this.#cluster.world
     const { topicId, index, leaderEpoch, log } = partition
-    history.leaders.set(leaderEpoch, { name: node.name, startOffset: log.logEndOffset })
+    // A new leader may append markers in its first event.
+    const hasAppended = log.epochs?.latestEpoch === leaderEpoch
+    const startOffset = (hasAppended ? partition.leader?.epochStartOffset : undefined) ?? log.logEndOffset
+    history.leaders.set(leaderEpoch, { name: node.name, startOffset })
     if (leaderEpoch > history.committed.leaderEpoch) this.losses.checkComplete(node, partition)
     if (log.highWatermark < log.logEndOffset) {
       coverage.reached('a new leader has records above its high watermark')

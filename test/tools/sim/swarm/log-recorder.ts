@@ -124,6 +124,7 @@ export class LogRecorder {
     for (const topic of image.topics.values()) {
       if (!this.#plan.topics.some(({ name }) => name === topic.name)) continue
       const logs = this.#byTopicId.get(topic.id) ?? []
+      for (const log of logs.length === 0 ? this.logs : []) if (log.identity.topic === topic.name) log.successors++
       this.#byTopicId.set(topic.id, logs)
       this.topics.set(topic.id, topic)
       while (logs.length < topic.partitions.length) {
