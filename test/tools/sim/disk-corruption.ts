@@ -138,13 +138,13 @@ function rotByte(node: SimNode, { at, file }: StoredBatch, byte: number, random:
  */
 export function findUnrepaired(node: SimNode): string | undefined {
   for (const replica of node.broker?.replicas.partitions() ?? []) {
-    const { logEndOffset, logStartOffset } = replica.log
+    const { logEndOffset, localLogStartOffset } = replica.log
     const rotten = logFiles(node, replica)
       .filter(({ rot, unreadableSectors }) => rot.size + unreadableSectors.size > 0)
       .flatMap((file) => batchesOf(file, logEndOffset))
       .find(
         ({ at, file, last, size }) =>
-          last >= logStartOffset &&
+          last >= localLogStartOffset &&
           (!file.isReadable(at, at + size) || [...file.rot.keys()].some((byte) => byte >= at && byte < at + size))
       )
     if (rotten !== undefined) return `${node.name} ${replica.topic}-${replica.index} at offset ${rotten.last}`
@@ -168,11 +168,11 @@ export function findUnhealed(node: SimNode, image: MetadataImage): string | unde
 }
 
 function findGap(node: SimNode, replica: Partition): string | undefined {
-  const { corruptRanges, logEndOffset, logStartOffset } = replica.log
+  const { corruptRanges, logEndOffset, localLogStartOffset } = replica.log
   if (corruptRanges.length > 0) return `is corrupt at offset ${corruptRanges[0]!.from.offset}`
   const dir = logDir(node, replica)
   const first = node.files.names(dir).find((name) => name.endsWith('.log'))
-  if (first === undefined || Number.parseInt(first, 10) > logStartOffset) return 'lacks its first segment'
+  if (first === undefined || Number.parseInt(first, 10) > localLogStartOffset) return 'lacks its first segment'
   const scanner = new LogScanner(node.files, dir)
   let invalidOffset = Infinity
   scanner.advance(logEndOffset, ({ base, bytes }) => {
@@ -180,6 +180,6 @@ function findGap(node: SimNode, replica: Partition): string | undefined {
   })
   const validEnd = Math.min(invalidOffset, scanner.next)
   return validEnd < logEndOffset
-    ? `has valid batches only up to ${validEnd} of ${logStartOffset}-${logEndOffset}`
+    ? `has valid batches only up to ${validEnd} of ${localLogStartOffset}-${logEndOffset}`
     : undefined
 }

@@ -73,7 +73,7 @@ export class DataLosses {
     history.leaderlessSinceMs = leader === -1 ? nowMs - waitedMs : undefined
     if (waitedMs * CLOCK_RATE_MAX >= this.#recoveryTimeoutMs) history.timedOutEpoch = leaderEpoch
     // The first election after a restore is marked like an unclean one, but must not lose any record.
-    if (!leaderRecovering || leaderEpoch >= RECOVERY_GAP) return
+    if (!leaderRecovering || (leaderEpoch >= RECOVERY_GAP && !this.#allowsUncleanElections(partition))) return
     history.hadUncleanElection = true
     // After a disk fault the operator waits for all replicas, so `checkComplete` expects the best log to win.
     if (this.#allowsUncleanElections(partition) || !this.#hasDamagedReplica(partition)) this.#markLossy(partition)
