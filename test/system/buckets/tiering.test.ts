@@ -21,7 +21,6 @@ const TIERED = {
 }
 const FREQUENT = {
   'log.retention.check.interval.ms': '200',
-  'remote.log.manager.task.interval.ms': '200',
   'remote.upload.interval.ms': '1000',
   'remote.backup.retention.ms': '0',
   'offsets.topic.num.partitions': '1',

@@ -1,0 +1,21 @@
+// Runs `weir drill restore` on each store.
+
+import { expect } from 'chai'
+import { spawnSync } from 'node:child_process'
+
+import { builtPath } from '../../support/paths.ts'
+import { describeOnStores } from './stores.ts'
+
+describeOnStores('weir drill restore', (server) => {
+  it('restores a cluster that lost every node and disk under transactional load', () => {
+    const { endpoint, env, url } = server()
+    const bucket = ['--bucket', url, ...(endpoint === '' ? [] : ['--endpoint', endpoint])]
+    const args = [builtPath('src/cli/main.ts'), 'drill', 'restore', '--trials', process.env['TRIALS'] ?? '1', ...bucket]
+    const { status } = spawnSync(process.execPath, args, {
+      env: { ...process.env, ...env },
+      stdio: 'inherit',
+      timeout: 280_000
+    })
+    expect(status).to.equal(0)
+  })
+})
