@@ -43,8 +43,12 @@ function intactKeys(lines: readonly string[]): string[] {
 }
 
 function localStartOf(broker: LocalNode, topic: string): number {
-  const names = readdirSync(join(broker.dir, 'data', `${topic}-0`)).filter((name) => name.endsWith('.log'))
+  const names = readdirSync(join(broker.dir, `${topic}-0`)).filter((name) => name.endsWith('.log'))
   return Number(basename(names.sort()[0] ?? '0', '.log'))
+}
+
+function eraseData({ configFile, dir }: LocalNode): void {
+  for (const name of readdirSync(dir)) if (name !== basename(configFile)) rmSync(join(dir, name), { recursive: true })
 }
 
 async function killAndStart(nodes: readonly LocalNode[], whileDown?: () => void): Promise<void> {
@@ -103,10 +107,7 @@ describeOnStores('a tiered topic', (server, kind) => {
       cluster.brokers.every((broker) => localStartOf(broker, topic) > SEALED_OFFSETS)
     )
   const read = async (topic: string) => intactKeys(await readWithSdk(weir, topic))
-  const health = async () => {
-    const { problems, warnings } = await weir.admin.describeHealth()
-    return JSON.stringify([problems, warnings])
-  }
+  const health = async () => JSON.stringify((await weir.admin.describeHealth()).notices ?? [])
 
   it('looks like one log to consumers of both protocols, time lookups, search and queues', async () => {
     const topic = 'readers'
@@ -117,7 +118,7 @@ describeOnStores('a tiered topic', (server, kind) => {
     expect((await weir.admin.offsets(topic, { timestamp: FIRST_MS + 2 }))[0]).to.include({ offset: 2 })
     expect((await weir.search({ topic, order: 'oldest' })).records[0]).to.include({ offset: 0 })
     const jobs = new Set<string>()
-    const worker = weir.worker({ group: 'workers', topics: [topic], from: 'start' }, ({ key }) => {
+    const worker = weir.worker({ group: 'workers', topics: [topic] }, ({ key }) => {
       jobs.add(Buffer.from(key!).toString())
     })
     await eventually('all jobs ran', () => keys.every((key) => jobs.has(key))).finally(() => worker.close())
@@ -132,7 +133,7 @@ describeOnStores('a tiered topic', (server, kind) => {
     expect(await read(topic)).to.deep.equal(keys)
     await weir.admin.alterConfigs({ scope: 'topic', name: topic }, { set: { 'local.retention.bytes': '-1' } })
     const emptied = cluster.brokers[2]!
-    await killAndStart([emptied], () => rmSync(join(emptied.dir, 'data'), { recursive: true }))
+    await killAndStart([emptied], () => eraseData(emptied))
     await weir.admin.movePartitions([{ topic, partition: 0, replicas: [emptied.id] }])
     await eventually(
       'it leads',
@@ -146,12 +147,12 @@ describeOnStores('a tiered topic', (server, kind) => {
     const topic = 'deleted'
     const keys = await write(topic)
     await offloaded(topic)
-    const { id } = await weir.admin.describeTopic(topic)
+    const { topicId } = await weir.admin.describeTopic(topic)
     await weir.admin.deleteTopic(topic)
     await weir.admin.undeleteTopic(topic)
     expect(await read(topic)).to.deep.equal(keys)
     const bucket = open(server())
-    const hasObjects = async () => (await keysOf(bucket)).some((key) => key.includes(id))
+    const hasObjects = async () => (await keysOf(bucket)).some((key) => key.includes(topicId))
     expect(await hasObjects()).to.equal(true)
     await weir.admin.deleteTopic(topic, { purge: true })
     await eventually('its objects are swept', async () => !(await hasObjects()))
