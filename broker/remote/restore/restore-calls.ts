@@ -2,7 +2,8 @@
 
 import { weirError } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { topicSetting } from '../../../src/config/resolver.ts'
+import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
 import { NetworkError, type Ports } from '../../../src/ports.ts'
 import type { AlterRestoreRequest, BackupProblem, DescribeRestoreResponse } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -60,9 +61,14 @@ export async function measureProgress(
     for (const partition of restored.partitions) pending.get(restored.topicId)?.delete(partition)
   }
   for (const { id, name, partitions: states } of image.topics.values()) {
-    const offline = [...pending.get(id)!].find((partition) => states[partition]!.leader === -1)
-    if (offline !== undefined)
-      problems.push({ code: 'leader', message: `${name}-${offline} has no leader`, topic: name })
+    const minIsr = topicSetting(image, id, 'min.insync.replicas')
+    const lacksReplicas = ({ leader, replicas }: PartitionImage) =>
+      leader === -1 ||
+      replicas.filter((one) => image.brokers.get(one)?.fenced === false).length < Math.min(minIsr, replicas.length)
+    const stuck = [...pending.get(id)!].find((partition) => lacksReplicas(states[partition]!))
+    if (stuck === undefined) continue
+    const message = `${name}-${stuck} has no leader, or too few running brokers for min.insync.replicas=${minIsr}`
+    problems.push({ code: 'replicas', message, topic: name })
   }
   return { partitions, restoredPartitions: partitions - countPending(), problems: problems.slice(0, PROBLEMS_MAX) }
 }

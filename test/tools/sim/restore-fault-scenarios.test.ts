@@ -73,6 +73,30 @@ describe('a restore', function () {
       expect(next.cluster.image!.deletedTopics.size).to.equal(0)
     }))
 
+  it('continues without the broker that drove it, and names the topics that need that broker', () =>
+    restoreScenario({}, async ({ addCluster, destroy, store, until, weir }) => {
+      for (const minIsr of ['2', '3']) {
+        await weir.admin.createTopic({ name: `t${minIsr}`, partitions: 1, configs: { 'min.insync.replicas': minIsr } })
+        await fill(weir, `t${minIsr}`, 3)
+      }
+      await destroy()
+      const next = await addCluster('r')
+      const [{ admin }, driver] = [next.weir, next.cluster.brokers[0]!]
+      const heal = store.inject({ kind: 'denied', affects: () => next.cluster.image!.restore !== undefined })
+      await admin.restoreCluster({ from: BUCKET_URL })
+      await until(async () => (await admin.describeRestore()).problems[0]?.code === 'metadata')
+      driver.kill()
+      heal()
+      await until(async () => {
+        const { problems, restoredPartitions } = await admin.describeRestore()
+        return restoredPartitions === 1 && /t3-0 .*min.insync.replicas=3/.test(problems[0]?.message ?? '')
+      })
+      expect(await contents(next.weir, 't2')).to.have.length(3)
+      driver.start()
+      await admin.waitForRestore({ timeoutMs: 60_000 })
+      expect(await contents(next.weir, 't3')).to.have.length(3)
+    }))
+
   for (const seed of SEEDS) {
     it(`survives power losses and a faulty bucket (seed ${seed})`, () =>
       restoreScenario({ seed }, async (old) => {

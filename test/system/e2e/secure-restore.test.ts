@@ -1,0 +1,77 @@
+// Tests a restore between two clusters with TLS, users and ACLs, through a directory.
+
+import { pathToFileURL } from 'node:url'
+
+import { expect } from 'chai'
+
+import { connect } from '../../../src/client/index.ts'
+import { until } from '../../support/ledger.ts'
+import { scratch } from '../../support/scratch.ts'
+import { secureCluster } from '../../support/secure-cluster.ts'
+
+const RECORDS = 40
+
+describe('restoring a secured cluster', function () {
+  this.timeout(180_000)
+  const newDir = scratch('secure-restore')
+  const opened: { close(): Promise<unknown> }[] = []
+
+  async function closeAll(): Promise<void> {
+    for (const one of opened.splice(0).reverse()) await one.close()
+  }
+  afterEach(closeAll)
+
+  async function start(url: string) {
+    const secure = await secureCluster(newDir())
+    opened.push(secure.cluster)
+    await secure.restart({}, { 'remote.storage.url': url, 'remote.upload.interval.ms': '500' })
+    const weir = await secure.asAdmin()
+    opened.push(weir)
+    const logIn = async (user: string, password: string) => {
+      const client = await connect({ bootstrap: secure.cluster.bootstrap, tls: { ca: secure.ca }, user, password })
+      opened.push(client)
+      return client
+    }
+    return { weir, admin: weir.admin, logIn }
+  }
+
+  it('brings back passwords and permissions, and keeps the passwords of the new cluster', async () => {
+    const from = pathToFileURL(newDir()).href
+    const old = await start(from)
+    for (const name of ['open', 'secret']) await old.admin.createTopic({ name, partitions: 1 })
+    for (const user of ['app', 'operator']) await old.admin.setUser(user, 'old-password')
+    const read = { resourceType: 'TOPIC', principal: 'User:app', operation: 'READ' } as const
+    await old.admin.addAcls([
+      { ...read, resourceName: '*' },
+      { ...read, resourceName: 'secret', permission: 'DENY' }
+    ])
+    const producer = old.weir.producer()
+    for (let index = 0; index < RECORDS; index++)
+      await producer.send({ topic: 'open', value: Buffer.alloc(500_000, index) })
+    await producer.send({ topic: 'secret', value: 's' })
+    const writtenMs = performance.now()
+    await until(async () => {
+      const elapsedMs = performance.now() - writtenMs
+      const { ageMs } = await old.admin.describeBackup()
+      return ageMs >= 0 && ageMs < elapsedMs ? undefined : `the backup is ${ageMs} ms old`
+    }, 60_000)
+    await closeAll()
+
+    const next = await start(from)
+    await next.admin.setUser('operator', 'new-password')
+    const operator = await next.logIn('operator', 'new-password')
+    expect(await operator.admin.restoreCluster({ from, validateOnly: true }).catch(String)).to.match(/not authorized/)
+    expect(await next.admin.restoreCluster({ from })).to.include({ users: 2, acls: 2 })
+    await next.admin.waitForRestore()
+    const app = await next.logIn('app', 'old-password')
+    const lastBytes = async (topic: string) => {
+      const found: unknown[] = []
+      for await (const { value } of app.consumer({ topics: [topic], from: 'start', until: 'end' }))
+        found.push(value!.at(-1))
+      return found
+    }
+    expect(await lastBytes('open')).to.deep.equal(Array.from({ length: RECORDS }, (_, index) => index))
+    expect(await lastBytes('secret').catch(String)).to.match(/not authorized/)
+    expect(await (await next.logIn('operator', 'new-password')).admin.listTopics()).to.deep.equal([])
+  })
+})
