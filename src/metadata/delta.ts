@@ -612,6 +612,7 @@ function* topicDifference(old: TopicImage | undefined, next: TopicImage): Genera
   if (next.firstCheckedEpochs && next.firstCheckedEpochs.join() !== old.firstCheckedEpochs?.join()) {
     yield { kind: 'checkedEpochs', topicId: next.id, epochs: next.firstCheckedEpochs }
   }
+  if (next.restored && !old.restored) yield { kind: 'topicRestore', topicId: next.id, ...next.restored }
   if (next.hasJobs && !old.hasJobs) yield { kind: 'jobTopic', topicId: next.id }
   for (const [partition, image] of next.partitions.entries()) {
     // Every change increments the partition epoch, so a partition is unchanged if its epoch is unchanged.

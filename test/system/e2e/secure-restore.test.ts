@@ -17,14 +17,17 @@ describe('restoring a secured cluster', function () {
   const opened: { close(): Promise<unknown> }[] = []
 
   async function closeAll(): Promise<void> {
-    for (const one of opened.splice(0).reverse()) await one.close()
+    for (const one of opened.splice(0).toReversed()) await one.close()
   }
   afterEach(closeAll)
 
   async function start(url: string) {
     const secure = await secureCluster(newDir())
     opened.push(secure.cluster)
-    await secure.restart({}, { 'remote.storage.url': url, 'remote.upload.interval.ms': '500' })
+    await secure.restart(
+      { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512' },
+      { 'remote.storage.url': url, 'remote.upload.interval.ms': '500' }
+    )
     const weir = await secure.asAdmin()
     opened.push(weir)
     const logIn = async (user: string, password: string) => {
