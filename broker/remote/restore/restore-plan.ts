@@ -3,12 +3,12 @@
 import { batchBytesOf } from '../../../src/archive/backup/extent.ts'
 import type { RestorePoint } from '../../../src/archive/backup/point.ts'
 import { weirError } from '../../../src/base/error-code.ts'
+import { timeText } from '../../../src/base/time-text.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { currentArchive } from '../../../src/metadata/remote.ts'
 import type { BackupProblem, RestoreClusterResponse } from '../../../src/rpc/messages.ts'
 import { selectMirrors } from './metadata-steps.ts'
 import { inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
-import { timeText } from './select-point.ts'
 
 export interface RestoreTarget {
   readonly image: MetadataImage

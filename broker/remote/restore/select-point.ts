@@ -4,6 +4,7 @@ import type { ListedPoint } from '../../../src/archive/backup/keys.ts'
 import { listPoints, pointAt, readMetadata, readRound } from '../../../src/archive/backup/point.ts'
 import type { Bucket } from '../../../src/archive/bucket.ts'
 import { weirError } from '../../../src/base/error-code.ts'
+import { timeText } from '../../../src/base/time-text.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 
@@ -100,8 +101,4 @@ async function listArchives(bucket: Bucket, { archiveId, ownIds }: PointQuery): 
     }
   }
   return [...ids].sort()
-}
-
-export function timeText(ms: number): string {
-  return new Date(ms).toJSON()
 }

@@ -25,7 +25,7 @@ describe('a restore', function () {
       const failure = (options: Parameters<typeof restore>[1], target = next.weir) =>
         restore(target, options).catch(String)
       expect(await failure({ from: 's3://bucket/none' })).to.match(/has no restore point/)
-      expect(await failure({ atMs: 1 })).to.match(/the oldest restore point/)
+      expect(await failure({ atMs: 1 })).to.match(/the oldest restore point .* \d{4}-\d\d-\d\dT[\d:]{8}Z/)
       expect(await failure({ archiveId: '../x' })).to.match(/invalid archive id/)
       expect(await failure({ topics: ['a'] })).to.match(/has no topic a/)
       expect(await failure({ archiveId }, weir)).to.match(/its own backup/)
