@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 import { Bucket } from '../archive/bucket.ts'
-import { noop } from '../base/async.ts'
+import { noop, withTimeout } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
 import { seededRandom } from '../base/seeded-random.ts'
 import { REMOTE_KEYS } from '../config/remote-keys.ts'
@@ -34,6 +34,9 @@ import type { CommandRun } from './command-run.ts'
 import { withDrillCluster } from './drill-cluster.ts'
 import { keyValueTable } from './output/table.ts'
 import { parseBucket, parseBucketUrl, type BucketLocation, type BucketOptions } from './parse-bucket.ts'
+
+/** A consumer would wait forever for a missing object. */
+const CLUSTER_MAX_MS = 300_000
 
 interface Options extends BucketOptions {
   readonly trials: number
@@ -78,7 +81,9 @@ async function runTrial(
       const disconnect = () => aborter.abort()
       const weir = await run.io.connect({ bootstrap: cluster.bootstrap, timeoutMs: 30_000, signal: aborter.signal })
       const context = { cluster, weir, choose, disconnect, clock: systemClock(), timers: systemTimers() }
-      return await Promise.race([use(context), interrupted]).finally(disconnect)
+      const timedOut = () => weirError('REQUEST_TIMED_OUT', `the trial did not finish within ${CLUSTER_MAX_MS} ms`)
+      const result = Promise.race([use(context), interrupted])
+      return await withTimeout(context.timers, result, CLUSTER_MAX_MS, timedOut).finally(disconnect)
     })
   }
   const bucket = openBucket(location)

@@ -3,7 +3,10 @@
 export interface BucketAdmin {
   /** Reports the newest restore point, what it leaves out, and what prevents the next one. */
   describeBackup(): Promise<BackupStatus>
-  /** Reports which records of a topic are in the bucket. Omits partitions that are not tiered or have no leader. */
+  /**
+   * Reports which records of a topic are in the bucket. Omits partitions that are not tiered or whose leader does not
+   * respond, and all of them without the DESCRIBE_CONFIGS permission.
+   */
   describeTier(topic: string): Promise<readonly PartitionTier[]>
   /** Has every running broker write, read, list and delete a small object. Omits brokers without a bucket. */
   probeBucket(): Promise<readonly BucketProbe[]>
