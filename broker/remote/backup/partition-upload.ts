@@ -105,17 +105,17 @@ export class PartitionUpload {
 
   async #extend(start: Chain, pass: UploadPass): Promise<Chain> {
     const { packs } = pass
-    let chain = start
+    const chain = { ...start }
     while (chainEnd(chain) < this.cut.endOffset && (await pass.mayRead())) {
       const batches = await this.#readAfter(chain)
       this.failure = typeof batches === 'string' ? batches : undefined
       if (typeof batches === 'string') break
-      const extents = await packs.append(chain.extents, batches)
-      chain = { ...chain, extents, appliedOffset: Math.min(chain.appliedOffset, this.#source.compaction.appliedOffset) }
+      chain.extents = await packs.append(chain.extents, batches)
+      chain.appliedOffset = Math.min(chain.appliedOffset, this.#source.compaction.appliedOffset)
     }
     for (let page = nextPage(chain.extents); page !== undefined; page = nextPage(chain.extents)) {
       const listed = chain.extents.slice(page.from, page.to)
-      chain = { ...chain, extents: chain.extents.toSpliced(page.from, listed.length, await packs.addPage(listed)) }
+      chain.extents = chain.extents.toSpliced(page.from, listed.length, await packs.addPage(listed))
     }
     return chain
   }

@@ -114,11 +114,11 @@ export class BackupSweeper {
     for (const index of indexes) {
       for await (const slice of readSliced(bucket, INDEX_FORMAT, index, this.#deps.pause)) {
         for (const { baseOffset, extents } of slice.flatMap(chainsOf)) {
-          const tail = extents.slice(smallStart(extents))
+          const tail = new Set(extents.slice(smallStart(extents)))
           for await (const extent of walkExtents(bucket, extents, baseOffset)) {
             const pack = add(extent.pack.key, extent.pack.bytes)
             pack.usedBytes += extent.bytes
-            pack.isMovable &&= tail.includes(extent)
+            pack.isMovable &&= tail.has(extent)
           }
         }
       }

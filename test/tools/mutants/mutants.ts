@@ -413,8 +413,8 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/log/log-core.ts',
-        find: 'stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset)',
-        replace: 'stableEnd: () => this.flushedOffset'
+        find: 'stableEnd: () => Math.min(this.lastStableOffset, ',
+        replace: 'stableEnd: () => Math.min('
       }
     ]
   },

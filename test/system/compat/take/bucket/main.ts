@@ -3,16 +3,16 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 
-import { noop } from '../../../../src/base/async.ts'
-import { repoPath } from '../../../support/paths.ts'
-import { BUCKET_URL } from '../../../tools/sim/bucket-scenario.ts'
-import { fill, localStart, restoreScenario, TIERED } from '../../../tools/sim/restore-scenario.ts'
-import { numbered, produce } from '../../../tools/sim/scenario-records.ts'
-import { BUCKET_SAMPLES, CONTENT_FILE, describeContent, OBJECTS_FILE } from '../bucket-sample.ts'
+import { noop } from '../../../../../src/base/async.ts'
+import { repoPath } from '../../../../support/paths.ts'
+import { BUCKET_URL } from '../../../../tools/sim/bucket-scenario.ts'
+import { fill, localStart, restoreScenario, TIERED } from '../../../../tools/sim/restore-scenario.ts'
+import { numbered, produce } from '../../../../tools/sim/scenario-records.ts'
+import { BUCKET_SAMPLES, CONTENT_FILE, describeContent, OBJECTS_FILE } from '../../bucket-sample.ts'
 
 const version = process.argv[2] ?? ''
 if (!/^v\d+$/.test(version)) {
-  console.error('usage: node dist/test/system/compat/take/bucket.js v2')
+  console.error('usage: node dist/test/system/compat/take/bucket/main.js v2')
   process.exit(2)
 }
 const TOPICS = {
