@@ -22,6 +22,8 @@ import { ProcessLifetime } from './process-lifetime.ts'
 import { type World } from './world.ts'
 import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
 
+const ERASING = 'low disk space, erasing the files of a deleted topic'
+
 /** The messages with which a broker reports a failed file operation that it survives. */
 const STORAGE_ERRORS: ReadonlySet<string> = new Set([
   'partition log is offline',
@@ -77,6 +79,8 @@ export class SimNode {
   failure: string | undefined
   /** The messages of all warnings and errors that the node has logged, without their fields. */
   readonly loggedProblems = new Set<string>()
+  /** The deleted topics whose files the broker has erased to free space. */
+  readonly erasedTopicIds = new Set<string>()
   /** The number of times that the node, as the active controller, has started to balance the cluster by itself. */
   automaticPlans = 0
   /**
@@ -262,11 +266,12 @@ export class SimNode {
   }
 
   #logger(lifetime: ProcessLifetime): Logger {
-    return traceLogger(this.#world, lifetime, (level, text) => {
+    return traceLogger(this.#world, lifetime, (level, text, fields) => {
       if (level !== 'info') this.loggedProblems.add(text)
       if (STORAGE_ERRORS.has(text) && !this.disk.wasFaulty) {
         this.#world.fail('disk', `S12: ${this.name} reports a storage error although its disk has no fault: ${text}`)
       }
+      if (text === ERASING) this.erasedTopicIds.add(String(fields['topicId']))
       if (text === 'balancing automatically') this.automaticPlans++
       if (this.wasWiped && text === 'controller became a voter') {
         this.#world.coverage.reached('a wiped controller becomes a voter again')

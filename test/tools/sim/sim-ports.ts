@@ -107,7 +107,7 @@ export const noMetrics: Metrics = { count: () => {}, gauge: () => {}, observe: (
 export function traceLogger(
   world: World,
   lifetime: ProcessLifetime,
-  listen?: (level: string, text: string) => void
+  listen?: (level: string, text: string, fields: LogFields) => void
 ): Logger {
   const line =
     (level: string) =>
@@ -119,7 +119,7 @@ export function traceLogger(
         .join(' ')
       world.note(lifetime.node, level, shown === '' ? text : `${text}: ${shown}`)
       world.coverage.countLogLine(text)
-      listen?.(level, text)
+      listen?.(level, text, fields)
     }
   const logger: Logger = {
     debug: () => {},
