@@ -77,6 +77,12 @@ async function restore(run: CommandRun, options: RestoreOptions): Promise<ExitCo
   const request = { from: parseBucketUrl(options.from), topics: topic, archiveId: archive, atMs: at }
   const { admin } = await run.connect({ timeoutMs: run.timeoutOr(RESTORE_TIMEOUT_MS) })
   const plan = await admin.restoreCluster({ ...request, validateOnly: true })
+  const { archiveId, point, state } = await admin.describeRestore()
+  if (state === 'done' && archiveId === plan.archiveId && point?.sequence === plan.point.sequence) {
+    run.note('this cluster has already been restored from that restore point')
+    await run.print({ ...plan, dryRun }, () => 'nothing was changed\n')
+    return EXIT.success
+  }
   if (dryRun) {
     await run.print({ ...plan, dryRun }, () => `${restorePlanText(plan)}dry run: nothing was changed\n`)
     return EXIT.success

@@ -35,7 +35,7 @@ export function checkTransactions({ latest, logs, pointMs, written }: RestoredSt
     }
   }
   const newest = new Map<string, string>()
-  for (const { completedMs, id, outcome, producer, seenIn } of [...byId.values()].reverse()) {
+  for (const { completedMs, id, outcome, producer, seenIn } of [...byId.values()].toReversed()) {
     if (seenIn.size === 0) {
       if (outcome === 'committed') found[completedMs < pointMs || newest.has(producer) ? 'lost' : 'afterPoint']++
       continue

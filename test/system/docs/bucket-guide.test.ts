@@ -105,6 +105,7 @@ describe('the manual: the bucket guide', function () {
     await weir(command, 2)
     expect(await client.admin.describeRestore()).to.include({ state: 'none' })
     await weir(`${command} --yes`)
+    expect(await weir(`${command} --yes`)).to.include('already been restored')
     expect(await valuesOf('orders')).to.deep.equal(VALUES)
     expect(await weir('weir topic list')).not.to.include('cache')
   })
