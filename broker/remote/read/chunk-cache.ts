@@ -1,6 +1,6 @@
 // Bounds the memory of the downloaded batches of all partitions, including the downloads in progress.
 //
-// A chunk is pinned from the start of its download until it is first read. Otherwise, more readers than fit into the
+// A chunk is pinned from the start of its download until it has been read. Otherwise, more readers than fit into the
 // cache would evict each other's chunks before using them, and none would advance.
 
 import { deferred, type Deferred } from '../../../src/base/async.ts'
@@ -8,6 +8,8 @@ import type { Ports, Timer } from '../../../src/ports.ts'
 
 /** How long a downloaded chunk stays pinned, and how long a partition counts as being read. */
 export const PIN_MS = 5_000
+/** How long the rest of a chunk waits for its reader's next request. It is short, because many readers never return. */
+const LINGER_MS = 250
 const DOWNLOADS_MAX = 64
 /**
  * Downloads have their own part of the memory, so that a chunk is evicted only when its replacement arrives. The total
@@ -29,6 +31,8 @@ export class ChunkCache {
   readonly #downloadBytesMax: number
   /** The downloaded entries that are pinned, in the order of their expiry times. */
   readonly #unread = new Map<CacheEntry, number>()
+  /** The pinned entries that are partly read, in the order of their earlier expiry times. */
+  readonly #lingering = new Map<CacheEntry, number>()
   /** The least recently used entry comes first. */
   readonly #evictable = new Set<CacheEntry>()
   /** The partitions that read ahead, in the order of their expiry times. */
@@ -52,9 +56,11 @@ export class ChunkCache {
 
   hasRoom(purpose: keyof typeof SHARES): boolean {
     const nowMs = this.#ports.clock.monotonicMs()
-    for (const [entry, expiryMs] of this.#unread) {
-      if (expiryMs > nowMs) break
-      this.markUsed(entry)
+    for (const pins of [this.#unread, this.#lingering]) {
+      for (const [entry, expiryMs] of pins) {
+        if (expiryMs > nowMs) break
+        this.markUsed(entry)
+      }
     }
     const { downloads, pinned } = SHARES[purpose]
     return (
@@ -110,7 +116,13 @@ export class ChunkCache {
     }
   }
 
-  markUsed(entry: CacheEntry): void {
+  /** `willContinue` means that the reader probably needs more of the entry. */
+  markUsed(entry: CacheEntry, willContinue = false): void {
+    this.#lingering.delete(entry)
+    if (willContinue && this.#unread.has(entry)) {
+      this.#lingering.set(entry, this.#ports.clock.monotonicMs() + LINGER_MS)
+      return
+    }
     this.#evictable.delete(entry)
     this.#evictable.add(entry)
     if (!this.#unread.delete(entry)) return

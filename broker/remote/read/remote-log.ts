@@ -73,6 +73,9 @@ export class RemoteLog {
     const slot = this.#use(request.offset)
     if (slot instanceof Promise) return slot
     const read = slot.chunk.read(request)
+    const isLookup = request.maxBytes <= 1
+    const hasRest = read.nextOffset < Math.min(slot.chunk.endOffset, request.endOffset)
+    this.#deps.chunks.markUsed(slot.chunk, hasRest && !isLookup)
     const isSequential = slot.windowBytes > WINDOW_BYTES_MIN || read.nextOffset === slot.chunk.endOffset
     if (isSequential) this.#readAhead(slot, request.endOffset).catch((error: unknown) => this.#pauseReadAhead(error))
     return read
@@ -101,7 +104,19 @@ export class RemoteLog {
     const root = this.#root()
     if (root === undefined) return undefined
     const { metadata, search: inThread } = this.#deps
-    return run({ metadata, inThread, root, fromOffset, endOffset, read: (from, end) => this.#readBlock(from, end) })
+    try {
+      return await run({
+        metadata,
+        inThread,
+        root,
+        fromOffset,
+        endOffset,
+        read: (from, end) => this.#readBlock(from, end)
+      })
+    } catch (error) {
+      if (error instanceof ObjectStoreError && this.#root()?.key === root.key) this.#deps.onFailure(error)
+      throw error
+    }
   }
 
   async #readBlock(offset: number, endOffset: number): Promise<Uint8Array> {
@@ -109,6 +124,7 @@ export class RemoteLog {
     for (;;) {
       const slot = this.#use(offset)
       if (!(slot instanceof Promise)) {
+        this.#deps.chunks.markUsed(slot.chunk)
         return slot.chunk.read({ offset, endOffset, maxBytes: Infinity, atLeastOneBatch: true }).bytes
       }
       if (this.#deps.clock.monotonicMs() > deadlineMs) {
@@ -127,10 +143,7 @@ export class RemoteLog {
     const { chunks, clock } = this.#deps
     if (this.#deps.isClosed()) throw new ObjectStoreError('unavailable', 'the broker is shutting down')
     const slot = this.#slotAt(offset)
-    if (slot?.chunk.isReady === true) {
-      chunks.markUsed(slot.chunk)
-      return slot
-    }
+    if (slot?.chunk.isReady === true) return slot
     for (const [failed, { error, untilMs }] of this.#failures) {
       if (untilMs <= clock.monotonicMs()) this.#failures.delete(failed)
       else if (failed === offset) throw error

@@ -6,6 +6,7 @@ import type { SegmentReadRequest } from '../../../../../broker/log/segment/segme
 import { PIN_MS } from '../../../../../broker/remote/read/chunk-cache.ts'
 import type { RemoteLog } from '../../../../../broker/remote/read/remote-log.ts'
 import { RemoteReader } from '../../../../../broker/remote/read/remote-reader.ts'
+import { sleep } from '../../../../../src/base/async.ts'
 import { baseOffset } from '../../../../../src/records/batch.ts'
 import { TierFixture } from '../../../src/archive/tier-fixture.ts'
 import { batch, concat } from '../../log/samples.ts'
@@ -142,6 +143,38 @@ describe('remote reader', () => {
     }
     expect(positions.filter(({ offset }) => offset < 5)).to.have.length(0)
     expect(partGets()).to.have.length(200)
+  })
+
+  it('downloads a block once for a reader that needs many reads for it, while others compete for the cache', async () => {
+    const { open, partGets, tier, time } = setUp(MIB)
+    await tier.addSegment(singles(0, 10, 10_000))
+    tier.getDelayMs = () => 5
+    const consume = async (log: RemoteLog) => {
+      for (let offset = 0; offset < 10; offset++) {
+        await read(log, offset, { maxBytes: 15_000 })
+        await sleep(tier.ports.timers, 50)
+      }
+    }
+    await time.result(Promise.all(Array.from({ length: 40 }, () => consume(open()))))
+    expect(partGets().length).to.equal(40)
+  })
+
+  it('frees the rest of an abandoned block before a fetch gives up, and leaves the returned bytes intact', async () => {
+    const { log, open, tier, time } = setUp(1)
+    const batches = singles(0, 2, 100_000)
+    await tier.addSegment(batches)
+    const { bytes } = await read(log, 0, { maxBytes: 2 })
+    await time.result(read(open(), 0), 1_000)
+    expect(Buffer.compare(bytes, batches[0]!)).to.equal(0)
+  })
+
+  it('names a missing index that only a search has needed', async () => {
+    const { log, reader, tier, time } = setUp()
+    await tier.addSegment(singles(0, 1))
+    const key = tier.keys('.index')[0]!
+    tier.objects.delete(key)
+    await time.result(log.offsetForTimestamp(0, 0).catch(String))
+    expect(reader.problems().join()).to.include(key)
   })
 
   it('keeps a download until its reader returns, although another reader needs the memory', async () => {
