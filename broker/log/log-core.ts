@@ -71,10 +71,10 @@ export class LogCore {
   isTruncating = false
   /** The result of `PartitionLog.close`, once it has been called. */
   closing: Promise<boolean> | undefined
-
-  /** `loaded` is the result of `loadLog`. All of its batches must be durable. */ /** See `LogPin`. */
+  /** See `LogPin`. */
   pin: { readonly compactionEnd: number; readonly keptOffset: number } | undefined
 
+  /** `loaded` is the result of `loadLog`. All of its batches must be durable. */
   constructor(deps: PartitionLogDependencies, config: LogConfig, loaded: LoadedLog, listeners: LogListeners) {
     this.listeners = listeners
     this.deps = deps

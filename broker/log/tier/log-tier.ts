@@ -6,6 +6,11 @@
 import { DiskError } from '../../../src/ports.ts'
 import type { StoredHead, TierState } from '../../../src/storage/tier-state.ts'
 import type { LogCore } from '../log-core.ts'
+import { readUploaded } from './tiered-reads.ts'
+
+/** Other repairs wait for a copy. A slower download still finishes into the cache, for the next attempt. */
+const COPY_TIMEOUT_MS = 3_000
+const COPY_BYTES = 1024 * 1024
 
 export class LogTier {
   readonly #core: LogCore
@@ -94,6 +99,14 @@ export class LogTier {
   /** The local records before this offset can be read from the bucket instead, even after a crash. */
   get replaceableEnd(): number {
     return this.#isStored && this.endOffset >= 0 && this.contains(this.head!) ? this.endOffset : 0
+  }
+
+  /** Reads the bucket's copy of the first batches of a range, if it has one. Rejects with RemoteReadError. */
+  async readCopy(offset: number, endOffset: number): Promise<Uint8Array | undefined> {
+    if (offset >= this.endOffset || offset < this.head!.startOffset || !this.contains(this.head!)) return undefined
+    const request = { offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true }
+    const { bytes } = await readUploaded(this.#core, request, COPY_TIMEOUT_MS)
+    return bytes.length > 0 ? bytes : undefined
   }
 
   /** Stores the first head. A disk error postpones that, and with it the deletion of local segments. */

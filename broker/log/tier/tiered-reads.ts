@@ -1,5 +1,6 @@
 // Reads a log that has a remote tier. One read returns either local or remote batches, never both.
 
+import { withTimeout } from '../../../src/base/async.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 import type { LogCore } from '../log-core.ts'
@@ -62,6 +63,22 @@ function readLocal(core: LogCore, request: ReadRequest): LogRead | Promise<LogRe
   if (!(read instanceof Promise)) return read
   // The segment and its transaction index may have been deleted during the read.
   return read.then((result) => (request.offset < core.localStartOffset ? readTiered(core, request) : result))
+}
+
+/** Reads from the bucket even if the batches are also on this disk. Rejects with RemoteReadError. */
+export function readUploaded(core: LogCore, request: SegmentReadRequest, timeoutMs: number): Promise<LogRead> {
+  const { clock, timers } = core.deps
+  const deadlineMs = clock.monotonicMs() + timeoutMs
+  const timedOut = () => new Error(`timed out after ${timeoutMs} ms`)
+  return searchRemote(core, async (remote) => {
+    for (;;) {
+      const read = remote.read(request)
+      if (!(read instanceof Promise)) return read
+      const leftMs = Math.ceil(deadlineMs - clock.monotonicMs())
+      if (leftMs <= 0) throw timedOut()
+      await withTimeout(timers, read, leftMs, timedOut)
+    }
+  })
 }
 
 /** Rejects with RemoteReadError. */

@@ -2,6 +2,7 @@
 // that are still corrupt. Readers and metrics use that information, and the controller uses it to move leadership to an
 // intact replica.
 //
+// The bucket is the last source for the uploaded records of a tiered log.
 // If no replica has a copy that fits, as when the logs were compacted differently, a follower replaces its whole log.
 
 import { WeirError } from '../../../src/base/error-code.ts'
@@ -11,6 +12,7 @@ import { batchBytes, lastOffset } from '../../../src/records/batch.ts'
 import { CorruptRangeError, type CorruptRange } from '../../log/segment/corruption.ts'
 import type { HostedLog } from '../../log/hosted-log.ts'
 import type { CopyRequest } from '../../log/repair/segment-repair.ts'
+import { RemoteReadError } from '../../log/tier/remote-records.ts'
 
 const RETRY_MS = 1_000
 /** How long to keep retrying an unresponsive replica before readers are told that there is no intact copy. */
@@ -114,8 +116,18 @@ export class Repairs {
     const { clock, logger, metrics } = this.#deps
     const range = rangeOf(hosted, corrupt)
     const unresponsive = new Set<number>()
+    const bucket = { isUnavailable: false }
+    const fetchUploaded = ({ endOffset, offset }: CopyRequest) =>
+      hosted.log.tier.readCopy(offset, endOffset).catch((error: unknown) => {
+        if (!(error instanceof RemoteReadError)) throw error
+        bucket.isUnavailable = true
+        return undefined
+      })
     try {
-      await hosted.log.repairer.repair(corrupt, (request) => this.#fetch(hosted, request, unresponsive))
+      await hosted.log.repairer.repair(
+        corrupt,
+        async (request) => (await this.#fetch(hosted, request, unresponsive)) ?? fetchUploaded(request)
+      )
       if (hosted.log.corruptRanges.includes(corrupt)) return
       metrics.count('weir_log_damage_repaired_total')
       logger.warn('repaired corrupt records', { ...range, afterMs: Math.round(clock.monotonicMs() - foundMs) })
@@ -131,6 +143,8 @@ export class Repairs {
       // A rewrite can run into more corruption, which the next round includes.
       if (this.#corruptRanges.get(hosted)?.has(error.range) !== true) return
       if (await this.#replaceLog(hosted, corrupt, unresponsive)) return
+      // Readers must not be told to skip records that the bucket has.
+      if (bucket.isUnavailable) return
       const isRetryPending = unresponsive.size > 0 && clock.monotonicMs() - foundMs < UNRESPONSIVE_TIMEOUT_MS
       if (error.range !== corrupt || corrupt.hasNoCopy === true || isRetryPending) return
       corrupt.hasNoCopy = true

@@ -1,9 +1,13 @@
 // Tests the local start of a tiered log: when it moves, and that no crash or disk fault turns it into the log start.
 
 import { expect } from 'chai'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 
 import { ProducerState } from '../../../../broker/log/producer/producer-state.ts'
 import { RemoteReadError } from '../../../../broker/log/tier/remote-records.ts'
+import { partitionDirs, verifyPartition } from '../../../../src/cli/log/log-verify.ts'
+import { makeTempDir } from '../../../support/paths.ts'
 import { STOPS } from './faulty-directory.ts'
 import { outline, readAll } from './log-fixture.ts'
 import { EPOCHS, headAt, HISTORY, PRODUCER_ID, TieredLog, type Files } from './tiered-log-fixture.ts'
@@ -53,6 +57,23 @@ describe('a tiered log', () => {
       expect(node.log.epochs.endOffsetFor(1)).to.deep.equal({ epoch: 0, endOffset: 3 })
     })
   }
+
+  it('passes `weir log verify`, unless its first local segment is missing', async () => {
+    const files = await (await offloaded()).stop('clean stop')
+    const temp = makeTempDir('tiered-verify')
+    const problems = () => partitionDirs(temp.path).map((dir) => verifyPartition(dir).problems)
+    try {
+      for (const [path, bytes] of files) {
+        mkdirSync(dirname(join(temp.path, path)), { recursive: true })
+        writeFileSync(join(temp.path, path), bytes)
+      }
+      expect(problems()).to.deep.equal([[]])
+      rmSync(join(temp.path, [...files.keys()].find((path) => path.endsWith('06.log'))!))
+      expect(problems().join()).to.include('first segment starts at offset 8')
+    } finally {
+      temp.remove()
+    }
+  })
 
   it('frees a full disk without losing its start', async () => {
     const before = await offloaded()
