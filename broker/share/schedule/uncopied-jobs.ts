@@ -56,9 +56,9 @@ export class UncopiedJobs {
 
   async #advance(end: number): Promise<void> {
     const { logger, metrics } = this.#deps
-    const { health, retention } = this.#partition.log
+    const { health, localLogStartOffset, retention } = this.#partition.log
     const bytesMax = this.#deps.keptBytesMax()
-    const needsSpace = health.isDiskFull && this.#cleanup === 'retention'
+    const needsSpace = health.isDiskFull && this.#cleanup === 'retention' && end > localLogStartOffset
     let keptFrom = needsSpace ? end : firstKeptOffset(retention, this.#cleanup, end, bytesMax)
     if (retention.isTiered && !needsSpace) keptFrom = await firstKeptTieredOffset(this.#deps.timers, retention, end)
     if (this.#offset >= end || (this.isHolding && this.#offset >= keptFrom)) return
