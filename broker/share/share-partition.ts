@@ -92,10 +92,10 @@ export class SharePartition {
   #deadline: { readonly timer: Timer; readonly atMs: number } | undefined
   #closedBy: Fault | undefined
   #closedAtMs = Infinity
-
-  /** This broker must lead `partition`. `protocol` selects where a group without a stored position starts. */ /** The latest download from the bucket that a read has not waited for. */
+  /** The latest download from the bucket that a read has not waited for. */
   #download: Promise<void> | undefined
 
+  /** This broker must lead `partition`. `protocol` selects where a group without a stored position starts. */
   constructor(deps: SharePartitionDependencies, groupId: string, partition: Partition, protocol: Holder['protocol']) {
     const { index, leaderEpoch, topic, topicId } = partition
     const context = { group: groupId, topic, partition: index }

@@ -13,6 +13,7 @@ import { authorizeAndFindLeader, authorizeAndFindReplica } from '../../replica/l
 import { computeLag } from '../../replica/status/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
 import { checkNotAborted, CONCURRENT_LOOKUPS_MAX, readPacer, type ReadPacer } from '../../replica/fetch/read-pacer.ts'
+import { startBucketWait } from '../../replica/status/optional-read.ts'
 import { describeReplicas, type ReplicaStatusDependencies } from '../../replica/status/replica-status.ts'
 import { previewRetention, type RetentionPreviewDependencies } from '../../replica/status/retention-preview.ts'
 
@@ -61,9 +62,10 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
         )
       }
       const lags = new Array<PartitionLag>(partitions.length)
+      const request = { principal, signal, bucketWaitMs: startBucketWait(deps.clock) }
       // A request queues only a few lookups at a time, so that a long one does not delay the others.
       await forEachYielding(deps.timers, [...partitions.keys()], CONCURRENT_LOOKUPS_MAX, async (index) => {
-        lags[index] = await describeLag(deps, { principal, signal }, partitions[index]!, (lookUp) =>
+        lags[index] = await describeLag(deps, request, partitions[index]!, (lookUp) =>
           paced(() => {
             checkNotAborted(signal)
             return lookUp()
@@ -90,12 +92,16 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
 
 async function describeLag(
   deps: LogServiceDependencies,
-  { principal, signal }: { readonly principal: Principal; readonly signal: AbortSignal },
+  {
+    bucketWaitMs,
+    principal,
+    signal
+  }: { readonly principal: Principal; readonly signal: AbortSignal; readonly bucketWaitMs: () => number },
   { offset, partition, topic }: LagPartition,
   paced: ReadPacer
 ): Promise<PartitionLag> {
   const found = authorizeAndFindLeader(deps, principal, 'findOffsets', { topic, partition, leaderEpoch: -1 })
-  const lookUp = async () => (found.ok ? computeLag(deps.timers, found.value, offset, signal) : found)
+  const lookUp = async () => (found.ok ? computeLag(deps.timers, found.value, offset, signal, bucketWaitMs()) : found)
   // The lag of a consumer that has caught up needs no read, so it does not wait for other lookups.
   const lag = await (found.ok && offset < found.value.log.highWatermark ? paced(lookUp) : lookUp())
   return lag.ok

@@ -1,6 +1,7 @@
 // Copies one partition from one source leader over one connection. Any failure ends the link, and a new link appends
 // nothing until it has found that the source's log still continues the copy.
 
+import { noop } from '../../../src/base/async.ts'
 import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts'
 import type { SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
 import type { Clock } from '../../../src/ports.ts'
@@ -166,14 +167,20 @@ export class SourceLink implements FetchPosition {
   }
 
   /** Reads at least one batch of the copy. Rejects with WeirError if that is not possible now. */
-  async readCopy(offset: number, maxBytes: number) {
+  async readCopy(offset: number, maxBytes: number, { waitsForBucket = true } = {}) {
+    const { log } = this.copy.partition
+    const onDownload = waitsForBucket ? undefined : noop
     try {
-      const read = await this.copy.partition.log.read({ offset, endOffset: this.#end, maxBytes, atLeastOneBatch: true })
+      const read = await log.read({ offset, endOffset: this.#end, maxBytes, atLeastOneBatch: true, onDownload })
       if (read.bytes.length > 0) return read
     } catch (error) {
       if (!(error instanceof CorruptRangeError || error instanceof RemoteReadError)) throw error
     }
-    throw weirError('KAFKA_STORAGE_ERROR', `cannot read the copy at offset ${offset} to compare it with the source`)
+    const where = offset < log.localLogStartOffset ? ' from the bucket yet' : ''
+    throw weirError(
+      'KAFKA_STORAGE_ERROR',
+      `cannot read the copy at offset ${offset}${where} to compare it with the source`
+    )
   }
 
   /** It ignores cleanup.policy, which may have been different at the source in the meantime. */
@@ -189,7 +196,8 @@ export class SourceLink implements FetchPosition {
     if (bytes.length === 0) return this.rejectDefect(batches)
     let result
     try {
-      const last = (await this.readCopy(this.#end - 1, 1)).bytes
+      // All partitions of the fetch loop wait for this read. After a download, the next link finds the batch cached.
+      const last = (await this.readCopy(this.#end - 1, 1, { waitsForBucket: false })).bytes
       result = compareBatches(last, bytes)
       this.#estimateCompleteness(last)
     } catch (error) {

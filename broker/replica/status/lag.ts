@@ -28,7 +28,8 @@ export async function computeLag(
   timers: Timers,
   partition: Partition,
   offset: number,
-  signal: AbortSignal
+  signal: AbortSignal,
+  bucketWaitMs?: number
 ): Promise<Result<PartitionLag>> {
   const name = `${partition.topic}-${partition.index}`
   const { leader } = partition
@@ -41,7 +42,7 @@ export async function computeLag(
   }
   const { highWatermark } = partition.log
   try {
-    const first = await firstRecord(timers, partition, offset, highWatermark, signal)
+    const first = await firstRecord(timers, partition, offset, highWatermark, { signal, bucketWaitMs })
     // A log that was closed or truncated during the search reads as empty, which would be reported as no lag.
     if (partition.leader !== leader)
       return err('NOT_LEADER_OR_FOLLOWER', `this broker no longer leads ${name}`, 'retry')
@@ -65,16 +66,23 @@ export async function computeLag(
  * Returns the first data record in the range. Control batches are skipped, so a consumer has no lag if only control
  * batches are left to read.
  */
-async function firstRecord(timers: Timers, { log }: Partition, from: number, endOffset: number, signal: AbortSignal) {
+async function firstRecord(
+  timers: Timers,
+  { log }: Partition,
+  from: number,
+  endOffset: number,
+  { bucketWaitMs, signal }: { readonly signal: AbortSignal; readonly bucketWaitMs: number | undefined }
+) {
   for (let next = from, reads = 0; next < endOffset; reads++) {
     // The record is usually in the first batch or follows a single marker, but any number of markers may precede it.
     if (reads > 1) await yieldToEventLoop(timers)
     checkNotAborted(signal)
     const offset = Math.max(next, log.logStartOffset)
     const maxBytes = reads === 0 ? 1 : SKIP_BYTES
-    const pending = log.read({ offset, endOffset, maxBytes, atLeastOneBatch: true })
-    const isDownloading = pending instanceof Promise && offset < log.localLogStartOffset
-    const read = await (isDownloading ? unlessBucketFails(timers, pending) : pending)
+    const readNext = () => log.read({ offset, endOffset, maxBytes, atLeastOneBatch: true })
+    const read = await (offset < log.localLogStartOffset
+      ? unlessBucketFails(timers, readNext, bucketWaitMs)
+      : readNext())
     if (read === undefined) return { offset, timestamp: -1 }
     const { bytes, nextOffset } = read
     for (const record of walkRecordsIn(bytes)) if (record.offset >= offset) return record

@@ -27,13 +27,21 @@ export function forecastRetention(input: RetentionInput): RetentionForecast | un
 }
 
 /** Like `forecastRetention`, but over both tiers. Nothing expires while the bucket fails. */
-export async function forecastLog(timers: Timers, log: PartitionLog): Promise<RetentionForecast | undefined> {
+export async function forecastLog(
+  timers: Timers,
+  log: PartitionLog,
+  bucketWaitMs: number
+): Promise<RetentionForecast | undefined> {
   const { localLogStartOffset, logStartOffset, retention } = log
   const { input } = retention
   if (logStartOffset === localLogStartOffset) return forecastRetention(input)
   const predict = (retentionBytes: number) =>
     retention.predict({ retentionMs: lowered(input.retentionMs), retentionBytes })
-  const found = await unlessBucketFails(timers, Promise.all([predict(lowered(input.retentionBytes)), predict(-1)]))
+  const found = await unlessBucketFails(
+    timers,
+    () => Promise.all([predict(lowered(input.retentionBytes)), predict(-1)]),
+    bucketWaitMs
+  )
   if (found === undefined || found[0].offset <= logStartOffset) return undefined
   const [{ offset }, byTime] = found
   return { offset, setting: byTime.offset === offset ? 'retention.ms' : 'retention.bytes' }

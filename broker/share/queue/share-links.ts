@@ -13,6 +13,7 @@ import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import { readPartition, type ReadDependencies } from '../../replica/fetch/partition-read.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { readPacer } from '../../replica/fetch/read-pacer.ts'
+import { startBucketWait } from '../../replica/status/optional-read.ts'
 import { forecastLog } from '../../replica/status/retention-forecast.ts'
 import { mustWait } from '../dead/dead-jobs.ts'
 import { measureBacklog } from '../jobs/backlog.ts'
@@ -57,9 +58,10 @@ export function shareLinks(deps: ShareLinkDependencies): readonly Handler[] {
     unary(methods.replica.inspectShares, async ({ partitions }, { signal }) => {
       checkCount('partitions', partitions)
       const paced = readPacer(deps)
+      const bucketWaitMs = startBucketWait(deps.clock)
       const results = partitions.map((one) =>
         refresh(deps, one)
-          .then((isCurrent) => paced(() => inspect(deps, one, isCurrent, signal)))
+          .then((isCurrent) => paced(() => inspect(deps, one, isCurrent, signal, bucketWaitMs)))
           .catch((error) => ({ ...NO_INSPECTION, status: statusFrom(error) }))
       )
       return { partitions: await Promise.all(results) }
@@ -111,19 +113,22 @@ async function inspect(
   deps: ShareLinkDependencies,
   share: InspectedShare,
   isCurrent: boolean,
-  signal: AbortSignal
+  signal: AbortSignal,
+  bucketWaitMs: () => number
 ): Promise<ShareInspection> {
   const partition = findLeader(deps, share)
   const id = { topicId: partition.topicId, partition: partition.index }
   if (share.resume) deps.shares.resume(share.group, id)
-  const forecast = await forecastLog(deps.timers, partition.log)
+  const forecast = await forecastLog(deps.timers, partition.log, bucketWaitMs())
   const status = isCurrent ? deps.shares.statusOf(share.group, id) : undefined
   const view = status && deps.shares.viewOf(share.group, id)
   const { highWatermark, lastStableOffset } = partition.log
   const behindTransaction = view?.settings.isolation === 'committed' ? highWatermark - lastStableOffset : 0
   const backlog = view && (await measureBacklog(view, forecast))
   const { startOffset } = share
-  const lag = valueOf(await computeLag(deps.timers, partition, startOffset < 0 ? Infinity : startOffset, signal))
+  const lag = valueOf(
+    await computeLag(deps.timers, partition, startOffset < 0 ? Infinity : startOffset, signal, bucketWaitMs())
+  )
   return {
     status: okStatus,
     logStartOffset: lag.logStartOffset,

@@ -33,6 +33,6 @@ export function firstKeptOffset(log: LogRetention, cleanup: Cleanup, end: number
 /** Replaces `firstKeptOffset` for a tiered log. Records in the bucket cannot fill a disk, so only their age counts. */
 export async function firstKeptTieredOffset(timers: Timers, log: LogRetention, end: number): Promise<number> {
   const retentionMs = Math.max(log.retentionMs, 0) + KEPT_MS_MAX
-  const expiry = await unlessBucketFails(timers, log.predict({ retentionMs, retentionBytes: -1 }))
+  const expiry = await unlessBucketFails(timers, () => log.predict({ retentionMs, retentionBytes: -1 }))
   return Math.min(expiry?.offset ?? 0, end)
 }

@@ -121,6 +121,78 @@ describe('reads of a tiered topic', function () {
   )
 
   it(
+    'search a cold partition together with a local one',
+    scenario(async ({ offload, send, store, weir }) => {
+      await send(VALUES)
+      await produce(weir, topic, ['hot'], 1)
+      await offload()
+      store.inject({ kind: 'slow', delayMs: 100 })
+      expect(valuesOf((await weir.search({ topic, order: 'oldest' })).records)).to.deep.equal([...VALUES, 'hot'])
+    })
+  )
+
+  it(
+    'report the lag of many cold positions promptly while the bucket hangs',
+    scenario(async ({ cluster, offload, send, store, world }) => {
+      await send(VALUES)
+      await offload()
+      store.inject({ kind: 'hang' })
+      const peer = cluster.clientPorts('plain').network.dial(cluster.leaderOf(topic).address)
+      const partitions = Array.from({ length: 320 }, (_, index) => ({ ...PARTITION, offset: index >> 5 }))
+      const startMs = world.nowMs
+      const lags = await peer.call(methods.data.describeLag, { partitions }, 60_000)
+      expect(lags.partitions.at(-1)).to.include({ records: VALUES.length - 9, timestamp: -1 })
+      expect(world.nowMs - startMs).to.be.below(2_000)
+    })
+  )
+
+  it(
+    'repair the only replica from the bucket, after an outage',
+    scenario(async ({ cluster, logOf, move, send, store, until, weir, world }) => {
+      await weir.admin.alterConfigs(RESOURCE, { unset: ['local.retention.bytes'] })
+      await move([1])
+      await send(VALUES)
+      await until(() => logOf().tier.endOffset > 20)
+      const heal = store.inject({ kind: 'unavailable' })
+      cluster.node('b1').disk.peek(logOf().segments.all[0]!.files()[0]!)!.rot.set(65, 1)
+      const request = { offset: 0, endOffset: 1, maxBytes: 1, atLeastOneBatch: true, skipsCache: true }
+      await Promise.resolve(logOf().read(request)).catch(noop)
+      await world.sleep(3_000)
+      expect(logOf().corruptRanges.map(({ hasNoCopy }) => hasNoCopy === true)).to.deep.equal([false])
+      heal()
+      await until(() => logOf().corruptRanges.length === 0)
+      expect((await logOf().read(request)).nextOffset).to.equal(1)
+    })
+  )
+
+  it(
+    'delay only the cold partition of a mirror while the bucket hangs',
+    scenario(async ({ addCluster, cluster, send, store, until, weir }) => {
+      await send(VALUES)
+      const brokerConfig = { 'remote.storage.timeout.ms': '30000' }
+      const target = await addCluster('m', { brokers: 1, brokerConfig })
+      const { admin } = target.weir
+      await admin.createMirror({ name: 'm', source: { bootstrap: [cluster.node('b1').kafkaAddress] } })
+      await admin.waitForMirror('m', { timeoutMs: 60_000 })
+      await admin.pauseMirror('m')
+      await admin.alterConfigs(RESOURCE, { set: { 'remote.storage.enable': 'true', 'local.retention.bytes': '0' } })
+      const { replicas } = target.cluster.leaderOf(topic).broker!
+      const copyOf = (index: number) =>
+        replicas.partitions().find((one) => one.topic === topic && one.index === index)!.log
+      await until(() => copyOf(0).tier.isOnlyRemote, 200_000)
+      const heal = store.inject({ kind: 'hang' })
+      await admin.resumeMirror('m')
+      for (const end of [1, 2, 3]) {
+        await produce(weir, topic, ['hot'], 1)
+        await until(() => copyOf(1).logEndOffset === end, 5_000)
+      }
+      heal()
+      await send(['next'])
+      await until(() => copyOf(0).logEndOffset === VALUES.length + 1)
+    })
+  )
+
+  it(
     'find offsets by time and by tier',
     scenario(async ({ cluster, list, logOf, offload, send, weir }) => {
       const baseMs = cluster.node('b1').clock.wallMs - 1_000
@@ -234,14 +306,20 @@ describe('reads of a tiered topic', function () {
   )
 
   it(
-    'keep a delayed job in the bucket until a queue has read it',
-    scenario(async ({ logOf, offload, send, until, weir, world }) => {
+    'keep a delayed job in the bucket until a queue has read it, even if the disk fills',
+    scenario(async ({ cluster, logOf, move, offload, send, until, weir, world }) => {
+      await move([1])
       await send(VALUES.slice(0, 12))
       await weir.producer().send({ ...PARTITION, value: 'job', delayMs: 3_600_000 })
       await send(VALUES)
       await offload()
-      await weir.admin.alterConfigs(RESOURCE, { set: { 'retention.bytes': '400' } })
+      await weir.admin.alterConfigs(RESOURCE, { set: { 'retention.bytes': '2000' } })
       await until(() => logOf().logStartOffset > 0)
+      const { disk } = cluster.leaderOf(topic)
+      disk.fill(4_096)
+      await until(() => logOf().health.isDiskFull)
+      await world.sleep(3_000)
+      disk.heal()
       await world.sleep(5_000)
       expect(logOf().logStartOffset).to.be.at.most(12)
     })
