@@ -13,7 +13,7 @@ import { Priority } from '../../src/base/scheduler.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger, Metrics, Random } from '../../src/ports.ts'
-import { baseOffset, isControl, isTransactional, producerId } from '../../src/records/batch.ts'
+import { baseOffset, isControl, isTransactional, producerEpoch, producerId } from '../../src/records/batch.ts'
 import { BatchBuilder } from '../../src/records/builder.ts'
 import { batchesIn, markerAt, recordsOf } from '../../src/records/record.ts'
 import { LatestRecords, type KeyedRecord } from './latest-records.ts'
@@ -223,11 +223,12 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     const marker = isControl(bytes, at) ? markerAt(bytes, at) : undefined
     if (marker !== undefined) this.#shard.endTransaction?.(id, marker.type === 'COMMIT')
     if (isControl(bytes, at)) return 0
+    const producer = { producerId: id, producerEpoch: producerEpoch(bytes, at) }
     let count = 0
     for (const record of recordsOf(bytes, at)) {
       count++
       const decoded = this.#decode(record)
-      if (decoded !== undefined) this.#shard.replayInTransaction?.(id, decoded, record.offset)
+      if (decoded !== undefined) this.#shard.replayInTransaction?.(producer, decoded, record.offset)
     }
     return count
   }
@@ -283,7 +284,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     for (const [index, record] of records.entries()) {
       const offset = appended.value - records.length + index
       if (producer === undefined) this.#shard.replay(record, offset)
-      else this.#shard.replayInTransaction?.(producer.producerId, record, offset)
+      else this.#shard.replayInTransaction?.(producer, record, offset)
     }
     return { isAppended: true, replication: this.#awaitReplicas(appended.value) }
   }

@@ -15,7 +15,7 @@ export interface Shard<R> {
   /** Applies one record. Records are replayed in log order. */
   replay(record: R, offset: number): void
   /** Applies a record that takes effect when its transaction commits. Needed only if the topic has transactions. */
-  replayInTransaction?(producerId: number, record: R, offset: number): void
+  replayInTransaction?(producer: ProducerIdAndEpoch, record: R, offset: number): void
   endTransaction?(producerId: number, isCommitted: boolean): void
   /** Called when the whole log has been replayed, before the first request. */
   start(): void

@@ -49,6 +49,7 @@ import type {
 } from './share/share-requests.ts'
 import { decodePartition } from './share/stored-states.ts'
 import { visibleDescription, visibleShareGroup, type VisibleDescription } from './visible-description.ts'
+import type { UndeleteBarrier } from './offsets/undelete-barrier.ts'
 
 /** The maximum length of a string in Kafka's record format, in bytes. */
 export const GROUP_ID_BYTES_MAX = 32_767
@@ -93,6 +94,7 @@ export class GroupCoordinator {
   readonly #access: Access
   readonly #timers: Timers
   readonly #fetchLogStarts: FetchLogStarts
+  readonly #awaitUndeletes: UndeleteBarrier
   readonly #admission: (groupId: string) => GroupAdmission | undefined
 
   /**
@@ -104,9 +106,10 @@ export class GroupCoordinator {
     access: Access,
     admission: (groupId: string) => GroupAdmission | undefined,
     timers: Timers,
-    fetchLogStarts: FetchLogStarts
+    cluster: { readonly fetchLogStarts: FetchLogStarts; readonly awaitUndeletes: UndeleteBarrier }
   ) {
-    this.#fetchLogStarts = fetchLogStarts
+    this.#fetchLogStarts = cluster.fetchLogStarts
+    this.#awaitUndeletes = cluster.awaitUndeletes
     this.#timers = timers
     this.#runtime = runtime
     this.#access = access
@@ -421,6 +424,9 @@ export class GroupCoordinator {
     const { groupId, partitions } = request
     const faults = partitions?.map(({ topic }) => this.#access.authorize(principal, 'describeTopic', topic)) ?? []
     const allowed = partitions?.filter((_partition, index) => faults[index] === undefined) ?? null
+    const barrier = this.#awaitUndeletes(allowed ?? [])
+    const stale = barrier && (await barrier)
+    if (stale !== undefined) return errFrom(stale)
     let fetched = await this.#whenLoaded(principal, 'fetchOffsets', groupId, (found) =>
       callShardAsync(found, (shard) => shard.fetch({ ...request, partitions: allowed }), errFrom)
     )

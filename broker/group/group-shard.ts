@@ -17,7 +17,7 @@ import { STRING_BYTES_MAX } from './consumer/consumer-checks.ts'
 import { expiredOffsets } from './offsets/offset-expiration.ts'
 import { GroupRegistry } from './group-registry.ts'
 import { CommittedOffsets, offsetTombstone, type StoredOffset } from './offsets/committed-offsets.ts'
-import { DisplacedOffsets } from './offsets/displaced-offsets.ts'
+import { displacedName, DisplacedOffsets } from './offsets/displaced-offsets.ts'
 import { MirroredOffsets } from './offsets/mirrored-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
 import type { UncheckedOffset } from './offsets/trimmed-offsets.ts'
@@ -95,15 +95,14 @@ export class GroupShard implements Shard<GroupRecord> {
     this.#pending.replace(record, offset)
   }
 
-  replayInTransaction(producerId: number, record: GroupRecord, offset: number): void {
-    if (record.kind === 'offset') this.#pending.add(producerId, record, offset)
+  replayInTransaction(producer: ProducerIdAndEpoch, record: GroupRecord, offset: number): void {
+    if (record.kind === 'offset') this.#pending.add(producer, record, offset)
   }
 
   endTransaction(producerId: number, isCommitted: boolean): void {
     for (const { offset, record } of this.#pending.end(producerId)) {
       if (!isCommitted) continue
       this.replay(record, offset)
-      this.#displaced.committed(record)
       // While the log is loading, do not create the group yet. `start` creates the groups afterward.
       if (this.#isStarted) this.groups.getOrCreate(record.group)
     }
@@ -156,9 +155,7 @@ export class GroupShard implements Shard<GroupRecord> {
     // partitions, because the tombstone would delete the pending offset too.
     this.#writeInBatches(
       obsolete
-        .filter(({ group, partition, topic }) =>
-          this.#pending.get(group, topic, partition).every(({ value }) => isObsolete(value))
-        )
+        .filter((record) => !this.#hasPending(record.group, record))
         .map((record) => offsetTombstone(record.group, record))
     )
   }
@@ -236,12 +233,12 @@ export class GroupShard implements Shard<GroupRecord> {
     const results = request.offsets.map((one): PartitionCommitResult => {
       const { leaderEpoch, metadata, offset, partition, topic } = one
       const error = this.#checkOffset(image, one)
-      if (error === undefined) {
-        const topicId = image.topicIdByName.get(topic)!
+      if (error === undefined || this.#isKeptForUndelete(image, one)) {
+        const topicId = error === undefined ? image.topicIdByName.get(topic)! : one.topicId!
         records.push({
           kind: 'offset',
           group: request.groupId,
-          topic,
+          topic: error === undefined ? topic : displacedName(topic, topicId),
           partition,
           value: {
             offset,
@@ -262,6 +259,14 @@ export class GroupShard implements Shard<GroupRecord> {
       producer
     ).replication
     return written.ok ? ok(results) : written
+  }
+
+  #isKeptForUndelete(
+    image: MetadataImage,
+    { ignoresDeletion, metadata, partition, topic, topicId = '' }: OffsetToCommit
+  ): boolean {
+    const deleted = ignoresDeletion === true ? image.deletedTopics.get(topicId)?.topic : undefined
+    return deleted?.name === topic && partition in deleted.partitions && this.#checkMetadata(metadata) === undefined
   }
 
   movesBack({ groupId, offsets }: CommitRequest): boolean {

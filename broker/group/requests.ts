@@ -130,6 +130,8 @@ export interface ConsumerHeartbeatResponse {
 // ---- committed offsets ------------------------------------------------------------------------------------
 
 export interface OffsetToCommit {
+  /** True if the client continues after UNKNOWN_TOPIC_ID. The offset is then stored for an undelete nevertheless. */
+  readonly ignoresDeletion?: boolean
   readonly topic: string
   /**
    * The expected id of `topic`. The offset is rejected if the topic has a different id. Not checked if absent or empty.

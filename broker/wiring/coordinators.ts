@@ -7,6 +7,8 @@ import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { Ports } from '../../src/ports.ts'
 import { fetchLogStarts } from '../cluster/high-watermarks.ts'
 import { InternalTopics } from '../cluster/internal-topic-creator.ts'
+import { MetadataBarrier } from '../cluster/metadata-barrier.ts'
+import { createUndeleteBarrier } from '../group/offsets/undelete-barrier.ts'
 import { ProducerIdManager } from '../cluster/producer-id-manager.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
 import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
@@ -80,7 +82,10 @@ export function createCoordinators(
   attachCoordinators(hosted, ports, membership, replicas)
   const addOrVerifyPartition = createPartitionVerifier({ brokerCalls, clock, timers, image })
   const admission = createGroupAdmission(membership, replicas, addOrVerifyPartition)
-  const groups = new GroupCoordinator(groupShards, access, admission, timers, (all) => fetchLogStarts(brokerCalls, all))
+  const groups = new GroupCoordinator(groupShards, access, admission, timers, {
+    fetchLogStarts: (all) => fetchLogStarts(brokerCalls, all),
+    awaitUndeletes: createUndeleteBarrier(new MetadataBarrier({ calls: adminCalls, clock, timers, image }), image)
+  })
   const internalTopics = new InternalTopics(
     { brokerId, clock, timers, logger, onInternalError, calls: adminCalls, image },
     [...hosted.map(({ topic }) => topic), deadJobsTopic(config)]

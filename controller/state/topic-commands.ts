@@ -167,11 +167,8 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
  */
 export function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: TopicImage): number {
   if (image.featureLevel === OLDEST_FEATURE_LEVEL || image.restore !== undefined) return epochCeiling(image) + 1
-  return replaced !== undefined ||
-    deletedTopicsNamed(image, name).length > 0 ||
-    mayHaveExisted(image.deletedTopicNames, name)
-    ? image.offset + 1
-    : 0
+  if (deletedTopicsNamed(image, name).length > 0) return image.offset + 1
+  return replaced !== undefined || mayHaveExisted(image.deletedTopicNames, name) ? image.offset + 1 : 0
 }
 
 function newPartition(

@@ -1,8 +1,9 @@
-// Keeps the offsets of a deleted topic while another topic has its name. Offsets are stored by name, so the successor's
-// commits would overwrite them. They are therefore copied to the name `NAME:ID`, which no topic can have, and copied
-// back after an undelete.
+// Keeps the offsets of deleted topics. Offsets are stored by name, so the commits of a successor would overwrite them.
+// They therefore move to the name `NAME:ID`, which no topic can have, and move back after an undelete.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
+import type { ProducerIdAndEpoch } from '../../../src/base/producer-id-and-epoch.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import type { GroupRecord } from '../group-records.ts'
@@ -18,8 +19,8 @@ export class DisplacedOffsets {
   readonly #context: ShardContext<GroupRecord>
   readonly #offsets: CommittedOffsets
   readonly #pending: PendingOffsets
-  /** The topics for which no copy is outstanding. */
-  #settled: Pick<MetadataImage, 'deletedTopics' | 'topicIdByName'> | undefined
+  /** The deleted topics for which no move is outstanding. */
+  #settled: MetadataImage['deletedTopics'] | undefined
 
   constructor(context: ShardContext<GroupRecord>, offsets: CommittedOffsets, pending: PendingOffsets) {
     this.#context = context
@@ -27,26 +28,49 @@ export class DisplacedOffsets {
     this.#pending = pending
   }
 
-  /** Call it when a transaction has committed an offset, which may belong to a topic that was deleted meanwhile. */
-  committed({ value }: OffsetRecord): void {
-    if (this.#settled?.deletedTopics.has(value?.topicId ?? '') === true) this.#settled = undefined
-  }
-
-  /** Appends the outstanding copies. It must succeed in the same tick before offsets are read or written. */
+  /** Appends the outstanding moves. It must succeed in the same tick before offsets are read or written. */
   settle(): Fault | undefined {
-    const image = this.#context.image()
-    const { deletedTopics, topicIdByName } = image
-    const before = this.#settled?.deletedTopics === deletedTopics ? this.#settled.topicIdByName : undefined
-    if (before === topicIdByName) return undefined
-    const isAffected =
-      before === undefined ||
-      [...deletedTopics.values()].some(({ topic: { name } }) => before.get(name) !== topicIdByName.get(name))
-    if (isAffected && !this.#append(displacementRecords(image, this.#offsets, this.#pending))) return UNSETTLED
-    this.#settled = { deletedTopics, topicIdByName }
+    const { deletedTopics, topics } = this.#context.image()
+    if (this.#settled === deletedTopics) return undefined
+    const isDone =
+      this.#move((id, topic) =>
+        deletedTopics.has(id) && !topic.includes(':') ? displacedName(topic, id) : undefined
+      ) && this.#move((id, topic) => (topic.includes(':') ? topics.get(id)?.name : undefined))
+    if (!isDone) return UNSETTLED
+    this.#settled = deletedTopics
     return undefined
   }
 
-  #append(records: readonly OffsetRecord[]): boolean {
+  /**
+   * Moves the offsets for which `targetOf` returns a name. A pending offset is written again within its transaction. The
+   * originals go last, so an interrupted move can be repeated or reversed.
+   */
+  #move(targetOf: (topicId: string, topic: string) => string | undefined): boolean {
+    const sources = [
+      ...this.#offsets.find(({ topicId }, topic) => targetOf(topicId, topic) !== undefined),
+      ...this.#pending.all.filter(({ topic, value }) => targetOf(value?.topicId ?? '', topic) !== undefined)
+    ]
+    const pending = new Map<number, OffsetRecord[]>()
+    const committed = sources.map((source): OffsetRecord => {
+      const { group, partition } = source
+      const isOwn = (value: OffsetRecord['value'] | undefined) => value?.topicId === source.value!.topicId
+      const topic = targetOf(source.value!.topicId, source.topic)!
+      const names = [topic, source.topic]
+      for (const [id, { record }] of names.flatMap((name) => this.#pending.byProducer(group, name, partition))) {
+        if (isOwn(record.value)) getOrCreate(pending, id, () => []).push({ ...record, topic })
+      }
+      const values = names.flatMap((name) => this.#offsets.get(group, name, partition) ?? []).filter(isOwn)
+      return { ...source, topic, value: values.sort((a, b) => a.commitTimestamp - b.commitTimestamp).at(-1) ?? null }
+    })
+    const transactions = Array.from(pending, ([id, records]) => ({ producer: this.#pending.producerOf(id), records }))
+    return (
+      this.#append(committed) &&
+      transactions.every(({ producer, records }) => this.#append(records, producer)) &&
+      this.#append(sources.map((source) => ({ ...source, value: null })))
+    )
+  }
+
+  #append(records: readonly OffsetRecord[], producer?: ProducerIdAndEpoch): boolean {
     const largest = records.reduce(
       (max, { group, value }) => Math.max(max, Buffer.byteLength(group) + Buffer.byteLength(value?.metadata ?? '')),
       0
@@ -54,7 +78,7 @@ export class DisplacedOffsets {
     const fitting = Math.floor(this.#context.batchBytesMax() / (RECORD_BYTES_MAX + largest))
     const count = Math.max(1, Math.min(fitting, BATCH_RECORDS_MAX))
     for (let at = 0; at < records.length; at += count) {
-      const { isAppended, replication } = this.#context.write(records.slice(at, at + count))
+      const { isAppended, replication } = this.#context.write(records.slice(at, at + count), producer)
       this.#context.spawn(replication)
       if (!isAppended) return false
     }
@@ -62,25 +86,6 @@ export class DisplacedOffsets {
   }
 }
 
-function displacementRecords(image: MetadataImage, offsets: CommittedOffsets, pending: PendingOffsets): OffsetRecord[] {
-  const displaced = offsets.find(
-    ({ topicId }, topic) => image.deletedTopics.has(topicId) && image.topicIdByName.has(topic)
-  )
-  const undeleted = offsets.find(({ topicId }, topic) => topic.includes(':') && image.topics.has(topicId))
-  const copyBack = (copy: OffsetRecord): OffsetRecord[] => {
-    const { group, partition } = copy
-    const { id, name: topic } = image.topics.get(copy.value!.topicId)!
-    const stored = offsets.get(group, topic, partition)
-    // A record supersedes pending offsets, which is right only for those of the successor.
-    const isCurrent =
-      stored?.topicId === id && pending.get(group, topic, partition).some(({ value }) => value?.topicId === id)
-    const value = stored?.topicId === id ? stored : copy.value
-    return [...(isCurrent ? [] : [{ ...copy, topic, value }]), { ...copy, value: null }]
-  }
-  return [
-    ...displaced
-      .map((record) => ({ ...record, topic: `${record.topic}:${record.value!.topicId}` }))
-      .filter(({ group, partition, topic, value }) => offsets.get(group, topic, partition) !== value),
-    ...undeleted.flatMap(copyBack)
-  ]
+export function displacedName(topic: string, topicId: string): string {
+  return `${topic}:${topicId}`
 }

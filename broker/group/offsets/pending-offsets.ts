@@ -2,6 +2,7 @@
 // for the same group and partition has taken effect in the meantime.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
+import type { ProducerIdAndEpoch } from '../../../src/base/producer-id-and-epoch.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { GroupRecord } from '../group-records.ts'
 
@@ -10,6 +11,7 @@ export type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
 interface PendingOffset {
   readonly record: OffsetRecord
   readonly offset: number
+  readonly producerEpoch: number
 }
 
 type OffsetsByProducer = Map<number, PendingOffset>
@@ -37,14 +39,24 @@ export class PendingOffsets {
     return [...this.#byProducer.values()].flatMap((offsets) => Array.from(offsets, ({ record }) => record))
   }
 
-  add(producerId: number, record: OffsetRecord, offset: number): void {
+  /** Like `get`, but with the producer ids, and in log order. */
+  byProducer(group: string, topic: string, partition: number): readonly (readonly [number, PendingOffset])[] {
+    return [...(this.#find(group, topic, partition) ?? [])].sort(([, a], [, b]) => a.offset - b.offset)
+  }
+
+  /** The producer must have a pending offset. */
+  producerOf(producerId: number): ProducerIdAndEpoch {
+    return { producerId, producerEpoch: [...this.#byProducer.get(producerId)!].at(-1)!.producerEpoch }
+  }
+
+  add({ producerEpoch, producerId }: ProducerIdAndEpoch, record: OffsetRecord, offset: number): void {
     const topics = getOrCreate(this.#byGroup, record.group, () => new Map())
     const partitions = getOrCreate(topics, record.topic, () => new Map())
     const producers = getOrCreate(partitions, record.partition, () => new Map())
     const offsets = getOrCreate(this.#byProducer, producerId, () => new Set())
     const previous = producers.get(producerId)
     if (previous !== undefined) offsets.delete(previous)
-    const pending = { record, offset }
+    const pending = { record, offset, producerEpoch }
     producers.set(producerId, pending)
     offsets.add(pending)
   }

@@ -155,7 +155,7 @@ async function commit(
   // A commit is atomic, so a large one gets its own slice, apart from the decoding of its request.
   if (request.partitions.length > COMMITTED_AT_ONCE) await yieldToEventLoop(timers)
   // In V8, adding a property after a spread is several times slower.
-  const offsets = request.partitions.map((one) => ({ leaderEpoch: -1, ...one }))
+  const offsets = request.partitions.map((one) => ({ leaderEpoch: -1, ignoresDeletion: Boolean(one.topicId), ...one }))
   const transaction = request.transaction ? { ...request.transaction, verifyOnly: false } : undefined
   const committed = valueOf(
     request.memberId === ''

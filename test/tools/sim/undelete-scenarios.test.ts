@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { coordinatorPartition } from '../../../broker/coordinator/coordinator-location.ts'
 import { noop } from '../../../src/base/async.ts'
 import { connect } from '../../../src/client/index.ts'
-import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type { CommitOffsetsRequest } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { BUCKET_URL, bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
@@ -44,8 +44,8 @@ async function actionsOf(fixture: BucketScenario) {
       await consumer.close()
       return values.slice(0, -1)
     },
-    commit: (offset: number, transaction: CommitOffsetsRequest['transaction'] = null) => {
-      const partitions = [{ topic: 't', partition: 0, offset, metadata: '' }]
+    commit: (offset: number, transaction: CommitOffsetsRequest['transaction'] = null, topicId = '') => {
+      const partitions = [{ topic: 't', topicId, partition: 0, offset, metadata: '' }]
       return peer().call(methods.groups.commitOffsets, { group: 'g', memberId: '', partitions, transaction }, 20_000)
     },
     committed: async () => {
@@ -169,12 +169,29 @@ describe('undelete scenarios', () => {
     await s.commit(2, transaction)
     await s.admin.deleteTopic('t')
     await s.create([])
+    await s.commit(0)
     await s.peer().call(endTransaction, { transaction, commit: true }, 5_000)
     await s.until(async () => (await s.admin.describeTransaction('p')).state === 'CompleteCommit')
-    await s.commit(0)
+    expect(await s.committed()).to.deep.equal(['t@0'])
     await s.admin.deleteTopic('t', { purge: true })
     await s.admin.undeleteTopic('t')
     expect(await s.committed()).to.deep.equal(['t@2'])
+  })
+
+  test('a commit after the deletion is kept, and returned by a coordinator that has not seen the undelete', async (s) => {
+    await s.commit(0)
+    const coordinator = coordinatorPartition(s.cluster.image!, OFFSETS_TOPIC, 'g')!.leader
+    const topicId = await s.create(
+      ['a'],
+      [1, 2, 3].filter((id) => id !== coordinator)
+    )
+    await s.admin.deleteTopic('t')
+    await s.commit(1, null, topicId)
+    s.cluster.node(`b${coordinator}`).disk.syncMs = 300
+    await s.admin.createTopic({ name: 'large', assignment: Array.from({ length: 60 }, () => [coordinator]) })
+    await s.admin.undeleteTopic('t')
+    const request = { group: 'g', partitions: [{ topic: 't', partition: 0 }] }
+    expect((await s.peer().call(methods.groups.fetchOffsets, request, 20_000)).partitions[0]!.offset).to.equal(1)
   })
 
   for (const isCommitted of [true, false]) {

@@ -86,7 +86,7 @@ class Coordinator {
     const offset = this.#log.length
     this.#appendEntry(() => {
       if (producerId === undefined) this.shard.replay(stored, offset)
-      else this.shard.replayInTransaction(producerId, stored, offset)
+      else this.shard.replayInTransaction({ producerId, producerEpoch: 0 }, stored, offset)
     })
   }
 
