@@ -25,7 +25,7 @@ export function deletedTopicService(deps: TopicServiceDependencies, timers: Time
   return [
     forwarder.active(methods.admin.listDeletedTopics, async (_request, { principal }) => ({
       topics: inDeletionOrder(await controller.read())
-        .reverse()
+        .toReversed()
         .filter(({ topic }) => access.isAuthorized(principal, 'describeTopic', topic.name))
         .map((deleted) => ({
           name: deleted.topic.name,

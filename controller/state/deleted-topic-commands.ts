@@ -1,6 +1,7 @@
 // Commands that delete topics, maintain them during their grace period, and purge them.
 
 import { err, errFrom, fault, ok, type Result } from '../../src/base/error-code.ts'
+import { timeText } from '../../src/base/time-text.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import {
   deletedTopicsNamed,
@@ -74,7 +75,7 @@ function retentionRecords(
   const deletion = { deletedOffset: offset + 1, deletedMs, expiresMs: deletedMs + graceMs, nextProducerId }
   const earlier = inDeletionOrder(image).filter(({ expiresMs }) => expiresMs !== NEVER_EXPIRES_MS)
   let partitions = 0
-  return [...topics, ...earlier.reverse().map(({ topic }) => topic)].flatMap((topic, index): MetadataRecord[] => {
+  return [...topics, ...earlier.toReversed().map(({ topic }) => topic)].flatMap((topic, index): MetadataRecord[] => {
     const topicId = topic.id
     partitions += topic.partitions.length
     const fits = index < DELETED_TOPICS_MAX && partitions <= DELETED_PARTITIONS_MAX
@@ -107,7 +108,7 @@ export function selectDeletedTopic(
   }
   const ids = found
     .slice(0, LISTED_IDS_MAX)
-    .map(({ deletedMs, topic }) => `${topic.id} (deleted ${new Date(deletedMs).toISOString()})`)
+    .map(({ deletedMs, topic }) => `${topic.id} (deleted ${timeText(deletedMs)})`)
   return err(
     'INVALID_REQUEST',
     `${found.length} deleted topics have the name ${name}: ${ids.join(', ')}${found.length > ids.length ? ', ...' : ''}`,

@@ -17,7 +17,7 @@ export function deletedTopicsNamed({ deletedTopics }: MetadataImage, name: strin
   if (deletedTopics.size === 0) return []
   let index = indexes.get(deletedTopics)
   if (index === undefined) {
-    index = groupByKey(inDeletionOrder({ deletedTopics }).reverse(), ({ topic }) => topic.name)
+    index = groupByKey(inDeletionOrder({ deletedTopics }).toReversed(), ({ topic }) => topic.name)
     indexes.set(deletedTopics, index)
   }
   return index.get(name) ?? []

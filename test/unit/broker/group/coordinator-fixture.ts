@@ -156,7 +156,10 @@ export class CoordinatorFixture {
     this.#access = access
     this.#settings = { ...SETTINGS, ...settings }
     this.#runtime = this.#newRuntime()
-    this.groups = new NodeGroupCoordinator(this.#runtime, this.#access, () => this.admission, this.time, noLogStarts)
+    this.groups = new NodeGroupCoordinator(this.#runtime, this.#access, () => this.admission, this.time, {
+      fetchLogStarts: noLogStarts,
+      awaitUndeletes: () => undefined
+    })
     this.setTopic(OFFSETS_TOPIC, 1)
   }
 
@@ -176,7 +179,10 @@ export class CoordinatorFixture {
     await this.time.settle()
     this.#runtime.close()
     this.#runtime = this.#newRuntime()
-    this.groups = new NodeGroupCoordinator(this.#runtime, this.#access, () => this.admission, this.time, noLogStarts)
+    this.groups = new NodeGroupCoordinator(this.#runtime, this.#access, () => this.admission, this.time, {
+      fetchLogStarts: noLogStarts,
+      awaitUndeletes: () => undefined
+    })
     await this.start()
   }
 
