@@ -1,6 +1,7 @@
 // Creates a broker's group and transaction coordinators, and attaches them to the partitions that the broker leads.
 
 import type { Access } from '../../src/access/authorizer.ts'
+import { NODE } from '../../src/base/principal.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
@@ -82,9 +83,10 @@ export function createCoordinators(
   attachCoordinators(hosted, ports, membership, replicas)
   const addOrVerifyPartition = createPartitionVerifier({ brokerCalls, clock, timers, image })
   const admission = createGroupAdmission(membership, replicas, addOrVerifyPartition)
+  const barrier = new MetadataBarrier({ calls: adminCalls, clock, timers, image })
   const groups = new GroupCoordinator(groupShards, access, admission, timers, {
     fetchLogStarts: (all) => fetchLogStarts(brokerCalls, all),
-    awaitUndeletes: createUndeleteBarrier(new MetadataBarrier({ calls: adminCalls, clock, timers, image }), image)
+    awaitUndeletes: createUndeleteBarrier(() => barrier.catchUp(NODE), image)
   })
   const internalTopics = new InternalTopics(
     { brokerId, clock, timers, logger, onInternalError, calls: adminCalls, image },

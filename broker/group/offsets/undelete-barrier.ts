@@ -1,19 +1,18 @@
 // Keeps a coordinator that has not seen an undelete yet from reporting no offset, which would reset a consumer.
 
 import { fault, WeirError, type Fault } from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
 import type { TopicPartition } from '../../../src/base/topic-partition.ts'
 import { deletedTopicsNamed } from '../../../src/metadata/deleted-topics.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
 
 /** Returns undefined, without waiting, unless a partition has the name of a deleted topic. */
 export type UndeleteBarrier = (partitions: readonly TopicPartition[]) => Promise<Fault | undefined> | undefined
 
-export function createUndeleteBarrier(barrier: MetadataBarrier, image: () => MetadataImage): UndeleteBarrier {
+/** See `MetadataBarrier.catchUp`. */
+export function createUndeleteBarrier(catchUp: () => Promise<unknown>, image: () => MetadataImage): UndeleteBarrier {
   return (partitions) => {
     if (!partitions.some(({ topic }) => deletedTopicsNamed(image(), topic).length > 0)) return undefined
-    return barrier.catchUp(NODE).then(
+    return catchUp().then(
       () => undefined,
       (error: unknown) => {
         if (!(error instanceof WeirError)) throw error

@@ -5,31 +5,14 @@ import { assert } from '../../../src/base/assert.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { NODE, type Principal } from '../../../src/base/principal.ts'
 import { awaitParked } from '../../../src/base/timed-wait.ts'
-import type { MissedMarker } from '../../../src/metadata/records.ts'
 import type { Clock, Timers } from '../../../src/ports.ts'
-import { buildControlBatch } from '../../../src/records/builder.ts'
-import { NO_COORDINATOR_EPOCH } from '../../../src/records/record.ts'
 import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'
 import type { Partition } from '../partition.ts'
+import { appendControlBatch, checkFencing, markerType, type TransactionMarkerRequest } from './marker-append.ts'
 
 export interface MarkerDependencies extends LookupDependencies {
   readonly clock: Clock
   readonly timers: Timers
-}
-
-export interface TransactionMarkerRequest {
-  readonly topic: string
-  readonly topicId?: string | undefined
-  readonly partition: number
-  readonly producerId: number
-  readonly producerEpoch: number
-  readonly coordinatorEpoch: number
-  readonly isCommitted: boolean
-  /**
-   * True if the marker bumps the producer epoch. In that case, a log that already has the new epoch already contains
-   * the marker.
-   */
-  readonly raisesEpoch: boolean
 }
 
 /** Appends the marker and waits until it is replicated. Resolves with undefined on success, or with an error. */
@@ -49,10 +32,6 @@ export async function writeMarker(
     request: { partition: marker.partition, producerId: marker.producerId, marker: markerType(marker) }
   })
   return failure
-}
-
-function markerType({ isCommitted }: TransactionMarkerRequest) {
-  return isCommitted ? 'COMMIT' : 'ABORT'
 }
 
 function appendMarker(
@@ -76,74 +55,8 @@ function appendMarker(
   })
 }
 
-function appendControlBatch(clock: Clock, partition: Partition, marker: TransactionMarkerRequest): Fault | undefined {
-  const { leader, log } = partition
-  const { coordinatorEpoch, isCommitted, producerEpoch, producerId } = marker
-  const endBefore = log.logEndOffset
-  try {
-    const appended = leader!.append(
-      buildControlBatch({
-        type: markerType(marker),
-        producerId,
-        producerEpoch,
-        // A lower value would mark the producer as a copied one.
-        coordinatorEpoch: Math.max(coordinatorEpoch, NO_COORDINATOR_EPOCH),
-        timestamp: clock.wallMs()
-      })
-    )
-    return appended.ok ? undefined : appended.fault
-  } finally {
-    // Notify the watchers even if `append` threw after writing the marker. A retry would find the marker in the log
-    // and never reach this code.
-    if (log.logEndOffset > endBefore) {
-      partition.admission.onMarkerAppended(marker, marker.raisesEpoch)
-      partition.watchers.markerAppended(producerId, isCommitted)
-    }
-  }
-}
-
-/**
- * Completes the transactions that ended while the topic was deleted. Every new leader calls this before it serves a
- * request, because the markers of its predecessor may not have been replicated. Returns false if an append fails.
- */
-export function appendMissedMarkers(clock: Clock, partition: Partition, markers: readonly MissedMarker[]): boolean {
-  const { index, leader, log, topic } = partition
-  if (leader!.copies?.isMirrored === true) return true
-  return markers.every((missed) => {
-    const firstOffset = log.producers.transactions.firstOffsetOf(missed.producerId)
-    if (firstOffset === undefined || !missed.partitions.includes(index)) return true
-    const producerEpoch = log.producers.find(missed.producerId)?.epoch ?? missed.producerEpoch
-    const marker = { ...missed, topic, partition: index, raisesEpoch: producerEpoch < missed.producerEpoch }
-    const firstEpoch = log.epochs.epochAt(Math.max(firstOffset, log.logStartOffset))
-    const beganBefore = marker.raisesEpoch || (firstEpoch >= 0 && firstEpoch <= missed.leaderEpoch)
-    if (!beganBefore || checkFencing(partition, marker) !== undefined) return true
-    const error = appendControlBatch(clock, partition, marker)
-    leader!.missedMarkersEnd = log.logEndOffset
-    return error === undefined
-  })
-}
-
 function isWritten({ log }: Partition, { producerEpoch, producerId, raisesEpoch }: TransactionMarkerRequest): boolean {
   return raisesEpoch && log.producers.find(producerId)?.epoch === producerEpoch
-}
-
-function checkFencing({ index, log, topic }: Partition, marker: TransactionMarkerRequest): Fault | undefined {
-  const producer = log.producers.find(marker.producerId)
-  if (producer !== undefined && marker.producerEpoch < producer.epoch) {
-    return fault(
-      'INVALID_PRODUCER_EPOCH',
-      `producer fenced: marker epoch ${marker.producerEpoch} is older than the current epoch ` +
-        `${producer.epoch} in ${topic}-${index}`
-    )
-  }
-  if (producer !== undefined && marker.coordinatorEpoch < producer.coordinatorEpoch) {
-    return fault(
-      'TRANSACTION_COORDINATOR_FENCED',
-      `transaction coordinator fenced: epoch ${marker.coordinatorEpoch} is older than ` +
-        `${producer.coordinatorEpoch} in ${topic}-${index}`
-    )
-  }
-  return undefined
 }
 
 function checkReplication({ index, leader, topic }: Partition): Fault | undefined {

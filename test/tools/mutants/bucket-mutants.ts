@@ -104,7 +104,7 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
     'U1, W2',
     `only undelete,${TRANSACTIONS}`,
     {
-      file: 'broker/replica/produce/write-marker.ts',
+      file: 'broker/replica/produce/marker-append.ts',
       find: '...missed, topic,',
       replace: '...missed, isCommitted: false, topic,'
     }

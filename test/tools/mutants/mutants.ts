@@ -455,7 +455,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/group/group-shard.ts',
-        find: 'this.#pending.add(producerId, record, offset)',
+        find: 'this.#pending.add(producer, record, offset)',
         replace: 'this.replay(record, offset)'
       }
     ]

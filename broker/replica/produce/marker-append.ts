@@ -1,0 +1,97 @@
+// Fences transaction markers and appends them to a leader's log, without waiting for replication.
+
+import { fault, type Fault } from '../../../src/base/error-code.ts'
+import type { Clock } from '../../../src/ports.ts'
+import type { MissedMarker } from '../../../src/metadata/records.ts'
+import { buildControlBatch } from '../../../src/records/builder.ts'
+import { NO_COORDINATOR_EPOCH } from '../../../src/records/record.ts'
+import type { Partition } from '../partition.ts'
+
+export interface TransactionMarkerRequest {
+  readonly topic: string
+  readonly topicId?: string | undefined
+  readonly partition: number
+  readonly producerId: number
+  readonly producerEpoch: number
+  readonly coordinatorEpoch: number
+  readonly isCommitted: boolean
+  /**
+   * True if the marker bumps the producer epoch. In that case, a log that already has the new epoch already contains
+   * the marker.
+   */
+  readonly raisesEpoch: boolean
+}
+
+export function markerType({ isCommitted }: TransactionMarkerRequest) {
+  return isCommitted ? 'COMMIT' : 'ABORT'
+}
+
+export function appendControlBatch(
+  clock: Clock,
+  partition: Partition,
+  marker: TransactionMarkerRequest
+): Fault | undefined {
+  const { leader, log } = partition
+  const { coordinatorEpoch, isCommitted, producerEpoch, producerId } = marker
+  const endBefore = log.logEndOffset
+  try {
+    const appended = leader!.append(
+      buildControlBatch({
+        type: markerType(marker),
+        producerId,
+        producerEpoch,
+        // A lower value would mark the producer as a copied one.
+        coordinatorEpoch: Math.max(coordinatorEpoch, NO_COORDINATOR_EPOCH),
+        timestamp: clock.wallMs()
+      })
+    )
+    return appended.ok ? undefined : appended.fault
+  } finally {
+    // Notify the watchers even if `append` threw after writing the marker. A retry would find the marker in the log
+    // and never reach this code.
+    if (log.logEndOffset > endBefore) {
+      partition.admission.onMarkerAppended(marker, marker.raisesEpoch)
+      partition.watchers.markerAppended(producerId, isCommitted)
+    }
+  }
+}
+
+/**
+ * Completes the transactions that ended while the topic was deleted. Every new leader calls this before it serves a
+ * request, because the markers of its predecessor may not have been replicated. Returns false if an append fails.
+ */
+export function appendMissedMarkers(clock: Clock, partition: Partition, markers: readonly MissedMarker[]): boolean {
+  const { index, leader, log, topic } = partition
+  if (leader!.copies?.isMirrored === true) return true
+  return markers.every((missed) => {
+    const firstOffset = log.producers.transactions.firstOffsetOf(missed.producerId)
+    if (firstOffset === undefined || !missed.partitions.includes(index)) return true
+    const producerEpoch = log.producers.find(missed.producerId)?.epoch ?? missed.producerEpoch
+    const marker = { ...missed, topic, partition: index, raisesEpoch: producerEpoch < missed.producerEpoch }
+    const firstEpoch = log.epochs.epochAt(Math.max(firstOffset, log.logStartOffset))
+    const beganBefore = marker.raisesEpoch || (firstEpoch >= 0 && firstEpoch <= missed.leaderEpoch)
+    if (!beganBefore || checkFencing(partition, marker) !== undefined) return true
+    const error = appendControlBatch(clock, partition, marker)
+    leader!.missedMarkersEnd = log.logEndOffset
+    return error === undefined
+  })
+}
+
+export function checkFencing({ index, log, topic }: Partition, marker: TransactionMarkerRequest): Fault | undefined {
+  const producer = log.producers.find(marker.producerId)
+  if (producer !== undefined && marker.producerEpoch < producer.epoch) {
+    return fault(
+      'INVALID_PRODUCER_EPOCH',
+      `producer fenced: marker epoch ${marker.producerEpoch} is older than the current epoch ` +
+        `${producer.epoch} in ${topic}-${index}`
+    )
+  }
+  if (producer !== undefined && marker.coordinatorEpoch < producer.coordinatorEpoch) {
+    return fault(
+      'TRANSACTION_COORDINATOR_FENCED',
+      `transaction coordinator fenced: epoch ${marker.coordinatorEpoch} is older than ` +
+        `${producer.coordinatorEpoch} in ${topic}-${index}`
+    )
+  }
+  return undefined
+}
