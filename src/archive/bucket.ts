@@ -109,10 +109,12 @@ export class Bucket {
     const { clock, timers } = this.#ports
     const timeoutMs = this.#config['remote.storage.timeout.ms']
     const aborter = new AbortController()
+    const failures: string[] = []
     try {
-      const result = await withTimeout(timers, this.#retry(send, aborter.signal), timeoutMs, () => {
+      const result = await withTimeout(timers, this.#retry(send, aborter.signal, failures), timeoutMs, () => {
         aborter.abort()
-        return new ObjectStoreError('timeout', `timed out after remote.storage.timeout.ms=${timeoutMs}`)
+        const cause = failures.length === 0 ? '' : `; before that: ${failures.at(-1)}`
+        return new ObjectStoreError('timeout', `timed out after remote.storage.timeout.ms=${timeoutMs}${cause}`)
       })
       this.#faults.delete(operation)
       return result
@@ -131,7 +133,7 @@ export class Bucket {
     }
   }
 
-  async #retry<T>(send: Send<T>, signal: AbortSignal): Promise<T> {
+  async #retry<T>(send: Send<T>, signal: AbortSignal, failures: string[]): Promise<T> {
     const { metrics, random, timers } = this.#ports
     for (let attempt = 0; ; attempt++) {
       if (this.#store === undefined || signal.aborted) throw new ObjectStoreError('unavailable', 'the bucket is closed')
@@ -140,6 +142,7 @@ export class Bucket {
         return await send(this.#store, signal)
       } catch (error) {
         if (!isTemporary(error) || attempt + 1 === ATTEMPTS_MAX) throw error
+        failures.push(error.message)
       }
       await sleep(timers, backoffMs({ attempt, firstMs: 50, maxMs: 1_000, unit: random.uint32() / 2 ** 32 }))
     }
@@ -148,6 +151,6 @@ export class Bucket {
 
 type Send<T> = (store: ObjectStore, signal: AbortSignal) => Promise<T>
 
-function isTemporary(error: unknown): boolean {
+function isTemporary(error: unknown): error is ObjectStoreError {
   return error instanceof ObjectStoreError && (error.code === 'unavailable' || error.code === 'corrupt')
 }

@@ -10,6 +10,11 @@ const EXPIRED: Meaning = ['denied', 'the AWS credentials have expired']
 const WRONG_REGION: Meaning = ['no-bucket', 'the bucket is in another region; set remote.storage.region']
 const NOT_ALLOWED: Meaning = ['denied', 'access is denied; allow s3:GetObject, PutObject, DeleteObject and ListBucket']
 const UNREACHABLE: Meaning = ['unavailable', 'the connection failed; check remote.storage.endpoint and the server']
+const UNTRUSTED: Meaning = [
+  'unavailable',
+  "the server's certificate is rejected; set NODE_EXTRA_CA_CERTS for a private CA"
+]
+const UNREADABLE: Meaning = ['denied', 'a file with AWS credentials cannot be read']
 const FAILED: Meaning = ['unavailable', 'the request failed']
 
 const MEANINGS = new Map<string, Meaning>([
@@ -25,6 +30,7 @@ const MEANINGS = new Map<string, Meaning>([
   ['InvalidAccessKeyId', WRONG_CREDENTIALS],
   ['SignatureDoesNotMatch', WRONG_CREDENTIALS],
   ['InvalidToken', WRONG_CREDENTIALS],
+  ['InvalidIdentityTokenException', WRONG_CREDENTIALS],
   ['ExpiredToken', EXPIRED],
   ['ExpiredTokenException', EXPIRED],
   ['TokenRefreshRequired', EXPIRED],
@@ -38,16 +44,23 @@ const MEANINGS = new Map<string, Meaning>([
 interface SdkError {
   readonly name?: string
   readonly code?: unknown
+  readonly syscall?: string
   readonly $metadata?: { readonly httpStatusCode?: number }
 }
 
 export function asStoreError(error: unknown): ObjectStoreError {
   if (error instanceof ObjectStoreError) return error
-  const { name = '', code: errno, $metadata } = error as SdkError
+  const { name = '', code: errno, syscall, $metadata } = error as SdkError
   const status = $metadata?.httpStatusCode
-  const isNetworkError = typeof errno === 'string'
-  const fallback = status === 401 || status === 403 ? NOT_ALLOWED : isNetworkError ? UNREACHABLE : FAILED
+  const isSystemError = typeof errno === 'string'
+  const fallback =
+    status === 401 || status === 403 ? NOT_ALLOWED : isSystemError ? systemMeaning(errno, syscall) : FAILED
   const [code, text] = MEANINGS.get(name) ?? fallback
-  const label = /^\w{1,60}$/.exec(isNetworkError ? errno : name)?.[0] ?? 'unknown error'
+  const label = /^\w{1,60}$/.exec(isSystemError ? errno : name)?.[0] ?? 'unknown error'
   return new ObjectStoreError(code, `${text} (${label}${status === undefined ? '' : `, HTTP ${status}`})`)
+}
+
+function systemMeaning(errno: string, syscall: string | undefined): Meaning {
+  if (syscall === 'open') return UNREADABLE
+  return /CERT|UNABLE_TO_VERIFY/.test(errno) ? UNTRUSTED : UNREACHABLE
 }

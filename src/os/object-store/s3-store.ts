@@ -12,6 +12,7 @@ import { createHash } from 'node:crypto'
 import { addAbortSignal, type Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 
+import { deferred } from '../../base/async.ts'
 import { ObjectStoreError, type ObjectListRequest, type ObjectPage, type ObjectStoreLocation } from '../../ports.ts'
 import { asStoreError } from './s3-errors.ts'
 import { checkedKey, checkedSize, type GetRequest, type PutRequest, type StoreCalls } from './store-calls.ts'
@@ -40,13 +41,13 @@ export class S3Store implements StoreCalls {
       Body: bytes,
       ContentLength: checkedSize(bytes.length)
     }
-    await this.#withClient((client) => client.send(new PutObjectCommand(input), { abortSignal }))
+    await this.#withClient(abortSignal, (client) => client.send(new PutObjectCommand(input), { abortSignal }))
   }
 
   get({ key, range }: GetRequest, abortSignal: AbortSignal): Promise<Uint8Array> {
     const span = range && `${range.position}-${range.position + range.length - 1}`
     const input = { Bucket: this.#bucket, Key: this.#nameOf(key), Range: span && `bytes=${span}` }
-    return this.#withClient(async (client) => {
+    return this.#withClient(abortSignal, async (client) => {
       const response = await client.send(new GetObjectCommand(input), { abortSignal })
       const body = addAbortSignal(abortSignal, response.Body as Readable)
       try {
@@ -67,7 +68,7 @@ export class S3Store implements StoreCalls {
       Delimiter: isShallow ? '/' : undefined,
       ContinuationToken: token
     })
-    const page = await this.#withClient((client) => client.send(command, { abortSignal }))
+    const page = await this.#withClient(abortSignal, (client) => client.send(command, { abortSignal }))
     // An empty body would otherwise pass for an empty bucket.
     if (page.IsTruncated === undefined || (page.IsTruncated && !page.NextContinuationToken))
       throw new ObjectStoreError('corrupt', 'the listing is incomplete')
@@ -84,7 +85,7 @@ export class S3Store implements StoreCalls {
   delete(keys: readonly string[], abortSignal: AbortSignal): Promise<void> {
     const objects = keys.map((key) => ({ Key: this.#nameOf(key) }))
     const command = new DeleteObjectsCommand({ Bucket: this.#bucket, Delete: { Objects: objects, Quiet: true } })
-    return this.#withClient(async (client) => {
+    return this.#withClient(abortSignal, async (client) => {
       const { Errors: errors } = await client.send(command, { abortSignal })
       const failed = errors?.find(({ Code }) => Code !== 'NoSuchKey')
       if (failed !== undefined) throw asStoreError({ name: failed.Code })
@@ -95,15 +96,22 @@ export class S3Store implements StoreCalls {
     return this.#prefix + checkedKey(key)
   }
 
-  async #withClient<T>(use: (client: S3Client) => Promise<T>): Promise<T> {
+  async #withClient<T>(signal: AbortSignal, use: (client: S3Client) => Promise<T>): Promise<T> {
     const client = (this.#client ??= createClient(this.#location))
+    // The SDK ignores the signal while it waits for credentials, and all requests of a client share that wait.
+    const aborted = deferred<never>()
+    const abort = () => aborted.reject(signal.reason)
+    signal.addEventListener('abort', abort)
     try {
-      return await use(await client)
+      signal.throwIfAborted()
+      return await Promise.race([client.then(use), aborted.promise])
     } catch (cause) {
       const error = asStoreError(cause)
       // A client renews only credentials with a known expiry. A new one also finds a rotated credentials file.
-      if (error.code === 'denied' && this.#client === client) this.#client = undefined
+      if ((error.code === 'denied' || signal.aborted) && this.#client === client) this.#client = undefined
       throw error
+    } finally {
+      signal.removeEventListener('abort', abort)
     }
   }
 }

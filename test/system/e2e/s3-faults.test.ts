@@ -3,7 +3,9 @@
 import { expect } from 'chai'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
 import { createServer, type Server, type ServerResponse } from 'node:http'
+import { join } from 'node:path'
 
 import type { Bucket } from '../../../src/archive/bucket.ts'
 import { deferred } from '../../../src/base/async.ts'
@@ -11,6 +13,7 @@ import { openObjectStore } from '../../../src/os/object-store/threaded-store.ts'
 import { PortReservations } from '../../../src/os/port-reservations.ts'
 import { DUMMY_AWS_ENV } from '../../support/object-servers.ts'
 import { keysOf, storeFailure, useBuckets } from '../../support/real-bucket.ts'
+import { scratch } from '../../support/scratch.ts'
 
 type Reply = (response: ServerResponse) => unknown
 
@@ -31,6 +34,7 @@ const cutShort: Reply = (response) =>
 
 describe('the S3 store with a faulty server', () => {
   const open = useBuckets()
+  const newDir = scratch('s3')
   const ports = new PortReservations()
   /** The last reply repeats. */
   let replies: Reply[]
@@ -95,6 +99,25 @@ describe('the S3 store with a faulty server', () => {
     }
     replies = [reply(200, '<DeleteResult><Error><Key>p/k</Key><Code>AccessDenied</Code></Error></DeleteResult>')]
     expect(await storeFailure(bucket.delete(['k']))).to.match(/^denied/)
+  })
+
+  it('gives up on a hung credential provider, and asks it again', async () => {
+    Object.assign(process.env, {
+      AWS_ACCESS_KEY_ID: '',
+      AWS_CONFIG_FILE: join(newDir(), 'config'),
+      AWS_SHARED_CREDENTIALS_FILE: join(newDir(), 'absent')
+    })
+    const script = `fetch("${location.endpoint}").then((response) => response.text()).then(console.log)`
+    await writeFile(
+      process.env['AWS_CONFIG_FILE']!,
+      `[default]\ncredential_process='${process.execPath}' -e '${script}'`
+    )
+    const [store, aborter] = [openObjectStore(location), new AbortController()]
+    const credentials = JSON.stringify({ Version: 1, AccessKeyId: 'dummy', SecretAccessKey: 'dummy' })
+    replies = [() => aborter.abort(), reply(200, credentials), reply(200, 'whole')]
+    expect(await storeFailure(store.get('k', undefined, aborter.signal))).to.match(/^unavailable/)
+    expect(String(await store.get('k', undefined, new AbortController().signal))).to.equal('whole')
+    store.close()
   })
 
   it('closes the connection of a hung download when it is aborted', async () => {

@@ -9,7 +9,8 @@ import { bucketUrlFault } from '../../../../src/base/bucket-url.ts'
 import { parseValue } from '../../../../src/config/key.ts'
 import { REMOTE_KEYS } from '../../../../src/config/remote-keys.ts'
 import { DirectoryStore } from '../../../../src/os/object-store/directory-store.ts'
-import type { ObjectStore } from '../../../../src/ports.ts'
+import { asStoreError } from '../../../../src/os/object-store/s3-errors.ts'
+import { ObjectStoreError, type ObjectStore } from '../../../../src/ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { BUCKET_PORTS, storeFailure } from '../../../support/real-bucket.ts'
 import { scratch } from '../../../support/scratch.ts'
@@ -21,7 +22,7 @@ describe('a bucket', () => {
     const [time, signals] = [new FakeTime(), [] as AbortSignal[]]
     const store: Partial<ObjectStore> = {
       put: (_key, _parts, signal) => {
-        signals.push(signal)
+        if (signals.push(signal) === 2) throw new ObjectStoreError('unavailable', 'HTTP 503')
         return new Promise(noop)
       },
       delete: () => Promise.resolve()
@@ -35,6 +36,13 @@ describe('a bucket', () => {
     expect(signals.map(({ aborted }) => aborted)).to.deep.equal([true])
     await bucket.delete(['k'])
     expect(bucket.fault).to.include({ operation: 'put', code: 'timeout' })
+    expect(await time.result(storeFailure(bucket.put('k', [])))).to.match(/^timeout: .*=500; .*HTTP 503$/)
+  })
+
+  it('does not blame the endpoint for a certificate or a token file', () => {
+    expect(asStoreError({ code: 'DEPTH_ZERO_SELF_SIGNED_CERT' }).message).to.include('NODE_EXTRA_CA_CERTS')
+    expect(asStoreError({ code: 'ENOENT', syscall: 'open' }).message).to.include('credentials cannot be read (ENOENT)')
+    expect(asStoreError({ code: 'EACCES', syscall: 'connect' }).message).to.include('remote.storage.endpoint')
   })
 
   it('accepts only plain URLs, and does not repeat a password', () => {
