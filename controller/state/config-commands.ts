@@ -102,7 +102,7 @@ function alterTopic(
       set.map(({ key, value }) => [key, value])
     ) ??
     checkUnset(resource, checkTopicKey) ??
-    checkTierSettings(image, topic.name, after, topic.id) ??
+    checkTierSettings(image, topic.name, after, { topicId: topic.id, isForMirror }) ??
     (isForMirror ? undefined : checkMirroredSettings(topic, before, after)) ??
     (isCoordinators ? compactionFault(topic.name, after) : undefined)
   if (invalid !== undefined) return errFrom(invalid)

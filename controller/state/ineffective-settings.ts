@@ -100,12 +100,20 @@ function explainForTopic(image: MetadataImage, change: ConfigAlteration, names: 
   if (dependent.length === 0) return []
   const set = change.set.map(({ key, value }) => ({ key, value: normalizeSetting('topic', key, value) }))
   const config = topicConfig(layersOf(image, change, altered(storedEntries(image, change), { ...change, set })))
-  return dependent.flatMap((name) => {
+  const unmet = dependent.flatMap((name) => {
     const [other, needed] = PREREQUISITES.get(name)!
     const value = String(config[other])
     if (value.split(',').includes(needed)) return isInternalTopic(change.name) ? [] : explainPause(image, name, name)
     return `${name} has no effect while ${other} is ${valueText(value)}: it applies only with ${needed}`
   })
+  return [...unmet, ...explainStoppedUploads(config, names)]
+}
+
+function explainStoppedUploads(config: TopicConfig, names: readonly string[]): string[] {
+  if (!config['remote.storage.enable'] || !config['remote.log.copy.disable']) return []
+  return (['local.retention.bytes', 'local.retention.ms'] as const)
+    .filter((name) => config[name] >= 0 && (names.includes(name) || names.includes('remote.log.copy.disable')))
+    .map((name) => `${name} has no effect while remote.log.copy.disable is true`)
 }
 
 function explainPause(image: MetadataImage, name: string, topicSetting: string): string[] {

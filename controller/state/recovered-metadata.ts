@@ -3,8 +3,15 @@
 import { ANY_NAME, withDeletedNames } from '../../src/metadata/deleted-topic-names.ts'
 import { NEVER_EXPIRES_MS } from '../../src/metadata/deleted-topics.ts'
 import { JOB_TOPIC_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { DeletedTopic, MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
+import type {
+  ConfigEntries,
+  DeletedTopic,
+  MetadataImage,
+  PartitionImage,
+  TopicImage
+} from '../../src/metadata/image.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
+import { REMOTE_LEVEL } from '../../src/metadata/remote.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { rolledBackRemote } from './remote/archive-commands.ts'
 import { withPausedMirrors, withStoppedCopy } from './mirror/recovered-mirrors.ts'
@@ -24,10 +31,17 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     // A partition that had lost its last in-sync replica still needs an unclean election.
     leaderRecovering: old.isr.length > 0 || eligible !== undefined || awaitsLogEnds(old)
   })
+  // Tiering may have been turned on after this image, so an operator must confirm again that a tier is to be discarded.
+  const unconfirmed = (settings: ConfigEntries): ConfigEntries =>
+    image.featureLevel < REMOTE_LEVEL
+      ? settings
+      : new Map([...settings].filter(([key]) => key !== 'remote.log.delete.on.disable'))
+  const topicSettings = [...image.configs.topics].map(([id, settings]) => [id, unconfirmed(settings)] as const)
   // The topic may have been undeleted and used after this image, so only an operator may purge it.
   const recoveredDeletion = (deleted: DeletedTopic): DeletedTopic => ({
     ...deleted,
     topic: withStoppedCopy(recoveredTopic(deleted.topic)),
+    configs: unconfirmed(deleted.configs),
     expiresMs: NEVER_EXPIRES_MS,
     nextProducerId: epoch * PRODUCER_ID_BLOCK
   })
@@ -40,6 +54,7 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
   return withPausedMirrors({
     ...image,
     offset: epoch,
+    configs: { ...image.configs, topics: new Map(topicSettings.filter(([, { size }]) => size > 0)) },
     remote: rolledBackRemote(image, epoch),
     ...(image.restore && { restore: { ...image.restore, epochBase: 0 } }),
     nextProducerId: epoch * PRODUCER_ID_BLOCK,

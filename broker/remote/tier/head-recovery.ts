@@ -6,6 +6,8 @@ import { readSegmentIndex } from '../../../src/archive/segment-index.ts'
 import { Semaphore } from '../../../src/base/async.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { NO_TIER, recoveredSequence, tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
+import { ObjectStoreError } from '../../../src/ports.ts'
+import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
 import type { LeaderPreparation, PreparationRun } from '../../replica/leader-preparations.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { TierContext } from './tier-context.ts'
@@ -13,6 +15,13 @@ import type { TierContext } from './tier-context.ts'
 /** Followers may have stored a few more heads than the leader, and they ignore a head with a lower sequence. */
 const SEQUENCE_MARGIN = 1_000
 const CONCURRENT_RESTARTS = 16
+
+/** Lost settings look like disabled tiering, so only the explicit confirmation discards a tier. */
+export function isDiscarded(context: TierContext, { config }: Partition): boolean {
+  return (
+    !config['remote.storage.enable'] && config['remote.log.delete.on.disable'] && !context.config['log.cleanup.paused']
+  )
+}
 
 /** True if the partition may have had a later head than the one in the metadata. */
 export function needsRecovery(image: MetadataImage, partition: Partition): boolean {
@@ -30,7 +39,11 @@ function needsStoredHead({ log }: Partition, { discardedOffset, endOffset }: Tie
 /** Resolves with the latest head that the log continues, under a sequence that has never been used. */
 export async function recoverHead(context: TierContext, partition: Partition): Promise<TierHead> {
   const [image, { index, log, topicId }] = [context.image(), partition]
-  const published = await context.points.rolledBackHeads(image, topicId, index)
+  const published = await context.points.rolledBackHeads(image, topicId, index).catch((error: unknown) => {
+    // A leader that needs the old archive has read it before it began to serve. It may have been deleted since.
+    if (error instanceof ObjectStoreError && error.code === 'missing') return []
+    throw error
+  })
   const [committed, stored] = [tierHeadOf(image, topicId, index), log.tier.head ?? NO_TIER]
   const newest = newestOf([committed, stored, ...published.filter((head) => log.tier.contains(head))])
   const sequence = Math.max(recoveredSequence(image), newest.sequence + SEQUENCE_MARGIN)
@@ -50,7 +63,7 @@ export function tierPreparation(context: TierContext): LeaderPreparation {
     isNeeded: (partition) => partition.log.tier.needsRestart || predatesRollback(partition),
     prepare: async (run) => {
       const { index, log, topicId } = run.partition
-      if (predatesRollback(run.partition)) {
+      if (predatesRollback(run.partition) && !isDiscarded(context, run.partition)) {
         const heads = await context.points.rolledBackHeads(context.image(), topicId, index)
         await run.change(() => log.tier.setHead(newestOf(heads)))
       }
@@ -59,21 +72,28 @@ export function tierPreparation(context: TierContext): LeaderPreparation {
   }
 }
 
-async function restartAtHead({ archives, loadNode, logger }: TierContext, run: PreparationRun): Promise<void> {
+async function restartAtHead(context: TierContext, run: PreparationRun): Promise<void> {
   const { conflict, index: partition, log, topic } = run.partition
   if (run.signal.aborted || !log.tier.needsRestart) return
   const head = log.tier.head!
-  const last = await segmentAt(loadNode, head.root!, head.endOffset - 1)
-  const { epochs, producers } = await readSegmentIndex(archives, last!.ref)
+  // A discarded tier is not read, which is the way out if its objects are lost.
+  const isGivenUp = isDiscarded(context, run.partition)
+  const last = isGivenUp ? undefined : await segmentAt(context.loadNode, head.root!, head.endOffset - 1)
+  const { epochs, producers } = isGivenUp
+    ? { epochs: [], producers: encodeProducers([]) }
+    : await readSegmentIndex(context.archives, last!.ref)
   await run.change(() => {
     const offset = head.endOffset
-    logger.info('restarting the log at the end of its remote tier', {
+    context.logger.info('restarting the log at the end of its remote tier', {
       topic,
       partition,
       logEndOffset: log.logEndOffset,
       offset
     })
-    const quarantine = conflict && 'the log diverges from its remote tier'
-    return log.truncation.restart({ offset, logStartOffset: head.startOffset, epochs, head, producers, quarantine })
+    const logStartOffset = isGivenUp ? offset : head.startOffset
+    const quarantine = isGivenUp
+      ? 'the log lacks the end of its discarded remote tier'
+      : conflict && 'the log diverges from its remote tier'
+    return log.truncation.restart({ offset, logStartOffset, epochs, head, producers, quarantine })
   })
 }

@@ -11,7 +11,7 @@ import type { Partition } from '../../replica/partition.ts'
 import type { WritableArchive } from '../archives.ts'
 import { TaskFault } from '../task-fault.ts'
 import type { HeadCommits } from './head-commits.ts'
-import { needsRecovery, recoverHead } from './head-recovery.ts'
+import { isDiscarded, needsRecovery, recoverHead } from './head-recovery.ts'
 import { uploadSegment } from './segment-upload.ts'
 import type { TierContext } from './tier-context.ts'
 import { dueSegments, type DueSegment } from './upload-plan.ts'
@@ -94,14 +94,8 @@ export class LedTier {
     return this.#due.filter(({ endOffset }) => endOffset <= this.partition.log.lastStableOffset)
   }
 
-  /** Lost settings look like disabled tiering, so only the explicit confirmation discards a tier. */
   get #isDiscarded(): boolean {
-    const { config } = this.partition
-    return (
-      !config['remote.storage.enable'] &&
-      config['remote.log.delete.on.disable'] &&
-      !this.#deps.config['log.cleanup.paused']
-    )
+    return isDiscarded(this.#deps, this.partition)
   }
 
   get #hasWork(): boolean {
@@ -149,7 +143,8 @@ export class LedTier {
       this.#pending = undefined
       throwIf(rejection)
     } finally {
-      if (archives.writable === undefined) this.#pending = undefined
+      // An empty head is decided again, because tiering may have been turned back on.
+      if (archives.writable === undefined || this.#pending?.proposal.head.root === undefined) this.#pending = undefined
     }
   }
 

@@ -1,6 +1,7 @@
 // Reads the tier heads of restore points. All methods reject with ObjectStoreError.
 
 import { listPoints, readMetadata, readRound } from '../../../src/archive/backup/point.ts'
+import { readIdentity } from '../../../src/archive/identity.ts'
 import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { currentBackup } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
@@ -42,7 +43,11 @@ export class PointHeads {
   async #readRolledBack({ archives }: RemoteImage): Promise<PointImage[]> {
     const images: PointImage[] = []
     for (const { id, state } of archives.values()) {
-      const newest = state === 'rolled-back' ? (await listPoints(this.#archives.bucketOf(id), id)).at(-1) : undefined
+      if (state !== 'rolled-back') continue
+      const bucket = this.#archives.bucketOf(id)
+      // A missing mount would otherwise pass for an archive without points.
+      await readIdentity(bucket, id)
+      const newest = (await listPoints(bucket, id)).at(-1)
       if (newest !== undefined) images.push(await this.#read(newest.key))
     }
     return images

@@ -12,7 +12,7 @@ export function checkTierSettings(
   image: MetadataImage,
   name: string,
   after: ConfigEntries,
-  topicId = ''
+  { isForMirror, topicId = '' }: { readonly topicId?: string; readonly isForMirror?: true | undefined } = {}
 ): Fault | undefined {
   const before = image.configs.topics.get(topicId) ?? NO_CONFIGS
   const [wasEnabled, isEnabled] = [isTieringEnabled(before), isTieringEnabled(after)]
@@ -37,8 +37,9 @@ export function checkTierSettings(
         : 'retry once its remote tier has been deleted'
     )
   }
+  // The source of a mirror knows nothing of the local limits. The lower limit applies.
   const limits = (['retention.ms', 'retention.bytes'] as const).filter(
-    (key) => isEnabled && changes(key, `local.${key}`)
+    (key) => isEnabled && !isForMirror && changes(key, `local.${key}`)
   )
   return (
     (isTurnedOn ? checkAvailable(image, name) : undefined) ??

@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import { decodeBackup } from '../../../controller/quorum/quorum-restore.ts'
+import { fetch } from '../../../src/kafka/messages/record-messages.ts'
 import { currentArchive, tierHeadOf } from '../../../src/metadata/remote.ts'
 import { BUCKET_URL, bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
 import { drain, numbered } from './scenario-records.ts'
@@ -14,6 +15,8 @@ const PARTITION = { topic, partition: 0 }
 const CLUSTER = { scope: 'broker', name: '' } as const
 const [VALUES, MORE] = [numbered('v', 30), numbered('w', 30)]
 const CONFIGS = { 'remote.storage.enable': 'true', 'internal.segment.bytes': '400', 'local.retention.bytes': '0' }
+const ENABLE = { 'remote.storage.enable': 'true' }
+const DISABLE = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' }
 const BROKER_CONFIG = { 'remote.upload.interval.ms': '1000', 'remote.backup.retention.ms': '0' }
 
 async function withTopic(base: BucketScenario) {
@@ -97,7 +100,7 @@ describe('uploads of a tiered topic', () => {
   )
 
   it(
-    'are not repeated, and delete nothing, while the controller is down',
+    'are not repeated, and delete nothing, while the controller is down (KAFKA-19858)',
     scenario(async ({ cluster, logOf, objects, offload, read, send, store, world }) => {
       await offload(VALUES)
       const [heal, log] = [store.inject({ kind: 'denied' }), logOf()]
@@ -145,7 +148,7 @@ describe('uploads of a tiered topic', () => {
   )
 
   it(
-    'of a deposed leader are swept',
+    'of a deposed leader are swept (KAFKA-16511)',
     scenario(async ({ cluster, objects, offload, read, send, store, until, untilSwept, weir }) => {
       await offload(VALUES)
       const before = objects('.part').length
@@ -235,10 +238,10 @@ describe('retention of a tiered topic', () => {
     'empties the tier when tiering is turned off, and can start again',
     scenario(async ({ objects, offload, read, send, set, until }) => {
       await offload(VALUES)
-      await set({ 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' })
+      await set(DISABLE)
       await send(MORE)
       await until(() => objects().length === 0)
-      await set({ 'remote.storage.enable': 'true' })
+      await set(ENABLE)
       await offload()
       expect(await read()).to.deep.equal(MORE)
     })
@@ -247,6 +250,27 @@ describe('retention of a tiered topic', () => {
 
 describe('a remote tier', () => {
   const UNCHECKED = { isChecked: false }
+
+  it(
+    'shares a fetch with other cold partitions (KAFKA-14915)',
+    scenario(async ({ cluster, kafka, offload, until, weir }) => {
+      const { topicId } = await weir.admin.createTopic({ name: 'other', assignment: [[1, 2]], configs: CONFIGS })
+      await weir.producer().send({ topic: 'other', value: 'cold' })
+      await offload(VALUES)
+      await until(() => cluster.node('b1').broker!.replicas.partition(topicId, 0)!.log.tier.isOnlyRemote)
+      const client = await kafka(cluster.node('b1'))
+      const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 9_999 }]
+      const request = {
+        maxWaitMs: 500,
+        minBytes: 1,
+        topics: [topic, 'other'].map((name) => ({ topic: name, partitions }))
+      }
+      await until(async () => {
+        const { responses } = await client.send(fetch, request, 5_000, 12)
+        return responses.filter((one) => one.partitions[0]!.records!.length > 0).length === 2
+      }, 2_000)
+    })
+  )
 
   it(
     'survives an unclean election',
@@ -265,6 +289,101 @@ describe('a remote tier', () => {
     }, UNCHECKED)
   )
 
+  it(
+    'is kept if tiering is turned on again before the tier could be emptied',
+    scenario(async ({ offload, read, set, store, untilNotice, world }) => {
+      await offload(VALUES)
+      const heal = store.inject({ kind: 'denied' })
+      await set(DISABLE)
+      await untilNotice('failed to update a remote tier')
+      await set(ENABLE)
+      await world.sleep(1_000)
+      heal()
+      await offload(MORE)
+      expect(await read()).to.deep.equal([...VALUES, ...MORE])
+    })
+  )
+
+  it(
+    'can be given up if a stale leader cannot read it',
+    scenario(async ({ cluster, head, logOf, objects, offload, read, send, set, store, until, untilNotice }) => {
+      const [first, second] = [cluster.node('b1'), cluster.node('b2')]
+      await set({ 'unclean.leader.election.enable': 'true' })
+      await send(['first'])
+      second.kill()
+      await offload(VALUES)
+      first.kill()
+      for (const url of objects()) store.objects.delete(url)
+      second.start()
+      await untilNotice('a partition is unavailable until')
+      await set(DISABLE)
+      await until(() => head().root === undefined)
+      await set(ENABLE)
+      await offload(MORE)
+      expect(await read()).to.deep.equal(MORE)
+      first.start()
+      await until(() => first.isServing && logOf(first).logEndOffset === 61)
+    }, UNCHECKED)
+  )
+
+  it(
+    'is rebuilt from the local records after the loss of the bucket',
+    scenario(async ({ head, offload, read, send, set, store, until, weir }) => {
+      await set({ 'local.retention.bytes': '-2' })
+      await send(VALUES)
+      await until(() => head().root !== undefined)
+      store.objects.clear()
+      await set(DISABLE)
+      await weir.admin.alterConfigs(CLUSTER, { set: { 'remote.storage.generation': '1' } })
+      await until(() => head().root === undefined)
+      await set(CONFIGS)
+      await offload()
+      expect(await read()).to.deep.equal(VALUES)
+    }, UNCHECKED)
+  )
+
+  it(
+    'is not discarded by rolled-back settings',
+    scenario(
+      async ({ cluster, offload, read, send, set, weir, world }) => {
+        await set(DISABLE)
+        const backup = decodeBackup((await weir.admin.backupQuorum()).data, 'the backup')
+        await set(ENABLE)
+        await offload(VALUES)
+        await replaceQuorum(cluster, backup)
+        await send(['last'])
+        await weir.admin.alterConfigs(CLUSTER, { unset: ['log.cleanup.paused'] })
+        await world.sleep(10_000)
+        expect(await read()).to.deep.equal([...VALUES, 'last'])
+      },
+      { ...UNCHECKED, hasChangingQuorum: true }
+    )
+  )
+
+  it(
+    'is recovered from a bucket that is mounted after the metadata restore',
+    scenario(
+      async ({ cluster, head, offload, read, store, until, untilSwept, weir, world }) => {
+        await offload(['trimmed'])
+        await weir.admin.trimPartition(PARTITION, 1)
+        await until(() => head().root === undefined)
+        const backup = decodeBackup((await weir.admin.backupQuorum()).data, 'the backup')
+        await offload(VALUES)
+        await offload(MORE)
+        await untilSwept()
+        for (const name of ['b1', 'b2']) cluster.node(name).loseDisks()
+        const unmounted = [...store.objects]
+        store.objects.clear()
+        await replaceQuorum(cluster, backup)
+        await world.sleep(20_000)
+        for (const [url, bytes] of unmounted) store.objects.set(url, bytes)
+        await offload(['last'])
+        expect(await read()).to.deep.equal([...VALUES, ...MORE, 'last'])
+      },
+      { ...UNCHECKED, hasChangingQuorum: true }
+    )
+  )
+
   for (const source of ['the replicas', 'the bucket']) {
     it(
       `is recovered from ${source} after a metadata restore`,
@@ -278,7 +397,7 @@ describe('a remote tier', () => {
           if (source === 'the bucket') for (const name of ['b1', 'b2']) cluster.node(name).loseDisks()
           await replaceQuorum(cluster, backup)
           if (source === 'the replicas')
-            for (const url of store.urls(prefix)) if (!url.includes('/tier/')) store.objects.delete(url)
+            for (const url of store.urls(prefix)) if (!/\/tier\/|identity$/.test(url)) store.objects.delete(url)
           const before = store.urls(`${prefix}tier/`)
           await offload(['last'])
           expect(await read()).to.deep.equal([...VALUES, ...MORE, 'last'])

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { explainIneffective } from '../../../../controller/state/ineffective-settings.ts'
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
 import { MetadataDelta } from '../../../../src/metadata/delta.ts'
 import {
@@ -34,10 +35,10 @@ class TierCluster extends StateCluster {
     return currentArchive(this.image)?.id
   }
 
-  set(values: Record<string, string>): string {
+  set(values: Record<string, string>, more: { isForMirror?: true } = {}): string {
     const set = Object.entries(values).map(([key, value]) => ({ key, value }))
     const resources = [{ scope: 'topic', name: 't', set, unset: [] }] as const
-    return this.run({ kind: 'alterConfigs', resources, validateOnly: false })[0]!.fault?.message ?? ''
+    return this.run({ kind: 'alterConfigs', resources, validateOnly: false, ...more })[0]!.fault?.message ?? ''
   }
 
   commit(more: Partial<HeadProposal> = {}, brokerId = 1, archiveId = 'a'): string {
@@ -109,6 +110,16 @@ describe('the settings of a tiered topic', () => {
     expect(cluster.set({ 'local.retention.ms': '-1' })).to.include('exceeds retention.ms')
     expect(cluster.set({ 'local.retention.bytes': '10' })).to.equal('')
     expect(cluster.set({ 'retention.bytes': '9' })).to.equal('local.retention.bytes=10 exceeds retention.bytes=9')
+    expect(cluster.set({ 'retention.bytes': '9' }, { isForMirror: true })).to.equal('')
+  })
+
+  it('warn that stopping the uploads suspends the local limits', () => {
+    const cluster = new TierCluster().tiered()
+    const set = [{ key: 'remote.log.copy.disable', value: 'true' }]
+    const warnings = () => explainIneffective(cluster.image, { scope: 'topic', name: 't', set, unset: [] }, () => true)
+    expect(warnings()).to.deep.equal([])
+    cluster.set({ 'local.retention.ms': '1' })
+    expect(warnings()).to.deep.equal(['local.retention.ms has no effect while remote.log.copy.disable is true'])
   })
 
   it('allow compaction only after the tier was given up and emptied', () => {
