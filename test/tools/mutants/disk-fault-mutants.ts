@@ -58,8 +58,8 @@ export const DISK_FAULT_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/log/retention.ts',
-        find: 'nowMs - segment.newestMs > retentionMs',
-        replace: 'nowMs - (segment.firstTimestamp ?? segment.newestMs) > retentionMs'
+        find: 'isExpired(input, segment.newestMs,',
+        replace: 'isExpired(input, segment.firstTimestamp ?? segment.newestMs,'
       }
     ]
   },
