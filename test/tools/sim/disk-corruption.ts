@@ -156,11 +156,13 @@ export function findUnrepaired(node: SimNode): string | undefined {
 export function findUnhealed(node: SimNode, image: MetadataImage): string | undefined {
   if (!node.isServing) return `${node.name} is not serving`
   for (const { id, name: topic, partitions } of image.topics.values()) {
-    for (const [index, { isr, leaderEpoch, replicas }] of partitions.entries()) {
+    for (const [index, { isr, leader, leaderEpoch, replicas }] of partitions.entries()) {
       if (!replicas.includes(node.id) || !isDamaged(node, { topic, index })) continue
       const replica = node.broker!.replicas.partition(id, index)
       const isInSync = isr.includes(node.id) && replica?.leaderEpoch === leaderEpoch && !replica.log.offline
-      const problem = isInSync ? findGap(node, replica) : 'is not in sync'
+      // An elected replica may still have to restart its log at the end of the tier.
+      const isPrepared = leader !== node.id || replica?.role === 'leader'
+      const problem = isInSync && isPrepared ? findGap(node, replica) : 'is not in sync'
       if (problem !== undefined) return `${node.name} ${topic}-${index} ${problem}`
     }
   }

@@ -26,6 +26,7 @@ const ERASING = 'low disk space, erasing the files of a deleted topic'
 
 /** The messages with which a broker reports a failed file operation that it survives. */
 const STORAGE_ERRORS: ReadonlySet<string> = new Set([
+  ERASING,
   'partition log is offline',
   'partition is offline after a disk error',
   'unexpected error during log compaction',

@@ -13,7 +13,7 @@ import type { Swarm } from '../swarm.ts'
 import { BucketContents, keyOf } from './bucket-contents.ts'
 import { runDeadBranch } from './dead-branch.ts'
 import { PointObserver, type CheckedPoint } from './point-observer.ts'
-import { RESTORED_PREFIX, RestoreRun } from './restore-run.ts'
+import { RESTORED_PREFIX, RestoreRun, type Disaster } from './restore-run.ts'
 import { runStoreFault, STORE_DELAY_MS_MAX } from './store-faults.ts'
 import { TierObserver } from './tier-observer.ts'
 
@@ -26,7 +26,7 @@ export class BucketRun {
   readonly #random: Random
   readonly #tiers: TierObserver
   readonly #points: PointObserver
-  #snapshot: { readonly objects: ReadonlyMap<string, Uint8Array>; readonly point: CheckedPoint } | undefined
+  #snapshot: Disaster | undefined
 
   constructor(swarm: Swarm) {
     const { cluster, plan, world } = swarm
@@ -73,10 +73,7 @@ export class BucketRun {
     if (!swarm.has('bucket restore') || !script.take('disaster 0')) return
     for (const node of swarm.cluster.nodes) swarm.cluster.retire(node)
     await swarm.world.sleep(STORE_DELAY_MS_MAX)
-    const { objects, point } = this.#snapshot!
-    this.#store.objects.clear()
-    for (const [url, bytes] of objects) this.#store.objects.set(url, bytes)
-    await new RestoreRun(swarm, point, script.randomFor('disaster')).run()
+    await new RestoreRun(swarm, this.#snapshot!, script.randomFor('disaster')).run()
   }
 
   get #published(): readonly CheckedPoint[] {
@@ -85,11 +82,11 @@ export class BucketRun {
 
   #takeSnapshot(): void {
     const points = this.#published
-    if (points.length === 0) return
-    this.#snapshot ??= {
-      objects: new Map(this.#store.objects),
-      point: pick(this.#random, [points.at(-1)!, pick(this.#random, points)])
-    }
+    if (points.length === 0 || this.#snapshot !== undefined) return
+    const point = pick(this.#random, [points.at(-1)!, pick(this.#random, points)])
+    const image = this.#swarm.cluster.image!
+    const { nextProducerId } = currentArchive(image)?.id === point.archiveId ? image : point.image
+    this.#snapshot = { objects: new Map(this.#store.objects), point, nextProducerId }
   }
 
   #checkChange({ host, operation, url }: StoreRequest): void {

@@ -25,16 +25,25 @@ const WITHIN_MS = 60_000
 const CLEANUP_MS = 4_000
 const GROUPS = ['classic', 'consumer', 'sdk', 'copy']
 
+/** The state of the old cluster at the moment of its loss. */
+export interface Disaster {
+  readonly objects: ReadonlyMap<string, Uint8Array>
+  readonly point: CheckedPoint
+  /** The end of the producer ids that were allocated while the archive of `point` was in use. */
+  readonly nextProducerId: number
+}
+
 export class RestoreRun {
   readonly #source: Swarm
   readonly #target: Swarm
   readonly #point: CheckedPoint
+  readonly #nextProducerId: number
   readonly #random: Random
   /** The topics to restore, or undefined for all. */
   readonly #selected: readonly string[] | undefined
   readonly #cuts: LogCuts
 
-  constructor(source: Swarm, point: CheckedPoint, random: Random) {
+  constructor(source: Swarm, { nextProducerId, objects, point }: Disaster, random: Random) {
     const { plan, world } = source
     const cluster = new SimCluster(world, {
       beside: { network: source.cluster.network, prefix: RESTORED_PREFIX },
@@ -47,6 +56,10 @@ export class RestoreRun {
       controllerConfig: { ...plan.controllerConfig, 'initial.feature.level': '0' }
     })
     for (const { disk } of cluster.brokers) disk.openFilesMax = Infinity
+    const store = cluster.network.objectStore
+    store.objects.clear()
+    for (const [url, bytes] of objects) store.objects.set(url, bytes)
+    this.#nextProducerId = nextProducerId
     this.#source = source
     this.#target = new Swarm(cluster, plan)
     this.#point = point
@@ -160,8 +173,7 @@ export class RestoreRun {
 
   async #checkWrites(weir: Weir): Promise<void> {
     const { cluster, world } = this.#target
-    if (cluster.image!.nextProducerId < this.#source.cluster.image!.nextProducerId)
-      this.#fail('producer ids are reused')
+    if (cluster.image!.nextProducerId < this.#nextProducerId) this.#fail('producer ids are reused')
     // An extreme setting may reject every batch.
     const unset = Object.keys(TOPIC_KEYS).filter((key) => !(key in TIER_KEYS) && !/^(retention|cleanup)/.test(key))
     for (const { identity } of this.#source.has('extreme settings') ? this.#cuts.keys() : []) {
