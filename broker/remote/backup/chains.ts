@@ -1,7 +1,7 @@
 // Pure rules for a partition's chain of extents: what stays valid, and what is rewritten to keep the chain small.
 
 import { batchBytesOf, type Extent } from '../../../src/archive/backup/extent.ts'
-import { chainEnd, type Chain } from '../../../src/archive/backup/partition-index.ts'
+import { chainEnd, type Chain, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
 
 /** Smaller extents are merged, because a restore needs one request for each. */
 const SMALL_BYTES = 256 * 1024
@@ -22,15 +22,22 @@ export function canExtend(chain: Chain, { compaction }: ChainSource): boolean {
   return compaction.purgedOffset <= Math.max(chainEnd(chain), chain.appliedOffset)
 }
 
+/** Two logs that have the same leader epoch at an offset are equal up to there, except for their compaction. */
+function contains(source: ChainSource, { endOffset, lastEpoch }: Pick<Extent, 'endOffset' | 'lastEpoch'>): boolean {
+  return endOffset <= source.endOffset && source.epochs.epochAt(endOffset - 1) === lastEpoch
+}
+
+/** True if records that an unclean election has dropped may have replaced earlier ones, in any part of the chains. */
+export function mayLackKeys(previous: PartitionBackup | undefined, source: ChainSource): boolean {
+  return previous !== undefined && previous.purgedOffset >= 0 && !contains(source, previous)
+}
+
 /** Returns the longest part of `previous` that can be continued from the log. */
 export function validPart(previous: Chain | undefined, source: ChainSource): Chain {
-  const { baseOffset, compaction, endOffset, epochs } = source
+  const { baseOffset, compaction } = source
   const empty = { baseOffset, appliedOffset: compaction.appliedOffset, extents: [] }
   if (previous === undefined || previous.baseOffset > baseOffset) return empty
-  // Two logs that have the same leader epoch at an offset are equal up to there.
-  const last = previous.extents.findLastIndex(
-    (one) => one.endOffset <= endOffset && epochs.epochAt(one.endOffset - 1) === one.lastEpoch
-  )
+  const last = previous.extents.findLastIndex((one) => contains(source, one))
   const extents = previous.extents.filter((one, index) => index <= last && one.endOffset > baseOffset)
   const chain = { baseOffset, appliedOffset: Math.min(previous.appliedOffset, compaction.appliedOffset), extents }
   return extents.length > 0 && canExtend(chain, source) ? chain : empty

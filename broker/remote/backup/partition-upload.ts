@@ -2,7 +2,15 @@
 
 import { chainEnd, type Chain, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
-import { canExtend, needsRewrite, nextPage, validPart, withoutSmallTail, type ChainSource } from './chains.ts'
+import {
+  canExtend,
+  mayLackKeys,
+  needsRewrite,
+  nextPage,
+  validPart,
+  withoutSmallTail,
+  type ChainSource
+} from './chains.ts'
 import type { PartitionCut } from './local-cut.ts'
 import type { PackWriter } from './pack-writer.ts'
 
@@ -40,7 +48,7 @@ export class PartitionUpload {
     const { compaction, epochs, sizeBytes } = partition.log
     const baseOffset = plan.isExcluded ? endOffset : Math.max(cut.logStartOffset, plan.tierEnd)
     const source = { baseOffset, endOffset, compaction, epochs }
-    const chain = validPart(plan.previous, source)
+    const chain = validPart(mayLackKeys(plan.previous, source) ? undefined : plan.previous, source)
     const merged = withoutSmallTail(chain, chainEnd(chain) < endOffset ? plan.smallMax : Infinity, plan.sparsePacks)
     this.cut = cut
     this.#plan = plan

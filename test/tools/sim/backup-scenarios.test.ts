@@ -8,6 +8,7 @@ import { partitionKey, readBatches } from '../../../src/archive/backup/partition
 import { readPoint, type RestorePoint } from '../../../src/archive/backup/point.ts'
 import type { ObjectSource } from '../../../src/archive/object-ref.ts'
 import { deferred } from '../../../src/base/async.ts'
+import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { isControl } from '../../../src/records/batch.ts'
 import { batchesIn, markerAt, recordsOf } from '../../../src/records/record.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
@@ -132,6 +133,43 @@ describe('a restore point', function () {
       }
     ))
 
+  it('has no group state from after the ends of the topics', () =>
+    restoreScenario(
+      { brokerConfig: { 'offsets.topic.num.partitions': '1', 'offsets.topic.replication.factor': '1' } },
+      async (scenario) => {
+        const { backUp, cluster, store, weir, world } = scenario
+        await weir.admin.createTopic({ name: 't', partitions: 3, replicationFactor: 1 })
+        const consumer = weir.consumer({ group: 'g', topics: ['t'], from: 'start', autoCommit: false })
+        await consumer.poll(5_000)
+        const groups = cluster.leaderOf(OFFSETS_TOPIC)
+        const partition = [0, 1, 2].find((one) => cluster.leaderOf('t', one) === groups)!
+        const producer = weir.producer()
+        const process = async (value: string) => {
+          await producer.send({ topic: 't', partition, value })
+          await consumer.poll(20_000)
+          await consumer.commit()
+        }
+        await process('before')
+        await backUp()
+        const [count, groupsEnd] = [markers(store).length, logOf(scenario, OFFSETS_TOPIC).highWatermark]
+        // A slow broker separates the two steps of the cut.
+        const cutStarted = deferred<void>()
+        cluster.network.onMessage = (_host, _path, message) => {
+          if (!['groups', 'topics'].includes((message as { step: string }).step)) return
+          cluster.network.onMessage = undefined
+          cluster.brokers.findLast((one) => one !== groups)!.pause(600)
+          cutStarted.resolve()
+        }
+        await cutStarted.promise
+        await world.sleep(100)
+        await process('between')
+        await backUp()
+        const point = await readPoint(sourceOf(store), markers(store)[count]!)
+        expect(await stored(store, 't', partition, point)).to.deep.equal(['before', 'between'])
+        expect(entryOf(point, OFFSETS_TOPIC).endOffset).to.equal(groupsEnd)
+      }
+    ))
+
   it('keeps what compaction and a trim remove between the cut and the upload', () =>
     restoreScenario({ brokers: 1, brokerConfig: PATIENT }, async (scenario) => {
       const { backUp, store, until, weir } = scenario
@@ -218,6 +256,35 @@ describe('a restore point', function () {
       heal()
       await backUp()
       expect(await stored(store, 't')).to.deep.equal(['shared', 'new', 'newer'])
+    }))
+
+  it('regains a key that only a record of the dead branch had replaced', () =>
+    restoreScenario({ brokerConfig: PATIENT }, async (scenario) => {
+      const { backUp, cluster, store, until, weir } = scenario
+      const configs = {
+        ...COMPACTED,
+        'segment.bytes': '1000000',
+        'min.insync.replicas': '1',
+        'unclean.leader.election.enable': 'true'
+      }
+      await weir.admin.createTopic({ name: 't', partitions: 1, replicationFactor: 2, configs })
+      const heal = store.inject({ kind: 'denied' })
+      const producer = weir.producer({ compression: 'none' })
+      const send = (key: string, value: string) => producer.send({ topic: 't', key, value: value.padEnd(900_000) })
+      // The first pack ends before the branches part.
+      for (const key of numbered('k', 11)) await send(key, key)
+      const leader = cluster.leaderOf('t')
+      const { replicas } = cluster.image!.topics.get(cluster.image!.topicIdByName.get('t')!)!.partitions[0]!
+      const follower = cluster.brokers.find((one) => one !== leader && replicas.includes(one.id))!
+      follower.kill()
+      for (const key of numbered('k', 2)) await send(key, 'dead')
+      await until(() => logOf(scenario, 't').compaction.cleanedOffset >= 12)
+      heal()
+      await backUp()
+      leader.kill()
+      follower.start()
+      await until(async () => entryOf(await newest(store), 't').endOffset === 11)
+      expect(await stored(store, 't')).to.deep.equal(numbered('k', 11))
     }))
 
   it('begins at the tier head, and leaves out excluded topics even if they are offline', () =>
