@@ -18,6 +18,7 @@ if (!/^v\d+$/.test(version)) {
 const TOPICS = {
   plain: {},
   paged: {},
+  jobs: {},
   tiered: TIERED,
   kept: { 'cleanup.policy': 'compact', 'segment.bytes': '1024', 'min.cleanable.dirty.ratio': '0' },
   excluded: { 'remote.backup.enable': 'false' }
@@ -50,6 +51,12 @@ await restoreScenario(
       await producer.send({ topic: 'paged', value: value.padEnd(270_000) })
       await backUp()
     }
+    await produce(weir, 'jobs', ['done', 'dead'])
+    const worker = weir.worker({ topics: ['jobs'], group: 'q' }, (job) => {
+      if (job.text() === 'dead') job.reject('no')
+    })
+    await until(async () => (await weir.admin.listJobs('q', { state: 'dead' }).catch(noop))?.jobs.length === 1)
+    await worker.close()
     await until(() => localStart(scenario, 'tiered') > 20)
     content = await describeContent(weir)
     await world.sleep(10_000)
