@@ -91,11 +91,13 @@ function checkEmpty(image: MetadataImage, { archives }: BeginRestore): Fault | u
     return fault('INVALID_REQUEST', 'a cluster cannot be restored from its own backup', hint)
   }
   const topics = [...image.topicIdByName.keys()].filter((name) => !isInternalTopic(name)).length
-  if (topics + image.mirrors.size === 0) return undefined
+  // A deleted topic would lose its group offsets and dead jobs with the internal topics.
+  const deleted = image.deletedTopics.size
+  if (topics + deleted + image.mirrors.size === 0) return undefined
   return fault(
     'INVALID_REQUEST',
-    `a restore needs an empty cluster (topics: ${topics}, mirrors: ${image.mirrors.size})`,
-    `delete them, or ${hint}`
+    `a restore needs an empty cluster (topics: ${topics}, deleted topics: ${deleted}, mirrors: ${image.mirrors.size})`,
+    `delete them (topics with --purge), or ${hint}`
   )
 }
 

@@ -69,7 +69,8 @@ interface CreationBatch {
   readonly capacity: ReplicaCapacity
   readonly active: CanLead
   readonly takenNames: Set<string>
-  readonly collisions: TopicCollisions
+  /** Undefined in a restore, because early releases allowed names that collide. */
+  readonly collisions: TopicCollisions | undefined
   readonly clusterMax: number
   clusterPartitions: number
   commandPartitions: number
@@ -77,7 +78,10 @@ interface CreationBatch {
 
 export type PlacementLimits = Pick<CreateTopics, 'seed' | 'partitionsMax' | 'limits'>
 
-function startBatch(image: MetadataImage, command: PlacementLimits): CreationBatch {
+function startBatch(
+  image: MetadataImage,
+  command: PlacementLimits & Pick<CreateTopics, 'isForRestore'>
+): CreationBatch {
   const { seed, partitionsMax: clusterMax, limits = NO_LIMITS } = command
   let clusterPartitions = 0
   for (const topic of image.topics.values()) clusterPartitions += topic.partitions.length
@@ -90,7 +94,7 @@ function startBatch(image: MetadataImage, command: PlacementLimits): CreationBat
     clusterMax,
     clusterPartitions,
     commandPartitions: 0,
-    collisions: new TopicCollisions(image.topicIdByName.keys())
+    collisions: command.isForRestore ? undefined : new TopicCollisions(image.topicIdByName.keys())
   }
 }
 
@@ -141,7 +145,7 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
   const full = batch.capacity.reserve(assignment)
   if (full !== undefined) return errFrom(full)
   batch.takenNames.add(topic.name)
-  if (replaced === undefined) batch.collisions.add(topic.name)
+  if (replaced === undefined) batch.collisions?.add(topic.name)
   const start = { topicId: topic.topicId, leaderEpoch: firstLeaderEpoch(batch.image, topic.name, replaced) }
   return ok({
     assignment,
@@ -220,7 +224,7 @@ function checkName(
   const exists = image.topicIdByName.has(name) && replaced === undefined
   if (exists) return fault('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`)
   if (takenNames.has(name)) return fault('INVALID_REQUEST', `topic ${name} appears more than once in the request`)
-  return collisions.check(name)
+  return collisions?.check(name)
 }
 
 function assign(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['defaults']): Result<ReplicaAssignment> {

@@ -4,6 +4,7 @@ import { withTimeout } from '../../../src/base/async.ts'
 import { weirError, WeirError } from '../../../src/base/error-code.ts'
 import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { currentArchive, REMOTE_LEVEL } from '../../../src/metadata/remote.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
@@ -16,6 +17,7 @@ import { PointImages } from './point-images.ts'
 import { backupCoordinatorOf, isExcluded } from './selection.ts'
 
 const READ_MS = 1_000
+const NOT_COPIED = 'only what its mirror had not copied, which can be part of a transaction'
 
 export class BackupStatus {
   readonly #deps: BackupDependencies
@@ -87,6 +89,7 @@ export class BackupStatus {
 function leftOut(current: MetadataImage, point: MetadataImage): BackupProblem[] {
   return [...current.topics.values()].flatMap((topic) => {
     if (isExcluded(point, topic)) return { code: 'excluded', topic: topic.name, message: 'remote.backup.enable=false' }
+    if (isMirrored(point.topics.get(topic.id))) return { code: 'mirrored', topic: topic.name, message: NOT_COPIED }
     if (point.topics.has(topic.id) || topic.name === TRANSACTIONS_TOPIC) return []
     return { code: 'new', topic: topic.name, message: 'created after the newest restore point' }
   })

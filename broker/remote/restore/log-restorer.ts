@@ -1,11 +1,13 @@
 // Fills the log of an elected leader from the restore point, before it serves clients or followers. The batches keep
 // their offsets and leader epochs, so any replica's log is a prefix of the same records, and the next leader continues it.
 
-import { partitionKey, readBatches, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
+import { partitionKey, readBatches } from '../../../src/archive/backup/partition-index.ts'
 import type { RestorePoint } from '../../../src/archive/backup/point.ts'
 import { noop, Semaphore, yieldToEventLoop } from '../../../src/base/async.ts'
 import { throwIf, valueOf, weirError } from '../../../src/base/error-code.ts'
+import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { ObjectStoreError } from '../../../src/ports.ts'
 import { buildBatch, type NewRecord } from '../../../src/records/builder.ts'
 import { PADDING_OFFSETS_MAX, paddingBatch } from '../../../src/records/padding.ts'
 import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
@@ -41,7 +43,8 @@ export class LogRestorer {
       if (!(await run.change(() => log.truncation.restart(point)))) return
     }
     const downloads = topic === OFFSETS_TOPIC ? this.#groupDownloads : this.#downloads
-    if (log.logEndOffset < endOffset) await downloads.run(() => this.#download(run))
+    if (log.logEndOffset < endOffset)
+      await downloads.run(() => this.#download(run)).catch((error: unknown) => this.#giveUp(run, endOffset, error))
     if (topic === OFFSETS_TOPIC) await downloads.run(() => this.#repairGroups(run, endOffset))
     await run.change(async () => {
       // The log start may have moved after the head was committed.
@@ -60,7 +63,21 @@ export class LogRestorer {
     for await (const bytes of readBatches(this.#deps.archives, backup, log.logEndOffset)) {
       if (!(await append(run, bytes))) return
     }
-    await padToEnd(run, backup)
+    await padToEnd(run, backup.endOffset, Math.max(backup.lastEpoch, 0))
+  }
+
+  /**
+   * Skips the rest of a damaged backup if the operator has excluded the topic, and otherwise rethrows `error`. An
+   * internal topic cannot be deleted, so one lost object would keep the restore from ever finishing.
+   */
+  async #giveUp(run: PreparationRun, endOffset: number, error: unknown): Promise<void> {
+    const { config, index: partition, leaderEpoch, log, topic, topicId } = run.partition
+    const isDamaged = error instanceof ObjectStoreError && (error.code === 'missing' || error.code === 'corrupt')
+    if (!isDamaged || config['remote.backup.enable'] || isMirrored(this.#deps.image().topics.get(topicId))) throw error
+    const fields = { topic, partition, fromOffset: log.logEndOffset, beforeOffset: endOffset, reason: error.message }
+    this.#deps.logger.warn('skipping the rest of a damaged backup', fields)
+    // With the new epoch, a replica that has the real batches notices that its log differs.
+    await padToEnd(run, endOffset, leaderEpoch)
   }
 
   async #repairGroups(run: PreparationRun, restoredEnd: number): Promise<void> {
@@ -108,10 +125,10 @@ function append(run: PreparationRun, bytes: Uint8Array): Promise<boolean> {
 }
 
 /** Compaction or a mirror may have left a gap at the end. Its offsets must not be used again. */
-async function padToEnd(run: PreparationRun, { endOffset, lastEpoch }: PartitionBackup): Promise<void> {
+async function padToEnd(run: PreparationRun, endOffset: number, epoch: number): Promise<void> {
   const { log } = run.partition
   for (let from = log.logEndOffset; from < endOffset; from = log.logEndOffset) {
-    const batch = paddingBatch(from, Math.min(endOffset, from + PADDING_OFFSETS_MAX), Math.max(lastEpoch, 0))
+    const batch = paddingBatch(from, Math.min(endOffset, from + PADDING_OFFSETS_MAX), epoch)
     if (!(await append(run, batch))) return
   }
 }

@@ -5,6 +5,7 @@ import type { RestorePoint } from '../../../src/archive/backup/point.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { timeText } from '../../../src/base/time-text.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { currentArchive } from '../../../src/metadata/remote.ts'
 import type { BackupProblem, RestoreClusterResponse } from '../../../src/rpc/messages.ts'
 import { selectMirrors } from './metadata-steps.ts'
@@ -74,6 +75,12 @@ function* topicWarnings(
     if (backups.some((backup) => backup?.isExcluded !== false)) {
       yield warning('excluded', `topic ${name} returns empty, because it has remote.backup.enable=false`, name)
     }
+  }
+  if (topics.some(isMirrored)) {
+    yield warning(
+      'mirrored',
+      'mirrored topics can have only part of a transaction until their mirror resumes; a forced promotion makes that final'
+    )
   }
   if (topics.some(({ backups }) => backups.some((backup) => inheritedHead(point, backup)))) {
     yield warning(

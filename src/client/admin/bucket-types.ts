@@ -49,7 +49,7 @@ export interface BackupStatus {
   readonly ageMs: number
   readonly intervalMs: number
   readonly retentionMs: number
-  /** The topics whose records the newest point lacks, with the reasons. */
+  /** The topics whose records the newest point lacks, with the reasons. A `mirrored` one lacks only the latest. */
   readonly leftOut: readonly BackupProblem[]
   readonly problems: readonly BackupProblem[]
 }

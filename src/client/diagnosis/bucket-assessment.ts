@@ -42,7 +42,7 @@ export function assessTopicBackup(
 ): Finding[] {
   const notices = (health?.notices ?? []).filter(({ code }) => code === 'bucket-failing' || code === 'restore-running')
   const findings = notices.map(warningFinding)
-  const leftOut = bucket?.backup?.leftOut.find((one) => one.topic === topic)
+  const leftOut = bucket?.backup?.leftOut.find((one) => one.topic === topic && one.code !== 'mirrored')
   if (leftOut === undefined) return [...findings, ...backupFindings(bucket?.backup)]
   const message = sentence(`The backup lacks the records of ${topic}: ${leftOut.message}`)
   return [...findings, { code: 'not-backed-up', severity: 'info', topic, message, nextStep: SEE_STATUS }]

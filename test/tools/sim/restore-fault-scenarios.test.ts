@@ -3,7 +3,9 @@
 import { expect } from 'chai'
 
 import { noop } from '../../../src/base/async.ts'
+import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
+import { COMPACTED_TOPIC } from './checkers/keyed-history.ts'
 import { contents, fill, localStart, restore, restoreScenario, TIERED } from './restore-scenario.ts'
 import { drain, produce } from './scenario-records.ts'
 
@@ -46,6 +48,11 @@ describe('a restore', function () {
         .and.include(archiveId)
       await other.weir.admin.createTopic({ name: 'c', partitions: 1 })
       expect(await failure({ archiveId }, other.weir)).to.match(/needs an empty cluster/)
+      // An undelete would return the topic without its group offsets and dead jobs.
+      await other.weir.admin.deleteTopic('c')
+      expect(await failure({ archiveId }, other.weir)).to.match(/deleted topics: 1/)
+      await other.weir.admin.purgeDeletedTopic('c')
+      await restore(other.weir, { archiveId })
     }))
 
   it('names a missing object, serves nothing of its partition, and continues when it is back', () =>
@@ -95,6 +102,61 @@ describe('a restore', function () {
       driver.start()
       await admin.waitForRestore({ timeoutMs: 60_000 })
       expect(await contents(next.weir, 't3')).to.have.length(3)
+    }))
+
+  it('gives up the records from a lost object on, once the operator excludes the topic', () =>
+    restoreScenario({}, async ({ addCluster, backUp, destroy, store, until, weir }) => {
+      await weir.admin.createTopic({ name: 't', partitions: 1 })
+      await produce(weir, 't', ['intact'])
+      await backUp()
+      const intact = new Set(store.urls())
+      await fill(weir, 't', 12)
+      const group = { group: 'g', topics: ['t'], from: 'start' } as const
+      const consumer = weir.consumer(group)
+      await drain(consumer)
+      await consumer.commit()
+      await consumer.close()
+      await destroy()
+      for (const url of store.urls()) if (url.endsWith('.pack') && !intact.has(url)) store.objects.delete(url)
+      const next = await addCluster('r')
+      const { admin } = next.weir
+      await admin.restoreCluster({ from: BUCKET_URL })
+      for (const name of ['t', OFFSETS_TOPIC]) {
+        await until(async () => (await admin.describeRestore()).problems.some(({ topic }) => topic === name))
+        await admin.alterConfigs({ scope: 'topic', name }, { set: { 'remote.backup.enable': 'FALSE' } })
+      }
+      await admin.waitForRestore({ timeoutMs: 60_000 })
+      expect((await next.weir.producer().send({ topic: 't', partition: 0, value: 'new' })).offset).to.equal(13)
+      expect(await drain(next.weir.consumer(group))).to.have.members(['intact', 'new'])
+      await backUp(next)
+      expect((await admin.describeBackup()).leftOut.map(({ topic }) => topic)).to.have.members(['t', OFFSETS_TOPIC])
+    }))
+
+  it('keeps a log start inside a batch and the gaps of compaction across a power loss', () =>
+    restoreScenario({ brokerConfig: { 'log.cleaner.backoff.ms': '200' } }, async (old) => {
+      const { addCluster, destroy, store, until, weir } = old
+      const topics = ['trimmed', COMPACTED_TOPIC]
+      const configs = { 'cleanup.policy': 'compact', 'segment.bytes': '1024', 'min.cleanable.dirty.ratio': '0' }
+      const heal = store.inject({ kind: 'denied' })
+      await weir.admin.createTopic({ name: 'trimmed', partitions: 1 })
+      await weir.admin.createTopic({ name: COMPACTED_TOPIC, partitions: 1, configs })
+      const producer = weir.producer({ lingerMs: 100 })
+      await Promise.all(['a', 'b', 'c'].map((value) => producer.send({ topic: 'trimmed', value })))
+      await weir.admin.trimPartition({ topic: 'trimmed', partition: 0 }, 1)
+      await fill(weir, COMPACTED_TOPIC, 41)
+      await until(async () => (await contents(weir, COMPACTED_TOPIC)).length === 6)
+      const before = await contents(weir, ...topics)
+      heal()
+      await destroy()
+      const next = await addCluster('r')
+      await restore(next.weir)
+      for (const node of next.cluster.nodes) node.losePower()
+      next.cluster.start()
+      await until(() => next.cluster.isFullyUp)
+      await destroy(next)
+      const last = await addCluster('q', { brokers: 1 })
+      await restore(last.weir)
+      expect(await contents(last.weir, ...topics)).to.deep.equal(before)
     }))
 
   for (const seed of SEEDS) {

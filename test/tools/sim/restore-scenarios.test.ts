@@ -97,7 +97,7 @@ describe('a restored cluster', function () {
       const early = next.weir.producer()
       await next.weir.admin.createTopic({ name: 'trial', partitions: 1 })
       await early.send({ topic: 'trial', value: '' })
-      await next.weir.admin.deleteTopic('trial')
+      await next.weir.admin.deleteTopic('trial', { purge: true })
       await restore(next.weir)
       for (const topic of ['plain', 'tiered']) expect((await early.send({ topic, value: 'new' })).offset).to.equal(21)
       await produce(next.weir, 'plain', ['late'])
@@ -176,16 +176,19 @@ describe('a restored cluster', function () {
     ))
 
   it('has its mirrors paused, and continues them without a gap', () =>
-    restoreScenario({}, async ({ addCluster, destroy, until, weir }) => {
+    restoreScenario({}, async ({ addCluster, backUp, destroy, until, weir }) => {
       const source = await addCluster('s', { brokers: 1, brokerConfig: { 'remote.storage.url': '' } })
       await source.weir.admin.createTopic({ name: 't', partitions: 1 })
       await produce(source.weir, 't', ['a', 'b'])
       await weir.admin.createMirror({ name: 'm', source: { bootstrap: [source.cluster.brokers[0]!.kafkaAddress] } })
       await weir.admin.waitForMirror('m')
+      await backUp()
+      const { leftOut } = await weir.admin.describeBackup()
+      expect(leftOut.find(({ topic }) => topic === 't')?.code).to.equal('mirrored')
       await destroy()
       await produce(source.weir, 't', ['c'])
       const next = await addCluster('r')
-      expect(await restore(next.weir)).to.include('mirror')
+      expect(await restore(next.weir)).to.include.members(['mirror', 'mirrored'])
       expect(await contents(next.weir, 't')).to.have.length(2)
       expect(await produce(next.weir, 't', ['x']).catch(String)).to.match(/read-only/)
       await next.weir.admin.resumeMirror('m')
@@ -193,6 +196,13 @@ describe('a restored cluster', function () {
       await next.weir.admin.promoteMirror('m', { waitMs: 60_000 })
       await produce(next.weir, 't', ['d'])
       expect(await contents(next.weir, 't')).to.deep.equal(['t-0@0=a', 't-0@1=b', 't-0@2=c', 't-0@3=d'])
+      await destroy(next)
+      const last = await addCluster('q', { brokers: 1 })
+      expect(await restore(last.weir))
+        .to.not.include('mirror')
+        .and.not.include('mirrored')
+      await produce(last.weir, 't', ['e'])
+      expect(await contents(last.weir, 't')).to.have.length(5)
     }))
 
   it('can itself be restored, from a copy of the bucket too, and never changes the objects of its predecessors', () =>

@@ -115,6 +115,18 @@ describe('the metadata of a restore', () => {
     expect(image.nextProducerId).to.be.above(target.image.nextProducerId)
   })
 
+  it('accepts the colliding topic names that early releases allowed', () => {
+    const topics = ['a.b', 'a_b'].map((name, index) => ({
+      name,
+      topicId: String(index + 1).repeat(32),
+      replicationFactor: 1,
+      startOffsets: [0],
+      endOffsets: [0]
+    }))
+    for (const command of [begin, { ...steps[0]!, topics }]) target.run(command)
+    expect([...target.image.topicIdByName.keys()]).to.deep.equal(['a.b', 'a_b'])
+  })
+
   it('rejects a backup that does not fit, a skipped step and records that are not its own', () => {
     const failure = (command: BeginRestore | ImportRestored) => JSON.stringify(target.try(command))
     expect(failure({ ...begin, partitions: 5_001 })).to.include('max.partitions=5000')
