@@ -46,7 +46,6 @@ export function brokersWithBucket({ brokers, configs }: MetadataImage): number[]
 /** Needs remote.storage.url. */
 export class ArchiveKeeper {
   readonly fault: TaskFault
-  warnings: readonly string[] = []
   readonly #deps: ArchiveKeeperDependencies
   readonly #task: PeriodicTask
   /** The earlier archives that this broker has searched for in its own bucket. */
@@ -55,6 +54,8 @@ export class ArchiveKeeper {
   #offer: ArchiveIdentity | undefined
   #neededSinceMs: number | undefined
   #checks = 0
+  /** The sequence of the newest restore point of each other active cluster, by archive id. */
+  #neighbors = new Map<string, number>()
 
   constructor(deps: ArchiveKeeperDependencies) {
     this.#deps = deps
@@ -73,6 +74,17 @@ export class ArchiveKeeper {
 
   close(): void {
     this.#task.close()
+  }
+
+  /** The cluster that this one was restored from counts only if it has a later point than the restored one. */
+  get warnings(): readonly string[] {
+    const { url } = this.#deps.archives
+    for (const [id, sequence] of this.#neighbors) {
+      const { restore } = this.#deps.image()
+      if (id === restore?.archiveId && sequence <= restore.pointSequence) continue
+      return [`another cluster also writes to ${url}, in archive ${id}; give each cluster its own prefix`]
+    }
+    return []
   }
 
   get #pauseMs(): number {
@@ -99,8 +111,8 @@ export class ArchiveKeeper {
     const lost = this.#offer
     this.#offer = undefined
     if (lost !== undefined) await bucket.delete([identityKey(lost.archiveId)])
-    if (this.#rank > 0) this.warnings = []
-    else if (++this.#checks % CHECKS_PER_SURVEY === 2) this.warnings = await this.#survey(bucket, current)
+    if (this.#rank > 0) this.#neighbors.clear()
+    else if (++this.#checks % CHECKS_PER_SURVEY === 2) this.#neighbors = await this.#survey(bucket, current)
   }
 
   async #start(bucket: Bucket): Promise<void> {
@@ -128,7 +140,7 @@ export class ArchiveKeeper {
     this.#searched.add(id)
   }
 
-  async #survey(bucket: Bucket, current: Archive): Promise<string[]> {
+  async #survey(bucket: Bucket, current: Archive): Promise<Map<string, number>> {
     const { clock, config } = this.#deps
     const isOther = (id: string) =>
       /^[0-9a-f]{32}$/.test(id) && (this.#deps.image().remote.archives.get(id)?.state ?? 'foreign') === 'foreign'
@@ -136,13 +148,14 @@ export class ArchiveKeeper {
     for await (const keys of bucket.list('', { isShallow: true })) {
       if (others.push(...keys.map(archiveIdOf).filter(isOther)) >= SURVEYED_ARCHIVES_MAX) break
     }
-    if (others.length === 0) return []
+    const active = new Map<string, number>()
+    if (others.length === 0) return active
     const { createdMs } = await readIdentity(bucket, current.id)
     const sinceMs = Math.max(createdMs, clock.wallMs() - ACTIVE_INTERVALS * config['remote.upload.interval.ms'])
     for (const id of others.slice(0, SURVEYED_ARCHIVES_MAX)) {
-      if (!(await listPoints(bucket, id)).some(({ timeMs }) => timeMs > sinceMs)) continue
-      return [`another cluster also writes to ${bucket.url}, in archive ${id}; give each cluster its own prefix`]
+      const newest = (await listPoints(bucket, id)).at(-1)
+      if (newest !== undefined && newest.timeMs > sinceMs) active.set(id, newest.sequence)
     }
-    return []
+    return active
   }
 }

@@ -59,7 +59,7 @@ export const REMOTE_KEYS = {
     clusterWide: true,
     featureLevel: 3,
     doc:
-      'Raising this for the cluster with `weir config set` starts a new archive at remote.storage.url, after the bucket ' +
+      'Raising this with `weir config alter broker` starts a new archive at remote.storage.url, after the bucket ' +
       'was lost or replaced. Earlier objects are still read from their old URL, and are never deleted'
   },
   'remote.storage.timeout.ms': {

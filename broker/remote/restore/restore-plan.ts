@@ -85,8 +85,8 @@ function* topicWarnings(
   if (topics.some(({ backups }) => backups.some((backup) => inheritedHead(point, backup)))) {
     yield warning(
       'shared-objects',
-      "tiered records stay in the old cluster's objects; do not delete them, and keep the old cluster stopped, " +
-        'because its retention would'
+      "tiered records stay in the old cluster's objects; keep them, and keep the old cluster stopped, " +
+        'because its retention would delete them'
     )
   }
 }

@@ -73,16 +73,20 @@ async function findCandidates(bucket: Bucket, query: PointQuery): Promise<readon
   if (candidates.length > 0) return candidates
   const place = query.archiveId === '' ? bucket.url : `${bucket.url}/${query.archiveId}`
   throw oldestMs === Infinity
-    ? weirError(
-        'RESOURCE_NOT_FOUND',
-        `${place} has no restore point of another cluster`,
-        'use the remote.storage.url of the old cluster'
-      )
+    ? weirError('RESOURCE_NOT_FOUND', `${place} has no restore point of another cluster`, urlHint(bucket.url))
     : weirError(
         'RESOURCE_NOT_FOUND',
         `the oldest restore point in ${place} is from ${timeText(oldestMs)}`,
-        'choose a later time'
+        `choose ${timeText(Math.ceil(oldestMs / 1000) * 1000)} or later`
       )
+}
+
+function urlHint(url: string): string {
+  const slash = url.lastIndexOf('/')
+  const name = url.slice(slash + 1)
+  return ARCHIVE_ID.test(name)
+    ? `if this is an archive, use --from ${url.slice(0, slash)} --archive ${name}`
+    : 'run the restore on a new, empty cluster, with the remote.storage.url of the old one'
 }
 
 async function listArchives(bucket: Bucket, { archiveId, ownIds }: PointQuery): Promise<readonly string[]> {

@@ -236,13 +236,13 @@ class RecordPrinter {
 
 /**
  * Throws if no record has arrived within --timeout. With `--until end` all requested records already exist, so a stall
- * means that a partition leader is unavailable.
+ * means that a partition leader or the bucket is unavailable.
  */
 function checkNotStalled(run: CommandRun, topics: readonly string[], sinceMs: number): void {
   if (run.io.nowMs() - sinceMs < run.timeoutMs) return
   throw weirError(
     'REQUEST_TIMED_OUT',
     `no records received from ${topics.join(', ')} for ${run.timeoutMs} ms`,
-    'check `weir partition list --unhealthy`, or increase --timeout'
+    `run \`weir explain ${topics.length === 1 ? topics[0] : 'TOPIC'}\` for the cause, or increase --timeout`
   )
 }

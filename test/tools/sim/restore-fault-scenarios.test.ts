@@ -14,6 +14,36 @@ const SEEDS = [1, 2, 3]
 describe('a restore', function () {
   this.timeout(120_000)
 
+  it('suggests a time and an archive that work', () =>
+    restoreScenario({ brokers: 1 }, async ({ addCluster, backUp, weir }) => {
+      await weir.admin.createTopic({ name: 't', partitions: 1 })
+      await backUp()
+      const { archiveId, oldest } = await weir.admin.describeBackup()
+      const next = await addCluster('r', { brokers: 1 })
+      const hint = (options: Parameters<typeof restore>[1], target = next.weir) =>
+        restore(target, options).then(String, (error: { hint: string }) => error.hint)
+      const atMs = Date.parse(/\S+Z/.exec(await hint({ atMs: 1 }))?.[0] ?? '')
+      expect(atMs).to.be.within(oldest!.timeMs, oldest!.timeMs + 999)
+      expect(await hint({ from: `${BUCKET_URL}/${archiveId}` })).to.include(`${BUCKET_URL} --archive ${archiveId}`)
+      expect(await hint({}, weir)).to.include('new, empty cluster')
+    }))
+
+  it('warns of the old cluster only if that has written after the restored point', () =>
+    restoreScenario({ brokers: 1 }, async ({ addCluster, backUp, until, weir, world }) => {
+      const next = await addCluster('r', { brokers: 1 })
+      const warns = async () =>
+        JSON.stringify(await next.weir.admin.describeHealth()).includes('another cluster also writes')
+      await backUp(next)
+      await weir.admin.createTopic({ name: 't', partitions: 1 })
+      await backUp()
+      await until(warns)
+      await restore(next.weir)
+      await world.sleep(3_000)
+      expect(await warns()).to.equal(false)
+      await produce(weir, 't', ['late'])
+      await until(warns)
+    }))
+
   it('selects topics, a time and an archive, and rejects what it cannot do', () =>
     restoreScenario({ brokers: 1 }, async ({ addCluster, backUp, store, weir }) => {
       for (const name of ['a', 'b']) await weir.admin.createTopic({ name, partitions: 1 })
