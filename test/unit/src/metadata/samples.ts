@@ -19,6 +19,7 @@ import { NO_TIER } from '../../../../src/metadata/remote.ts'
 const DELETION = { deletedOffset: 5, deletedMs: 1_000, expiresMs: 2_000, nextProducerId: 7, discardedBy: [1] }
 
 type Body<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }>, 'kind'>
+type Bodies = { readonly [K in RecordKind]: () => Body<K> }
 
 const TEXTS = ['', 'a', '__proto__', 'constructor', 'ünïcode ✓', '\u{feff}x', 'x'.repeat(300)]
 
@@ -75,9 +76,63 @@ function fieldSamples(random: () => number) {
   return { acl, below, flag, ids, int, maybe, offset, oneOf, text }
 }
 
+/** The records for the bucket and for deleted topics. */
+function recoverySamples(random: () => number) {
+  const { flag, int, maybe, offset, text } = fieldSamples(random)
+  return {
+    restore: () => ({
+      url: text(),
+      archiveId: text(),
+      pointSequence: offset(),
+      pointTimeMs: offset(),
+      topics: [text()],
+      state: flag() ? 'metadata' : 'done',
+      steps: int(),
+      epochBase: offset()
+    }),
+    topicRestore: () => ({ topicId: text(), leaderEpoch: int(), startOffsets: [offset()], endOffsets: [offset()] }),
+    retainTopic: () => ({
+      topicId: text(),
+      deletedOffset: int(),
+      deletedMs: int(),
+      expiresMs: 8.64e15,
+      nextProducerId: int(),
+      discardedBy: [int()]
+    }),
+    undeleteTopic: () => ({ topicId: text() }),
+    purgeTopic: () => ({ topicId: text() }),
+    missedMarker: () => ({
+      topicId: text(),
+      producerId: int(),
+      producerEpoch: int(),
+      coordinatorEpoch: int(),
+      isCommitted: true,
+      partitions: [int()],
+      leaderEpoch: int()
+    }),
+    archive: () => ({
+      id: text(),
+      url: text(),
+      state: flag() ? 'current' : 'rolled-back',
+      generation: int(),
+      ...maybe({ nextSequence: offset() })
+    }),
+    tierHead: () => {
+      const root = flag() ? { key: text(), bytes: int(), crc: offset() } : undefined
+      return { topicId: text(), partition: int(), head: { ...NO_TIER, sequence: offset(), root, endOffset: offset() } }
+    },
+    purgeTier: () => ({ topicId: text(), metadataOffset: offset() }),
+    removeTier: () => ({ topicId: text() }),
+    backup: () => {
+      const latest = { sequence: offset(), key: text(), timeMs: offset() }
+      return { state: { archiveId: text(), latest, newest: latest, floor: flag() ? latest : undefined } }
+    }
+  } satisfies Partial<Bodies>
+}
+
 export function samplesFor(random: () => number) {
   const { acl, below, flag, ids, int, maybe, offset, oneOf, text } = fieldSamples(random)
-  const bodies: { readonly [K in RecordKind]: () => Body<K> } = {
+  const bodies: Bodies = {
     clusterId: () => ({ clusterId: text() }),
     featureLevel: () => ({ level: 1 + below(NEWEST_FEATURE_LEVEL) }),
     topic: () => ({ topicId: text(), name: text() }),
@@ -146,54 +201,8 @@ export function samplesFor(random: () => number) {
     acl,
     removeAcl: acl,
     brokerFile: () => ({ brokerId: int(), key: text(), value: flag() ? null : text() }),
-    restore: () => ({
-      url: text(),
-      archiveId: text(),
-      pointSequence: offset(),
-      pointTimeMs: offset(),
-      topics: [text()],
-      state: flag() ? 'metadata' : 'done',
-      steps: int(),
-      epochBase: offset()
-    }),
-    topicRestore: () => ({ topicId: text(), leaderEpoch: int(), startOffsets: [offset()], endOffsets: [offset()] }),
+    ...recoverySamples(random),
     checkedEpochs: () => ({ topicId: text(), epochs: [int(), int()] }),
-    retainTopic: () => ({
-      topicId: text(),
-      deletedOffset: int(),
-      deletedMs: int(),
-      expiresMs: 8.64e15,
-      nextProducerId: int(),
-      discardedBy: [int()]
-    }),
-    undeleteTopic: () => ({ topicId: text() }),
-    purgeTopic: () => ({ topicId: text() }),
-    missedMarker: () => ({
-      topicId: text(),
-      producerId: int(),
-      producerEpoch: int(),
-      coordinatorEpoch: int(),
-      isCommitted: true,
-      partitions: [int()],
-      leaderEpoch: int()
-    }),
-    archive: () => ({
-      id: text(),
-      url: text(),
-      state: flag() ? 'current' : 'rolled-back',
-      generation: int(),
-      ...maybe({ nextSequence: offset() })
-    }),
-    tierHead: () => {
-      const root = flag() ? { key: text(), bytes: int(), crc: offset() } : undefined
-      return { topicId: text(), partition: int(), head: { ...NO_TIER, sequence: offset(), root, endOffset: offset() } }
-    },
-    purgeTier: () => ({ topicId: text(), metadataOffset: offset() }),
-    removeTier: () => ({ topicId: text() }),
-    backup: () => {
-      const latest = { sequence: offset(), key: text(), timeMs: offset() }
-      return { state: { archiveId: text(), latest, newest: latest, floor: flag() ? latest : undefined } }
-    },
     jobTopic: () => ({ topicId: text() }),
     groupConfig: () => ({ group: text(), key: text(), value: flag() ? null : text() }),
     mirror: () => ({ ...MIRROR, name: text(), id: offset(), source: { ...MIRROR.source, ca: text().repeat(200) } }),
