@@ -87,15 +87,7 @@ export function TopicsPage() {
     </Button>
   )
   return (
-    <Page
-      title="Topics"
-      actions={
-        <>
-          <LinkButton href={paths.deletedTopics}>Undelete</LinkButton>
-          {create}
-        </>
-      }
-    >
+    <Page title="Topics" actions={create}>
       <Card flush>
         <ListTable
           label="Topics"
@@ -114,6 +106,9 @@ export function TopicsPage() {
           empty={<NoTopics show={show} />}
         />
       </Card>
+      <div class="row">
+        <LinkButton href={paths.deletedTopics}>Undelete a topic</LinkButton>
+      </div>
       {isCreating && <CreateTopicDialog onClose={() => setCreating(false)} />}
     </Page>
   )
