@@ -12,7 +12,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { AdminCalls } from '../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { MarkerQueue } from './marker-queue.ts'
-import { hasMissedMarkers, storeMissedMarkers, type MissedMarkerDependencies } from './missed-markers.ts'
+import { storeMissedMarkers, topicsMissing, type MissedMarkerDependencies } from './missed-markers.ts'
 import type { TransactionPartitions } from './transaction-records.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 
@@ -27,9 +27,9 @@ export interface TransactionMarker {
 export interface MarkerWriter {
   /**
    * Resolves when every partition has the marker or no longer needs it. Retries use the shard's `timers`, so they stop
-   * with the shard.
+   * with the shard. `beganAt` is the metadata offset at which the transaction began, if it is known.
    */
-  write(marker: TransactionMarker, partitions: TransactionPartitions, timers: Timers): Promise<void>
+  write(marker: TransactionMarker, partitions: TransactionPartitions, timers: Timers, beganAt?: number): Promise<void>
 }
 
 export interface MarkerWriterDependencies extends MissedMarkerDependencies {
@@ -111,17 +111,17 @@ export function createMarkerWriter(deps: MarkerWriterDependencies, random: Rando
     return (await Promise.all(writes)).flat()
   }
   return {
-    write: async (marker, partitions, timers) => {
+    write: async (marker, partitions, timers, beganAt = -1) => {
       let remaining: readonly TopicPartition[] = [...partitions].flatMap(([topic, ids]) =>
         Array.from(ids, (partition) => ({ topic, partition }))
       )
       for (let attempt = 1; ; attempt++) {
         const known = image()
-        const isStored = !hasMissedMarkers(known, marker, partitions)
-        if (isStored) remaining = await writeOnce(marker, remaining, known)
+        const missed = topicsMissing(known, marker, partitions, beganAt)
+        if (missed.length === 0) remaining = await writeOnce(marker, remaining, known)
         // The markers follow on a timer, which does not fire if the shard has stopped meanwhile.
-        else await storeMissedMarkers(deps, known, marker, partitions)
-        if (remaining.length === 0 && !hasMissedMarkers(image(), marker, partitions)) return
+        else await storeMissedMarkers(deps, missed, marker, partitions)
+        if (remaining.length === 0 && topicsMissing(image(), marker, partitions, beganAt).length === 0) return
         await sleep(
           timers,
           backoffMs({

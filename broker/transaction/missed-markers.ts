@@ -1,8 +1,13 @@
 // Stores the outcome of a transaction with those of its topics that are deleted, so that an undelete can complete it.
 
 import { WeirError } from '../../src/base/error-code.ts'
-import { deletedTopicsNamed, lastLeaderEpoch, needsMarker } from '../../src/metadata/deleted-topics.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import {
+  deletedTopicsNamed,
+  lastLeaderEpoch,
+  needsMarker,
+  NEVER_EXPIRES_MS
+} from '../../src/metadata/deleted-topics.ts'
+import type { DeletedTopic, MetadataImage } from '../../src/metadata/image.ts'
 import type { MissedMarker } from '../../src/metadata/records.ts'
 import { NetworkError } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -18,29 +23,39 @@ export interface MissedMarkerDependencies {
 
 type Outcome = Omit<MissedMarker, 'partitions' | 'leaderEpoch'>
 
-export function hasMissedMarkers(image: MetadataImage, marker: Outcome, partitions: TransactionPartitions): boolean {
-  return (
-    image.deletedTopics.size > 0 &&
-    [...partitions.keys()].some((name) =>
-      deletedTopicsNamed(image, name).some((deleted) => needsMarker(deleted, marker))
-    )
+/** Returns the topics that were deleted after the metadata offset `beganAt`, and do not have the outcome yet. */
+export function topicsMissing(
+  image: MetadataImage,
+  marker: Outcome,
+  partitions: TransactionPartitions,
+  beganAt: number
+): readonly DeletedTopic[] {
+  if (image.deletedTopics.size === 0) return []
+  // A quorum recovery can bring back an old deletion.
+  const isRecent = ({ deletedOffset, expiresMs }: DeletedTopic) =>
+    deletedOffset > beganAt || expiresMs === NEVER_EXPIRES_MS
+  return [...partitions.keys()].flatMap((name) =>
+    deletedTopicsNamed(image, name).filter((deleted) => isRecent(deleted) && needsMarker(deleted, marker))
   )
 }
 
-/** It may fail, so repeat it for as long as `hasMissedMarkers` is true for the latest image. */
+/** It may fail, so repeat it until `topicsMissing` finds none in the latest image. */
 export async function storeMissedMarkers(
   { brokerId, link }: MissedMarkerDependencies,
-  image: MetadataImage,
+  topics: readonly DeletedTopic[],
   { coordinatorEpoch, isCommitted, producerEpoch, producerId }: Outcome,
   partitions: TransactionPartitions
 ): Promise<void> {
   const marker = { brokerId, producerId, producerEpoch, coordinatorEpoch, isCommitted }
   try {
-    for (const [name, indexes] of partitions) {
-      for (const { topic } of deletedTopicsNamed(image, name).filter((deleted) => needsMarker(deleted, marker))) {
-        const request = { ...marker, topicId: topic.id, partitions: [...indexes], leaderEpoch: lastLeaderEpoch(topic) }
-        await link.call(methods.brokerLink.storeMissedMarker, request, TIMEOUT_MS, { isIdempotent: true })
+    for (const { topic } of topics) {
+      const request = {
+        ...marker,
+        topicId: topic.id,
+        partitions: [...partitions.get(topic.name)!],
+        leaderEpoch: lastLeaderEpoch(topic)
       }
+      await link.call(methods.brokerLink.storeMissedMarker, request, TIMEOUT_MS, { isIdempotent: true })
     }
   } catch (error) {
     if (!(error instanceof WeirError || error instanceof NetworkError)) throw error

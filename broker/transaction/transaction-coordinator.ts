@@ -128,15 +128,16 @@ export class TransactionCoordinator {
     id: string,
     producer: ProducerIdAndEpoch,
     topicPartition: TopicPartition,
-    verifyOnly: boolean
+    verifyOnly: boolean,
+    topicId = ''
   ): Promise<Fault | undefined> {
     const found = await this.#findShard(id)
     return callShardAsync(
       found,
-      (shard) =>
-        verifyOnly
+      async (shard) =>
+        (await (verifyOnly
           ? shard.verifyPartition(id, producer, topicPartition)
-          : shard.addPartitions(id, producer, [topicPartition]),
+          : shard.addPartitions(id, producer, [topicPartition]))) ?? shard.checkNotDeleted(topicId),
       asFault
     )
   }

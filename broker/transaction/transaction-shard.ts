@@ -60,6 +60,8 @@ interface TransactionEntry {
   timer: Timer | undefined
   /** The monotonic time at which the open transaction times out. */
   deadlineMs?: number | undefined
+  /** The metadata offset at which the last transaction began, or undefined if that was before the shard was loaded. */
+  beganAt?: number
   /** Callbacks of the requests that are waiting for the previous transaction to complete. */
   completionWaiters: (() => void)[]
 }
@@ -196,7 +198,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
         raisesEpoch: state.bumpsEpoch
       },
       state.partitions,
-      timers
+      timers,
+      transaction.beganAt
     )
     this.#context.metrics.count(
       state.status === 'PrepareCommit' ? 'weir_transactions_committed_total' : 'weir_transactions_aborted_total'
@@ -213,6 +216,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const { id, state: before } = transaction
     const write = this.#context.write([{ transactionalId: id, value: state }])
     if (write.isAppended) {
+      if (state.status === 'Ongoing' && before.status !== 'Ongoing') transaction.beganAt = this.#context.image().offset
       if (state.producerEpoch !== before.producerEpoch) transaction.previousEpoch = before.producerEpoch
       this.#onStateChanged(transaction)
     }
@@ -361,6 +365,16 @@ export class TransactionShard implements Shard<TransactionRecord> {
     }
     const replicated = await this.#context.readBarrier()
     return replicated.ok ? undefined : replicated.fault
+  }
+
+  /**
+   * Stops a leader with stale metadata, because a transaction stores no outcome with the topics that were deleted before
+   * it began. Call it after the partition was added or verified.
+   */
+  checkNotDeleted(topicId: string): Fault | undefined {
+    const name = this.#context.image().deletedTopics.get(topicId)?.topic.name
+    if (name === undefined) return undefined
+    return fault('NOT_LEADER_OR_FOLLOWER', `the transaction coordinator considers topic ${name} deleted`, 'retry')
   }
 
   /** Handles EndTxn. Resolves when the decision is replicated; the markers are written afterward. */

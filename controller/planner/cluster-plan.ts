@@ -161,7 +161,7 @@ function unplacedFault(image: MetadataImage, goal: Goal, { partition, replicas }
       'POLICY_VIOLATION',
       `no broker can take another replica of ${name} (${sizeBytes} bytes): the candidates ` +
         `(ids: ${others.map(({ id }) => id).join(', ')}) would run out of disk space or exceed max.replicas`,
-      'free up disk space, raise max.replicas, or add a broker'
+      'free up disk space (see `weir topic list --deleted`), raise max.replicas, or add a broker'
     )
   }
   // An internal topic gets its missing replicas back when another broker joins.

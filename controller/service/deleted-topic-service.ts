@@ -42,7 +42,15 @@ export function deletedTopicService(deps: TopicServiceDependencies, timers: Time
         throwIf(
           access.authorize(principal, 'undeleteTopic', name) ?? checkTopicChange(deps, principal, 'createTopic', name)
         )
-        const command = { kind: 'undeleteTopic', name, topicId, force, ...placementOptions(deps) } as const
+        const mayAlterAcls = access.isAuthorized(principal, 'alterCluster')
+        const command = {
+          kind: 'undeleteTopic',
+          name,
+          topicId,
+          force,
+          mayAlterAcls,
+          ...placementOptions(deps)
+        } as const
         const topic = await controller.submit(command, requestId, origin)
         quotas.record({ principal }, MUTATIONS, topic.partitions)
         for (let ms = 0; ms < ELECTION_WAIT_MS && leaderlessIn(topic.topicId).length > 0; ms += ELECTION_CHECK_MS) {

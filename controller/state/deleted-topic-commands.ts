@@ -23,6 +23,7 @@ import type { MetadataRecord, MissedMarker } from '../../src/metadata/records.ts
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { deletedTopicLossRecords } from './data-loss-commands.ts'
+import { topicAclHasher } from './topic-acl-hash.ts'
 import type { TopicResult } from './topic-commands.ts'
 
 /** Beyond these totals, the topics that were deleted first are purged early. */
@@ -70,6 +71,7 @@ function retentionRecords(
   topics: readonly TopicImage[],
   { graceMs, nowMs }: GracePeriod
 ): MetadataRecord[] {
+  const aclHashOf = topicAclHasher(image)
   const deletedMs = Math.floor(nowMs)
   const { nextProducerId, offset } = image
   const deletion = { deletedOffset: offset + 1, deletedMs, expiresMs: deletedMs + graceMs, nextProducerId }
@@ -80,7 +82,8 @@ function retentionRecords(
     partitions += topic.partitions.length
     const fits = index < DELETED_TOPICS_MAX && partitions <= DELETED_PARTITIONS_MAX
     if (index >= topics.length) return fits ? [] : [{ kind: 'purgeTopic', topicId }]
-    return [fits ? { kind: 'retainTopic', topicId, ...deletion, discardedBy: [] } : { kind: 'removeTopic', topicId }]
+    if (!fits) return [{ kind: 'removeTopic', topicId }]
+    return [{ kind: 'retainTopic', topicId, ...deletion, aclHash: aclHashOf(topic.name), discardedBy: [] }]
   })
 }
 

@@ -16,11 +16,14 @@ import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { selectDeletedTopic, type DeletedTopicSelection } from './deleted-topic-commands.ts'
 import { completeReplicas } from './eligibility.ts'
+import { topicAclHasher } from './topic-acl-hash.ts'
 import { checkPlacedTopic, firstLeaderEpoch, type PlacementLimits } from './topic-commands.ts'
 
 export interface UndeleteTopic extends DeletedTopicSelection, PlacementLimits {
   readonly kind: 'undeleteTopic'
   readonly force: boolean
+  /** True if the caller could grant itself any access to the topic. */
+  readonly mayAlterAcls?: boolean
 }
 
 export function undeleteTopic(
@@ -31,6 +34,14 @@ export function undeleteTopic(
   if (!selected.ok) return selected
   const deleted = selected.value
   const { id: topicId, name, partitions } = deleted.topic
+  // ACLs are often removed with their topic, or granted to the next owner of the name.
+  if (command.mayAlterAcls !== true && deleted.aclHash !== topicAclHasher(image)(name)) {
+    return err(
+      'CLUSTER_AUTHORIZATION_FAILED',
+      `the ACLs of topic ${name} have changed since it was deleted, so an undelete could expose its records`,
+      'a user with ALTER permission on the cluster can undelete it'
+    )
+  }
   if (image.topicIdByName.has(name)) {
     return err(
       'TOPIC_ALREADY_EXISTS',

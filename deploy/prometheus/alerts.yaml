@@ -389,7 +389,7 @@ groups:
         annotations:
           summary: Less than 10% of a node's disk is free.
           description: '{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk left.'
-          next_step: Enlarge the volume, shorten a retention, or move partitions to other brokers.
+          next_step: Purge deleted topics, enlarge the volume, shorten a retention, or move partitions to other brokers.
           runbook: docs/troubleshooting.md#disk-full
 
       - alert: WeirDiskHung

@@ -308,6 +308,7 @@ const SCHEMAS: Schemas = {
       deletedMs: offset,
       expiresMs: offset,
       nextProducerId: offset,
+      aclHash: text,
       discardedBy: ids
     }
   },

@@ -147,6 +147,8 @@ export interface TopicDeletion {
   readonly expiresMs: number
   /** Producers from this id on started after the deletion. */
   readonly nextProducerId: number
+  /** A hash of the ACLs that applied to the topic when it was deleted. */
+  readonly aclHash: string
   /** The brokers that no longer have their replicas of the topic. */
   readonly discardedBy: readonly number[]
 }

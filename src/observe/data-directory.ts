@@ -1,15 +1,10 @@
 // Monitors the data directory of a running node. Checks every second for missing files and low disk space.
 
+import { lowSpaceBytes } from '../base/low-space.ts'
 import type { Disk, DiskSpace, Logger, Metrics, Timer, Timers } from '../ports.ts'
 import { DiskError } from '../ports.ts'
 
 const CHECK_INTERVAL_MS = 1_000
-/**
- * A volume counts as nearly full if its free space is below this fraction of its size, unless at least `AMPLE_BYTES`
- * are free.
- */
-const LOW_SHARE = 0.1
-const AMPLE_BYTES = 10 * 1024 ** 3
 /** The number of checks between repeated warnings while a volume remains nearly full. */
 const REMINDER_CHECKS = 600
 
@@ -31,7 +26,7 @@ export interface DataDirectoryDependencies {
 }
 
 function isNearlyFull({ totalBytes, usableBytes }: DiskSpace): boolean {
-  return totalBytes > 0 && usableBytes < Math.min(totalBytes * LOW_SHARE, AMPLE_BYTES)
+  return totalBytes > 0 && usableBytes < lowSpaceBytes(totalBytes)
 }
 
 export class DataDirectoryMonitor {

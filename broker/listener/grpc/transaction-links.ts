@@ -35,10 +35,13 @@ export function transactionLinks(deps: TransactionLinkDependencies): readonly Ha
       })
       return { partitions: results }
     }),
-    unary(methods.replica.joinTransaction, async ({ joins, partition, topic, transactionalId, ...producer }) => ({
-      status: statusOf(
-        await deps.transactions.addOrVerifyPartition(transactionalId, producer, { topic, partition }, !joins)
-      )
-    }))
+    unary(
+      methods.replica.joinTransaction,
+      async ({ joins, partition, topic, topicId, transactionalId, ...producer }) => ({
+        status: statusOf(
+          await deps.transactions.addOrVerifyPartition(transactionalId, producer, { topic, partition }, !joins, topicId)
+        )
+      })
+    )
   ]
 }

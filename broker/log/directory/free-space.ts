@@ -10,11 +10,11 @@ import { DiskError, type Disk, type DiskSpace, type Logger, type Metrics } from 
 import { PREALLOCATION_BYTES_MAX } from '../../../src/records/preallocation.ts'
 import { RESERVE_FILE } from '../../../src/storage/file-names.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { lowSpaceBytes } from '../../../src/base/low-space.ts'
 
 const MIB = 1024 * 1024
 const AUTO_DIVISOR = 20
 const AUTO_BYTES_MAX = 256 * MIB
-const DELETED_TOPICS_MARGIN_MAX = 2048 * MIB
 const RESERVE_BYTES_MAX = MIB
 /** An append that did not fit is forgotten after this many measurements, unless it is retried. */
 const REJECTION_MEASUREMENTS = 5
@@ -73,8 +73,7 @@ export class FreeSpace {
   }
   /** The threshold is higher still, so that the files of deleted topics are erased before they affect anything else. */
   get hasSpaceForDeletedTopics(): boolean {
-    const margin = Math.min(this.#measured.totalBytes / AUTO_DIVISOR, DELETED_TOPICS_MARGIN_MAX)
-    return !this.isFull && this.#freeBytes >= this.#moveLimitBytes + margin
+    return !this.isFull && this.#freeBytes >= this.#moveLimitBytes + lowSpaceBytes(this.#measured.totalBytes)
   }
   get #moveLimitBytes(): number {
     return this.#limitBytes + Math.min(this.#limitBytes, AUTO_BYTES_MAX)

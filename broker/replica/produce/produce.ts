@@ -255,7 +255,7 @@ function verifyTransaction(append: Append): StageResult {
       fault('INVALID_PRODUCER_EPOCH', `producer fenced: epoch ${producer.producerEpoch} is older than ${knownEpoch}`)
     )
   }
-  const topicPartition = { topic: partition.topic, partition: partition.index }
+  const topicPartition = { topic: partition.topic, topicId: partition.topicId, partition: partition.index }
   const verify = () => deps.addOrVerifyPartition(transaction, producer, topicPartition)
   const resume = suspend(append)
   const admit = pending.boundary.guard((error: Fault | undefined) => {

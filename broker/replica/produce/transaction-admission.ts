@@ -26,7 +26,7 @@ export interface TransactionName {
 export type AddOrVerifyPartition = (
   name: TransactionName,
   producer: ProducerIdAndEpoch,
-  topicPartition: { readonly topic: string; readonly partition: number }
+  topicPartition: { readonly topic: string; readonly topicId?: string; readonly partition: number }
 ) => Promise<Fault | undefined>
 
 type Admit = (error: Fault | undefined) => void

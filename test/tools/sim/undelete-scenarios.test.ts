@@ -241,6 +241,46 @@ describe('undelete scenarios', () => {
     { brokerConfig: { 'replica.lag.time.max.ms': '10000' } }
   )
 
+  test('transactions in a re-created topic add no metadata', async (s) => {
+    const producer = s.weir.producer({ transactionalId: 'p' })
+    const run = async (value: string) => {
+      await producer.transaction((transaction) => transaction.send({ topic: 't', value }))
+      expect((await s.read()).at(-1)).to.equal(value)
+    }
+    for (const value of ['a', 'b', 'c']) {
+      await s.create([])
+      await run(value)
+      await s.admin.deleteTopic('t')
+    }
+    const stored = [...s.cluster.image!.deletedTopics.values()].flatMap(({ topic }) => topic.missedMarkers ?? [])
+    expect(stored).to.deep.equal([])
+  })
+
+  test(
+    'a leader that has not seen the deletion starts no transaction',
+    async (s) => {
+      await s.admin.createTopic({ name: 'other' })
+      const producer = s.weir.producer({ transactionalId: 'p' })
+      await producer.transaction((transaction) => transaction.send({ topic: 'other', value: 'x' }))
+      const leader = (coordinatorPartition(s.cluster.image!, TRANSACTIONS_TOPIC, 'p')!.leader % 3) + 1
+      await s.create([], [leader])
+      const run = (value: string) => producer.transaction((transaction) => transaction.send({ topic: 't', value }))
+      await run('a')
+      const heal = s.cluster.split(['c1'], [`b${leader}`])
+      await s.admin.deleteTopic('t')
+      const committed = ['a']
+      const done = (async () => {
+        for (const value of ['b', 'c']) if ((await errorOf(run(value))) === undefined) committed.push(value)
+      })()
+      await s.world.sleep(5_000)
+      heal()
+      await s.admin.undeleteTopic('t')
+      await done
+      expect(await s.read()).to.deep.equal(committed)
+    },
+    { brokerConfig: { 'auto.create.topics.enable': 'false' } }
+  )
+
   test('a running worker keeps its finished, dead and delayed jobs', async (s) => {
     await s.create(['done', 'dead'])
     await s.weir.producer().send({ topic: 't', value: 'delayed', delayMs: 20_000 })
@@ -303,6 +343,21 @@ describe('undelete scenarios', () => {
     }
   )
 
+  test('an unfinished move continues, and a purge then leaves no files', async (s) => {
+    await s.create(['a'], [1])
+    await s.crash([s.cluster.node('b3')], async () => {
+      await s.admin.movePartitions([{ topic: 't', partition: 0, replicas: [2, 3] }])
+      await s.send('b')
+      await s.admin.deleteTopic('t')
+    })
+    await s.admin.undeleteTopic('t')
+    await s.until(async () => (await s.admin.describeTopic('t')).partitions[0]!.replicas.join() === '2,3')
+    expect(await s.read()).to.deep.equal(['a', 'b'])
+    await s.admin.deleteTopic('t')
+    await s.admin.purgeDeletedTopic('t')
+    await s.until(() => s.directories().length === 0)
+  })
+
   const lowOnSpace = { brokerConfig: { 'log.min.free.bytes': '10000000' }, isChecked: false }
 
   test(
@@ -320,6 +375,21 @@ describe('undelete scenarios', () => {
       expect(await errorOf(s.admin.undeleteTopic('t'))).to.equal('POLICY_VIOLATION')
       for (const { disk } of s.cluster.brokers) disk.heal()
       expect((await s.admin.undeleteTopic('t', { force: true })).offlinePartitions).to.deep.equal([0])
+    },
+    lowOnSpace
+  )
+
+  test(
+    'a deletion frees a completely full disk, and the other replicas suffice',
+    async (s) => {
+      await s.create(['a'])
+      const { disk } = s.cluster.node('b1')
+      disk.fill(0)
+      await s.admin.deleteTopic('t')
+      await s.until(() => s.directories().length === 2)
+      disk.heal()
+      await s.admin.undeleteTopic('t')
+      expect(await s.read()).to.deep.equal(['a'])
     },
     lowOnSpace
   )

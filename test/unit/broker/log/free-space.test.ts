@@ -41,6 +41,15 @@ describe('free space', () => {
     }
   })
 
+  it('has no space for deleted topics before the volume counts as nearly full', async () => {
+    const { space } = await volume(100 * 1024 * MIB, -1)
+    await space.measure()
+    space.recordWrite(89 * 1024 * MIB)
+    expect(space.hasSpaceForDeletedTopics).to.equal(true)
+    space.recordWrite(900 * MIB)
+    expect(space.hasSpaceForDeletedTopics).to.equal(false)
+  })
+
   it('uses only its share of a shared volume between two measurements', async () => {
     const { space } = await volume(100 * MIB, 20 * MIB, 4)
     await space.measure()

@@ -78,6 +78,27 @@ describe('a deleted topic', () => {
     expect(localChanges(1, delta, before, cluster.image).map(({ kind }) => kind)).to.deep.equal(['stop'])
   })
 
+  it('needs an administrator while its ACLs differ from those at the deletion', () => {
+    const cluster = new StateCluster().brokers(1).topic([1])
+    const acl = {
+      ...({ resourceType: 'TOPIC', resourceName: 't', patternType: 'LITERAL' } as const),
+      ...({ principal: 'User:a', host: '*', operation: 'READ', permission: 'DENY' } as const)
+    }
+    cluster.run({ kind: 'createAcls', acls: [acl] })
+    cluster.run(DELETE)
+    cluster.run({ kind: 'deleteAcls', filters: [acl] })
+    expect(nameOf(cluster.try(UNDELETE))).to.equal('CLUSTER_AUTHORIZATION_FAILED')
+    cluster.run({ kind: 'createAcls', acls: [acl, { ...acl, resourceName: 'other' }] })
+    cluster.run(UNDELETE)
+    cluster.run(DELETE)
+    cluster.run({
+      kind: 'createAcls',
+      acls: [{ ...acl, patternType: 'PREFIXED', principal: 'User:b', permission: 'ALLOW' }]
+    })
+    expect(nameOf(cluster.try(UNDELETE))).to.equal('CLUSTER_AUTHORIZATION_FAILED')
+    cluster.run({ ...UNDELETE, mayAlterAcls: true })
+  })
+
   it('obeys max.partitions when it returns', () => {
     expect(nameOf(deleted().cluster.try({ ...UNDELETE, partitionsMax: 0 }))).to.equal('POLICY_VIOLATION')
   })

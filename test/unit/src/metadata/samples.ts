@@ -16,7 +16,14 @@ import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.
 import { MetadataDelta } from '../../../../src/metadata/delta.ts'
 import { NO_TIER } from '../../../../src/metadata/remote.ts'
 
-const DELETION = { deletedOffset: 5, deletedMs: 1_000, expiresMs: 2_000, nextProducerId: 7, discardedBy: [1] }
+const DELETION = {
+  deletedOffset: 5,
+  deletedMs: 1_000,
+  expiresMs: 2_000,
+  nextProducerId: 7,
+  aclHash: 'a',
+  discardedBy: [1]
+}
 
 type Body<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }>, 'kind'>
 type Bodies = { readonly [K in RecordKind]: () => Body<K> }
@@ -97,6 +104,7 @@ function recoverySamples(random: () => number) {
       deletedMs: int(),
       expiresMs: 8.64e15,
       nextProducerId: int(),
+      aclHash: text(),
       discardedBy: [int()]
     }),
     undeleteTopic: () => ({ topicId: text() }),

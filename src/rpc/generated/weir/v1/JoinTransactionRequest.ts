@@ -9,6 +9,8 @@ export interface JoinTransactionRequest {
   'topic'?: (string);
   'partition'?: (number);
   'joins'?: (boolean);
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }
 
 export interface JoinTransactionRequest__Output {
@@ -18,4 +20,6 @@ export interface JoinTransactionRequest__Output {
   'topic': (string);
   'partition': (number);
   'joins': (boolean);
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }
