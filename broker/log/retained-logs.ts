@@ -52,7 +52,8 @@ export class RetainedLogs {
   readonly #unmoved = new Map<string, Map<string, ReplicaId>>()
   /** The `-retained` names that have a directory or a record. */
   readonly #names: Set<string>
-  readonly #erased = new Set<string>()
+  /** The topics that were erased, or reported as not erasable, when space ran low. */
+  readonly #handled = new Set<string>()
   #mayHaveObsolete = false
   #isClosed = false
 
@@ -74,7 +75,7 @@ export class RetainedLogs {
     this.#topics = new Map(topics.map((topic) => [topic.topicId, topic]))
     this.#isAssigned = isAssigned
     this.#mayHaveObsolete = this.#names.size > 0
-    for (const ids of [this.discarded, this.#erased]) for (const id of ids) if (!this.#topics.has(id)) ids.delete(id)
+    for (const ids of [this.discarded, this.#handled]) for (const id of ids) if (!this.#topics.has(id)) ids.delete(id)
   }
 
   #markUnmoved(replica: ReplicaId): void {
@@ -169,10 +170,15 @@ export class RetainedLogs {
     for (const kept of this.#topics.values()) {
       const { isErasable, topic, topicId } = kept
       if (space.hasSpaceForDeletedTopics || this.#isClosed) return
-      if (!isErasable || this.#erased.has(topicId) || !this.#topics.has(topicId)) continue
+      if (this.#handled.has(topicId) || !this.#topics.has(topicId)) continue
+      if (!isErasable) {
+        logger.warn('low disk space, but only `weir topic purge` erases this deleted topic', { topic, topicId })
+        this.#handled.add(topicId)
+        continue
+      }
       logger.warn('low disk space, erasing the files of a deleted topic', { topic, topicId })
       this.discarded.add(topicId)
-      this.#erased.add(topicId)
+      this.#handled.add(topicId)
       this.onDiscarded?.()
       const isDone = await this.#forEach(replicasOf(kept), LOG_CONCURRENCY, (replica) =>
         this.#deps.serialize(nameOf(replica), async () => {
@@ -182,7 +188,7 @@ export class RetainedLogs {
           await dirs.remove(name, topicId)
         })
       )
-      if (!isDone) this.#erased.delete(topicId)
+      if (!isDone) this.#handled.delete(topicId)
       await space.measure()
     }
   }

@@ -16,7 +16,7 @@ import {
   type PartitionImage,
   type TopicImage
 } from '../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+import type { MetadataRecord, PartitionRecord } from '../../src/metadata/records.ts'
 import { DEAD_JOBS_TOPIC, isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { dropIneffectiveSettings } from './broker-settings.ts'
 import { PARTITIONS_MAX } from '../../src/metadata/item-limit.ts'
@@ -30,6 +30,8 @@ export interface StoredReplica {
   readonly lastEpoch: number
   /** Set if a mirror created the topic: the first leader epoch of local writes, or -1 before the promotion. */
   readonly promotedEpoch?: number
+  /** True if the broker keeps the replica only for an undelete. */
+  readonly isDeleted?: boolean
 }
 
 /** The replicas in one broker's data directory, as listed by `weir log inventory`. */
@@ -75,6 +77,9 @@ const INTERNAL_SETTINGS = [
 interface FoundTopic {
   readonly id: string
   lastEpoch: number
+  /** Both are true if a broker has missed a deletion or an undelete. */
+  isInUse?: true
+  isDeleted?: true
   /** The brokers that have a directory for each partition. */
   readonly holders: Map<number, number[]>
 }
@@ -168,8 +173,16 @@ function* surveyRecords(
   yield* discardRecords(backup.deletedTopics.values(), lostBrokers)
   for (const name of [...new Set([...backup.topicIdByName.keys(), ...found.keys()])].sort()) {
     const old = topicByName(backup, name)
-    const current = currentTopic(old, [...(found.get(name)?.values() ?? [])])
-    const isKept = old !== undefined && (current === undefined ? mayBeLost(old, surviving) : current.id === old.id)
+    const candidates = [...(found.get(name)?.values() ?? [])]
+    const current = currentTopic(
+      old,
+      candidates.filter(({ isInUse }) => isInUse)
+    )
+    const deleted = candidates.filter((one) => one.isDeleted && one !== current && !backup.deletedTopics.has(one.id))
+    for (const one of deleted) yield* deletionRecords(backup, name, one, surviving)
+    if (old === undefined && current === undefined) continue
+    const isLive = old !== undefined && !deleted.some(({ id }) => id === old.id)
+    const isKept = isLive && (current === undefined ? mayBeLost(old, surviving) : current.id === old.id)
     if (isKept) {
       const holders = current?.holders ?? new Map<number, number[]>()
       differences.push(...partitionDifferences(old, holders))
@@ -180,7 +193,7 @@ function* surveyRecords(
       topic: name,
       change: old === undefined ? 'created' : current === undefined ? 'deleted' : 're-created'
     })
-    if (old !== undefined) yield { kind: 'removeTopic', topicId: old.id }
+    if (isLive) yield { kind: 'removeTopic', topicId: old.id }
     if (current === undefined) continue
     const undeleted = backup.deletedTopics.get(current.id)?.topic
     if (undeleted !== undefined) {
@@ -204,13 +217,35 @@ function* surveyRecords(
   }
 }
 
+/** Keeps a topic that was deleted after the backup, so that it can still be undeleted. */
+function* deletionRecords(
+  backup: MetadataImage,
+  name: string,
+  { holders, id: topicId }: FoundTopic,
+  surviving: readonly number[]
+): Generator<MetadataRecord> {
+  const old = backup.topics.get(topicId)
+  if (old === undefined) {
+    yield { kind: 'topic', topicId, name }
+    for (const setting of KEEP_EVERYTHING) yield { kind: 'config', scope: 'topic', name: topicId, ...setting }
+  }
+  // A partition without an ISR counts as lost.
+  for (const record of partitionRecords(topicId, old?.partitions ?? [], holders, surviving)) {
+    yield holders.has(record.partition) ? record : { ...record, isr: [] }
+  }
+  // The time and the ACLs are unknown, and `recoveredImage` sets the expiry and the producer id.
+  const unknown = { deletedMs: 0, aclHash: '', expiresMs: 0, nextProducerId: 0 }
+  yield { kind: 'retainTopic', topicId, deletedOffset: backup.offset, discardedBy: [], ...unknown }
+}
+
 /** Groups the stored replicas by topic name, and then by topic id. */
 function findTopics(inventories: readonly BrokerInventory[]): ReadonlyMap<string, ReadonlyMap<string, FoundTopic>> {
   const byName = new Map<string, Map<string, FoundTopic>>()
   for (const { brokerId, replicas } of inventories.toSorted((a, b) => a.brokerId - b.brokerId)) {
-    for (const { lastEpoch, partition, topic, topicId } of replicas) {
+    for (const { isDeleted, lastEpoch, partition, topic, topicId } of replicas) {
       const byId = byName.get(topic) ?? new Map<string, FoundTopic>()
       const found = byId.get(topicId) ?? { id: topicId, lastEpoch, holders: new Map<number, number[]>() }
+      found[isDeleted === true ? 'isDeleted' : 'isInUse'] = true
       found.lastEpoch = Math.max(found.lastEpoch, lastEpoch)
       found.holders.set(partition, [...new Set([...(found.holders.get(partition) ?? []), brokerId])])
       byName.set(topic, byId.set(topicId, found))
@@ -245,7 +280,7 @@ function partitionRecords(
   old: readonly PartitionImage[],
   holders: FoundTopic['holders'],
   surviving: readonly number[]
-): MetadataRecord[] {
+): PartitionRecord[] {
   const factor = (old[0]?.replicas ?? holders.values().next().value!).length
   return partitionNumbers(old, holders).map((partition) => {
     const found = holders.get(partition)

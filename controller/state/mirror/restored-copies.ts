@@ -3,7 +3,7 @@
 
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { MetadataDelta } from '../../../src/metadata/delta.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { retainRecord, withDeletedAsLive, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { BrokerInventory } from '../restored-metadata.ts'
 
 /** A copy that the backup lacks belongs to no mirror, so it counts as promoted by `recoveryEpoch` at the latest. */
@@ -12,14 +12,16 @@ export function withRestoredCopies(
   inventories: readonly BrokerInventory[],
   recoveryEpoch: number
 ): MetadataImage {
+  const { topics } = withDeletedAsLive(image)
   const found = new Map<string, Map<number, number>>()
   for (const { partition, promotedEpoch, topicId } of inventories.flatMap(({ replicas }) => replicas)) {
-    if (promotedEpoch === undefined || promotedEpoch === image.topics.get(topicId)?.restored?.leaderEpoch) continue
+    if (promotedEpoch === undefined || promotedEpoch === topics.get(topicId)?.restored?.leaderEpoch) continue
     const epochs = getOrCreate(found, topicId, () => new Map<number, number>())
     if (promotedEpoch > (epochs.get(partition) ?? -1)) epochs.set(partition, promotedEpoch)
   }
   const delta = new MetadataDelta(image)
-  for (const { id, mirror, name, partitions } of image.topics.values()) {
+  for (const topicId of image.deletedTopics.keys()) delta.replay({ kind: 'undeleteTopic', topicId })
+  for (const { id, mirror, name, partitions } of topics.values()) {
     const epochs = found.get(id)
     if (epochs === undefined || (mirror !== undefined && (mirror.state === 'promoted' || epochs.size === 0))) continue
     delta.replay({
@@ -35,5 +37,6 @@ export function withRestoredCopies(
     })
     if (mirror !== undefined) delta.replay({ kind: 'promotedName', name: mirror.name, topic: name })
   }
+  for (const deleted of image.deletedTopics.values()) delta.replay(retainRecord(deleted))
   return delta.apply(image.offset)
 }

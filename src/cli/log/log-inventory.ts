@@ -38,7 +38,8 @@ export function takeInventory(
   for (const name of names) {
     if (isProcessDir(name)) warn(`${join(dir, name)} belongs to another broker, which needs its own inventory`)
     const found = parsePartitionDir(name)
-    if (found === undefined || found.suffix !== undefined) continue
+    const isDeleted = found?.suffix === 'retained'
+    if (found === undefined || (found.suffix !== undefined && !isDeleted)) continue
     const { firstLocalEpoch, layout, topicId: storedId = '' } = records.get(name) ?? {}
     const topicId =
       storedId !== '' ? storedId : decodePartitionMetadata(textOf(join(dir, name, PARTITION_METADATA_FILE)))
@@ -49,6 +50,7 @@ export function takeInventory(
         topicId,
         partition: found.partition,
         lastEpoch: (layout && decodeLayout(layout))?.epochs.at(-1)?.epoch ?? lastEpochIn(join(dir, name), journal),
+        ...(isDeleted && { isDeleted }),
         ...(firstLocalEpoch !== undefined && {
           promotedEpoch: firstLocalEpoch === UNPROMOTED_EPOCH ? -1 : firstLocalEpoch
         })

@@ -171,6 +171,7 @@ describe('the manual: backup and restore', () => {
     expect(await valuesOf('kept')).to.deep.equal(['after', 'before', 'new partition', 'restored'])
     for (const topic of ['moved', 'created', 'again']) expect(await valuesOf(topic), topic).to.deep.equal(['after'])
     expect((await weir.admin.listTopics()).map(({ name }) => name)).to.not.include('deleted')
+    expect((await weir.admin.listDeletedTopics()).map(({ name }) => name)).to.include('deleted')
     expect((await weir.admin.listUsers()).map(({ name }) => name)).to.deep.equal(['alice'])
     expect(await weir.admin.describeGroup('readers')).to.have.nested.property('partitions[0].offset', 2)
   })

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { DELETED_TOPICS_MAX } from '../../../../controller/state/deleted-topic-commands.ts'
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
-import { restoredMetadata } from '../../../../controller/state/restored-metadata.ts'
+import { restoredMetadata, type StoredReplica } from '../../../../controller/state/restored-metadata.ts'
 import { valueOf } from '../../../../src/base/error-code.ts'
 import { MetadataDelta } from '../../../../src/metadata/delta.ts'
 import { imageHash } from '../../../../src/metadata/image.ts'
@@ -127,6 +127,25 @@ describe('a deleted topic', () => {
     cluster.run({ kind: 'purgeExpiredTopics', nowMs: 2 ** 50 })
     cluster.run(UNDELETE)
     expect(awaitsLogEnds(cluster.partition())).to.equal(true)
+  })
+
+  it('survives the restore of a backup from before its deletion or its creation', () => {
+    const { before, cluster, topicId } = deleted([1, 2])
+    const restore = (...replicas: Partial<StoredReplica>[]) => {
+      const inventories = replicas.map((one, index) => ({
+        ...{ brokerId: index + 1, clusterId: 'c', directoryId: `d${index + 1}` },
+        replicas: [{ topic: 't', topicId, partition: 0, lastEpoch: 0, isDeleted: true, ...one }]
+      }))
+      const { image } = valueOf(restoredMetadata(before, { inventories, lostBrokers: [3, 4] }))
+      cluster.image = recoveredImage(image, RECOVERY_GAP)
+    }
+    restore({}, { topicId: 'successor', partition: 1 })
+    expect(nameOf(cluster.try({ ...UNDELETE, topicId: 'successor', mayAlterAcls: true }))).to.equal('POLICY_VIOLATION')
+    cluster.run({ ...UNDELETE, topicId, mayAlterAcls: true })
+    expect([cluster.partition().replicas, awaitsLogEnds(cluster.partition())]).to.deep.equal([[1], true])
+    // The broker that missed the deletion may lack records.
+    restore({}, { isDeleted: false })
+    expect(cluster.partition().replicas).to.deep.equal([1, 2])
   })
 
   it('is undeleted by a metadata restore that finds it in use', () => {
