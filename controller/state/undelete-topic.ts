@@ -3,7 +3,12 @@
 
 import { err, errFrom, fault, type Fault } from '../../src/base/error-code.ts'
 import { hostOfBroker } from '../../src/metadata/broker-host.ts'
-import { deletedTopicsNamed, lastLeaderEpoch, MISSED_MARKERS_MAX } from '../../src/metadata/deleted-topics.ts'
+import {
+  deletedTopicsNamed,
+  lastLeaderEpoch,
+  MISSED_MARKERS_MAX,
+  NEVER_EXPIRES_MS
+} from '../../src/metadata/deleted-topics.ts'
 import {
   isActive,
   type DeletedTopic,
@@ -13,6 +18,7 @@ import {
 } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
+import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { selectDeletedTopic, type DeletedTopicSelection } from './deleted-topic-commands.ts'
 import { completeReplicas } from './eligibility.ts'
@@ -58,7 +64,7 @@ export function undeleteTopic(
     onRegisteredBrokers(image, leaderless(deleted, old, leaderEpoch), index)
   )
   const invalid =
-    (command.force ? undefined : checkComplete(deleted)) ??
+    (command.force ? undefined : checkComplete(image, deleted)) ??
     checkPlacedTopic(
       image,
       command,
@@ -84,7 +90,7 @@ function isLost({ discardedBy }: DeletedTopic, state: PartitionImage): boolean {
   return awaitsLogEnds(state) ? state.replicas.some(isDiscarded) : completeReplicas(state).every(isDiscarded)
 }
 
-function checkComplete(deleted: DeletedTopic): Fault | undefined {
+function checkComplete(image: MetadataImage, deleted: DeletedTopic): Fault | undefined {
   const { missedMarkers = [], name, partitions } = deleted.topic
   const lost = lostPartitions(deleted)
   if (lost.length > 0) {
@@ -95,10 +101,13 @@ function checkComplete(deleted: DeletedTopic): Fault | undefined {
       'with --force, these partitions return offline, and `weir partition elect --unclean` accepts their loss'
     )
   }
-  if (missedMarkers.length < MISSED_MARKERS_MAX) return undefined
+  const isRolledBack = deleted.expiresMs === NEVER_EXPIRES_MS && image.topicIdByName.has(TRANSACTIONS_TOPIC)
+  if (!isRolledBack && missedMarkers.length < MISSED_MARKERS_MAX) return undefined
   return fault(
     'POLICY_VIOLATION',
-    `deleted topic ${name} has reached the limit of ${MISSED_MARKERS_MAX} stored transaction outcomes`,
+    isRolledBack
+      ? `deleted topic ${name} may have lost transaction outcomes when the metadata was recovered`
+      : `deleted topic ${name} has reached the limit of ${MISSED_MARKERS_MAX} stored transaction outcomes`,
     'stop its transactional producers, undelete it with --force, and abort any hanging transactions'
   )
 }

@@ -129,6 +129,13 @@ describe('a deleted topic', () => {
     expect(awaitsLogEnds(cluster.partition())).to.equal(true)
   })
 
+  it('needs force after a quorum recovery if the cluster uses transactions', () => {
+    const { cluster } = deleted()
+    const topicIdByName = new Map([['__transaction_state', 'id']])
+    cluster.image = { ...recoveredImage(cluster.image, RECOVERY_GAP), topicIdByName }
+    expect(nameOf(cluster.try(UNDELETE))).to.equal('POLICY_VIOLATION')
+  })
+
   it('survives the restore of a backup from before its deletion or its creation', () => {
     const { before, cluster, topicId } = deleted([1, 2])
     const restore = (...replicas: Partial<StoredReplica>[]) => {
