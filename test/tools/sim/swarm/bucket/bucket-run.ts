@@ -59,6 +59,12 @@ export class BucketRun {
   async checkAtRest(): Promise<void> {
     const swarm = this.#swarm
     await swarm.expectNo('O10: the bucket has caught up', CAUGHT_UP_WITHIN_MS, () => this.#findLag())
+    // The tier of a deleted topic has no leader, so it is swept only after the purge.
+    for (const { topic } of swarm.cluster.image!.deletedTopics.values()) {
+      const weir = await swarm.cluster.connect()
+      await weir.admin.purgeDeletedTopic(topic.name, { topicId: topic.id })
+      await weir.close()
+    }
     await swarm.expectNo('O10: the bucket is swept', SWEPT_WITHIN_MS, () => this.#findGarbage())
   }
 
@@ -76,6 +82,10 @@ export class BucketRun {
     await new RestoreRun(swarm, this.#snapshot!, script.randomFor('disaster')).run()
   }
 
+  get #expiresPoints(): boolean {
+    return Number(this.#swarm.plan.brokerConfig['remote.backup.retention.ms']) < DAY_MS
+  }
+
   get #published(): readonly CheckedPoint[] {
     return this.#points.retained.filter(({ markerKey }) => this.#store.objects.has(`${BUCKET_URL}/${markerKey}`))
   }
@@ -90,7 +100,7 @@ export class BucketRun {
   }
 
   #checkChange({ host, operation, url }: StoreRequest): void {
-    const { cluster, plan, world } = this.#swarm
+    const { cluster, world } = this.#swarm
     const key = keyOf(url)
     const fail = (why: string) => world.fail('bucket', `O9: ${host} sends a ${operation} for ${why}: ${key}`)
     if (host.startsWith(RESTORED_PREFIX)) {
@@ -100,8 +110,7 @@ export class BucketRun {
     else if (parseMarkerKey(key) !== undefined) {
       const { sequence } = parseMarkerKey(key)!
       const others = this.#published.filter((one) => one.markerKey !== key && one.archiveId === archiveIdOf(key))
-      const expires = Number(plan.brokerConfig['remote.backup.retention.ms']) < DAY_MS
-      if (!others.some((one) => one.sequence === sequence || (expires && one.sequence > sequence)))
+      if (!others.some((one) => one.sequence === sequence || (this.#expiresPoints && one.sequence > sequence)))
         fail('a point that has not expired')
     } else if (this.#tiers.needs(key)) fail('an object of a committed tier')
     else if (this.#published.some(({ keys }) => keys.has(key))) fail('an object of a retained restore point')
@@ -134,7 +143,9 @@ export class BucketRun {
 
   /** Returns an object from before the oldest retained point that this point does not reach. */
   #findGarbage(): string | undefined {
-    const { archiveId, floor } = this.#swarm.cluster.image!.backup!
+    const { backup, remote, topics } = this.#swarm.cluster.image!
+    if (this.#expiresPoints && remote.purgedTiers.size > 0) return 'the tier of a purged topic remains'
+    const { archiveId, floor } = backup!
     const oldest = this.#points.retained.find((one) => one.archiveId === archiveId && one.sequence === floor?.sequence)
     if (oldest === undefined) return 'the oldest retained point is not published'
     const { heads, purgedTiers } = oldest.image.remote
@@ -148,10 +159,8 @@ export class BucketRun {
         if (oldest.keys.has(key) || tiers.keys.has(key)) return false
         if (tier === undefined)
           return (sequenceOfBackupKey(key) ?? parseMarkerKey(key)?.sequence ?? Infinity) < oldest.sequence
-        return (
-          purgedTiers.has(tier.topicId) ||
-          tier.sequence <= tierHeadOf(oldest.image, tier.topicId, tier.partition).sequence
-        )
+        if (!topics.has(tier.topicId)) return purgedTiers.has(tier.topicId)
+        return tier.sequence <= tierHeadOf(oldest.image, tier.topicId, tier.partition).sequence
       })
   }
 }
