@@ -31,7 +31,10 @@ export interface PartitionLogDependencies
   readonly flusher: Pick<JournalFlusher, 'request'>
   readonly quarantine: LoadDependencies['quarantine']
   readonly tailBudget: TailBudget
-  readonly remote?: { readonly openRemote: OpenRemoteRecords | undefined }
+  readonly remote?: {
+    readonly openRemote: OpenRemoteRecords | undefined
+    readonly isRemoteReadable?: (key: string) => boolean | undefined
+  }
   /** Called when `LogIntegrity.reset` has made the stored damage obsolete. */
   readonly onIntegrityReset: () => void
   readonly space: Pick<FreeSpace, 'isFull' | 'admitAppend' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'>

@@ -119,6 +119,8 @@ export class LogManager {
   onCorruption: ((hosted: HostedLog) => void) | undefined
   /** Gives the logs access to the bucket. */
   openRemote: OpenRemoteRecords | undefined
+  /** Whether the archive of an object can be read, or undefined if that has not been checked. */
+  isRemoteReadable: (key: string) => boolean | undefined = () => true
 
   private constructor(options: LogManagerOptions, opened: DataDirectory) {
     const { names } = opened

@@ -184,6 +184,7 @@ export class LogRetention {
   #countDeletable(input: RetentionInput, limit: number): number {
     if (this.isTiered) {
       const { localRetention = NO_LIMITS } = this.#core.config
+      this.#isPostponed = this.#tier.isInDoubt
       const uploadedEnd = Math.min(input.highWatermark, this.#tier.replaceableEnd)
       return segmentsToDelete({
         ...input,

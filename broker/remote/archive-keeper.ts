@@ -8,13 +8,19 @@ import { archiveIdOf } from '../../src/archive/keys.ts'
 import { byNumber } from '../../src/base/compare.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import { currentArchive, needsArchive, REMOTE_LEVEL, type Archive } from '../../src/metadata/remote.ts'
+import {
+  archiveGeneration,
+  currentArchive,
+  needsArchive,
+  REMOTE_LEVEL,
+  type Archive
+} from '../../src/metadata/remote.ts'
 import { ObjectStoreError, type Ports } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { BrokerIdentity } from '../cluster/admin-calls.ts'
 import type { ControllerLink } from '../cluster/controller-link.ts'
 import { PeriodicTask } from '../log/periodic-task.ts'
-import type { Archives } from './archives.ts'
+import { findRolledBack, type Archives } from './archives.ts'
 import { TaskFault } from './task-fault.ts'
 
 const FIRST_PAUSE_MS = 50
@@ -108,6 +114,7 @@ export class ArchiveKeeper {
     this.#neededSinceMs = undefined
     const current = currentArchive(image)!
     for (const archive of image.remote.archives.values()) await this.#search(archive)
+    for (const id of image.remote.archives.keys()) if (id !== current.id) await this.#deps.archives.probe(id)
     const lost = this.#offer
     this.#offer = undefined
     if (lost !== undefined) await bucket.delete([identityKey(lost.archiveId)])
@@ -119,9 +126,12 @@ export class ArchiveKeeper {
     const { brokerId, clock, link, random } = this.#deps
     this.#neededSinceMs ??= clock.monotonicMs()
     if (clock.monotonicMs() - this.#neededSinceMs < this.#rank * TURN_MS) return
+    const image = this.#deps.image()
+    const continued = [...image.remote.archives.values()].filter((one) => one.generation >= archiveGeneration(image))
+    await findRolledBack(continued, (id) => this.#deps.archives.verify(id))
     this.#offer ??= {
       archiveId: random.id(),
-      clusterId: this.#deps.image().clusterId,
+      clusterId: image.clusterId,
       createdMs: Math.floor(clock.wallMs())
     }
     const { archiveId } = this.#offer

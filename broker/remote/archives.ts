@@ -5,7 +5,7 @@ import { readIdentity } from '../../src/archive/identity.ts'
 import { archiveIdOf } from '../../src/archive/keys.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import { currentArchive } from '../../src/metadata/remote.ts'
+import { currentArchive, type Archive } from '../../src/metadata/remote.ts'
 import { ObjectStoreError } from '../../src/ports.ts'
 
 /** The cluster's current archive. Every key that is written or deleted must start with `id` and a slash. */
@@ -23,6 +23,8 @@ export class Archives {
   readonly #buckets = new Map<string, Bucket>()
   /** The archives whose identity was found at `url`. */
   readonly #verified = new Set<string>()
+  /** Whether the latest attempt to read each archive's identity succeeded. */
+  readonly #readable = new Map<string, boolean>()
   #isClosed = false
 
   constructor(
@@ -56,7 +58,9 @@ export class Archives {
     try {
       await readIdentity(this.#bucketAt(this.url), archiveId)
       this.#verified.add(archiveId)
+      this.#readable.set(archiveId, true)
     } catch (error) {
+      if (archiveId === currentArchive(this.#image())?.id) this.#readable.set(archiveId, false)
       if (!(error instanceof ObjectStoreError) || error.code !== 'missing') throw error
       this.#verified.delete(archiveId)
       const expected = this.#image().remote.archives.get(archiveId)?.url
@@ -66,6 +70,23 @@ export class Archives {
           'correct the URL or the mount, or raise remote.storage.generation if the archive is lost'
       )
     }
+  }
+
+  /** Looks for an earlier archive. Its absence is no fault, because nothing may need it. */
+  async probe(archiveId: string): Promise<void> {
+    try {
+      await this.withBucket(this.bucketOf(archiveId).url, (bucket) => readIdentity(bucket, archiveId))
+      this.#readable.set(archiveId, true)
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError)) throw error
+      this.#readable.set(archiveId, false)
+    }
+  }
+
+  /** Undefined until this broker has checked. An archive that is not listed shares the bucket of the current one. */
+  isReadable(archiveId: string): boolean | undefined {
+    const image = this.#image()
+    return this.#readable.get(image.remote.archives.has(archiveId) ? archiveId : (currentArchive(image)?.id ?? ''))
   }
 
   /** Reads an object from the archive that its key names. */
@@ -100,4 +121,27 @@ export class Archives {
     if (this.#isClosed) bucket.close()
     return bucket
   }
+}
+
+/**
+ * Resolves with the rolled-back archives that `find` finds. They share a bucket, so one is proof that it is mounted, and
+ * the others have been deleted. Rejects with ObjectStoreError if all are missing.
+ */
+export async function findRolledBack(
+  archives: readonly Archive[],
+  find: (id: string) => Promise<unknown>
+): Promise<string[]> {
+  const found: string[] = []
+  let missing: ObjectStoreError | undefined
+  for (const { id } of archives.filter(({ state }) => state === 'rolled-back')) {
+    try {
+      await find(id)
+      found.push(id)
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError) || error.code !== 'missing') throw error
+      missing = error
+    }
+  }
+  if (missing !== undefined && found.length === 0) throw missing
+  return found
 }

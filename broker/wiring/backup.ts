@@ -1,5 +1,6 @@
 // Creates the components that back up the cluster. They are idle until the metadata has an archive.
 
+import type { LoadNode } from '../../src/archive/manifest-node.ts'
 import { yieldToEventLoop } from '../../src/base/async.ts'
 import { weirError } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
@@ -22,6 +23,7 @@ const COMMIT_TIMEOUT_MS = 10_000
 interface BackupBackends {
   readonly archives: Archives
   readonly coordinators: Coordinators
+  readonly loadNode: LoadNode
   readonly replicas: ReplicaManager
 }
 
@@ -30,7 +32,7 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
   let coordinator: BackupCoordinator | undefined
   let isClosed = false
   const participant = new BackupParticipant(deps)
-  const status = new BackupStatus(deps, () => coordinator)
+  const status = new BackupStatus(deps, backends.loadNode, () => coordinator)
   membership.metadata.subscribe((_delta, _previous, next) => {
     const archive = currentArchive(next)
     const archiveId = archive && !isClosed && backupCoordinatorOf(next) === deps.brokerId ? archive.id : undefined

@@ -1,6 +1,8 @@
 // Creates the components that use the bucket: tiered storage, backups and restores.
 
 import type { Access } from '../../src/access/authorizer.ts'
+import { archiveIdOf } from '../../src/archive/keys.ts'
+import type { LoadNode } from '../../src/archive/manifest-node.ts'
 import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
 import { isRestoring } from '../../src/metadata/restore.ts'
 import type { Handler, Ports } from '../../src/ports.ts'
@@ -49,10 +51,12 @@ export function createRemote(ports: Ports, membership: ClusterMembership, backen
   let opened: RemoteReader | undefined
   const reader = () => (opened ??= new RemoteReader({ ...ports, source: archives, search }, memory.remoteCacheBytes))
   logs.openRemote = (root) => reader().open(root)
+  logs.isRemoteReadable = (key) => archives.isReadable(archiveIdOf(key))
+  const loadNode: LoadNode = (ref) => reader().loadNode(ref)
   const reads = { problems: () => opened?.problems() ?? [], close: () => opened?.close() }
-  const tiering = createTiering(ports, membership, { ...backends, loadNode: (ref) => reader().loadNode(ref) })
+  const tiering = createTiering(ports, membership, { ...backends, loadNode })
   const restore = createRestore(ports, membership, backends)
-  const backup = createBackup(ports, membership, backends)
+  const backup = createBackup(ports, membership, { ...backends, loadNode })
   const parts: RemotePart[] = [tiering, backup, reads, restore]
   return {
     forClients: backupService({

@@ -86,7 +86,7 @@ async function find(
   }
   const found = authorizeAndFindLeader(deps, principal, 'findOffsets', requested)
   if (!found.ok) return found
-  if (timestamp <= EARLIEST_LOCAL) return ok(lookUpTierOffset(found.value, timestamp))
+  if (timestamp <= EARLIEST_LOCAL) return lookUpTierOffset(found.value, timestamp, isolationOf(isolationLevel))
   let lookup = lookUpOffset(found.value, timestamp, isolationOf(isolationLevel))
   if (found.value.log.tier.endOffset >= 0) {
     const leftMs = Math.max(deadlineMs - deps.clock.monotonicMs(), 1)

@@ -96,8 +96,17 @@ export class LogTier {
     this.#core.advanceLogStart(this.#startOf(this.head!) ?? 0)
   }
 
+  /** True while the tier's archive cannot be read. The local segments may then be the only copies. */
+  get isInDoubt(): boolean {
+    const [root, { remote, space }] = [this.head?.root, this.#core.deps]
+    if (root === undefined || remote?.isRemoteReadable === undefined) return false
+    // A full disk does not wait for the first check, which a fenced broker never makes.
+    return !(remote.isRemoteReadable(root.key) ?? space.isFull)
+  }
+
   /** The local records before this offset can be read from the bucket instead, even after a crash. */
   get replaceableEnd(): number {
+    if (this.isInDoubt) return 0
     return this.#isStored && this.endOffset >= 0 && this.contains(this.head!) ? this.endOffset : 0
   }
 

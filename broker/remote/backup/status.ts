@@ -1,5 +1,6 @@
 // Describes the backup. Only the coordinator knows which point is published and why rounds fail.
 
+import type { LoadNode } from '../../../src/archive/manifest-node.ts'
 import { withTimeout } from '../../../src/base/async.ts'
 import { weirError, WeirError } from '../../../src/base/error-code.ts'
 import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
@@ -13,6 +14,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { retryAtCoordinator, type RoutedCaller } from '../../cluster/coordinator-routing.ts'
 import type { BackupCoordinator } from './coordinator.ts'
 import type { BackupDependencies } from './dependencies.ts'
+import { describeEarlierArchives } from './earlier-archives.ts'
 import { PointImages } from './point-images.ts'
 import { backupCoordinatorOf, isExcluded } from './selection.ts'
 
@@ -22,12 +24,14 @@ const NOT_COPIED = 'only what its mirror had not copied, which can be part of a 
 export class BackupStatus {
   readonly #deps: BackupDependencies
   readonly #coordinator: () => BackupCoordinator | undefined
-  readonly #images: PointImages
+  readonly #loadNode: LoadNode
+  readonly #images: Readonly<Record<'newest' | 'oldest', PointImages>>
 
-  constructor(deps: BackupDependencies, coordinator: () => BackupCoordinator | undefined) {
+  constructor(deps: BackupDependencies, loadNode: LoadNode, coordinator: () => BackupCoordinator | undefined) {
     this.#deps = deps
     this.#coordinator = coordinator
-    this.#images = new PointImages(deps)
+    this.#loadNode = loadNode
+    this.#images = { newest: new PointImages(deps), oldest: new PointImages(deps) }
   }
 
   describe(caller: RoutedCaller): Promise<DescribeBackupResponse> {
@@ -49,26 +53,37 @@ export class BackupStatus {
     const [archive, state] = [currentArchive(image), currentBackup(image)]
     const newest = coordinator === undefined ? state?.newest : coordinator.newest
     const summary = (point: RoundRef | undefined) => (point ? { sequence: point.sequence, timeMs: point.timeMs } : null)
+    const oldest = newest && (state?.floor ?? newest)
+    const hasEarlier = image.remote.archives.size > (archive ? 1 : 0)
+    const [newestImage, oldestImage] = await Promise.all([
+      this.#imageOf(newest, this.#images.newest),
+      this.#imageOf(hasEarlier ? oldest : undefined, this.#images.oldest)
+    ])
+    const { earlierArchives, problems } = hasEarlier
+      ? await describeEarlierArchives(this.#deps, this.#loadNode, { newest: newestImage, oldest: oldestImage })
+      : { earlierArchives: [], problems: [] }
     return {
       url: archive?.url ?? archives.url,
       archiveId: archive?.id ?? '',
       newest: summary(newest),
-      oldest: summary(newest && (state?.floor ?? newest)),
+      oldest: summary(oldest),
       ageMs: newest && coordinator ? coordinator.ageMs : -1,
       intervalMs: config['remote.upload.interval.ms'],
       retentionMs: config['remote.backup.retention.ms'],
-      problems: coordinator?.problems ?? this.#whyNotStarted(image),
-      leftOut: archive ? leftOut(image, (newest && (await this.#imageOf(newest))) ?? image) : []
+      problems: [...(coordinator?.problems ?? this.#whyNotStarted(image)), ...problems],
+      earlierArchives,
+      leftOut: archive ? leftOut(image, newestImage ?? image) : []
     }
   }
 
   /** Resolves with undefined if the bucket fails, because the status is needed most at that time. */
-  async #imageOf(point: RoundRef): Promise<MetadataImage | undefined> {
+  async #imageOf(point: RoundRef | undefined, images: PointImages): Promise<MetadataImage | undefined> {
+    if (point === undefined) return undefined
     const timedOut = () => weirError('REQUEST_TIMED_OUT', 'timed out reading the restore point')
     try {
       return (
         this.#coordinator()?.rounds.imageOf(point) ??
-        (await withTimeout(this.#deps.timers, this.#images.read(point), READ_MS, timedOut))
+        (await withTimeout(this.#deps.timers, images.read(point), READ_MS, timedOut))
       )
     } catch (error) {
       if (error instanceof WeirError || error instanceof ObjectStoreError) return undefined

@@ -1,19 +1,15 @@
 // Reads one partition's remote tier through the broker's caches, and downloads ahead of sequential readers. A download
 // belongs to no request: it finishes into the cache even if it takes longer than the fetch that started it.
 
-import {
-  firstSegment,
-  segmentAt,
-  segmentsOf,
-  type EntryFilter,
-  type FoundSegment
-} from '../../../src/archive/manifest.ts'
+import { parseTierKey } from '../../../src/archive/keys.ts'
+import { firstSegment, segmentsOf, type EntryFilter, type FoundSegment } from '../../../src/archive/manifest.ts'
 import type { ObjectRef, ObjectSource } from '../../../src/archive/object-ref.ts'
 import { noop } from '../../../src/base/async.ts'
 import { ObjectStoreError, type Ports } from '../../../src/ports.ts'
 import type { TimestampOffset } from '../../log/segment/index-file.ts'
 import type { SegmentReadRequest } from '../../log/segment/segment-reader.ts'
 import type { SearchBatches } from '../../log/segment/timestamp-search.ts'
+import { trimAdvice } from '../trim-advice.ts'
 import type { ChunkCache } from './chunk-cache.ts'
 import { Chunk, emptyRead, type IndexedSegment, type RemoteRead } from './chunk.ts'
 import type { MetadataCache } from './metadata-cache.ts'
@@ -161,12 +157,16 @@ export class RemoteLog {
     // After a failed read-ahead, the next read downloads a single block, because the corrupt block may be a later one.
     const started = this.#slotAt(offset)
     if (started !== undefined) return started.download.catch(noop)
+    let objectEnd: number | undefined
     try {
-      const segment = await this.#segmentAt(offset)
+      const segment = await this.#segmentAt(offset, (end) => (objectEnd = end))
       if (segment === undefined) throw new ObjectStoreError('unavailable', `offset ${offset} is not in the bucket`)
       if (this.#slotAt(offset) !== undefined || !this.#deps.chunks.hasRoom('read')) return
+      const { part } = segment.blocks.find(({ endOffset }) => endOffset > offset)!
+      objectEnd = segment.blocks.findLast((block) => block.part === part)!.endOffset
       await this.#download(segment, offset, 0, WINDOW_BYTES_MIN).download
-    } catch (error) {
+    } catch (cause) {
+      const error = withAdvice(cause, root, objectEnd)
       // The objects of an outdated manifest may have been swept.
       if (error instanceof ObjectStoreError && error.code === 'missing' && this.#root()?.key !== root?.key) return
       this.#failures.set(offset, { error, untilMs: this.#deps.clock.monotonicMs() + RETRY_MS })
@@ -174,10 +174,15 @@ export class RemoteLog {
     }
   }
 
-  async #segmentAt(offset: number): Promise<IndexedSegment | undefined> {
+  /** `onObject` gets the end offset of each node and index below the root, before it is read. */
+  async #segmentAt(offset: number, onObject: (endOffset: number) => void = noop): Promise<IndexedSegment | undefined> {
     const { metadata } = this.#deps
     const root = this.#root()
-    const entry = root && (await segmentAt(metadata.loadNode, root, offset))
+    const matches: EntryFilter = ({ endOffset }) => {
+      if (endOffset > offset) onObject(endOffset)
+      return endOffset > offset
+    }
+    const entry = root && (await firstSegment(metadata.loadNode, root, matches))
     if (entry === undefined || entry.startOffset > offset) return undefined
     return { ...(await metadata.loadIndex(entry.ref)), key: entry.ref.key }
   }
@@ -237,4 +242,14 @@ export class RemoteLog {
     this.#readAheadAfterMs = this.#deps.clock.monotonicMs() + RETRY_MS
     if (!(error instanceof ObjectStoreError)) this.#deps.onFailure(error)
   }
+}
+
+/** Adds the way past a missing or corrupt object. Without `objectEnd`, that object is the root. */
+function withAdvice(error: unknown, root: ObjectRef | undefined, objectEnd: number | undefined): unknown {
+  const key = root && parseTierKey(root.key)
+  if (!key || !(error instanceof ObjectStoreError) || (error.code !== 'missing' && error.code !== 'corrupt'))
+    return error
+  const advice =
+    objectEnd === undefined ? 'turn tiering off, which keeps only the local records' : trimAdvice(key, objectEnd)
+  return new ObjectStoreError(error.code, `${error.message}; if the object cannot be put back, ${advice}`)
 }

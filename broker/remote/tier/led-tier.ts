@@ -1,6 +1,7 @@
 // The remote tier of one partition during one leadership. It prepares and commits one head after another.
 
-import type { TierTarget } from '../../../src/archive/keys.ts'
+import { readIdentity } from '../../../src/archive/identity.ts'
+import { archiveIdOf, type TierTarget } from '../../../src/archive/keys.ts'
 import type { ManifestEntry } from '../../../src/archive/manifest-node.ts'
 import { updateManifest } from '../../../src/archive/manifest-update.ts'
 import type { Semaphore } from '../../../src/base/async.ts'
@@ -10,6 +11,7 @@ import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { WritableArchive } from '../archives.ts'
 import { TaskFault } from '../task-fault.ts'
+import { trimAdvice } from '../trim-advice.ts'
 import type { HeadCommits } from './head-commits.ts'
 import { isDiscarded, needsRecovery, recoverHead } from './head-recovery.ts'
 import { uploadSegment } from './segment-upload.ts'
@@ -103,7 +105,7 @@ export class LedTier {
     if (!this.isLeader || this.#deps.archives.writable === undefined) return false
     if (needsRecovery(this.#deps.image(), partition) || head.sequence + 1 === this.highestSequence) return true
     if (head.root !== undefined && (this.#isDiscarded || partition.log.logStartOffset > head.startOffset)) return true
-    return this.#uploadable.length > 0
+    return this.#uploadable.length > 0 || this.#nextOffset(head) < partition.log.localLogStartOffset
   }
 
   async #update(): Promise<void> {
@@ -153,9 +155,14 @@ export class LedTier {
     const { index: partition, log, topicId } = this.partition
     const { loadNode: load, random, slots } = this.#deps
     const sequence = base.sequence + 1
-    const empty = { ...NO_TIER, sequence, discardedOffset: Math.max(base.discardedOffset, base.endOffset) }
+    const lostEnd = this.#isDiscarded && log.logStartOffset < log.localLogStartOffset ? log.localLogStartOffset : 0
+    const empty = { ...NO_TIER, sequence, discardedOffset: Math.max(base.discardedOffset, base.endOffset, lostEnd) }
     // The first head is empty. It ensures that a purge of the topic also sweeps uploads that were never committed.
     if (base === NO_TIER || this.#isDiscarded) return empty
+    // A cached manifest must not carry the tier of a lost archive into the current one.
+    const source =
+      base.root !== undefined && base.endOffset > log.logStartOffset ? archiveIdOf(base.root.key) : archiveId
+    if (source !== archiveId) await readIdentity(this.#deps.archives.bucketOf(source), source)
     const target = { archiveId, topicId, partition, sequence }
     const earlier = this.#unlisted
     const isRetry = earlier?.target.archiveId === archiveId && earlier.target.sequence === sequence
@@ -184,7 +191,11 @@ export class LedTier {
   async #upload(sink: WritableArchive['bucket'], target: TierTarget, from: number): Promise<ManifestEntry[]> {
     const { log } = this.partition
     if (from < log.localLogStartOffset) {
-      throw weirError('KAFKA_STORAGE_ERROR', `offsets ${from} to ${log.localLogStartOffset} are in neither tier`)
+      throw weirError(
+        'KAFKA_STORAGE_ERROR',
+        `data loss: offsets ${from} to ${log.localLogStartOffset - 1} are in neither tier; try another replica as the ` +
+          `leader, or ${trimAdvice(target, log.localLogStartOffset)}`
+      )
     }
     const entries: ManifestEntry[] = []
     let bytes = 0

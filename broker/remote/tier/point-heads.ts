@@ -7,7 +7,7 @@ import { currentBackup } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { tierHeadOf, type RemoteImage, type TierHead } from '../../../src/metadata/remote.ts'
 import type { Timers } from '../../../src/ports.ts'
-import type { Archives } from '../archives.ts'
+import { findRolledBack, type Archives } from '../archives.ts'
 
 export type PointImage = Pick<MetadataImage, 'offset' | 'remote'>
 
@@ -42,11 +42,10 @@ export class PointHeads {
 
   async #readRolledBack({ archives }: RemoteImage): Promise<PointImage[]> {
     const images: PointImage[] = []
-    for (const { id, state } of archives.values()) {
-      if (state !== 'rolled-back') continue
+    // A missing mount would otherwise pass for an archive without points.
+    const found = await findRolledBack([...archives.values()], (id) => readIdentity(this.#archives.bucketOf(id), id))
+    for (const id of found) {
       const bucket = this.#archives.bucketOf(id)
-      // A missing mount would otherwise pass for an archive without points.
-      await readIdentity(bucket, id)
       const newest = (await listPoints(bucket, id)).at(-1)
       if (newest !== undefined) images.push(await this.#read(newest.key))
     }

@@ -70,7 +70,21 @@ export async function lookUpOffset(
 }
 
 /** Looks up one of the three offsets that describe the tiers. Returns undefined if the partition has no such offset. */
-export function lookUpTierOffset({ leaderEpoch, log }: Partition, timestamp: number): OffsetLookup | undefined {
+export async function lookUpTierOffset(
+  partition: Partition,
+  timestamp: number,
+  isolation: Isolation
+): Promise<Result<OffsetLookup | undefined>> {
+  const found = tierOffset(partition, timestamp)
+  const { highWatermark, lastStableOffset } = partition.log
+  const end = isolation === 'committed' ? lastStableOffset : highWatermark
+  if (found === undefined || timestamp === EARLIEST_LOCAL || found.offset < end) return ok(found)
+  // As in Kafka, an offset that cannot be fetched is not reported.
+  const latest = await lookUpOffset(partition, LATEST, isolation)
+  return latest.ok ? ok(undefined) : latest
+}
+
+function tierOffset({ leaderEpoch, log }: Partition, timestamp: number): OffsetLookup | undefined {
   const { endOffset, head } = log.tier
   const { isTiered } = log.retention
   const at = (offset: number) => ({

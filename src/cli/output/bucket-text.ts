@@ -9,6 +9,7 @@ export function backupText(status: BackupStatus): string {
   if (url === '') return `there is no backup: set remote.storage.url on the brokers\n${lines('problem', problems)}`
   const state = current ? 'current' : problems.length > 0 ? 'failing' : newest === undefined ? 'starting' : 'late'
   const omitted = leftOut.map(({ message, topic }) => [topic, message])
+  const earlier = status.earlierArchives.map((one) => [`${one.url}/${one.archiveId}`, one.needed ? 'keep' : 'unused'])
   return (
     keyValueTable([
       ['backup', state],
@@ -20,6 +21,7 @@ export function backupText(status: BackupStatus): string {
       ['schedule', `every ${durationText(intervalMs)}, kept for ${durationText(retentionMs)}`]
     ]) +
     (omitted.length === 0 ? '' : `\n${table(['topic left out', 'reason'], omitted)}`) +
+    (earlier.length === 0 ? '' : `\n${table(['earlier archive', 'state'], earlier)}`) +
     lines('problem', problems)
   )
 }

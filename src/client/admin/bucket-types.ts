@@ -51,6 +51,8 @@ export interface BackupStatus {
   readonly retentionMs: number
   /** The topics whose records the newest point lacks, with the reasons. A `mirrored` one lacks only the latest. */
   readonly leftOut: readonly BackupProblem[]
+  /** The archives that the cluster used before. `needed` is false once none of its tiers and points can need one. */
+  readonly earlierArchives: readonly { readonly archiveId: string; readonly url: string; readonly needed: boolean }[]
   readonly problems: readonly BackupProblem[]
 }
 

@@ -7,6 +7,7 @@ import type { DescribeBackupRequest as _weir_v1_DescribeBackupRequest, DescribeB
 import type { DescribeBackupResponse as _weir_v1_DescribeBackupResponse, DescribeBackupResponse__Output as _weir_v1_DescribeBackupResponse__Output } from './weir/v1/DescribeBackupResponse.ts';
 import type { DescribeRestoreRequest as _weir_v1_DescribeRestoreRequest, DescribeRestoreRequest__Output as _weir_v1_DescribeRestoreRequest__Output } from './weir/v1/DescribeRestoreRequest.ts';
 import type { DescribeRestoreResponse as _weir_v1_DescribeRestoreResponse, DescribeRestoreResponse__Output as _weir_v1_DescribeRestoreResponse__Output } from './weir/v1/DescribeRestoreResponse.ts';
+import type { EarlierArchive as _weir_v1_EarlierArchive, EarlierArchive__Output as _weir_v1_EarlierArchive__Output } from './weir/v1/EarlierArchive.ts';
 import type { ProbeBucketRequest as _weir_v1_ProbeBucketRequest, ProbeBucketRequest__Output as _weir_v1_ProbeBucketRequest__Output } from './weir/v1/ProbeBucketRequest.ts';
 import type { ProbeBucketResponse as _weir_v1_ProbeBucketResponse, ProbeBucketResponse__Output as _weir_v1_ProbeBucketResponse__Output } from './weir/v1/ProbeBucketResponse.ts';
 import type { RestoreClusterRequest as _weir_v1_RestoreClusterRequest, RestoreClusterRequest__Output as _weir_v1_RestoreClusterRequest__Output } from './weir/v1/RestoreClusterRequest.ts';
@@ -27,6 +28,7 @@ export interface ProtoGrpcType {
       DescribeBackupResponse: MessageTypeDefinition<_weir_v1_DescribeBackupResponse, _weir_v1_DescribeBackupResponse__Output>
       DescribeRestoreRequest: MessageTypeDefinition<_weir_v1_DescribeRestoreRequest, _weir_v1_DescribeRestoreRequest__Output>
       DescribeRestoreResponse: MessageTypeDefinition<_weir_v1_DescribeRestoreResponse, _weir_v1_DescribeRestoreResponse__Output>
+      EarlierArchive: MessageTypeDefinition<_weir_v1_EarlierArchive, _weir_v1_EarlierArchive__Output>
       ProbeBucketRequest: MessageTypeDefinition<_weir_v1_ProbeBucketRequest, _weir_v1_ProbeBucketRequest__Output>
       ProbeBucketResponse: MessageTypeDefinition<_weir_v1_ProbeBucketResponse, _weir_v1_ProbeBucketResponse__Output>
       RestoreClusterRequest: MessageTypeDefinition<_weir_v1_RestoreClusterRequest, _weir_v1_RestoreClusterRequest__Output>

@@ -37,6 +37,7 @@ import type { DescribeQueueResponse as _weir_v1_DescribeQueueResponse, DescribeQ
 import type { DescribeRestoreRequest as _weir_v1_DescribeRestoreRequest, DescribeRestoreRequest__Output as _weir_v1_DescribeRestoreRequest__Output } from './weir/v1/DescribeRestoreRequest.ts';
 import type { DescribeRestoreResponse as _weir_v1_DescribeRestoreResponse, DescribeRestoreResponse__Output as _weir_v1_DescribeRestoreResponse__Output } from './weir/v1/DescribeRestoreResponse.ts';
 import type { Divergence as _weir_v1_Divergence, Divergence__Output as _weir_v1_Divergence__Output } from './weir/v1/Divergence.ts';
+import type { EarlierArchive as _weir_v1_EarlierArchive, EarlierArchive__Output as _weir_v1_EarlierArchive__Output } from './weir/v1/EarlierArchive.ts';
 import type { FailedSettlement as _weir_v1_FailedSettlement, FailedSettlement__Output as _weir_v1_FailedSettlement__Output } from './weir/v1/FailedSettlement.ts';
 import type { FetchOffsetsRequest as _weir_v1_FetchOffsetsRequest, FetchOffsetsRequest__Output as _weir_v1_FetchOffsetsRequest__Output } from './weir/v1/FetchOffsetsRequest.ts';
 import type { FetchOffsetsResponse as _weir_v1_FetchOffsetsResponse, FetchOffsetsResponse__Output as _weir_v1_FetchOffsetsResponse__Output } from './weir/v1/FetchOffsetsResponse.ts';
@@ -207,6 +208,7 @@ export interface ProtoGrpcType {
       DescribeRestoreRequest: MessageTypeDefinition<_weir_v1_DescribeRestoreRequest, _weir_v1_DescribeRestoreRequest__Output>
       DescribeRestoreResponse: MessageTypeDefinition<_weir_v1_DescribeRestoreResponse, _weir_v1_DescribeRestoreResponse__Output>
       Divergence: MessageTypeDefinition<_weir_v1_Divergence, _weir_v1_Divergence__Output>
+      EarlierArchive: MessageTypeDefinition<_weir_v1_EarlierArchive, _weir_v1_EarlierArchive__Output>
       FailedSettlement: MessageTypeDefinition<_weir_v1_FailedSettlement, _weir_v1_FailedSettlement__Output>
       FetchOffsetsRequest: MessageTypeDefinition<_weir_v1_FetchOffsetsRequest, _weir_v1_FetchOffsetsRequest__Output>
       FetchOffsetsResponse: MessageTypeDefinition<_weir_v1_FetchOffsetsResponse, _weir_v1_FetchOffsetsResponse__Output>

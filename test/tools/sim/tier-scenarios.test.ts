@@ -376,6 +376,7 @@ describe('a remote tier', () => {
         store.objects.clear()
         await replaceQuorum(cluster, backup)
         await world.sleep(20_000)
+        expect(store.urls()).to.deep.equal([])
         for (const [url, bytes] of unmounted) store.objects.set(url, bytes)
         await offload(['last'])
         expect(await read()).to.deep.equal([...VALUES, ...MORE, 'last'])
@@ -438,5 +439,99 @@ describe('a remote tier', () => {
       await first.untilNotice('another cluster also writes')
       expect([await first.read(), await second.read()]).to.deep.equal([VALUES, MORE])
     })
+  )
+})
+
+describe('losses in a remote tier', () => {
+  const UNCHECKED = { isChecked: false }
+  const NEXT_GENERATION = { set: { 'remote.storage.generation': '1' } }
+
+  it(
+    'stop local retention and fail the backup check, also in the next generation',
+    scenario(async ({ cluster, head, logOf, read, send, set, store, until, untilNotice, weir, world }) => {
+      await set({ 'local.retention.bytes': '-2' })
+      await send(VALUES)
+      await until(() => head().root !== undefined)
+      await world.sleep(3_000)
+      store.objects.clear()
+      await untilNotice('lacks archive')
+      await world.sleep(2_000)
+      await set(CONFIGS)
+      await world.sleep(3_000)
+      await weir.admin.alterConfigs(CLUSTER, NEXT_GENERATION)
+      await send(MORE)
+      cluster.node('b2').kill()
+      cluster.node('b2').start()
+      await world.sleep(20_000)
+      for (const name of ['b1', 'b2']) expect(logOf(cluster.node(name)).localLogStartOffset).to.equal(0)
+      expect((await weir.admin.describeBackup()).problems.map((one) => one.topic)).to.deep.equal([topic])
+      await set(DISABLE)
+      await until(async () => (await weir.admin.describeBackup()).current)
+      expect(await read()).to.deep.equal([...VALUES, ...MORE])
+    }, UNCHECKED)
+  )
+
+  it(
+    'cannot come from deleting an archive that the status calls unused',
+    scenario(async ({ offload, read, store, until, weir, world }) => {
+      const earlier = async () => (await weir.admin.describeBackup()).earlierArchives
+      await offload(VALUES)
+      const { archiveId } = await weir.admin.describeBackup()
+      await weir.admin.alterConfigs(CLUSTER, NEXT_GENERATION)
+      await world.sleep(3_000)
+      await offload(MORE)
+      await world.sleep(5_000)
+      await weir.admin.alterConfigs(CLUSTER, { set: { 'remote.backup.retention.ms': '3600000' } })
+      await weir.admin.trimPartition(PARTITION, VALUES.length)
+      await world.sleep(5_000)
+      expect(await earlier()).to.deep.equal([{ archiveId, url: BUCKET_URL, needed: true }])
+      await weir.admin.alterConfigs(CLUSTER, { unset: ['remote.backup.retention.ms'] })
+      await until(async () => !(await earlier())[0]!.needed)
+      for (const url of store.urls(`${BUCKET_URL}/${archiveId}/`)) store.objects.delete(url)
+      await until(async () => (await earlier()).length === 0)
+      await offload(['last'])
+      expect(await read()).to.deep.equal([...MORE, 'last'])
+    }, UNCHECKED)
+  )
+
+  for (const suffix of ['.part', '.index']) {
+    it(
+      `name the offset to trim to (${suffix})`,
+      scenario(async ({ logOf, objects, offload, read, store, untilNotice, weir }) => {
+        await offload(['lost'])
+        for (const url of objects(suffix)) store.objects.delete(url)
+        await offload(VALUES)
+        await logOf().tier.readCopy(0, 1).catch(String)
+        await untilNotice('--before 1`')
+        await weir.admin.trimPartition(PARTITION, 1)
+        expect(await read()).to.deep.equal(VALUES)
+      }, UNCHECKED)
+    )
+  }
+
+  it(
+    'are reported if a full disk, a crash and a rollback leave no copy of the newest head',
+    scenario(
+      async ({ cluster, offload, read, store, until, untilNotice, weir, world }) => {
+        await offload(VALUES)
+        const backup = decodeBackup((await weir.admin.backupQuorum()).data, 'the backup')
+        const heal = store.inject({ kind: 'denied', affects: ({ url }) => !/\/tier\/|identity$/.test(url) })
+        for (const { disk } of cluster.brokers) disk.failNext('write', /replica-state/, 'ENOSPC', false)
+        await offload(MORE)
+        await world.sleep(2_000)
+        for (const node of cluster.brokers) {
+          node.losePower()
+          node.disk.heal()
+        }
+        heal()
+        await replaceQuorum(cluster, backup)
+        await until(() => cluster.brokers.every(({ isServing }) => isServing))
+        await untilNotice('data loss: offsets 30 to 59')
+        await weir.admin.trimPartition(PARTITION, 60)
+        await offload(['last'])
+        expect(await read()).to.deep.equal(['last'])
+      },
+      { ...UNCHECKED, hasChangingQuorum: true }
+    )
   )
 })

@@ -212,6 +212,8 @@ describe('reads of a tiered topic', function () {
       expect((await list(-4)).offset)
         .to.equal(logOf().localLogStartOffset)
         .and.be.above(20)
+      expect((await list(-6, 1)).offset).to.equal(-1)
+      await produce(weir, topic, ['pending'], 1)
       expect([(await list(-5, 1)).offset, (await list(-6, 1)).offset]).to.deep.equal([-1, 0])
       await weir.admin.trimPartition(PARTITION, 8)
       expect(await offsetsAt(-2, -3, baseMs + 3, baseMs + 39)).to.deep.equal([8, 39, 8, 39])

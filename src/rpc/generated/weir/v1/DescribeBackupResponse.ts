@@ -2,6 +2,7 @@
 
 import type { RestorePointSummary as _weir_v1_RestorePointSummary, RestorePointSummary__Output as _weir_v1_RestorePointSummary__Output } from '../../weir/v1/RestorePointSummary.ts';
 import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as _weir_v1_BackupProblem__Output } from '../../weir/v1/BackupProblem.ts';
+import type { EarlierArchive as _weir_v1_EarlierArchive, EarlierArchive__Output as _weir_v1_EarlierArchive__Output } from '../../weir/v1/EarlierArchive.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface DescribeBackupResponse {
@@ -14,6 +15,7 @@ export interface DescribeBackupResponse {
   'retentionMs'?: (number | string | Long);
   'leftOut'?: (_weir_v1_BackupProblem)[];
   'problems'?: (_weir_v1_BackupProblem)[];
+  'earlierArchives'?: (_weir_v1_EarlierArchive)[];
 }
 
 export interface DescribeBackupResponse__Output {
@@ -26,4 +28,5 @@ export interface DescribeBackupResponse__Output {
   'retentionMs': (number);
   'leftOut': (_weir_v1_BackupProblem__Output)[];
   'problems': (_weir_v1_BackupProblem__Output)[];
+  'earlierArchives': (_weir_v1_EarlierArchive__Output)[];
 }
