@@ -26,8 +26,10 @@ export class BucketContents {
     this.#store = store
   }
 
-  readonly get: Bucket['get'] = async (key, decode, range) =>
-    decode(this.#object(key).slice(range?.position, range && range.position + range.length))
+  readonly get: Bucket['get'] = (key, decode, range) =>
+    Promise.resolve().then(() =>
+      decode(this.#object(key).slice(range?.position, range && range.position + range.length))
+    )
 
   segments(root: ObjectRef | undefined): readonly RemoteSegment[] {
     if (root === undefined) return []

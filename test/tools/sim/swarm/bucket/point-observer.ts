@@ -130,6 +130,6 @@ function committedRecords(batches: readonly Uint8Array[]): RestoredRecord[] {
     return false
   })
   return committed
-    .reverse()
+    .toReversed()
     .flatMap((batch) => Array.from(recordsOf(batch, 0), (one) => ({ ...contentOf(one), offset: one.offset })))
 }
