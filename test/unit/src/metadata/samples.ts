@@ -410,7 +410,7 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   },
   { kind: 'undeleteTopic', topicId: 'd1' },
   { kind: 'retainTopic', topicId: 'd1', ...DELETION },
-  { kind: 'topic', topicId: 'd2', name: 'deleted' },
+  { kind: 'topic', topicId: 'd2', name: 'purged' },
   { kind: 'retainTopic', topicId: 'd2', ...DELETION },
   { kind: 'purgeTopic', topicId: 'd2' },
   { kind: 'origin', timeMs: 1_800_000_000_000, json: '{"cause":"admin-request"}' },

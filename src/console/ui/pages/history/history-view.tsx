@@ -20,7 +20,11 @@ const RECENT_ENTRIES = 6
 const KINDS = {
   leaders: { label: 'Leaders and ISRs', icon: 'refresh', types: ['leader-changed', 'isr-changed'] },
   losses: { label: 'Data loss', icon: 'danger', types: ['data-loss', 'data-loss-acknowledged'] },
-  topics: { label: 'Topics', icon: 'topic', types: ['topic-created', 'topic-deleted', 'topic-undeleted', 'topic-purged', 'partitions-added'] },
+  topics: {
+    label: 'Topics',
+    icon: 'topic',
+    types: ['topic-created', 'topic-deleted', 'topic-undeleted', 'topic-purged', 'partitions-added']
+  },
   settings: { label: 'Settings', icon: 'edit', types: ['config-changed'] },
   brokers: {
     label: 'Brokers',
@@ -115,7 +119,9 @@ function Entry({ entry }: { readonly entry: HistoryEntry }) {
           <time>{formatTime(timeMs)}</time>
           <span>{cause.replaceAll('-', ' ')}</span>
           {host && <span>from {host}</span>}
-          {topic !== undefined && type !== 'topic-deleted' && type !== 'topic-purged' && <a href={paths.topic(topic)}>{topic}</a>}
+          {topic !== undefined && type !== 'topic-deleted' && type !== 'topic-purged' && (
+            <a href={paths.topic(topic)}>{topic}</a>
+          )}
           {broker !== undefined && <a href={paths.broker(broker)}>Broker {broker}</a>}
         </div>
         {entry.partitions.length > 0 && <PartitionChanges entry={entry} />}
