@@ -274,7 +274,9 @@ async function load(
   const logEndOffset = segments.at(-1)!.nextOffset
   const logStartOffset = Math.max(hints.logStartOffset, segments[0]!.baseOffset)
   const start = startOf(stored, config, logStartOffset)
-  if (start.tier !== undefined) epochs.prepend(start.tier.epochs)
+  // The epochs may reach up to a later local start that was never saved.
+  if (start.tier !== undefined)
+    epochs.prepend(start.tier.epochs.filter(({ startOffset }) => startOffset < logStartOffset))
   epochs.truncateFromStart(start.logStartOffset)
   await epochRecovery.save(epochs)
   let { purgedOffset } = hints

@@ -56,6 +56,11 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
         file: 'broker/group/group-shard.ts',
         find: "return this.#context.image().topics.has(committed?.topicId ?? '')",
         replace: 'return committed !== undefined && committed !== null'
+      },
+      {
+        file: 'broker/group/group-shard.ts',
+        find: "isPurged(this.#context.image(), value?.topicId ?? '')",
+        replace: 'false'
       }
     ]
   },

@@ -5,6 +5,7 @@ import type { Random } from '../../../src/ports.ts'
 import { REPLICA_STATE_FILES } from '../../../src/storage/file-names.ts'
 import { IDENTITY_FILE } from '../../../src/storage/properties.ts'
 import { decodeReplicaState } from '../../../src/storage/replica-state.ts'
+import { isDamaged } from './checkers/partition-history.ts'
 import type { SimCluster } from './cluster.ts'
 import { findUnhealed, flipBit, loseWrites, storedReplicas } from './disk-corruption.ts'
 import type { FaultPhase } from './fault-actions.ts'
@@ -68,6 +69,10 @@ export class BrokerDiskFaults {
     if (problem !== undefined) return problem
     world.note(node.name, 'DISK HEALED')
     world.coverage.reached('a damaged disk heals')
+    // Nothing repairs the files of a deleted topic.
+    for (const [id, { topic }] of image!.deletedTopics) {
+      if (topic.partitions.some((_, index) => isDamaged(node, { topic: topic.name, index }))) node.lostTopicIds.add(id)
+    }
     node.disk.damagedPaths.clear()
     node.disk.hasLostWrites = false
     this.#faulty = undefined

@@ -80,8 +80,8 @@ export class SimNode {
   failure: string | undefined
   /** The messages of all warnings and errors that the node has logged, without their fields. */
   readonly loggedProblems = new Set<string>()
-  /** The deleted topics whose files the broker has erased to free space. */
-  readonly erasedTopicIds = new Set<string>()
+  /** The deleted topics whose files were damaged, or erased to free space. */
+  readonly lostTopicIds = new Set<string>()
   /** The number of times that the node, as the active controller, has started to balance the cluster by itself. */
   automaticPlans = 0
   /**
@@ -272,7 +272,7 @@ export class SimNode {
       if (STORAGE_ERRORS.has(text) && !this.disk.wasFaulty) {
         this.#world.fail('disk', `S12: ${this.name} reports a storage error although its disk has no fault: ${text}`)
       }
-      if (text === ERASING) this.erasedTopicIds.add(String(fields['topicId']))
+      if (text === ERASING) this.lostTopicIds.add(String(fields['topicId']))
       if (text === 'balancing automatically') this.automaticPlans++
       if (this.wasWiped && text === 'controller became a voter') {
         this.#world.coverage.reached('a wiped controller becomes a voter again')

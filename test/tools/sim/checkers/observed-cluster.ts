@@ -53,7 +53,7 @@ export interface ControllerNode extends ObservedNode {
 
 export interface BrokerNode extends ObservedNode {
   readonly isRetired?: boolean
-  readonly erasedTopicIds?: ReadonlySet<string>
+  readonly lostTopicIds?: ReadonlySet<string>
   readonly broker:
     | {
         readonly replicas: { partitions(): Iterable<ObservedReplica> }

@@ -160,11 +160,10 @@ export class PartitionHistories {
 
 /** True if the replica's own files, or files that all replicas of the broker share, have damage that has not healed. */
 export function isDamaged(
-  { dir, disk, erasedTopicIds }: BrokerNode,
+  { dir, disk, lostTopicIds }: BrokerNode,
   { topic, topicId = '', index }: Pick<ObservedReplica, 'topic' | 'index'> & { readonly topicId?: string }
 ): boolean {
-  // After an undelete, files that gave way to a full disk count as lost.
-  if (erasedTopicIds?.has(topicId) === true) return true
+  if (lostTopicIds?.has(topicId) === true) return true
   for (const path of disk.damagedPaths) {
     const [name = ''] = path.slice(dir.length + 1).split('/', 1)
     const owner = parsePartitionDir(name)

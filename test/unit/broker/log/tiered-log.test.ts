@@ -94,6 +94,21 @@ describe('a tiered log', () => {
     await node.expectHistory(0, 10)
   })
 
+  it('has no epochs beyond its end if it loses its files before a new local start is saved', async () => {
+    const node = await TieredLog.boot()
+    await node.appendTo(10)
+    await node.offload(headAt(2))
+    const { disk } = node.fixture
+    node.log.tier.setHead(headAt(7))
+    node.log.tier.advanceLocalStart(6)
+    disk.failNext('write', /leader-epoch/, 'EIO')
+    await node.appendTo(11, 9)
+    await node.wait(node.log.truncation.truncateTo(10))
+    for (const { path } of disk.view()) if (path.includes('orders-0/')) await node.wait(disk.remove(path))
+    await node.open()
+    expect([node.offsets, node.log.epochs.entries]).to.deep.equal([[0, 2, 2], EPOCHS.slice(0, 1)])
+  })
+
   it('keeps its start after the loss of its directory or of the replica state', async () => {
     const files = await (await offloaded()).stop('kill')
     const emptied = await TieredLog.boot(without(files, /orders-0/))

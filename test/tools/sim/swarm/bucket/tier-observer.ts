@@ -1,6 +1,12 @@
 // Checks every committed tier against the history of its partition, and every local deletion against the tier.
 
-import { changedHeads, isTieringEnabled, NO_REMOTE, type TierHead } from '../../../../../src/metadata/remote.ts'
+import {
+  changedHeads,
+  isTieringEnabled,
+  NO_REMOTE,
+  recoveredSequence,
+  type TierHead
+} from '../../../../../src/metadata/remote.ts'
 import { baseOffset, lastOffset, producerId } from '../../../../../src/records/batch.ts'
 import type { CommittedLog } from '../../checkers/committed-log.ts'
 import type { SimNode } from '../../sim-node.ts'
@@ -46,7 +52,8 @@ export class TierObserver {
     if (image === undefined) return
     for (const { head, ...id } of changedHeads(this.#remote, image.remote)) {
       const log = recorder.logOf(id)
-      if (log !== undefined) this.#checkHead(log, head)
+      // After a rollback of the metadata, the leader replaces the outdated head, whose objects may have been swept.
+      if (log !== undefined && head.sequence >= recoveredSequence(image)) this.#checkHead(log, head)
     }
     this.#remote = image.remote
     // Turning tiering off deletes what was uploaded.
