@@ -28,7 +28,8 @@ export class DiskRecovery {
   /** Resolves with false if the run must end, because records are corrupt and no other replica has them. */
   async run(): Promise<boolean> {
     const node = this.#disks.faultyNode
-    if (node === undefined && this.#losses.lossy.size === 0) return true
+    const hasLostTopics = this.#cluster.brokers.some(({ lostTopicIds }) => lostTopicIds.size > 0)
+    if (node === undefined && !hasLostTopics && this.#losses.lossy.size === 0) return true
     if (node !== undefined && this.#disks.isLatent) {
       if (!(await this.#expectNo(() => findUnrepaired(node)))) return false
       node.kill()
@@ -62,11 +63,11 @@ export class DiskRecovery {
   /** Returns the partitions that have no eligible replica on a healthy disk, or may have a conflict after a loss. */
   #elections(): readonly { readonly topic: string; readonly partition: number; readonly leader: number }[] {
     const cluster = this.#cluster
-    return [...cluster.image!.topics.values()].flatMap(({ name: topic, partitions }) =>
+    return [...cluster.image!.topics.values()].flatMap(({ id: topicId, name: topic, partitions }) =>
       partitions.flatMap((state, index) => {
         const { isr, leader, replicas } = state
         const isHealthy = (id: number) =>
-          cluster.brokers.some((node) => node.id === id && !isDamaged(node, { topic, index }))
+          cluster.brokers.some((node) => node.id === id && !isDamaged(node, { topic, topicId, index }))
         const needsOperator =
           leader === -1
             ? !eligibleOf(state).some(isHealthy)
