@@ -22,7 +22,7 @@ export class HostPlacement {
     if (findMissingHostId(this.#cluster, before) !== undefined) return
     const found = findColocation(
       this.#cluster,
-      ({ id }, index) => before.topics.get(id)?.partitions[index] === undefined
+      ({ id }, index) => !before.deletedTopics.has(id) && before.topics.get(id)?.partitions[index] === undefined
     )
     if (found !== undefined) world.fail('placement', found)
   }
