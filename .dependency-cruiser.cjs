@@ -175,7 +175,13 @@ module.exports = {
       'src/storage/(aborted-index|tier-state)[.]ts$',
       'src/(access|base|records|metadata|rpc)/'
     ),
-    only('broker/remote/', 'broker/(log|replica|cluster|coordinator|group|transaction)/', ports, keys, 'src/(access|archive|base|records|metadata|rpc|storage)/'),
+    only(
+      'broker/remote/',
+      'broker/(log|replica|cluster|coordinator|group|transaction)/',
+      ports,
+      keys,
+      'src/(access|archive|base|records|metadata|rpc|storage)/'
+    ),
     only('broker/coordinator/', ports, 'src/(base|kafka|records|metadata)/'),
     only('broker/group/', 'broker/coordinator/', ports, 'src/(access|base|kafka|records|metadata)/'),
     only(
