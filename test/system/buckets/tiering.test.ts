@@ -121,7 +121,8 @@ describeOnStores('a tiered topic', (server, kind) => {
     const worker = weir.worker({ group: 'workers', topics: [topic] }, ({ key }) => {
       jobs.add(Buffer.from(key!).toString())
     })
-    await eventually('all jobs ran', () => keys.every((key) => jobs.has(key))).finally(() => worker.close())
+    await eventually('all jobs ran', () => keys.every((key) => jobs.has(key)))
+    await worker.close()
     expect(intactKeys(await readWithKafkajs(cluster.kafkaBootstrap, weir, topic))).to.deep.equal(keys)
   })
 
