@@ -29,7 +29,7 @@ export async function withoutBucket(baseline: string | undefined): Promise<Row[]
   for (const release of [repoPath('.'), baseline]) if (release !== undefined) await startOnce(release)
   const ours: number[][] = []
   const theirs: number[][] = []
-  for (let round = 0; round < reduced(7); round++) {
+  for (let round = 0; round < reduced(13); round++) {
     ours.push(await startOnce(repoPath('.')))
     theirs.push(baseline === undefined ? [] : await startOnce(baseline))
   }

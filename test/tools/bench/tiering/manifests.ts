@@ -1,6 +1,8 @@
 // Measures a broker's remote reader, in this process, on generated manifests of 1 GiB segments. All nodes exist. Only the
 // segments that are looked up have objects: an index of the usual 1,024 blocks, with one small batch in each block.
 
+import { setTimeout as sleep } from 'node:timers/promises'
+
 import { RemoteReader } from '../../../../broker/remote/read/remote-reader.ts'
 import type { Bucket } from '../../../../src/archive/bucket.ts'
 import type { ManifestEntry } from '../../../../src/archive/manifest-node.ts'
@@ -49,7 +51,9 @@ async function generate(sink: Bucket, terabytes: number): Promise<Generated> {
   return { root: root!.ref, offsets }
 }
 
-function heapMib(): number {
+async function heapMib(): Promise<number> {
+  // The previous reader stays reachable until its last callback has returned.
+  await sleep(100)
   globalThis.gc!()
   return process.memoryUsage().heapUsed / MIB
 }
@@ -63,7 +67,7 @@ async function measure(bucket: Bucket, { offsets, root }: Generated) {
       return bucket.get(key, decode, range)
     }
   }
-  const before = heapMib()
+  const before = await heapMib()
   const deps = { ...PORTS, source, logger: new FakeLogger(), onInternalError: failOnInternalError }
   const reader = new RemoteReader(deps, REMOTE_CACHE_BYTES_MAX)
   const log = reader.open(() => root)
@@ -78,7 +82,7 @@ async function measure(bucket: Bucket, { offsets, root }: Generated) {
     if (found !== offset) throw new Error(`found offset ${found} instead of ${offset}`)
     times.push(performance.now() - startMs)
   }
-  const heap = heapMib() - before
+  const heap = (await heapMib()) - before
   reader.close()
   return {
     'cold lookup, ms': median(times),

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 
 import type { Bucket } from '../../../../src/archive/bucket.ts'
 import { free } from '../../../../src/base/free.ts'
+import { median } from '../../../support/numbers.ts'
 import { TcpProxy } from '../../../support/tcp-proxy.ts'
 import type { KafkaClients } from '../peers/kafka/clients.ts'
 import { shortened } from '../peers/kafka/options.ts'
@@ -25,6 +26,8 @@ import {
 
 const PARTITIONS = 2
 const SECONDS = 8
+/** A latency is the median of several windows, so that a single stall of the disk does not decide it. */
+const [WINDOWS, WINDOW_SECONDS] = [5, 3]
 const ROUND_TRIP_MS = 30
 /** The default of the AWS command line. */
 const PLAIN_REQUESTS = 10
@@ -40,11 +43,16 @@ function duringReplay<T>(side: Side, use: () => Promise<T>): Promise<T> {
 
 /** `producer` has its own JVM, so that the consumer's garbage collections do not count as latency. */
 async function measureReplay(side: Side, producer: KafkaClients) {
-  const measureP99 = async () => {
-    const pace = ['1000', String(shortened(SECONDS)), '1024', join(DIR, 'acknowledged')]
+  const measureWindow = async () => {
+    const pace = ['1000', String(shortened(WINDOW_SECONDS)), '1024', join(DIR, 'acknowledged')]
     const { acknowledged, p99, sent } = await producer.client('pace', side.bootstrap, 'live', ...pace)
     if (acknowledged !== sent) throw new Error(`only ${acknowledged} of ${sent} records were acknowledged`)
     return p99!
+  }
+  const measureP99 = async () => {
+    const values: number[] = []
+    while (values.length < WINDOWS) values.push(await measureWindow())
+    return median(values)
   }
   await createTopic(side, 'live', { partitions: 6, replicas: 1 })
   await Promise.all([fillColdTopic(side), measureP99()])

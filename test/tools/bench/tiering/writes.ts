@@ -24,7 +24,9 @@ import {
   type Side
 } from './sides.ts'
 
-const SECONDS = 15
+const SECONDS = 20
+/** The timed period includes one backup round. */
+const BACKUP = { 'remote.upload.interval.ms': String(SECONDS * 1_000) }
 const LOCAL_SHARE = 0.1
 
 export async function produceWithUploads(clients: KafkaClients): Promise<Row[]> {
@@ -40,7 +42,7 @@ export async function produceWithUploads(clients: KafkaClients): Promise<Row[]> 
   }
   const plain = await withWeir(clients, 3, {}, (side) => measure(side))
   const { rate, uploadRate } = await withBucket('directory', ({ brokerConfig, url }) =>
-    withWeir(clients, 3, brokerConfig, (side) => measure(side, fileURLToPath(url)))
+    withWeir(clients, 3, { ...brokerConfig, ...BACKUP }, (side) => measure(side, fileURLToPath(url)))
   )
   return [
     { label: 'produce with uploads, MiB/s', value: rate, against: ['no bucket', plain.rate], goal: '≥ 0.85' },
