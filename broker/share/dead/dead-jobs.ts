@@ -48,7 +48,11 @@ const SPILLING_BYTES_MAX = 2 * BROKER_BYTES_MAX
 const COPY_WAIT_MS = 10_000
 const STEP_JOBS = 1_000
 /** It does not name the dead-letter topic, which a consumer may not be allowed to know. */
-export const UNAVAILABLE = fault('LEADER_NOT_AVAILABLE', 'the dead letter of a job is unavailable', 'retry')
+export const UNAVAILABLE = fault(
+  'LEADER_NOT_AVAILABLE',
+  'the dead letter of a job is unavailable',
+  'retry; if its topic was deleted, undelete or purge that'
+)
 const NO_MEMORY = fault(
   'POLICY_VIOLATION',
   `the indexes of dead jobs on this broker have reached their limit of ${SPILLING_BYTES_MAX} bytes`,

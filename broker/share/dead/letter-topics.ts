@@ -8,6 +8,7 @@ import { NODE } from '../../../src/base/principal.ts'
 import { DEAD_LETTER_ALLOWANCE_BYTES } from '../../../src/base/size-limits.ts'
 import { mayBeCompacted, publishedLayers, topicConfig, topicLayers } from '../../../src/config/resolver.ts'
 import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
+import { isPurged } from '../../../src/metadata/deleted-topics.ts'
 import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../../src/metadata/image.ts'
 import { partitionOfId } from '../../../src/metadata/partition-of-id.ts'
 import { DEAD_JOBS_TOPIC } from '../../../src/metadata/topic-name.ts'
@@ -101,8 +102,10 @@ export class LetterTopics {
     return this.#deps.image().topics.get(topicId)?.name === DEAD_JOBS_TOPIC
   }
 
+  /** A deleted topic counts as offline until it is purged, because an undelete brings its letters back. */
   isOffline({ partition, topicId }: PartitionId): boolean {
-    return this.#deps.image().topics.get(topicId)?.partitions[partition]?.leader === -1
+    const { deletedTopics, topics } = this.#deps.image()
+    return deletedTopics.has(topicId) || topics.get(topicId)?.partitions[partition]?.leader === -1
   }
 
   #target({ id: topicId, name: topic, partitions }: TopicImage, index: number): LetterTarget {
@@ -166,10 +169,10 @@ export class LetterTopics {
     }
   }
 
-  /** Resolves with Infinity for a deleted topic, and with 0 if the leader is unavailable. */
+  /** Resolves with Infinity for a purged topic, and with 0 if the leader is unavailable. */
   async logStartOffset({ partition, topicId }: PartitionId): Promise<number> {
     const topic = this.#deps.image().topics.get(topicId)?.name
-    if (topic === undefined) return Infinity
+    if (topic === undefined) return isPurged(this.#deps.image(), topicId) ? Infinity : 0
     const [offset] = await offsetLister(this.#deps.brokerCalls, CALLER)([{ topic, partition }], EARLIEST)
     return typeof offset === 'number' ? offset : 0
   }
@@ -207,7 +210,7 @@ export class LetterTopics {
   }
 
   async #batchAt({ offset, partition, topicId }: LetterPosition): Promise<Uint8Array | undefined> {
-    if (!this.#deps.image().topics.has(topicId)) return undefined
+    if (isPurged(this.#deps.image(), topicId)) return undefined
     const { leader, leaderEpoch, topic } = this.#locate({ topicId, partition })
     for (const { batch, ...one } of this.#cache) {
       const isSameLog = one.topicId === topicId && one.partition === partition && one.leaderEpoch === leaderEpoch

@@ -102,6 +102,25 @@ describe('dead jobs of a share partition', () => {
     })
   }
 
+  for (const state of ['live', 'purged'] as const) {
+    it(`stay while the topic with their only copies is deleted, until it is ${state}`, async () => {
+      await start()
+      await reject(3)
+      await queue.trimTo(3)
+      await queue.redrive(2)
+      letters.state = 'deleted'
+      await queue.take(5).catch(() => undefined)
+      await queue.time.advance(15_000)
+      expect((await queue.redrive(10)).fault?.hint).to.contain('undelete or purge')
+      expect(queue.status).to.include({ deadLetters: 3 })
+      letters.state = state
+      await queue.redrive(10)
+      await queue.time.advance(2_000)
+      expect(await queue.take(5)).to.deep.equal(state === 'live' ? [0, 1, 2] : [])
+      expect(queue.status).to.include({ deadLetters: 0 })
+    })
+  }
+
   it('are counted and redriven once each beyond the memory for their index', async () => {
     await overflow()
     await queue.trimTo(10)

@@ -17,13 +17,17 @@ interface Item {
 export class MemoryLetters {
   readonly partitions = [0, 1].map(() => ({ leader: 1, isr: [1], start: 0, end: 0, batches: [] as Uint8Array[] }))
   readonly configs = new Map([['cleanup.policy', 'delete']])
+  state: 'live' | 'deleted' | 'purged' = 'live'
   readonly topics = new LetterTopics({
     recompress: recompressInline,
     requestBytesMax: 2 ** 20,
     createInternalTopic: () => Promise.resolve(void this.configs.set('cleanup.policy', 'delete')),
     image: () => ({
       ...EMPTY_IMAGE,
-      topics: new Map([['id', { id: 'id', name: DEAD_JOBS_TOPIC, partitions: this.partitions }]]),
+      topics: new Map(
+        this.state === 'live' ? [['id', { id: 'id', name: DEAD_JOBS_TOPIC, partitions: this.partitions }]] : []
+      ),
+      deletedTopics: new Map(this.state === 'deleted' ? [['id', {}]] : []),
       topicIdByName: new Map([[DEAD_JOBS_TOPIC, 'id']]),
       configs: { ...EMPTY_IMAGE.configs, topics: new Map([['id', this.configs]]) }
     }),
