@@ -44,12 +44,27 @@ export async function listDeleted(run: CommandRun): Promise<void> {
   )
 }
 
-/** Says how to undo a deletion, if that is possible. A cluster of an earlier release rejects the request. */
-export async function noteUndelete(run: CommandRun, admin: Admin, topicId: string): Promise<void> {
-  const topics = await admin.listDeletedTopics().catch((error: unknown) => {
+/** A cluster of an earlier release rejects the request. */
+function tryListDeleted(admin: Admin): ReturnType<Admin['listDeletedTopics']> {
+  return admin.listDeletedTopics().catch((error: unknown) => {
     if (error instanceof WeirError) return []
     throw error
   })
+}
+
+/** Rethrows an error, with a better hint if the unknown topic can be undeleted. */
+export async function suggestUndelete(admin: Admin, name: string, error: unknown): Promise<never> {
+  if (!(error instanceof WeirError) || error.name !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  if (!(await tryListDeleted(admin)).some((one) => one.name === name)) throw error
+  throw new WeirError(
+    { ...error.fault(), hint: `it was deleted; \`weir topic undelete ${name}\` brings it back` },
+    error
+  )
+}
+
+/** Says how to undo a deletion, if that is possible. */
+export async function noteUndelete(run: CommandRun, admin: Admin, topicId: string): Promise<void> {
+  const topics = await tryListDeleted(admin)
   const deleted = topics.find((one) => one.topicId === topicId)
   if (deleted?.expiresAtMs === undefined) return
   const id = topics.some((one) => one !== deleted && one.name === deleted.name) ? ` --id ${topicId}` : ''

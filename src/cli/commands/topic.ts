@@ -12,7 +12,7 @@ import { alterReplicationFactor } from '../run-plan.ts'
 import { keyValueTable, table } from '../output/table.ts'
 import { tierText } from '../output/bucket-text.ts'
 import { partitionCells, partitionHeaders } from '../output/partition-text.ts'
-import { addDeletedTopicCommands, listDeleted, noteUndelete } from './deleted-topic.ts'
+import { addDeletedTopicCommands, listDeleted, noteUndelete, suggestUndelete } from './deleted-topic.ts'
 
 interface CreateOptions {
   readonly partitions?: number
@@ -170,7 +170,7 @@ async function list(run: CommandRun, options: { readonly deleted?: boolean }): P
 
 async function describe(run: CommandRun, name: string): Promise<void> {
   const { admin } = await run.connect()
-  const topic = await admin.describeTopic(name)
+  const topic = await admin.describeTopic(name).catch((error: unknown) => suggestUndelete(admin, name, error))
   // Only brokers know the transactions, and none may be running.
   const isLed = topic.partitions.some(({ leader }) => leader !== -1)
   const transactions = isLed ? await openTransactions(admin, name) : []

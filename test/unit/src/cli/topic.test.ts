@@ -189,6 +189,9 @@ describe('weir topic', () => {
         ['a', { topicId: 'x', force: true }],
         ['a', { topicId: 'y' }]
       ])
+      weir.admin.describeTopic = () => Promise.reject(weirError('UNKNOWN_TOPIC_OR_PARTITION', 'unknown', 'create it'))
+      expect((await topicCommand('describe a')).err).to.contain('`weir topic undelete a`')
+      expect((await topicCommand('describe b')).err).to.contain('create it')
     })
 
     it('deletes nothing with --dry-run', async () => {
