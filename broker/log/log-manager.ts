@@ -159,6 +159,8 @@ export class LogManager {
     this.#loader = new LogLoader(opened, this.#checkpointer)
     this.retained = new RetainedLogs({
       ...opened,
+      dir: options.dir,
+      disk: options.disk,
       timers,
       logger,
       beginChanges: () => this.#beginChanges(),
@@ -276,9 +278,10 @@ export class LogManager {
   get hasSpaceForMoves(): boolean {
     return this.#opened.space.hasSpaceForMoves
   }
-  /** See `FreeSpace.spareBytes`. */
+  /** `FreeSpace.spareBytes`, plus the files of deleted topics, which give way before a move pauses. */
   get spareBytes(): number {
-    return this.#opened.space.spareBytes
+    const { spareBytes } = this.#opened.space
+    return spareBytes < 0 ? spareBytes : spareBytes + this.retained.erasableBytes
   }
 
   /**

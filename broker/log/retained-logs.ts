@@ -3,9 +3,16 @@
 
 import { forEachYielding } from '../../src/base/async.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
-import { DiskError, type Logger, type Timers } from '../../src/ports.ts'
-import { parsePartitionDir, partitionDirName, retainedDirName, retainedTopicId } from '../../src/storage/file-names.ts'
+import { DiskError, type Disk, type Logger, type Timers } from '../../src/ports.ts'
+import {
+  LOG_SUFFIX,
+  parsePartitionDir,
+  partitionDirName,
+  retainedDirName,
+  retainedTopicId
+} from '../../src/storage/file-names.ts'
 import type { DataDirectory } from './directory/data-directory.ts'
+import { addMissedMarkers, readMissedMarkers, type StoredMarker } from './directory/missed-markers-file.ts'
 import {
   isInPlace,
   moveAway,
@@ -14,6 +21,7 @@ import {
   type RetainedDirsDependencies
 } from './directory/retained-dirs.ts'
 import { LOG_CONCURRENCY } from './hosted-log.ts'
+import { fileBytes } from './quarantine/file-copy.ts'
 
 /** Concurrent moves share the writes of the replica state. */
 const MOVE_CONCURRENCY = 64
@@ -25,9 +33,13 @@ export interface RetainedTopic {
   readonly partitions: readonly number[]
   /** False if the files must stay even when the disk runs low. */
   readonly isErasable: boolean
+  /** This list only grows. */
+  readonly missedMarkers: readonly StoredMarker[]
 }
 
 export interface RetainedLogsDependencies extends RetainedDirsDependencies, Pick<DataDirectory, 'names' | 'space'> {
+  readonly dir: string
+  readonly disk: Disk
   readonly timers: Timers
   readonly logger: Logger
   /** Must resolve before the first change to the data directory. Rejects with DiskError. */
@@ -54,6 +66,9 @@ export class RetainedLogs {
   readonly #names: Set<string>
   /** The topics that were erased, or reported as not erasable, when space ran low. */
   readonly #handled = new Set<string>()
+  /** By topic id: the size of the segments, and the number of missed markers that have been copied. */
+  readonly #bytes = new Map<string, number>()
+  readonly #copiedMarkers = new Map<string, number>()
   #mayHaveObsolete = false
   #isClosed = false
 
@@ -75,7 +90,22 @@ export class RetainedLogs {
     this.#topics = new Map(topics.map((topic) => [topic.topicId, topic]))
     this.#isAssigned = isAssigned
     this.#mayHaveObsolete = this.#names.size > 0
-    for (const ids of [this.discarded, this.#handled]) for (const id of ids) if (!this.#topics.has(id)) ids.delete(id)
+    for (const ids of [this.discarded, this.#handled, this.#bytes, this.#copiedMarkers]) {
+      for (const id of ids.keys()) if (!this.#topics.has(id)) ids.delete(id)
+    }
+  }
+
+  /** The space that is freed if the disk runs low. */
+  get erasableBytes(): number {
+    let sum = 0
+    for (const [id, bytes] of this.#bytes)
+      if (this.#topics.get(id)?.isErasable === true && !this.discarded.has(id)) sum += bytes
+    return sum
+  }
+
+  /** Reads the markers that an open log has missed while it was deleted. Rejects with DiskError. */
+  missedMarkersOf(replica: ReplicaId): Promise<readonly StoredMarker[]> {
+    return readMissedMarkers(this.#deps, `${this.#deps.dir}/${nameOf(replica)}`)
   }
 
   #markUnmoved(replica: ReplicaId): void {
@@ -143,6 +173,48 @@ export class RetainedLogs {
     await this.#freeSpace()
     await this.moveAll()
     if (this.discarded.size > 0 && !this.#isClosed) this.onDiscarded?.()
+    for (const kept of this.#topics.values()) {
+      if (kept.missedMarkers.length > (this.#copiedMarkers.get(kept.topicId) ?? 0)) await this.#copyMarkers(kept)
+      if (!this.#bytes.has(kept.topicId)) await this.#measure(kept)
+    }
+  }
+
+  async #copyMarkers(kept: RetainedTopic): Promise<void> {
+    const isDone = await this.#forEachDir(kept, (dir, partition) => {
+      const own = kept.missedMarkers.filter(({ partitions }) => partitions.includes(partition))
+      return addMissedMarkers(
+        this.#deps,
+        dir,
+        own.map((marker) => ({ ...marker, partitions: [partition] }))
+      )
+    })
+    if (isDone) this.#copiedMarkers.set(kept.topicId, kept.missedMarkers.length)
+  }
+
+  async #measure(kept: RetainedTopic): Promise<void> {
+    const { disk } = this.#deps
+    let sum = 0
+    const isDone = await this.#forEachDir(kept, async (dir) => {
+      for (const file of (await disk.list(dir)).filter((name) => name.endsWith(LOG_SUFFIX))) {
+        const bytes = await fileBytes(disk, `${dir}/${file}`)
+        sum += bytes
+      }
+    })
+    if (isDone) this.#bytes.set(kept.topicId, sum)
+  }
+
+  /** Visits the `-retained` directories of a topic. Resolves with false if it missed one, or `kept` is outdated. */
+  async #forEachDir(kept: RetainedTopic, act: (dir: string, partition: number) => Promise<void>): Promise<boolean> {
+    const { dir, dirs } = this.#deps
+    const replicas = replicasOf(kept)
+    if (replicas.some((replica) => this.#unmoved.has(nameOf(replica)))) return false
+    const isDone = await this.#forEach(replicas, LOG_CONCURRENCY, (replica) =>
+      this.#deps.serialize(nameOf(replica), async () => {
+        const name = retainedDirName(replica)
+        if (await dirs.exists(name)) await act(`${dir}/${name}`, replica.partition)
+      })
+    )
+    return isDone && this.#topics.get(kept.topicId) === kept
   }
 
   async #removeObsolete(): Promise<void> {
@@ -220,7 +292,7 @@ export class RetainedLogs {
     })
     if (errors.length === 0) return true
     const { code, path } = errors[0]!
-    this.#deps.logger.error('failed to move or erase the files of a deleted topic, retrying', { code, path })
+    this.#deps.logger.error('failed to maintain the files of a deleted topic, retrying', { code, path })
     return false
   }
 

@@ -18,7 +18,8 @@ export function keepDeletedReplicas(retained: RetainedLogs, brokerId: number, ap
     topic: deleted.topic.name,
     topicId: deleted.topic.id,
     partitions: [...deleted.topic.partitions.keys()].filter((index) => isRetainedBy(deleted, index, brokerId)),
-    isErasable: deleted.expiresMs !== NEVER_EXPIRES_MS
+    isErasable: deleted.expiresMs !== NEVER_EXPIRES_MS,
+    missedMarkers: deleted.topic.missedMarkers ?? []
   }))
   retained.keep(
     topics.filter(({ partitions }) => partitions.length > 0),

@@ -10,6 +10,7 @@ import { isRetainedBy } from '../../src/metadata/deleted-topics.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import { canJoinIsr, EMPTY_IMAGE, partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
 import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/metadata/local-changes.ts'
+import { RECOVERY_GAP } from '../../src/metadata/recovered-partition.ts'
 import { changedHeads } from '../../src/metadata/remote.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { DiskError, type Ports, type Timer } from '../../src/ports.ts'
@@ -372,10 +373,15 @@ export class ReplicaManager {
   }
 
   async #serve(partition: Partition, change: LocalChange, logLevel: 'info' | 'debug'): Promise<void> {
+    const mayLackMarkers = change.image.leaderEpoch >= RECOVERY_GAP && !partition.log.offline
+    const copied = mayLackMarkers
+      ? await this.#guard(change, () => this.#deps.logs.retained.missedMarkersOf(change))
+      : []
+    if (copied === undefined) return this.#stop(change, this.#image)
     await this.#guard(change, () => partition.lead(change.image, logLevel))
     if (partition.leader === undefined) return
-    const missed = this.#image.topics.get(change.topicId)?.missedMarkers
-    if (missed !== undefined && !appendMissedMarkers(this.#deps.ports.clock, partition, missed)) {
+    const missed = [...copied, ...(this.#image.topics.get(change.topicId)?.missedMarkers ?? [])]
+    if (!appendMissedMarkers(this.#deps.ports.clock, partition, missed)) {
       // The replica must not serve, because the producer's next marker would decide the open transaction.
       this.#deps.onReplicaFailed(change)
       return this.#stop(change, this.#image)

@@ -1,7 +1,7 @@
 // The layout of a broker's quarantine. Each entry is a directory that holds removed log files and a manifest. The
 // broker manages an entry by its name alone, so a corrupt manifest does not shorten its lifetime.
 
-import { crc32c } from '../records/crc32c.ts'
+import { decodeCheckedJson, encodeCheckedJson } from './checked-json.ts'
 
 /** This is not a valid name for a partition directory, so earlier releases ignore it. */
 export const QUARANTINE_DIR = 'quarantine'
@@ -48,18 +48,11 @@ export function parseEntryName(name: string): EntryName | undefined {
   return match === null || kind === undefined ? undefined : { source: match[1]!, createdMs: Number(match[2]), kind }
 }
 
-/** Encodes a line of JSON, followed by a line with its CRC-32C. */
 export function encodeManifest(manifest: Manifest): string {
-  return withChecksum(JSON.stringify({ version: VERSION, ...manifest }))
+  return encodeCheckedJson(VERSION, manifest)
 }
 
 /** Returns undefined if the manifest is corrupt or has an unsupported version. */
 export function decodeManifest(text: string): Manifest | undefined {
-  const json = text.split('\n', 1)[0]!
-  if (!json.startsWith(`{"version":${VERSION},`) || text !== withChecksum(json)) return undefined
-  return JSON.parse(json) as Manifest
-}
-
-function withChecksum(json: string): string {
-  return `${json}\n${crc32c(new TextEncoder().encode(json))}\n`
+  return decodeCheckedJson(VERSION, text) as Manifest | undefined
 }

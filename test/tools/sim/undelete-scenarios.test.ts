@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import { coordinatorPartition } from '../../../broker/coordinator/coordinator-location.ts'
+import { decodeBackup } from '../../../controller/quorum/quorum-restore.ts'
 import { noop } from '../../../src/base/async.ts'
 import { connect } from '../../../src/client/index.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
@@ -10,6 +11,7 @@ import type { CommitOffsetsRequest } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { BUCKET_URL, bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
 import type { SimNode } from './sim-node.ts'
+import { replaceQuorum } from './swarm/restore.ts'
 
 async function actionsOf(fixture: BucketScenario) {
   const { cluster, until } = fixture
@@ -74,6 +76,19 @@ function test(
 }
 
 const errorOf = (promise: Promise<unknown>) => promise.then(noop, (error: Error) => error.name)
+
+function transactionRunner({ until, weir }: BucketScenario) {
+  const producer = weir.producer({ transactionalId: 'p' })
+  return async (value: string, commits: boolean, meanwhile: () => unknown = noop) => {
+    const done = producer.transaction(async (transaction) => {
+      await transaction.send({ topic: 't', value })
+      await meanwhile()
+      if (!commits) throw new RangeError('abort')
+    })
+    expect(await errorOf(done)).to.equal(commits ? undefined : 'RangeError')
+    await until(async () => /Complete|Empty/.test((await weir.admin.describeTransaction('p')).state))
+  }
+}
 
 describe('undelete scenarios', () => {
   test('records, settings and offsets return after a power loss', async (s) => {
@@ -197,16 +212,7 @@ describe('undelete scenarios', () => {
   for (const isCommitted of [true, false]) {
     test(`a transaction that ${isCommitted ? 'committed' : 'aborted'} meanwhile keeps its outcome`, async (s) => {
       await s.create(['a'])
-      const producer = s.weir.producer({ transactionalId: 'p' })
-      const run = async (value: string, commits: boolean, meanwhile: () => unknown = noop) => {
-        const done = producer.transaction(async (transaction) => {
-          await transaction.send({ topic: 't', value })
-          await meanwhile()
-          if (!commits) throw new RangeError('abort')
-        })
-        expect(await errorOf(done)).to.equal(commits ? undefined : 'RangeError')
-        await s.until(async () => /Complete|Empty/.test((await s.admin.describeTransaction('p')).state))
-      }
+      const run = transactionRunner(s)
       await run('first', isCommitted, () => s.admin.deleteTopic('t').then(() => s.create([])))
       await run('successor', !isCommitted)
       await s.admin.deleteTopic('t', { purge: true })
@@ -215,6 +221,23 @@ describe('undelete scenarios', () => {
       await run('later', !isCommitted, () => s.crash([s.cluster.leaderOf('t')]))
       expect(await s.read()).to.deep.equal(['a', isCommitted ? 'first' : 'later'])
     })
+
+    test(
+      `${isCommitted ? 'a commit' : 'an abort'} survives a recovery that has missed the deletion`,
+      async (s) => {
+        await s.create([])
+        const run = transactionRunner(s)
+        await run('a', true)
+        const backup = decodeBackup((await s.admin.backupQuorum()).data, 'the backup')
+        await run('first', isCommitted, () => s.admin.deleteTopic('t'))
+        await s.world.sleep(3_000)
+        await replaceQuorum(s.cluster, backup)
+        await s.until(() => s.cluster.isFullyUp)
+        await run('later', !isCommitted, () => s.crash([s.cluster.leaderOf('t')]))
+        expect(await s.read()).to.deep.equal(['a', isCommitted ? 'first' : 'later'])
+      },
+      { isChecked: false, hasChangingQuorum: true }
+    )
   }
 
   test(
@@ -356,6 +379,18 @@ describe('undelete scenarios', () => {
     await s.admin.deleteTopic('t')
     await s.admin.purgeDeletedTopic('t')
     await s.until(() => s.directories().length === 0)
+  })
+
+  test('the files count as room for moves', async (s) => {
+    const { broker, disk } = s.cluster.node('b1')
+    const spareBytes = () => s.world.sleep(3_000).then(() => broker!.logs.spareBytes)
+    await s.create(['a'.repeat(500_000)])
+    disk.fill(10 ** 11)
+    const before = await spareBytes()
+    await s.admin.deleteTopic('t')
+    expect(await spareBytes()).to.be.closeTo(before + 500_000, 50_000)
+    await s.admin.undeleteTopic('t')
+    expect(await spareBytes()).to.be.closeTo(before, 50_000)
   })
 
   const lowOnSpace = { brokerConfig: { 'log.min.free.bytes': '10000000' }, isChecked: false }
