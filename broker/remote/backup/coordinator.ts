@@ -59,6 +59,11 @@ export class BackupCoordinator {
     return Math.max(Math.ceil(ageMs), 0)
   }
 
+  /** False while `ageMs` depends on the wall clock of an earlier coordinator. */
+  get isAgeMeasured(): boolean {
+    return this.#completeMs !== undefined
+  }
+
   /** Sentences for the health report. They name no topics. */
   get healthProblems(): string[] {
     const problem = this.problems.find(isFailure)

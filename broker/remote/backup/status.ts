@@ -68,6 +68,7 @@ export class BackupStatus {
       newest: summary(newest),
       oldest: summary(oldest),
       ageMs: newest && coordinator ? coordinator.ageMs : -1,
+      ageMeasured: newest !== undefined && coordinator?.isAgeMeasured === true,
       intervalMs: config['remote.upload.interval.ms'],
       retentionMs: config['remote.backup.retention.ms'],
       problems: [...(coordinator?.problems ?? this.#whyNotStarted(image)), ...problems],

@@ -13,6 +13,7 @@ import { epochCeiling, isRestoring } from '../../../src/metadata/restore.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type {
+  BackupProblem,
   DescribeRestoreResponse,
   RestoreClusterRequest,
   RestoreClusterResponse,
@@ -48,7 +49,7 @@ export class RestoreAdmin {
     )
     const url = request.url.replace(/\/$/, '')
     const topics = [...new Set(request.topics)].sort()
-    const point = await this.#findPoint({ ...request, url })
+    const { point, warnings } = await this.#findPoint({ ...request, url })
     const plan = planRestore(point, topics, { image: deps.image(), enforcesAcls: this.#access.isEnforced })
     await alterRestore(deps, {
       begin: {
@@ -69,7 +70,7 @@ export class RestoreAdmin {
         host: principal.host
       }
     })
-    return plan
+    return { ...plan, warnings: [...warnings, ...plan.warnings] }
   }
 
   async describe(): Promise<DescribeRestoreResponse> {
@@ -82,7 +83,11 @@ export class RestoreAdmin {
     return { state, url, archiveId, point: { sequence, timeMs }, ...(await measureProgress(this.#deps, image)) }
   }
 
-  async #findPoint({ archiveId, atMs, url }: RestoreClusterRequest): Promise<RestorePoint> {
+  async #findPoint({
+    archiveId,
+    atMs,
+    url
+  }: RestoreClusterRequest): Promise<{ readonly point: RestorePoint; readonly warnings: readonly BackupProblem[] }> {
     if (this.#searches === SEARCHES_MAX) {
       throw weirError(
         'REQUEST_TIMED_OUT',
@@ -102,9 +107,10 @@ export class RestoreAdmin {
     const pause = () => yieldToEventLoop(timers)
     this.#searches++
     try {
-      return await archives.withBucket(url, async (bucket) =>
-        readPoint(bucket, (await selectPoint(bucket, query, pause)).key, pause)
-      )
+      return await archives.withBucket(url, async (bucket) => {
+        const { point, warnings } = await selectPoint(bucket, query, pause)
+        return { point: await readPoint(bucket, point.key, pause), warnings }
+      })
     } catch (error) {
       if (!(error instanceof ObjectStoreError)) throw error
       const isDamaged = error.code === 'missing' || error.code === 'corrupt'

@@ -7,6 +7,7 @@ import { weirError } from '../../../src/base/error-code.ts'
 import { timeText } from '../../../src/base/time-text.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
+import type { BackupProblem } from '../../../src/rpc/messages.ts'
 
 const ARCHIVE_ID = /^[0-9a-f]{32}$/
 const ARCHIVES_MAX = 100
@@ -17,6 +18,11 @@ export interface PointQuery {
   readonly archiveId: string
   readonly atMs: number | undefined
   readonly ownIds: readonly string[]
+}
+
+export interface Selection {
+  readonly point: ListedPoint
+  readonly warnings: readonly BackupProblem[]
 }
 
 interface Candidate {
@@ -31,9 +37,9 @@ interface InspectedCandidate extends Candidate, Pick<MetadataImage, 'clusterId' 
 }
 
 /** Rejects with a WeirError if there is no such point or the choice is ambiguous, or with ObjectStoreError. */
-export async function selectPoint(bucket: Bucket, query: PointQuery, pause: () => Promise<void>): Promise<ListedPoint> {
+export async function selectPoint(bucket: Bucket, query: PointQuery, pause: () => Promise<void>): Promise<Selection> {
   const candidates = await findCandidates(bucket, query)
-  if (candidates.length === 1) return candidates[0]!.point
+  if (candidates.length === 1) return { point: candidates[0]!.point, warnings: [] }
   const all: InspectedCandidate[] = []
   for (const candidate of candidates) {
     const image = await readMetadata(bucket, await readRound(bucket, candidate.point.key), pause)
@@ -47,7 +53,7 @@ export async function selectPoint(bucket: Bucket, query: PointQuery, pause: () =
     })
   }
   const left = all.filter((one) => one.topics > 0 && !all.some((other) => continues(other, one)))
-  if (left.length === 1) return left[0]!.point
+  if (left.length === 1) return { point: left[0]!.point, warnings: rehearsalWarnings(left[0]!, all) }
   const listed = all.map(
     ({ archiveId, clusterId, point, topics }) =>
       `${archiveId} (cluster ${clusterId}, topics: ${topics}, ${timeText(point.timeMs)})`
@@ -55,7 +61,17 @@ export async function selectPoint(bucket: Bucket, query: PointQuery, pause: () =
   throw weirError('INVALID_REQUEST', `${bucket.url} has several archives: ${listed.join(', ')}`, SELECT_HINT)
 }
 
-/** True if the first candidate took over all of `earlier`. A trial restore beside a running cluster does not. */
+/** The bucket does not show whether a restore replaced a cluster, or was a rehearsal while that cluster was idle. */
+function rehearsalWarnings({ archiveId, restore }: InspectedCandidate, all: readonly Candidate[]): BackupProblem[] {
+  const source = all.find((one) => one.archiveId === restore?.archiveId)
+  if (source === undefined) return []
+  const message =
+    `archive ${archiveId} belongs to a cluster that was itself restored; if that was a rehearsal, ` +
+    `select the original with --archive ${source.archiveId} (${timeText(source.point.timeMs)})`
+  return [{ code: 'successor', topic: '', message }]
+}
+
+/** True if the first candidate took over all of `earlier`. A trial restore beside a busy cluster does not. */
 function continues({ formerIds, restore }: InspectedCandidate, earlier: Candidate): boolean {
   if (restore?.archiveId !== earlier.archiveId) return formerIds.includes(earlier.archiveId)
   return restore.topics.length === 0 && restore.pointSequence === earlier.point.sequence

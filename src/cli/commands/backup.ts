@@ -63,7 +63,8 @@ async function status(run: CommandRun, { check, wait }: StatusOptions): Promise<
     return admin.describeBackup()
   }
   // Ages are compared, because this machine's clock may differ from the brokers'.
-  const isGood = ({ ageMs, current }: BackupStatus) => current && (wait === undefined || ageMs < askedMs - startMs)
+  const isGood = ({ ageMeasured, ageMs, current }: BackupStatus) =>
+    current && (wait === undefined || (ageMeasured && ageMs < askedMs - startMs))
   const pending = { code: 'pending', message: 'the next restore point is not complete yet' }
   const found = await pollCheck(run, wait ?? 0, describe, (one) =>
     isGood(one) || one.url === '' ? [] : [...one.problems, pending]

@@ -47,6 +47,8 @@ export interface BackupStatus {
   readonly oldest?: RestorePoint
   /** The time since the backup last had everything, or -1 without a restore point. */
   readonly ageMs: number
+  /** False without a restore point, and shortly after a failover, when clock skew can make `ageMs` too low. */
+  readonly ageMeasured: boolean
   readonly intervalMs: number
   readonly retentionMs: number
   /** The topics whose records the newest point lacks, with the reasons. A `mirrored` one lacks only the latest. */

@@ -117,8 +117,8 @@ async function waitForPoint(context: TrialContext, timeMs: number) {
   const deadlineMs = clock.monotonicMs() + RECOVERY_MAX_MS
   for (;;) {
     const askedMs = clock.wallMs()
-    const { ageMs, archiveId, newest, problems } = await weir.admin.describeBackup()
-    if (newest !== undefined && askedMs - ageMs > timeMs) return { archiveId, pointMs: newest.timeMs }
+    const { ageMeasured, ageMs, archiveId, newest, problems } = await weir.admin.describeBackup()
+    if (newest !== undefined && ageMeasured && askedMs - ageMs > timeMs) return { archiveId, pointMs: newest.timeMs }
     if (clock.monotonicMs() > deadlineMs) {
       const message = `timed out after ${RECOVERY_MAX_MS} ms waiting for a restore point`
       throw weirError('REQUEST_TIMED_OUT', message, problems[0]?.message)

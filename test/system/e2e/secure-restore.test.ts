@@ -55,8 +55,8 @@ describe('restoring a secured cluster', function () {
     const writtenMs = performance.now()
     await until(async () => {
       const elapsedMs = performance.now() - writtenMs
-      const { ageMs } = await old.admin.describeBackup()
-      return ageMs >= 0 && ageMs < elapsedMs ? undefined : `the backup is ${ageMs} ms old`
+      const { ageMeasured, ageMs } = await old.admin.describeBackup()
+      return ageMeasured && ageMs < elapsedMs ? undefined : `the backup is ${ageMs} ms old`
     }, 60_000)
     await closeAll()
 

@@ -44,6 +44,34 @@ describe('a restore', function () {
       await until(warns)
     }))
 
+  it('has what a wait for the backup has confirmed, although the previous coordinator had a fast clock', () =>
+    restoreScenario({}, async ({ addCluster, backUp, cluster, destroy, store, weir, world }) => {
+      cluster.node('b1').clock.jumpWall(600_000)
+      await weir.admin.createTopic({ name: 't', assignment: [[2, 3]] })
+      await backUp()
+      const heal = store.inject({ kind: 'denied' })
+      cluster.node('b1').kill()
+      await produce(weir, 't', ['a'])
+      await Promise.all([destroy(), world.sleep(20_000).then(heal)])
+      const next = await addCluster('r', { brokers: 1 })
+      await restore(next.weir)
+      expect(await contents(next.weir, 't')).to.deep.equal(['t-0@0=a'])
+    }))
+
+  it('names the original archive if it selects what may have been a rehearsal', () =>
+    restoreScenario({ brokers: 1 }, async ({ addCluster, backUp, destroy, weir }) => {
+      await weir.admin.createTopic({ name: 't', partitions: 1 })
+      await backUp()
+      const { archiveId } = await weir.admin.describeBackup()
+      const rehearsal = await addCluster('r', { brokers: 1, isChecked: false })
+      expect(await restore(rehearsal.weir)).to.not.include('successor')
+      await destroy(rehearsal)
+      const next = await addCluster('q', { brokers: 1 })
+      const { warnings } = await next.weir.admin.restoreCluster({ from: BUCKET_URL, validateOnly: true })
+      expect(warnings[0]!.message).to.include(`--archive ${archiveId}`)
+      expect(await restore(next.weir, { archiveId })).to.not.include('successor')
+    }))
+
   it('selects topics, a time and an archive, and rejects what it cannot do', () =>
     restoreScenario({ brokers: 1 }, async ({ addCluster, backUp, store, weir }) => {
       for (const name of ['a', 'b']) await weir.admin.createTopic({ name, partitions: 1 })

@@ -32,8 +32,8 @@ export function restoreScenario(
       const startMs = world.nowMs
       await until(async () => {
         const elapsedMs = world.nowMs - startMs
-        const { ageMs } = await weir.admin.describeBackup()
-        return ageMs >= 0 && ageMs < elapsedMs
+        const { ageMeasured, ageMs } = await weir.admin.describeBackup()
+        return ageMeasured && ageMs < elapsedMs
       })
     }
     return act({

@@ -16,6 +16,7 @@ export interface DescribeBackupResponse {
   'leftOut'?: (_weir_v1_BackupProblem)[];
   'problems'?: (_weir_v1_BackupProblem)[];
   'earlierArchives'?: (_weir_v1_EarlierArchive)[];
+  'ageMeasured'?: (boolean);
 }
 
 export interface DescribeBackupResponse__Output {
@@ -29,4 +30,5 @@ export interface DescribeBackupResponse__Output {
   'leftOut': (_weir_v1_BackupProblem__Output)[];
   'problems': (_weir_v1_BackupProblem__Output)[];
   'earlierArchives': (_weir_v1_EarlierArchive__Output)[];
+  'ageMeasured': (boolean);
 }
