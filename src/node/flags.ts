@@ -1,7 +1,7 @@
 // The V8 flags for broker and controller processes.
 
 /**
- * A busy node has a small JavaScript heap (about 16 MB) but large off-heap message buffers. With a smaller initial old
+ * A busy node has a small JavaScript heap (about 30 MB) but large off-heap message buffers. With a smaller initial old
  * space, V8 would run a full garbage collection many times per second. With a larger one, garbage would accumulate for
  * 15 minutes.
  *
