@@ -192,6 +192,7 @@ export function leadershipFault(
   const name = errorName(code)
   const hasLeader = leader !== undefined && leader.id >= 0
   if (name === 'NOT_LEADER_OR_FOLLOWER' && !hasLeader) {
+    if (!image.topics.has(topicId)) return fault('LEADER_NOT_AVAILABLE', `topic ${requested.topic} was deleted`)
     return fault(
       'LEADER_NOT_AVAILABLE',
       `${requested.topic}-${requested.partition} currently has no leader`,

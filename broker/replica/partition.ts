@@ -291,16 +291,18 @@ export class Partition {
     this.#leader?.imageChanged()
   }
 
-  /** Takes the replica out of service, and fails all waiting requests and readers with `code`. */
+  /** Takes the replica out of service, and fails all waiting requests and readers. */
   retire(code: number, leadsNextEpoch = false): void {
     const leader = this.#leader
     this.#leader = undefined
     this.#isFollower = false
     this.#preparation?.abort()
     this.#preparation = undefined
-    for (const waiter of this.#survivors?.splice(0) ?? []) waiter.wake(code)
+    // To a producer, an unknown topic means that nothing was written. But an undelete brings the waiting batches back.
+    const writeCode = code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ? ErrorCode.NOT_LEADER_OR_FOLLOWER : code
+    for (const waiter of this.#survivors?.splice(0) ?? []) waiter.wake(writeCode)
     this.#survivors = leadsNextEpoch ? [] : undefined
-    leader?.resign(code, this.#survivors)
+    leader?.resign(writeCode, this.#survivors)
     this.watchers.lost(code)
   }
 

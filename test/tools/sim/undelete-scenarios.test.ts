@@ -105,6 +105,29 @@ describe('undelete scenarios', () => {
     expect(s.directories()).to.deep.equal(['t-0', 't-0', 't-0'])
   })
 
+  test(
+    'a write that was waiting for replicas at the deletion is not duplicated',
+    async (s) => {
+      await s.create([], [1, 2])
+      const producer = s.weir.producer({ deliveryTimeoutMs: 1_000 })
+      await producer.send({ topic: 't', value: 'a' })
+      const heal = s.cluster.split(['b1'], ['b2'])
+      // After a batch expires, the producer takes a new id for those that it believes to be unwritten.
+      const expired = errorOf(producer.send({ topic: 't', value: 'b' }))
+      await s.world.sleep(700)
+      const waiting = producer.send({ topic: 't', value: 'c' })
+      await s.world.sleep(100)
+      await s.admin.deleteTopic('t')
+      await s.until(() => s.directories().every((name) => name !== 't-0'))
+      heal()
+      expect(await expired).to.equal('REQUEST_TIMED_OUT')
+      await s.admin.undeleteTopic('t')
+      await waiting
+      expect(await s.read()).to.deep.equal(['a', 'b', 'c'])
+    },
+    { brokerConfig: { 'replica.lag.time.max.ms': '30000' } }
+  )
+
   test('a topic and its successor each keep their records and offsets', async (s) => {
     const first = await s.create(['a'])
     await s.commit(1)
