@@ -67,7 +67,7 @@ class StoreThread {
     if (this.#requests >= PENDING_REQUESTS_MAX || (bytes > 0 && this.#bytes >= PENDING_BYTES_MAX))
       throw new ObjectStoreError('unavailable', `${this.#requests} earlier requests have not finished`)
     if (this.#worker?.hasExited !== false)
-      this.#worker = new WorkerClient(new URL('store-thread.js', import.meta.url).href)
+      this.#worker = new WorkerClient(new URL('./store-thread.js', import.meta.url).href)
     this.#requests++
     this.#bytes += bytes
     const reply = (await this.#worker
