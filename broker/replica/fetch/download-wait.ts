@@ -1,6 +1,6 @@
 // Decides how long a fetch waits for records from the bucket. A download never delays the records of other partitions.
 
-import { bucketFault } from './corruption-fault.ts'
+import { bucketFault } from './read-fault.ts'
 import type { FetchOutcome } from './partition-read.ts'
 
 /** A long poll returns empty after this time at the earliest, as with Kafka's remote.fetch.max.wait.ms. */

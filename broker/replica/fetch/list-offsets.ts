@@ -3,7 +3,7 @@
 
 import { err, errFrom, ok, type Result } from '../../../src/base/error-code.ts'
 import { RemoteReadError } from '../../log/tier/remote-records.ts'
-import { bucketFault, unknownOutcomesFault } from './corruption-fault.ts'
+import { bucketFault, unknownOutcomesFault } from './read-fault.ts'
 import type { Isolation } from './partition-read.ts'
 import type { Partition } from '../partition.ts'
 

@@ -9,7 +9,7 @@ import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 import type { LogRead } from '../../log/partition-log.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import { RemoteReadError } from '../../log/tier/remote-records.ts'
-import { readFault, unknownOutcomesFault } from './corruption-fault.ts'
+import { readFault, unknownOutcomesFault } from './read-fault.ts'
 import {
   authorizeAndFindReadable,
   type LookupDependencies,
