@@ -87,7 +87,8 @@ export function splitCalls(deps: SplitDependencies): AdminCalls {
     deleteAcls: async (request, caller) => ({
       filters: await sendInParts(deps, caller, {
         items: request.filters,
-        send: async ({ items: filters, requestId }, by) => (await calls.deleteAcls({ filters, requestId }, by)).filters,
+        send: async ({ items: filters, requestId }, by) =>
+          (await calls.deleteAcls({ ...request, filters, requestId }, by)).filters,
         failed: (status) => ({ status, acls: [] })
       })
     }),

@@ -47,12 +47,13 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
       let next = 0
       return { acls: read.map((acl) => statusOf(acl.ok ? (created[next++] ?? undefined) : acl.fault)) }
     }),
-    forwarder.idempotent(methods.admin.deleteAcls, async ({ filters, requestId }, _caller, origin) => {
+    forwarder.idempotent(methods.admin.deleteAcls, async ({ filters, kafkaOnly, requestId }, _caller, origin) => {
       requireAuthorizer(deps, filters)
       const read = filters.map(aclFilterOf)
       const deleted = await controller.submit(
         {
           kind: 'deleteAcls',
+          ...(kafkaOnly === true && { kafkaOnly }),
           filters: read.flatMap((filter) => (filter.ok ? filter.value : []))
         },
         requestId,

@@ -2,7 +2,8 @@
 
 import { err, fault, type Fault } from '../../src/base/error-code.ts'
 import { StringMap } from '../../src/base/string-map.ts'
-import { aclKey, matchesAcl, type Acl, type AclFilter } from '../../src/metadata/acl.ts'
+import { aclKey, isKafkaAcl, matchesAcl, type Acl, type AclFilter } from '../../src/metadata/acl.ts'
+import { checkFeatureLevel, SUBJECT_ACL_LEVEL } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
@@ -18,12 +19,16 @@ export interface CreateAcls {
 export interface DeleteAcls {
   readonly kind: 'deleteAcls'
   readonly filters: readonly AclFilter[]
+  /** Keeps the ACLs that Kafka clients cannot see. */
+  readonly kafkaOnly?: boolean
 }
 
 /** Creates ACLs. The reply has one item per ACL: null on success, or the error. */
 export function createAcls(image: MetadataImage, { acls }: CreateAcls): CommandResult<readonly (Fault | null)[]> {
   const added = new Map<string, Acl>()
+  const unsupported = checkFeatureLevel(image, SUBJECT_ACL_LEVEL, 'an ACL on a subject')
   const reply = acls.map((acl) => {
+    if (acl.resourceType === 'SUBJECT' && unsupported !== undefined) return unsupported
     const key = aclKey(acl)
     if (image.acls.has(key) || added.has(key)) return null
     if (image.acls.size + added.size >= ACLS_MAX) {
@@ -43,8 +48,11 @@ export function createAcls(image: MetadataImage, { acls }: CreateAcls): CommandR
 }
 
 /** Deletes the ACLs that match any filter. The reply lists the deleted ACLs for each filter. */
-export function deleteAcls(image: MetadataImage, { filters }: DeleteAcls): CommandResult<readonly (readonly Acl[])[]> {
-  const all = [...image.acls.values()]
+export function deleteAcls(
+  image: MetadataImage,
+  { filters, kafkaOnly = false }: DeleteAcls
+): CommandResult<readonly (readonly Acl[])[]> {
+  const all = [...image.acls.values()].filter((acl) => !kafkaOnly || isKafkaAcl(acl))
   const byName = new StringMap(filters.map(({ resourceName = '' }) => [resourceName, new Array<Acl>()]))
   const byPrincipal = new StringMap(filters.map(({ principal = '' }) => [principal, new Array<Acl>()]))
   for (const acl of all) {

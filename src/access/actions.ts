@@ -5,7 +5,7 @@
 import type { Operation, ResourceType } from '../metadata/acl.ts'
 
 /** The resource types for which ACLs are enforced. */
-export type ProtectedResource = Extract<ResourceType, 'TOPIC' | 'GROUP' | 'CLUSTER' | 'TRANSACTIONAL_ID'>
+export type ProtectedResource = Extract<ResourceType, 'TOPIC' | 'GROUP' | 'CLUSTER' | 'TRANSACTIONAL_ID' | 'SUBJECT'>
 
 export interface Action {
   readonly resource: ProtectedResource

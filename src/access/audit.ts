@@ -22,7 +22,8 @@ const AUTHORIZATION_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
   ErrorCode.GROUP_AUTHORIZATION_FAILED,
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-  ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+  ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+  ErrorCode.SUBJECT_AUTHORIZATION_FAILED
 ])
 /** Errors with an unknown outcome: the change may still take effect. */
 const UNKNOWN_OUTCOME_ERRORS: ReadonlySet<number> = new Set([

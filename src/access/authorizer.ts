@@ -24,14 +24,16 @@ const ERRORS = {
   TOPIC: 'TOPIC_AUTHORIZATION_FAILED',
   GROUP: 'GROUP_AUTHORIZATION_FAILED',
   CLUSTER: 'CLUSTER_AUTHORIZATION_FAILED',
-  TRANSACTIONAL_ID: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
+  TRANSACTIONAL_ID: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
+  SUBJECT: 'SUBJECT_AUTHORIZATION_FAILED'
 } as const satisfies Readonly<Record<ProtectedResource, ErrorName>>
 
 const NOUNS: Readonly<Record<ProtectedResource, string>> = {
   TOPIC: 'topic',
   GROUP: 'group',
   CLUSTER: 'the cluster',
-  TRANSACTIONAL_ID: 'transactional id'
+  TRANSACTIONAL_ID: 'transactional id',
+  SUBJECT: 'subject'
 }
 
 /** The operations that can appear in the `authorized operations` field of a Kafka response, by resource type. */
@@ -39,7 +41,8 @@ const REPORTED_OPERATIONS: Readonly<Record<ProtectedResource, readonly Operation
   TOPIC: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   GROUP: ['READ', 'DELETE', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   CLUSTER: ['CREATE', 'ALTER', 'DESCRIBE', 'CLUSTER_ACTION', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'IDEMPOTENT_WRITE'],
-  TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE']
+  TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE'],
+  SUBJECT: []
 }
 
 /**

@@ -113,7 +113,9 @@ const TABLE = {
   DUPLICATE_VOTER: [126, false],
   VOTER_NOT_FOUND: [127, false],
   INVALID_REGULAR_EXPRESSION: [128, false],
-  SHARE_SESSION_LIMIT_REACHED: [133, true]
+  SHARE_SESSION_LIMIT_REACHED: [133, true],
+  // Codes from 1000 are Weir's own, and never appear in the Kafka protocol.
+  SUBJECT_AUTHORIZATION_FAILED: [1000, false]
 } as const satisfies Record<string, readonly [number, boolean]>
 
 export type ErrorName = keyof typeof TABLE

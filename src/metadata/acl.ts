@@ -3,7 +3,16 @@
 import { err, type Result } from '../base/error-code.ts'
 
 /** The codes that the Kafka protocol uses for resource types. Each is encoded as one byte. */
-export const RESOURCE_TYPES = { TOPIC: 2, GROUP: 3, CLUSTER: 4, TRANSACTIONAL_ID: 5, DELEGATION_TOKEN: 6, USER: 7 }
+export const KAFKA_RESOURCE_TYPES = {
+  TOPIC: 2,
+  GROUP: 3,
+  CLUSTER: 4,
+  TRANSACTIONAL_ID: 5,
+  DELEGATION_TOKEN: 6,
+  USER: 7
+}
+/** SUBJECT is a schema registry subject. Its code is only used in metadata records, and leaves room for Kafka's. */
+export const RESOURCE_TYPES = { ...KAFKA_RESOURCE_TYPES, SUBJECT: 100 }
 /** With PREFIXED, an ACL applies to every resource whose name starts with the ACL's resource name. */
 export const PATTERN_TYPES = { LITERAL: 3, PREFIXED: 4 }
 export const OPERATIONS = {
@@ -50,6 +59,11 @@ export interface Acl {
 export function aclKey(acl: Acl): string {
   const { host, operation, patternType, permission, principal, resourceName, resourceType } = acl
   return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permission])
+}
+
+/** False for an ACL that the Kafka protocol cannot express. */
+export function isKafkaAcl({ resourceType }: { readonly resourceType: string }): boolean {
+  return Object.hasOwn(KAFKA_RESOURCE_TYPES, resourceType)
 }
 
 // ---- parsing ----------------------------------------------------------------------------------------------

@@ -21,6 +21,9 @@ export const DISK_FAULT_LEVEL = 3
 /** The level that adds `TopicImage.hasJobs`. */
 export const JOB_TOPIC_LEVEL = 3
 
+/** The level that adds ACLs on schema registry subjects. */
+export const SUBJECT_ACL_LEVEL = 3
+
 /** The release that this node reports. */
 export const OWN_RELEASE: NodeRelease = { version: RELEASE_VERSION, featureLevel: NEWEST_FEATURE_LEVEL }
 

@@ -1,18 +1,18 @@
 // Handlers for CreateAcls, DescribeAcls and DeleteAcls. They convert between Kafka's numeric codes and Weir's enum
-// names, and forward the request to the active controller.
+// names, and forward the request to the active controller. ACLs on subjects are neither listed nor deleted.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { createAcls, deleteAcls, describeAcls } from '../../../src/kafka/messages/access-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
 import {
+  isKafkaAcl,
   OPERATIONS,
   PATTERN_TYPES,
   PERMISSIONS,
-  RESOURCE_TYPES,
+  KAFKA_RESOURCE_TYPES,
   type Operation,
   type PatternType,
-  type Permission,
-  type ResourceType
+  type Permission
 } from '../../../src/metadata/acl.ts'
 import { resultOf, type AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, type AdminDependencies } from './admin-requests.ts'
@@ -39,12 +39,16 @@ export function aclHandlers({ calls, random }: AdminDependencies): readonly ApiH
         calls.describeAcls({ filter: filterOf(request) }, adminCaller(client, TIMEOUT_MS))
       )
       return described.ok
-        ? { errorCode: 0, errorMessage: null, resources: await byResource(described.value.acls, mapPaced) }
+        ? {
+            errorCode: 0,
+            errorMessage: null,
+            resources: await byResource(described.value.acls.filter(isKafkaAcl), mapPaced)
+          }
         : { ...errorFields(described.fault), resources: [] }
     }),
     handler(createAcls, async ({ creations }, { client }) => {
       const acls = creations.map((one) => ({
-        resourceType: nameOf(RESOURCE_TYPES, one.resourceType),
+        resourceType: nameOf(KAFKA_RESOURCE_TYPES, one.resourceType),
         resourceName: one.resourceName,
         patternType: nameOf(PATTERN_TYPES, one.resourcePatternType),
         principal: one.principal,
@@ -59,7 +63,10 @@ export function aclHandlers({ calls, random }: AdminDependencies): readonly ApiH
     }),
     handler(deleteAcls, async ({ filters }, { client }) => {
       const deleted = await resultOf(
-        calls.deleteAcls({ filters: filters.map(filterOf), requestId: random.id() }, adminCaller(client, TIMEOUT_MS))
+        calls.deleteAcls(
+          { filters: filters.map(filterOf), kafkaOnly: true, requestId: random.id() },
+          adminCaller(client, TIMEOUT_MS)
+        )
       )
       return {
         filterResults: filters.map((_filter, index) => {
@@ -90,7 +97,7 @@ function filterOf(filter: WireAclFilter): WireAcl {
     number === ANY ? '' : nameOf(names, number)
   const text = (given: string | null) => (given === '' ? MATCH_NOTHING : (given ?? ''))
   return {
-    resourceType: named(RESOURCE_TYPES, filter.resourceTypeFilter),
+    resourceType: named(KAFKA_RESOURCE_TYPES, filter.resourceTypeFilter),
     resourceName: text(filter.resourceNameFilter),
     patternType: named(PATTERN_FILTERS, filter.patternTypeFilter),
     principal: text(filter.principalFilter),
@@ -102,7 +109,7 @@ function filterOf(filter: WireAclFilter): WireAcl {
 
 function resourceOf({ patternType, resourceName, resourceType }: WireAcl) {
   return {
-    resourceType: RESOURCE_TYPES[resourceType as ResourceType],
+    resourceType: KAFKA_RESOURCE_TYPES[resourceType as keyof typeof KAFKA_RESOURCE_TYPES],
     resourceName,
     patternType: PATTERN_TYPES[patternType as PatternType]
   }

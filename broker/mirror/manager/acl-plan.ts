@@ -11,7 +11,7 @@ import {
   OPERATIONS,
   PATTERN_TYPES,
   PERMISSIONS,
-  RESOURCE_TYPES,
+  KAFKA_RESOURCE_TYPES,
   WILDCARD,
   type Acl
 } from '../../../src/metadata/acl.ts'
@@ -84,7 +84,7 @@ async function readAclsAt(source: KafkaSource, brokerId: number): Promise<readon
   }
   return resources.flatMap(({ acls, patternType, resourceName, resourceType }) =>
     acls.map(({ host, operation, permissionType, principal }) => ({
-      resourceType: nameOf(RESOURCE_TYPES, resourceType),
+      resourceType: nameOf(KAFKA_RESOURCE_TYPES, resourceType),
       resourceName,
       patternType: nameOf(PATTERN_TYPES, patternType),
       principal,

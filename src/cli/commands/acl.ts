@@ -14,9 +14,10 @@ const CLUSTER = 'kafka-cluster'
 const TYPES = new Map([
   ['topic', 'TOPIC'],
   ['group', 'GROUP'],
-  ['transactional-id', 'TRANSACTIONAL_ID']
+  ['transactional-id', 'TRANSACTIONAL_ID'],
+  ['subject', 'SUBJECT']
 ])
-const RESOURCES = 'topic:NAME, group:NAME, transactional-id:NAME or cluster; NAME* matches a prefix'
+const RESOURCES = 'topic:NAME, group:NAME, transactional-id:NAME, subject:NAME or cluster; NAME* matches a prefix'
 const OPERATIONS =
   'comma-separated list of read, write, create, delete, alter, describe, describe-configs, alter-configs, … or all'
 

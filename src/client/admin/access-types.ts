@@ -2,7 +2,7 @@
 
 /** An access control list (ACL) entry. The values are the same as in Kafka. */
 export interface Acl {
-  /** The resource type, such as `TOPIC`, `GROUP`, `CLUSTER` or `TRANSACTIONAL_ID`. */
+  /** The resource type, such as `TOPIC`, `GROUP`, `CLUSTER`, `TRANSACTIONAL_ID` or `SUBJECT`. */
   readonly resourceType: string
   /** The resource name, or `*` for all resources of the type. The cluster's resource name is `kafka-cluster`. */
   readonly resourceName: string

@@ -5,9 +5,13 @@ import type { Acl as _weir_v1_Acl, Acl__Output as _weir_v1_Acl__Output } from '.
 export interface DeleteAclsRequest {
   'filters'?: (_weir_v1_Acl)[];
   'requestId'?: (string);
+  'kafkaOnly'?: (boolean);
+  '_kafkaOnly'?: "kafkaOnly";
 }
 
 export interface DeleteAclsRequest__Output {
   'filters': (_weir_v1_Acl__Output)[];
   'requestId': (string);
+  'kafkaOnly'?: (boolean);
+  '_kafkaOnly'?: "kafkaOnly";
 }
