@@ -1,0 +1,43 @@
+// The interface that Avro, Protobuf and JSON Schema implement.
+
+import type { Incompatibility, ResolvedReference } from './types.ts'
+import type { SchemaValue } from './value.ts'
+
+export interface EncodeOptions {
+  /** The value is a CSV row: every field is a string, which is converted to the type that the schema has for it. */
+  readonly fromText?: boolean | undefined
+  /** Protobuf: the name of the message type. Default: the first one in the file. */
+  readonly messageName?: string | undefined
+}
+
+/** A valid schema. A payload is everything after the schema id, which for Protobuf includes the message indexes. */
+export interface ParsedSchema {
+  /** The text that the registry stores and compares. */
+  readonly canonical: string
+  /** The text that the registry stores and compares with `normalize=true`. */
+  readonly normalized: string
+  /** The full name of the Avro type or of the first Protobuf message, or the title of a JSON schema. */
+  readonly recordName: string | undefined
+  /** Protobuf: the FileDescriptorProto in base64. */
+  readonly serialized?: string
+  /**
+   * Decodes a payload that was written with this schema, or throws an `InvalidValueError`. Avro converts the value to
+   * the `reader` schema, if there is one. The other formats ignore it.
+   */
+  decode(payload: Uint8Array, reader?: this): SchemaValue
+  /** Encodes a decoded value or its JSON form, or throws an `InvalidValueError` that names the field. */
+  encode(value: unknown, options?: EncodeOptions): Uint8Array
+}
+
+/** Which of two compared schemas is the new one. A remedy is a change to the new schema. */
+export type NewSchema = 'reader' | 'writer'
+
+export interface SchemaFormat<Schema extends ParsedSchema = ParsedSchema> {
+  /** Parses a schema, or throws an `InvalidSchemaError`. `references` is ordered as in `SchemaSource`. */
+  parse(text: string, references: readonly ResolvedReference[]): Schema
+  /**
+   * Lists the reasons why `reader` cannot read all data of `writer`. The new schema is the reader in a backward check,
+   * which is the default, and the writer in a forward check.
+   */
+  incompatibilities(reader: Schema, writer: Schema, newSchema?: NewSchema): Incompatibility[]
+}

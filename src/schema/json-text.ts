@@ -1,0 +1,157 @@
+// Reads and prints JSON without losing digits or keys. The lossless-json package does not suit schemas: it has no
+// limits, reorders numeric keys and treats the key `__proto__` as the prototype.
+
+import { Buffer } from 'node:buffer'
+import { types } from 'node:util'
+
+import { InvalidSchemaError, InvalidValueError, quote } from './errors.ts'
+import { MAX_SCHEMA_DEPTH, MAX_SCHEMA_LENGTH, MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from './limits.ts'
+import { Decimal, type SchemaValue, setField, Timestamp } from './value.ts'
+
+/** JSON as it was written: keys keep their order, and numbers their spelling. Of duplicate keys, the last one wins. */
+export type JsonNode = null | boolean | string | Decimal | JsonNode[] | JsonMap
+export type JsonMap = Map<string, JsonNode>
+
+/** Reads the text of a schema, or throws an `InvalidSchemaError`. */
+export function readSchemaJson(text: string, { allowComments = false } = {}): JsonNode {
+  if (text.length > MAX_SCHEMA_LENGTH) {
+    throw new InvalidSchemaError(`the schema has ${text.length} characters, and the limit is ${MAX_SCHEMA_LENGTH}`)
+  }
+  try {
+    return new JsonReader(text, MAX_SCHEMA_DEPTH, allowComments).read()
+  } catch (error) {
+    throw error instanceof InvalidValueError ? new InvalidSchemaError(error.message) : error
+  }
+}
+
+/** Reads a row or a payload as `toValue` converts it, or throws an `InvalidValueError`. */
+export function readJson(text: string): SchemaValue {
+  return toValue(new JsonReader(text, MAX_VALUE_DEPTH, false).read())
+}
+
+/** Converts to plain objects and numbers. A number that would lose digits becomes a `bigint` or a `Decimal`. */
+export function toValue(node: JsonNode): SchemaValue {
+  if (node instanceof Decimal) return toExactNumber(node)
+  if (Array.isArray(node)) return node.map(toValue)
+  if (!(node instanceof Map)) return node
+  const object: Record<string, SchemaValue> = {}
+  for (const [key, value] of node) setField(object, key, toValue(value))
+  return object
+}
+
+function toExactNumber(decimal: Decimal): number | bigint | Decimal {
+  const number = decimal.toNumber()
+  if (/^-?\d+$/.test(decimal.text)) return Number.isSafeInteger(number) ? number : BigInt(decimal.text)
+  const printed = String(number)
+  const isExact = printed === decimal.text || Decimal.parse(printed)?.toUnscaled(decimal.scale) === decimal.unscaled
+  return isExact ? number : decimal
+}
+
+/** Prints compact, exact JSON. Bytes become base64, timestamps ISO 8601 text, and NaN and the infinities strings. */
+export function printJson(value: SchemaValue | JsonNode): string {
+  if (typeof value === 'bigint' || value instanceof Decimal) return value.toString()
+  if (typeof value === 'number' && !Number.isFinite(value)) return `"${value}"`
+  if (Object.is(value, -0)) return '-0'
+  if (typeof value !== 'object' || value === null || value instanceof Timestamp) return JSON.stringify(value)
+  if (types.isUint8Array(value)) return `"${Buffer.from(value).toString('base64')}"`
+  if (Array.isArray(value)) return `[${value.map(printJson).join(',')}]`
+  const entries = value instanceof Map ? [...value] : Object.entries(value)
+  return `{${entries.map(([key, item]) => `${JSON.stringify(key)}:${printJson(item)}`).join(',')}}`
+}
+
+const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
+const COMMENT = /\/\/.*|\/\*[\s\S]*?\*\//y
+
+class JsonReader {
+  readonly #text: string
+  readonly #maxDepth: number
+  readonly #allowComments: boolean
+  #position = 0
+  #items = 0
+
+  constructor(text: string, maxDepth: number, allowComments: boolean) {
+    this.#text = text
+    this.#maxDepth = maxDepth
+    this.#allowComments = allowComments
+  }
+
+  read(): JsonNode {
+    const node = this.#readNode(0)
+    if (this.#peek() !== undefined) throw this.#syntaxError('the end of the text')
+    return node
+  }
+
+  #readNode(depth: number): JsonNode {
+    if (depth > this.#maxDepth) throw new InvalidValueError(`JSON nesting exceeds the limit of ${this.#maxDepth} levels`)
+    if (++this.#items > MAX_VALUE_ITEMS) throw new InvalidValueError(`JSON exceeds the limit of ${MAX_VALUE_ITEMS} values`)
+    if (this.#peek() === '"') return this.#readString()
+    if (this.#accept('[')) return this.#readArray(depth + 1)
+    if (this.#accept('{')) return this.#readObject(depth + 1)
+    const literal = this.#match(LITERAL)
+    if (literal === undefined) throw this.#syntaxError('a value')
+    if (literal === 'null') return null
+    return literal === 'true' || literal === 'false' ? literal === 'true' : new Decimal(literal)
+  }
+
+  #readArray(depth: number): JsonNode[] {
+    const items: JsonNode[] = []
+    while (!this.#accept(']')) {
+      if (items.length > 0 && !this.#accept(',')) throw this.#syntaxError('"," or "]"')
+      items.push(this.#readNode(depth))
+    }
+    return items
+  }
+
+  #readObject(depth: number): JsonMap {
+    const entries: JsonMap = new Map()
+    while (!this.#accept('}')) {
+      if (entries.size > 0 && !this.#accept(',')) throw this.#syntaxError('"," or "}"')
+      if (this.#peek() !== '"') throw this.#syntaxError('a key in double quotes')
+      const key = this.#readString()
+      if (!this.#accept(':')) throw this.#syntaxError('":"')
+      entries.set(key, this.#readNode(depth))
+    }
+    return entries
+  }
+
+  #readString(): string {
+    const text = this.#text
+    let end = this.#position + 1
+    while (end < text.length && text[end] !== '"') end += text[end] === '\\' ? 2 : 1
+    try {
+      const value = JSON.parse(text.slice(this.#position, end + 1)) as string
+      this.#position = end + 1
+      return value
+    } catch {
+      throw this.#syntaxError('a terminated string with valid escapes')
+    }
+  }
+
+  /** Skips white space and comments, and returns the next character. */
+  #peek(): string | undefined {
+    for (;;) {
+      const next = this.#text[this.#position]
+      if (next === ' ' || next === '\n' || next === '\t' || next === '\r') this.#position++
+      else if (next !== '/' || !this.#allowComments || this.#match(COMMENT) === undefined) return next
+    }
+  }
+
+  #accept(character: string): boolean {
+    if (this.#peek() !== character) return false
+    this.#position++
+    return true
+  }
+
+  #match(pattern: RegExp): string | undefined {
+    pattern.lastIndex = this.#position
+    const match = pattern.exec(this.#text)?.[0]
+    this.#position += match?.length ?? 0
+    return match
+  }
+
+  #syntaxError(expected: string): InvalidValueError {
+    const rest = this.#text.slice(this.#position, this.#position + 20)
+    const found = rest === '' ? 'the end of the text' : quote(rest)
+    return new InvalidValueError(`invalid JSON at position ${this.#position}: expected ${expected}, found ${found}`)
+  }
+}
