@@ -9,6 +9,8 @@ const keys =
 const sockets = 'src/os/(sockets|socket-(guard|reads|writes)|certificates|certificate-identity|tls-server)[.]ts$'
 /** The layers of the SDK above the data client. They load on demand. */
 const upperClient = '^src/client/(admin|diagnosis|search)/'
+/** The schema registry's terms and limits. They import nothing, so every layer may import them. */
+const schemaTerms = 'src/schema/(types|limits)[.]ts$'
 const checksum = 'src/records/crc32c[.]ts$'
 
 /** Creates a rule that files under `from` import no production code except from `from` and `to`. */
@@ -16,7 +18,7 @@ const only = (from, ...to) => ({
   name: `${from} imports only allowed layers`,
   severity: 'error',
   from: { path: `^${from}` },
-  to: { path: production, pathNot: [from, ...to].map((path) => `^${path}`) }
+  to: { path: production, pathNot: [from, schemaTerms, ...to].map((path) => `^${path}`) }
 })
 
 /** Creates a rule that production code imports modules that match the pattern `target` only under `importers`. */
@@ -57,14 +59,17 @@ const PACKAGE_IMPORTERS = {
   '@node-rs/crc32': ['src/records/crc32c[.]ts$'],
   '@grpc/[^/]+': ['src/rpc/'],
   'grpc-health-check': ['src/rpc/'],
-  protobufjs: ['src/rpc/'],
+  protobufjs: ['src/rpc/', 'src/schema/protobuf/'],
+  '@bufbuild/protobuf': ['src/schema/protobuf/'],
+  avsc: ['src/schema/avro/'],
+  'ajv|ajv-draft-04': ['src/schema/json/'],
   'level|classic-level|abstract-level|memory-level': ['src/os/'],
   hono: ['src/console/server/'],
   'preact|preact-iso|uplot': ['src/console/ui/'],
   pino: ['src/observe/'],
   'prom-client': ['src/observe/'],
   yaml: ['src/config/'],
-  re2js: ['broker/wiring/topic-pattern[.]ts$'],
+  re2js: ['broker/wiring/topic-pattern[.]ts$', 'src/schema/json/'],
   commander: ['src/cli/'],
   'csv-parse': ['src/cli/records/csv-rows[.]ts$'],
   'lossless-json': ['src/cli/records/key-field[.]ts$'],
@@ -113,11 +118,12 @@ module.exports = {
     only('src/archive/', ports, 'src/(base|metadata|records|storage)/'),
     only('src/metadata/', 'src/base/'),
     only('src/kafka/', 'src/base/'),
+    only('src/schema/', ports, 'src/(base|os)/'),
     only('src/kafka-client/', ports, 'src/os/(scram|token-request)[.]ts$', 'src/(base|kafka|metadata)/'),
     only('src/access/', ports, 'src/(base|metadata)/'),
     only('src/authentication/', ports, 'src/os/(scram|token-keys)[.]ts$', 'src/(access|base|metadata)/'),
     only('src/rpc/', ports, sockets, 'src/os/(host-resolver|system|thread)[.]ts$', 'src/base/'),
-    only('src/client/', ports, 'src/metadata/(acl|topic-name)[.]ts$', 'src/(base|records|rpc|os)/'),
+    only('src/client/', ports, 'src/metadata/(acl|topic-name)[.]ts$', 'src/(base|records|rpc|os|schema)/'),
     {
       name: 'data-client-ignores-upper-layers',
       severity: 'error',
@@ -137,7 +143,7 @@ module.exports = {
       'src/console/server/',
       'src/console/(api/|messages[.]ts$)',
       ports,
-      'src/(base|client|metadata|os|records|rpc)/'
+      'src/(base|client|metadata|os|records|rpc|schema)/'
     ),
     only('src/console/ui/', 'src/console/api/', 'src/base/(job-state|printable)[.]ts$'),
     only('src/drill/', ports, 'src/(base|client)/'),

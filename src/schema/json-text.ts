@@ -82,8 +82,10 @@ class JsonReader {
   }
 
   #readNode(depth: number): JsonNode {
-    if (depth > this.#maxDepth) throw new InvalidValueError(`JSON nesting exceeds the limit of ${this.#maxDepth} levels`)
-    if (++this.#items > MAX_VALUE_ITEMS) throw new InvalidValueError(`JSON exceeds the limit of ${MAX_VALUE_ITEMS} values`)
+    if (depth > this.#maxDepth)
+      throw new InvalidValueError(`JSON nesting exceeds the limit of ${this.#maxDepth} levels`)
+    if (++this.#items > MAX_VALUE_ITEMS)
+      throw new InvalidValueError(`JSON exceeds the limit of ${MAX_VALUE_ITEMS} values`)
     if (this.#peek() === '"') return this.#readString()
     if (this.#accept('[')) return this.#readArray(depth + 1)
     if (this.#accept('{')) return this.#readObject(depth + 1)

@@ -5,16 +5,7 @@ import { MAX_NUMBER_DIGITS } from './limits.ts'
 
 /** A decoded value. A 64-bit integer is a `bigint`, and records and maps are plain objects. */
 export type SchemaValue =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | Uint8Array
-  | Decimal
-  | Timestamp
-  | SchemaValue[]
-  | SchemaObject
+  null | boolean | number | bigint | string | Uint8Array | Decimal | Timestamp | SchemaValue[] | SchemaObject
 
 export interface SchemaObject {
   [field: string]: SchemaValue
@@ -110,7 +101,9 @@ export class Timestamp {
     const millis = Date.parse(`${local}${zone}`)
     // `Date` accepts February 30 as a day in March.
     if (Number.isNaN(millis) || !new Date(`${local}Z`).toISOString().startsWith(local)) return undefined
-    return new Timestamp(BigInt(cycles) * CYCLE_NANOS + BigInt(millis) * NANOS_PER_MILLI + BigInt(fraction.padEnd(9, '0')))
+    return new Timestamp(
+      BigInt(cycles) * CYCLE_NANOS + BigInt(millis) * NANOS_PER_MILLI + BigInt(fraction.padEnd(9, '0'))
+    )
   }
 
   static fromDate(date: Date): Timestamp {
@@ -145,7 +138,8 @@ function divideDown(dividend: bigint, divisor: bigint): bigint {
 /** Whether a value consists of named fields, unlike an array, a `Map`, bytes, a number or a time. */
 export function isObject(value: unknown): value is Record<string, unknown> {
   return (
-    Object.prototype.toString.call(value) === '[object Object]' && !(value instanceof Decimal || value instanceof Timestamp)
+    Object.prototype.toString.call(value) === '[object Object]' &&
+    !(value instanceof Decimal || value instanceof Timestamp)
   )
 }
 
