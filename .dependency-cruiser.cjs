@@ -108,7 +108,7 @@ module.exports = {
     },
 
     only('src/base/'),
-    only('src/ports[.]ts', 'src/base/'),
+    only('src/ports[.]ts', 'src/schema/parser/port[.]ts$', 'src/base/'),
     only('src/error-boundary[.]ts', ports, 'src/base/'),
     only('src/os/', ports, 'src/base/'),
     only('src/observe/', ports, sockets, 'src/base/'),

@@ -9,6 +9,7 @@ import type { Principal } from './base/principal.ts'
 import type { ClientMemory } from './base/memory/client-memory.ts'
 import type { MemoryBudget } from './base/memory/memory-budget.ts'
 import type { EventLoop } from './base/scheduler.ts'
+import type { OpenSchemaParser } from './schema/parser/port.ts'
 
 // ---- time and randomness --------------------------------------------------------------------------------
 
@@ -596,6 +597,8 @@ export interface Ports {
   readonly openKeyValueStore: OpenKeyValueStore
   /** Performs no I/O. Without this port, every bucket is unavailable. */
   readonly openObjectStore?: (location: ObjectStoreLocation) => ObjectStore
+  /** Without this port, the schema registry cannot parse schemas. */
+  readonly openSchemaParser?: OpenSchemaParser
   readonly network: Network
   readonly tcp: Tcp
   readonly logger: Logger
