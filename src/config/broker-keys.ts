@@ -5,6 +5,7 @@ import { COORDINATOR_KEYS } from './coordinator-keys.ts'
 import { DAY_MS, FOREVER, MIB, type ConfigOf, type KeyTable } from './key.ts'
 import { NODE_KEYS } from './node-keys.ts'
 import { REMOTE_KEYS } from './remote-keys.ts'
+import { SCHEMA_KEYS } from './schema-keys.ts'
 import { SHARE_KEYS } from './share-keys.ts'
 import { TOPIC_DEFAULT_KEYS } from './topic-default-keys.ts'
 
@@ -483,6 +484,7 @@ export const BROKER_KEYS = {
       'shutdown (SIGTERM)'
   },
   ...CONSOLE_KEYS,
+  ...SCHEMA_KEYS,
   ...TOPIC_DEFAULT_KEYS
 } as const satisfies KeyTable
 

@@ -9,7 +9,7 @@ const SASL_MECHANISMS = new RegExp(
   '^$|^(M)( *, *(M))*$'.replaceAll('M', 'PLAIN|SCRAM-SHA-256|SCRAM-SHA-512|OAUTHBEARER')
 )
 const PRINCIPALS = /^$|^ *User:[^;]+(; *User:[^;]+)*$/
-const ADDRESS_OR_OFF = /^$|^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):\d{1,5}$/
+export const ADDRESS_OR_OFF = /^$|^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):\d{1,5}$/
 
 export const NODE_KEYS = {
   'node.id': {

@@ -9,6 +9,8 @@ export const OFFSETS_TOPIC = '__consumer_offsets'
 export const TRANSACTIONS_TOPIC = '__transaction_state'
 /** The internal topic that stores the copies of dead jobs that no dead-letter topic has. */
 export const DEAD_JOBS_TOPIC = '__weir_dead_jobs'
+/** The internal topic that stores the schema registry. */
+export const SCHEMAS_TOPIC = '__weir_schemas'
 /** The name by which Kafka's tools refer to the metadata log, which is not a topic. */
 export const METADATA_TOPIC = '__cluster_metadata'
 /** The topics in which brokers store their own state. They create them with dedicated settings. */
@@ -16,6 +18,7 @@ const INTERNAL: ReadonlySet<string> = new Set([
   OFFSETS_TOPIC,
   TRANSACTIONS_TOPIC,
   DEAD_JOBS_TOPIC,
+  SCHEMAS_TOPIC,
   '__share_group_state'
 ])
 

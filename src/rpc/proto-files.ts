@@ -16,6 +16,7 @@ export const PROTO_FILES = [
   'transactions.proto',
   'mirrors.proto',
   'backups.proto',
+  'schemas.proto',
   'node.proto',
   'link.proto',
   'replica.proto',

@@ -17,6 +17,7 @@ import type { NodeDefinition } from './generated/weir/v1/Node.ts'
 import type { QueuesDefinition } from './generated/weir/v1/Queues.ts'
 import type { RaftDefinition } from './generated/weir/v1/Raft.ts'
 import type { ReplicaDefinition } from './generated/weir/v1/Replica.ts'
+import type { SchemasDefinition } from './generated/weir/v1/Schemas.ts'
 import type { TransactionsDefinition } from './generated/weir/v1/Transactions.ts'
 import type { Message } from './message.ts'
 import type { FetchStreamResponse } from './messages.ts'
@@ -51,7 +52,7 @@ const CLAMPED: ReadonlySet<string> = new Set([
 ])
 
 /** The services whose requests a node may forward to a coordinator or to the active controller. */
-const FORWARDED: ReadonlySet<string> = new Set(['Admin', 'Backups', 'Groups', 'Mirrors', 'Transactions'])
+const FORWARDED: ReadonlySet<string> = new Set(['Admin', 'Backups', 'Groups', 'Mirrors', 'Schemas', 'Transactions'])
 
 const codecs = new Map<protobuf.Type, Codec>()
 
@@ -123,6 +124,7 @@ export const methods = Object.freeze({
   admin: methodsOf<AdminDefinition>('Admin'),
   mirrors: methodsOf<MirrorsDefinition>('Mirrors'),
   backups: methodsOf<BackupsDefinition>('Backups'),
+  schemas: methodsOf<SchemasDefinition>('Schemas'),
   node: methodsOf<NodeDefinition>('Node'),
   transactions: methodsOf<TransactionsDefinition>('Transactions'),
   brokerLink: methodsOf<BrokerLinkDefinition>('BrokerLink'),

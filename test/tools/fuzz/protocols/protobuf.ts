@@ -44,6 +44,7 @@ const SERVED_BY: Readonly<Record<string, 'broker' | 'controller'>> = {
   Groups: 'broker',
   Mirrors: 'broker',
   Backups: 'broker',
+  Schemas: 'broker',
   Queues: 'broker',
   Transactions: 'broker',
   Replica: 'broker',

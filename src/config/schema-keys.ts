@@ -1,0 +1,62 @@
+// The broker settings of the schema registry.
+
+import { MIB, type KeyTable } from './key.ts'
+import { ADDRESS_OR_OFF } from './node-keys.ts'
+
+const LIMIT = { type: 'int', dynamic: true, clusterWide: true, featureLevel: 3 } as const
+
+export const SCHEMA_KEYS = {
+  'schema.registry.listen': {
+    type: 'text',
+    default: '',
+    form: ADDRESS_OR_OFF,
+    expected: 'host:port or empty',
+    doc:
+      "The address (host:port) of the schema registry's REST API. An empty value disables it. The registry is " +
+      'created by the first write through a broker that has this setting'
+  },
+  'schema.registry.url': {
+    type: 'text',
+    default: '',
+    form: /^$|^https?:\/\/[^\s@?#]{1,2000}$/,
+    expected: 'an http:// or https:// URL without credentials, or empty',
+    isUrl: true,
+    doc: 'An external schema registry with which the console decodes records, instead of the built-in one'
+  },
+  'schema.registry.credentials.file': {
+    type: 'text',
+    default: '',
+    doc: 'A file that contains USER:PASSWORD for schema.registry.url'
+  },
+  'schema.registry.ca.file': {
+    type: 'text',
+    default: '',
+    doc: "A PEM file with the CA certificates of schema.registry.url. By default, Node's CA certificates are used"
+  },
+  'schema.registry.max.schema.bytes': {
+    ...LIMIT,
+    unit: 'bytes',
+    min: 1_024,
+    max: MIB,
+    default: MIB,
+    doc: 'The maximum size of one schema'
+  },
+  'schema.registry.max.bytes': {
+    ...LIMIT,
+    unit: 'bytes',
+    min: 1_024,
+    max: 4_096 * MIB,
+    default: 256 * MIB,
+    doc: "The maximum total size of all schemas, which the registry's coordinator keeps in memory"
+  },
+  'schema.registry.max.versions': {
+    ...LIMIT,
+    unit: '',
+    min: 1,
+    max: 2_000_000,
+    default: 200_000,
+    doc:
+      'The maximum number of versions in all subjects, including soft-deleted ones. It also limits the number of ' +
+      'ids ever assigned (to twice this value), and the number of configurations and modes of subjects'
+  }
+} as const satisfies KeyTable

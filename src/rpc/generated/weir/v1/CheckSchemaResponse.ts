@@ -1,0 +1,15 @@
+// Original file: proto/schemas.proto
+
+import type { SchemaRejection as _weir_v1_SchemaRejection, SchemaRejection__Output as _weir_v1_SchemaRejection__Output } from '../../weir/v1/SchemaRejection.ts';
+
+export interface CheckSchemaResponse {
+  'error'?: (_weir_v1_SchemaRejection | null);
+  'compatible'?: (boolean);
+  'messages'?: (string)[];
+}
+
+export interface CheckSchemaResponse__Output {
+  'error': (_weir_v1_SchemaRejection__Output | null);
+  'compatible': (boolean);
+  'messages': (string)[];
+}

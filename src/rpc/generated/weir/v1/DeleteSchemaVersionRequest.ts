@@ -1,0 +1,14 @@
+// Original file: proto/schemas.proto
+
+
+export interface DeleteSchemaVersionRequest {
+  'subject'?: (string);
+  'version'?: (number);
+  'permanent'?: (boolean);
+}
+
+export interface DeleteSchemaVersionRequest__Output {
+  'subject': (string);
+  'version': (number);
+  'permanent': (boolean);
+}

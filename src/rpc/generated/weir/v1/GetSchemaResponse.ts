@@ -1,0 +1,14 @@
+// Original file: proto/schemas.proto
+
+import type { SchemaRejection as _weir_v1_SchemaRejection, SchemaRejection__Output as _weir_v1_SchemaRejection__Output } from '../../weir/v1/SchemaRejection.ts';
+import type { SchemaDefinition as _weir_v1_SchemaDefinition, SchemaDefinition__Output as _weir_v1_SchemaDefinition__Output } from '../../weir/v1/SchemaDefinition.ts';
+
+export interface GetSchemaResponse {
+  'error'?: (_weir_v1_SchemaRejection | null);
+  'schema'?: (_weir_v1_SchemaDefinition | null);
+}
+
+export interface GetSchemaResponse__Output {
+  'error': (_weir_v1_SchemaRejection__Output | null);
+  'schema': (_weir_v1_SchemaDefinition__Output | null);
+}

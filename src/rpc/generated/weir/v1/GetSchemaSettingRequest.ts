@@ -1,0 +1,14 @@
+// Original file: proto/schemas.proto
+
+
+export interface GetSchemaSettingRequest {
+  'subject'?: (string);
+  'defaultToGlobal'?: (boolean);
+  '_subject'?: "subject";
+}
+
+export interface GetSchemaSettingRequest__Output {
+  'subject'?: (string);
+  'defaultToGlobal': (boolean);
+  '_subject'?: "subject";
+}

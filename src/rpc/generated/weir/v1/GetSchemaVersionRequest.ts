@@ -1,0 +1,16 @@
+// Original file: proto/schemas.proto
+
+
+export interface GetSchemaVersionRequest {
+  'subject'?: (string);
+  'version'?: (number);
+  'deleted'?: (boolean);
+  'serialized'?: (boolean);
+}
+
+export interface GetSchemaVersionRequest__Output {
+  'subject': (string);
+  'version': (number);
+  'deleted': (boolean);
+  'serialized': (boolean);
+}

@@ -1,0 +1,12 @@
+// Original file: proto/schemas.proto
+
+
+export interface ListSchemaReferrersRequest {
+  'subject'?: (string);
+  'version'?: (number);
+}
+
+export interface ListSchemaReferrersRequest__Output {
+  'subject': (string);
+  'version': (number);
+}

@@ -1,0 +1,16 @@
+// Original file: proto/schemas.proto
+
+import type { SchemaRejection as _weir_v1_SchemaRejection, SchemaRejection__Output as _weir_v1_SchemaRejection__Output } from '../../weir/v1/SchemaRejection.ts';
+import type { SchemaVersion as _weir_v1_SchemaVersion, SchemaVersion__Output as _weir_v1_SchemaVersion__Output } from '../../weir/v1/SchemaVersion.ts';
+
+export interface ListSchemaVersionsResponse {
+  'error'?: (_weir_v1_SchemaRejection | null);
+  'versions'?: (_weir_v1_SchemaVersion)[];
+  'nextPageToken'?: (string);
+}
+
+export interface ListSchemaVersionsResponse__Output {
+  'error': (_weir_v1_SchemaRejection__Output | null);
+  'versions': (_weir_v1_SchemaVersion__Output)[];
+  'nextPageToken': (string);
+}

@@ -1,0 +1,16 @@
+// Original file: proto/schemas.proto
+
+
+export interface ListSubjectsRequest {
+  'prefix'?: (string);
+  'deleted'?: (boolean);
+  'deletedOnly'?: (boolean);
+  'pageToken'?: (string);
+}
+
+export interface ListSubjectsRequest__Output {
+  'prefix': (string);
+  'deleted': (boolean);
+  'deletedOnly': (boolean);
+  'pageToken': (string);
+}

@@ -1,0 +1,21 @@
+// Original file: proto/schemas.proto
+
+import type { SchemaDefinition as _weir_v1_SchemaDefinition, SchemaDefinition__Output as _weir_v1_SchemaDefinition__Output } from '../../weir/v1/SchemaDefinition.ts';
+
+export interface RegisterSchemaRequest {
+  'subject'?: (string);
+  'schema'?: (_weir_v1_SchemaDefinition | null);
+  'normalize'?: (boolean);
+  'id'?: (number);
+  'version'?: (number);
+  '_id'?: "id";
+}
+
+export interface RegisterSchemaRequest__Output {
+  'subject': (string);
+  'schema': (_weir_v1_SchemaDefinition__Output | null);
+  'normalize': (boolean);
+  'id'?: (number);
+  'version': (number);
+  '_id'?: "id";
+}

@@ -1,0 +1,15 @@
+// Original file: proto/schemas.proto
+
+import type { SchemaReference as _weir_v1_SchemaReference, SchemaReference__Output as _weir_v1_SchemaReference__Output } from '../../weir/v1/SchemaReference.ts';
+
+export interface SchemaDefinition {
+  'type'?: (string);
+  'text'?: (string);
+  'references'?: (_weir_v1_SchemaReference)[];
+}
+
+export interface SchemaDefinition__Output {
+  'type': (string);
+  'text': (string);
+  'references': (_weir_v1_SchemaReference__Output)[];
+}

@@ -1,0 +1,14 @@
+// Original file: proto/schemas.proto
+
+
+export interface SchemaReference {
+  'name'?: (string);
+  'subject'?: (string);
+  'version'?: (number);
+}
+
+export interface SchemaReference__Output {
+  'name': (string);
+  'subject': (string);
+  'version': (number);
+}

@@ -1,0 +1,12 @@
+// Original file: proto/schemas.proto
+
+
+export interface SchemaRejection {
+  'code'?: (number);
+  'message'?: (string);
+}
+
+export interface SchemaRejection__Output {
+  'code': (number);
+  'message': (string);
+}

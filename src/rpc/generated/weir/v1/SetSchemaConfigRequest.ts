@@ -1,0 +1,15 @@
+// Original file: proto/schemas.proto
+
+import type { SchemaConfig as _weir_v1_SchemaConfig, SchemaConfig__Output as _weir_v1_SchemaConfig__Output } from '../../weir/v1/SchemaConfig.ts';
+
+export interface SetSchemaConfigRequest {
+  'subject'?: (string);
+  'config'?: (_weir_v1_SchemaConfig | null);
+  '_subject'?: "subject";
+}
+
+export interface SetSchemaConfigRequest__Output {
+  'subject'?: (string);
+  'config': (_weir_v1_SchemaConfig__Output | null);
+  '_subject'?: "subject";
+}

@@ -1,0 +1,16 @@
+// Original file: proto/schemas.proto
+
+
+export interface SetSchemaModeRequest {
+  'subject'?: (string);
+  'mode'?: (string);
+  'force'?: (boolean);
+  '_subject'?: "subject";
+}
+
+export interface SetSchemaModeRequest__Output {
+  'subject'?: (string);
+  'mode': (string);
+  'force': (boolean);
+  '_subject'?: "subject";
+}
