@@ -155,6 +155,7 @@ class ChangeList {
       case 'restore':
       case 'topicRestore':
       case 'producerIds':
+      case 'schemaIdSkips':
       case 'jobTopic':
       case 'missedMarker':
       case 'checkedEpochs':

@@ -11,7 +11,7 @@ import type { BackupState, RoundRef } from './backup.ts'
 import { RELEASE_VERSION } from '../base/release.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from './acl.ts'
 import { NEWEST_FEATURE_LEVEL } from './feature-level.ts'
-import type { MirrorSecrets, MirrorSettings, MirrorSource, MirrorStop, NameFilter } from './mirror.ts'
+import type { MirrorRegistry, MirrorSecrets, MirrorSettings, MirrorSource, MirrorStop, NameFilter } from './mirror.ts'
 import type {
   ConfigScope,
   MetadataRecord,
@@ -186,6 +186,7 @@ function struct<T>(fields: { readonly [Name in keyof T]: MetadataFieldCodec<T[Na
     read: (from) => Object.fromEntries(names.map((name) => [name, fields[name].read(from)])) as T
   }
 }
+const mirrorSecrets = struct<MirrorSecrets>({ password: longText, token: longText, key: longText })
 const nameFilter = struct<NameFilter>({ include: listOf(text), exclude: listOf(text) })
 const objectRef = struct<StoredRef>({ key: text, bytes: int, crc: offset })
 const round = struct<RoundRef>({ sequence: offset, key: text, timeMs: offset })
@@ -225,6 +226,10 @@ function extended<T>(field: MetadataFieldCodec<T>): MetadataFieldCodec<T | undef
 
 function partitionLevel({ eligible, unclean, unverified }: RecordBody<'partitionChange'>): number {
   return (eligible ?? unclean ?? unverified) === undefined ? 1 : 3
+}
+
+function aclLevel({ resourceType }: Acl): number {
+  return resourceType === 'SUBJECT' ? 3 : 1
 }
 
 type RecordBody<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }>, 'kind'>
@@ -370,8 +375,8 @@ const SCHEMAS: Schemas = {
     fields: { user: text, mechanism, iterations: int, salt: text, storedKey: text, serverKey: text }
   },
   removeCredential: { number: 13, version: 0, level: 1, fields: { user: text, mechanism } },
-  acl: { number: 14, version: 0, level: 1, fields: acl },
-  removeAcl: { number: 15, version: 0, level: 1, fields: acl },
+  acl: { number: 14, version: 0, level: aclLevel, fields: acl },
+  removeAcl: { number: 15, version: 0, level: aclLevel, fields: acl },
   quota: { number: 16, version: 0, level: 1, fields: { entity: text, key: text, value: nullableText } },
   mirror: {
     number: 27,
@@ -393,7 +398,7 @@ const SCHEMAS: Schemas = {
         tokenEndpoint: longText,
         scope: longText
       }),
-      secrets: struct<MirrorSecrets>({ password: longText, token: longText, key: longText }),
+      secrets: mirrorSecrets,
       sourceVersion: int,
       settings: struct<MirrorSettings>({
         topics: nameFilter,
@@ -401,7 +406,16 @@ const SCHEMAS: Schemas = {
         copyAcls: flag,
         bytesPerSecond: offset,
         replicationFactor: int
-      })
+      }),
+      registry: extended(
+        struct<MirrorRegistry>({
+          url: longText,
+          username: longText,
+          ca: longText,
+          cert: longText,
+          secrets: mirrorSecrets
+        })
+      )
     }
   },
   mirrorManager: { number: 28, version: 0, level: 3, fields: { name: text, brokerId: int, epoch: offset } },
@@ -463,6 +477,7 @@ const SCHEMAS: Schemas = {
     level: 3,
     fields: { topicId, leaderEpoch: int, startOffsets: listOf(offset), endOffsets: listOf(offset) }
   },
+  schemaIdSkips: { number: 48, version: 0, level: 3, fields: { count: int } },
   history: {
     number: 24,
     version: 0,

@@ -88,6 +88,7 @@ export class MetadataDelta {
   #clusterId: string
   #featureLevel: number
   #nextProducerId: number
+  #schemaIdSkips: number | undefined
   #restore: RestoreImage | undefined
   #requests: Map<string, CompletedRequest> | undefined
 
@@ -100,6 +101,7 @@ export class MetadataDelta {
     this.#clusterId = base.clusterId
     this.#featureLevel = base.featureLevel
     this.#nextProducerId = base.nextProducerId
+    this.#schemaIdSkips = base.schemaIdSkips
     this.#restore = base.restore
   }
 
@@ -191,6 +193,9 @@ export class MetadataDelta {
         this.#brokers.set(this.#registered(record).id, undefined)
         this.#moves.removeTarget(record.brokerId)
         return
+      case 'schemaIdSkips':
+        this.#schemaIdSkips = record.count
+        return
       case 'producerIds':
         assert(record.nextProducerId >= this.#nextProducerId, 'the next producer id must not decrease')
         this.#nextProducerId = record.nextProducerId
@@ -251,6 +256,7 @@ export class MetadataDelta {
       quotas: patched(this.base.quotas, emptyAsRemoved(this.#quotas)),
       deletedTopicNames: withDeletedNames(this.base.deletedTopicNames, this.#deletedNames),
       nextProducerId: this.#nextProducerId,
+      ...(this.#schemaIdSkips !== undefined && { schemaIdSkips: this.#schemaIdSkips }),
       ...(this.#restore && { restore: this.#restore }),
       requests: evictOldRequests(this.#requests) ?? this.base.requests
     }
@@ -552,6 +558,7 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   if (next.nextProducerId !== base.nextProducerId) {
     yield { kind: 'producerIds', nextProducerId: next.nextProducerId }
   }
+  if (next.schemaIdSkips !== base.schemaIdSkips) yield { kind: 'schemaIdSkips', count: next.schemaIdSkips ?? 0 }
   if (next.restore) yield { kind: 'restore', ...next.restore }
   for (const { id, epoch } of base.brokers.values()) {
     if (!next.brokers.has(id)) yield { kind: 'unregisterBroker', brokerId: id, brokerEpoch: epoch }

@@ -131,6 +131,8 @@ export interface MetadataImage {
   readonly nextProducerId: number
   /** Set once a restore from a bucket has begun. */
   readonly restore?: RestoreImage
+  /** How often the schema registry has taken over from one that may have issued more ids. See `SCHEMA_ID_GAP`. */
+  readonly schemaIdSkips?: number
   /** Recently completed requests, used to deduplicate retries. They are keyed by request id, in order of completion. */
   readonly requests: ReadonlyMap<string, CompletedRequest>
 }
@@ -249,6 +251,7 @@ function liveRecords(image: MetadataImage): MetadataRecord[] {
   if (image.clusterId !== '') records.push({ kind: 'clusterId', clusterId: image.clusterId })
   if (image.featureLevel > OLDEST_FEATURE_LEVEL) records.push({ kind: 'featureLevel', level: image.featureLevel })
   if (image.nextProducerId > 0) records.push({ kind: 'producerIds', nextProducerId: image.nextProducerId })
+  if (image.schemaIdSkips !== undefined) records.push({ kind: 'schemaIdSkips', count: image.schemaIdSkips })
   if (image.restore) records.push({ kind: 'restore', ...image.restore })
   for (const [, broker] of sorted(image.brokers, byNumber)) records.push(...brokerRecords(broker))
   for (const [, topic] of sorted(image.topics, byText)) records.push(...topicRecords(topic))

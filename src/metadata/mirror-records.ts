@@ -8,9 +8,22 @@ import type { MetadataRecord, MirrorChangeRecord, MirrorRecord } from './records
 
 type Mirrors = ReadonlyMap<string, MirrorImage>
 
+const NO_MANAGER = { brokerId: -1, epoch: 0 }
+
 export function mirrorRecord(mirror: MirrorDefinition): MirrorRecord {
-  const { id, name, secrets, settings, source, sourceClusterId, sourceVersion, state } = mirror
-  return { kind: 'mirror', name, id, state, sourceClusterId, source, secrets, sourceVersion, settings }
+  const { id, name, registry, secrets, settings, source, sourceClusterId, sourceVersion, state } = mirror
+  return {
+    kind: 'mirror',
+    name,
+    id,
+    state,
+    sourceClusterId,
+    source,
+    secrets,
+    sourceVersion,
+    settings,
+    ...(registry && { registry })
+  }
 }
 
 /** Yields the records that rebuild `mirrors`, in a deterministic order. */
@@ -26,7 +39,9 @@ export function* mirrorRecords(mirrors: Mirrors): Generator<MetadataRecord> {
 
 /** Returns a record that may leave the cluster's nodes, as in a backup or a dump. */
 export function withoutMirrorSecrets(record: MetadataRecord): MetadataRecord {
-  return record.kind === 'mirror' ? { ...record, secrets: NO_SECRETS } : record
+  if (record.kind !== 'mirror') return record
+  const { registry } = record
+  return { ...record, secrets: NO_SECRETS, ...(registry && { registry: { ...registry, secrets: NO_SECRETS } }) }
 }
 
 /** The mirrors of a `MetadataDelta`. The map and each set are copied at most once, when they first change. */
@@ -48,8 +63,8 @@ export class MirrorsDraft {
     const old = this.mirrors.get(name)
     if (record.kind === 'mirror') {
       const { kind: _kind, ...definition } = record
-      const manager = { brokerId: -1, epoch: 0 }
-      this.#writable().set(name, { manager, promotedNames: new Set(), copiedAcls: new Set(), ...old, ...definition })
+      const { copiedAcls = new Set<string>(), manager = NO_MANAGER, promotedNames = new Set<string>() } = old ?? {}
+      this.#writable().set(name, { manager, promotedNames, copiedAcls, ...definition })
       return
     }
     assert(old !== undefined, () => `mirror ${name} does not exist`)

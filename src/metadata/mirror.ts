@@ -37,6 +37,17 @@ export interface MirrorSecrets {
 
 export const NO_SECRETS: MirrorSecrets = { password: '', token: '', key: '' }
 
+/** How to connect to the source's schema registry. An empty string means that a field is not set. */
+export interface MirrorRegistry {
+  /** One or more URLs, separated by commas. */
+  readonly url: string
+  readonly username: string
+  /** The trusted CA certificates and the client's certificate chain, in PEM format. */
+  readonly ca: string
+  readonly cert: string
+  readonly secrets: MirrorSecrets
+}
+
 /** Patterns in which `*` matches any text and `?` one character. An empty `include` selects every name. */
 export interface NameFilter {
   readonly include: readonly string[]
@@ -73,9 +84,15 @@ export interface MirrorDefinition {
   readonly sourceClusterId: string
   readonly source: MirrorSource
   readonly secrets: MirrorSecrets
-  /** Incremented whenever `source` or `secrets` is replaced. */
+  /** Incremented whenever `source`, `secrets` or `registry` is replaced. */
   readonly sourceVersion: number
   readonly settings: MirrorSettings
+  /** Set while the mirror follows a schema registry, which ends with its promotion. */
+  readonly registry?: MirrorRegistry | undefined
+}
+
+export function hasSecrets({ registry, secrets }: Pick<MirrorDefinition, 'registry' | 'secrets'>): boolean {
+  return [secrets, registry?.secrets ?? NO_SECRETS].some((all) => Object.values(all).some(Boolean))
 }
 
 export interface MirrorImage extends MirrorDefinition {

@@ -340,6 +340,12 @@ export type MirrorChangeRecord =
   | { readonly kind: 'copiedAcl'; readonly name: string; readonly aclKey: string }
   | { readonly kind: 'removeMirror'; readonly name: string }
 
+/** Sets `MetadataImage.schemaIdSkips`. Needs feature level 3. */
+export interface SchemaIdSkipsRecord {
+  readonly kind: 'schemaIdSkips'
+  readonly count: number
+}
+
 /** Sets `TopicImage.mirror`. Needs feature level 3. */
 export interface TopicMirrorRecord extends TopicMirror {
   readonly kind: 'topicMirror'
@@ -377,6 +383,7 @@ export type MetadataRecord =
   | TopicMirrorRecord
   | RemoteRecord
   | BackupRecord
+  | SchemaIdSkipsRecord
   | OriginRecord
   | HistoryRecord
 

@@ -2,6 +2,7 @@
 
 import { ByteReader } from '../base/bytes.ts'
 import { decodeRecord, kindNumber, MetadataCodecError } from './codec.ts'
+import { hasSecrets } from './mirror.ts'
 import type { MirrorRecord } from './records.ts'
 import { SNAPSHOT_HEADER_BYTES } from './snapshot.ts'
 
@@ -12,8 +13,7 @@ export function hasSecret(data: Uint8Array, kind: 'entry' | 'snapshot'): boolean
   try {
     while (from.fault === undefined && from.remaining > 0) {
       const record = from.bytes(from.uvarint())
-      if (record[0] === mirror && Object.values((decodeRecord(record) as MirrorRecord).secrets).some(Boolean))
-        return true
+      if (record[0] === mirror && hasSecrets(decodeRecord(record) as MirrorRecord)) return true
     }
     return false
   } catch (error) {

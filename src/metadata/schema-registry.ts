@@ -1,0 +1,18 @@
+// What the cluster's metadata says about the schema registry. The schemas themselves are in an internal topic.
+
+import type { MetadataImage } from './image.ts'
+import type { MirrorDefinition } from './mirror.ts'
+import type { MetadataRecord } from './records.ts'
+
+/** The number of ids that the registry leaves unused for each increment of `MetadataImage.schemaIdSkips`. */
+export const SCHEMA_ID_GAP = 1_000_000
+
+/** Returns the record that makes the registry skip the ids that its predecessor may have issued unseen. */
+export function skipSchemaIds({ schemaIdSkips = 0 }: MetadataImage): MetadataRecord {
+  return { kind: 'schemaIdSkips', count: schemaIdSkips + 1 }
+}
+
+/** Returns the mirror that follows another registry. While there is one, even a paused one, only it changes schemas. */
+export function schemaMirrorOf({ mirrors }: Pick<MetadataImage, 'mirrors'>): MirrorDefinition | undefined {
+  return [...mirrors.values()].find(({ registry }) => registry !== undefined)
+}
