@@ -64,7 +64,7 @@ const PACKAGE_IMPORTERS = {
   avsc: ['src/schema/avro/'],
   'ajv|ajv-draft-04': ['src/schema/json/'],
   'level|classic-level|abstract-level|memory-level': ['src/os/'],
-  hono: ['src/console/server/'],
+  hono: ['src/(console|http)/server/'],
   'preact|preact-iso|uplot': ['src/console/ui/'],
   pino: ['src/observe/'],
   'prom-client': ['src/observe/'],
@@ -132,8 +132,11 @@ module.exports = {
     },
     only('src/cli/', 'src/', '(controller|broker)/program[.]ts$', 'controller/quorum/quorum-(recovery|restore)[.]ts$'),
     only('src/node/', ports, 'src/(base|config|observe|os|rpc)/'),
+    only('src/http/gateway/', 'src/http/messages[.]ts$', ports, keys, 'src/(authentication|base|os)/'),
+    only('src/http/server/', 'src/http/messages[.]ts$', ports, 'src/(base|client|os|rpc)/'),
     only(
       'src/console/gateway/',
+      'src/http/(gateway/|messages[.]ts$)',
       'src/console/(api/|messages[.]ts$)',
       ports,
       keys,
@@ -141,6 +144,7 @@ module.exports = {
     ),
     only(
       'src/console/server/',
+      'src/http/(server/|messages[.]ts$)',
       'src/console/(api/|messages[.]ts$)',
       ports,
       'src/(base|client|metadata|os|records|rpc|schema)/'

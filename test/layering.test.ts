@@ -47,6 +47,8 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['src/rpc/p08.ts', 'src/metadata/image.ts', 'src/rpc/ imports only allowed layers'],
   ['src/client/p09.ts', 'src/metadata/image.ts', 'src/client/ imports only allowed layers'],
   ['src/client/producer/p140.ts', 'src/client/admin/admin.ts', 'data-client-ignores-upper-layers'],
+  ['src/http/gateway/p122.ts', 'src/rpc/protos.ts', 'src/http/gateway/ imports only allowed layers'],
+  ['src/http/server/p123.ts', 'broker/group/state.ts', 'src/http/server/ imports only allowed layers'],
   ['src/console/gateway/p120.ts', 'src/rpc/protos.ts', 'src/console/gateway/ imports only allowed layers'],
   ['src/console/server/p121.ts', 'broker/group/state.ts', 'src/console/server/ imports only allowed layers'],
   ['src/console/ui/p130.ts', 'src/client/types.ts', 'src/console/ui/ imports only allowed layers'],

@@ -2,6 +2,7 @@
 
 import { fork } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
+import type { Socket } from 'node:net'
 import { constants, getPriority, setPriority } from 'node:os'
 
 import { noop } from '../base/async.ts'
@@ -12,8 +13,11 @@ const THREADS = '/proc/self/task'
 
 export interface ChildProgram<Out> {
   readonly pid: number | undefined
-  /** Sends a structured clone of `message`. The message is dropped if the child has exited. */
-  send(message: Out): void
+  /**
+   * Sends a structured clone of `message`, which is dropped if the child has exited. The child gets a duplicate of
+   * `socket`, so the caller must still destroy its own.
+   */
+  send(message: Out, socket?: Socket): void
   /** Kills the child. `exit` is still called. */
   kill(): void
 }
@@ -57,8 +61,8 @@ export function startChildProgram<Out extends object, In>(
   })
   return {
     pid: child.pid,
-    send: (message) => {
-      if (child.pid !== undefined && child.connected) child.send(message, noop)
+    send: (message, socket) => {
+      if (child.pid !== undefined && child.connected) child.send(message, socket, { keepOpen: true }, noop)
     },
     kill: () => {
       child.kill('SIGKILL')

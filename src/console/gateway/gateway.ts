@@ -1,8 +1,5 @@
 // The part of the console that runs inside a broker. It accepts the HTTP requests under /console/, and relays them to
 // the console process, which it starts at the first request and stops when it has been idle.
-//
-// The console has its own process because a worker thread would share the broker's thread pool, on which fsync runs, as
-// well as its file descriptors and its fate when native code crashes or memory runs out.
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
@@ -11,7 +8,8 @@ import { consoleAccess, isConsoleExposed } from '../../base/console-access.ts'
 import type { Authenticator } from '../../authentication/authenticator.ts'
 import type { BrokerConfig } from '../../config/keys.ts'
 import { ErrorBoundary } from '../../error-boundary.ts'
-import type { HttpClient, Ports, Timer } from '../../ports.ts'
+import { OnDemandProcess } from '../../http/gateway/on-demand-process.ts'
+import type { HttpClient, Ports } from '../../ports.ts'
 import type { HttpRequest } from '../messages.ts'
 import { ConsoleProcess } from './console-process.ts'
 import { refuse } from './refusal.ts'
@@ -24,8 +22,6 @@ const BUFFERED_BYTES_MAX = 8 * BODY_BYTES_MAX
 export const REQUESTS_MAX = 128
 /** A connection is closed after this long without traffic. The console process starts its response sooner. */
 const SILENCE_MS = 60_000
-const RESTART_DELAY_MS = 2_000
-const CRASHED = "the console process is not running: retry in a few seconds, and see the broker's log for the reason"
 /** The only request headers that the console process receives. */
 const HEADERS = ['host', 'origin', 'sec-fetch-site', 'cookie', 'content-type', 'accept-encoding']
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'DELETE']
@@ -43,17 +39,19 @@ export class ConsoleGateway {
   readonly #boundary: ErrorBoundary
   /** Keyed by socket. */
   readonly #closeListeners = new WeakMap<object, Set<() => void>>()
-  #requestCount = 0
   #bufferedBytes = 0
-  #process: ConsoleProcess | undefined
-  #idleTimer: Timer | undefined
-  #crashedMs = -Infinity
-  #isClosed = false
+  readonly #process: OnDemandProcess<ConsoleProcess>
 
   constructor(deps: GatewayDependencies) {
     this.#deps = deps
     this.#boundary = new ErrorBoundary(deps, { task: 'console' })
-    const { config, logger } = deps
+    const { advertised, config, logger } = deps
+    this.#process = new OnDemandProcess(deps, {
+      name: 'console',
+      // No session is lost when an idle process stops, because every session has expired by then.
+      idleMs: config['console.session.idle.ms'],
+      start: (onCrash) => new ConsoleProcess({ ...deps, settings: consoleSettings(config, advertised), onCrash })
+    })
     if (isConsoleExposed(config)) {
       logger.warn(
         'console shows records to anyone who can reach the http address; set console.mode=off to disable it',
@@ -76,7 +74,7 @@ export class ConsoleGateway {
       response.setHeader('allow', METHODS.join(', '))
       return refuse(response, 405, 'METHOD_NOT_ALLOWED', `method ${method} is not allowed`)
     }
-    if (this.#requestCount >= REQUESTS_MAX) {
+    if (this.#process.holds >= REQUESTS_MAX) {
       return refuse(response, 503, 'CONSOLE_BUSY', `too many concurrent console requests (limit ${REQUESTS_MAX})`)
     }
     const headers = HEADERS.flatMap((name) => {
@@ -87,8 +85,7 @@ export class ConsoleGateway {
   }
 
   close(): void {
-    this.#isClosed = true
-    this.#stopProcess()
+    this.#process.close()
   }
 
   /** Reads the body and relays the request, which counts toward the limits until it has ended. */
@@ -96,12 +93,11 @@ export class ConsoleGateway {
     const chunks: Buffer[] = []
     let bytes = 0
     let isReading = true
-    this.#requestCount++
-    this.#cancelIdleTimer()
+    this.#process.hold()
     const release = () => {
       isReading = false
       this.#bufferedBytes -= bytes
-      if (--this.#requestCount === 0 && this.#process !== undefined) this.#startIdleTimer()
+      this.#process.release()
     }
     let cancel = release
     this.#whenClosed(request, response, () => {
@@ -126,35 +122,12 @@ export class ConsoleGateway {
     })
     const relay = () => {
       if (!isReading) return
-      const running = this.#runningProcess()
+      const running = this.#process.running()
       if (typeof running === 'string') return refuse(response, 503, 'CONSOLE_UNAVAILABLE', running)
       request.socket.setTimeout(SILENCE_MS)
       cancel = running.relay({ ...head, body: Buffer.concat(chunks.splice(0)) }, response, release)
     }
     request.on('end', this.#boundary.guard(relay))
-  }
-
-  /** Starts the console process if necessary. Returns the reason if that is not possible. */
-  #runningProcess(): ConsoleProcess | string {
-    const { advertised, clock, config, logger } = this.#deps
-    if (this.#isClosed) return 'the broker is shutting down'
-    if (clock.monotonicMs() < this.#crashedMs + RESTART_DELAY_MS) return CRASHED
-    const onCrash = () => {
-      this.#crashedMs = clock.monotonicMs()
-      this.#process = undefined
-    }
-    try {
-      return (this.#process ??= new ConsoleProcess({
-        ...this.#deps,
-        settings: consoleSettings(config, advertised),
-        onCrash
-      }))
-    } catch (error) {
-      // Node.js throws some errors of `fork`, such as ENOMEM, and reports the others as an event.
-      logger.warn('failed to start the console process', { reason: String(error) })
-      onCrash()
-      return CRASHED
-    }
   }
 
   /** Calls `closed` once, when the response is complete or its connection is lost. */
@@ -173,25 +146,5 @@ export class ConsoleGateway {
     })
     listeners.add(listener)
     response.once('close', listener)
-  }
-
-  /** No session is lost when the timer fires, because every session has expired by then. */
-  #startIdleTimer(): void {
-    this.#idleTimer = this.#boundary.after(this.#deps.config['console.session.idle.ms'], () => {
-      this.#deps.logger.info('stopping the idle console process')
-      this.#stopProcess()
-    })
-  }
-
-  #cancelIdleTimer(): void {
-    if (this.#idleTimer !== undefined) this.#boundary.cancel(this.#idleTimer)
-    this.#idleTimer = undefined
-  }
-
-  #stopProcess(): void {
-    const running = this.#process
-    this.#process = undefined
-    this.#cancelIdleTimer()
-    running?.stop()
   }
 }

@@ -2,10 +2,11 @@
 
 import { Hono } from 'hono'
 
+import { notFound } from '../../http/server/api-error.ts'
 import { assetRoutes } from './assets.ts'
 import { checkHost, checkOrigin, securityHeaders } from './browser-guards.ts'
 import type { ConsoleEnv } from './context.ts'
-import { errorBody, notFound, toApiError } from './errors.ts'
+import { errorBody, toApiError } from './errors.ts'
 import { runAsUser } from './identity.ts'
 import { enforceReadOnly } from './read-only.ts'
 import { AREAS } from './routes/all.ts'

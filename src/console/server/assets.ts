@@ -5,9 +5,9 @@ import { readdir, readFile } from 'node:fs/promises'
 import { Hono } from 'hono'
 import { getMimeType } from 'hono/utils/mime'
 
+import { ApiError, notFound } from '../../http/server/api-error.ts'
 import { errnoOf } from '../../os/disk-error.ts'
 import type { ConsoleContext, ConsoleEnv } from './context.ts'
-import { ApiError, notFound } from './errors.ts'
 
 const DIRECTORY = new URL('../../../console/', import.meta.url)
 const INDEX = 'index.html'

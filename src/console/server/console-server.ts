@@ -5,13 +5,14 @@ import type { Hono } from 'hono'
 
 import { deferred, noop, type Deferred } from '../../base/async.ts'
 import type { Principal } from '../../base/principal.ts'
+import { ClusterConnections } from '../../http/server/cluster-connections.ts'
+import { internalErrorMessage } from '../../http/server/run-host.ts'
+import { userConnector } from '../../http/server/user-connector.ts'
 import { systemClock, systemRandom, systemTimers } from '../../os/system.ts'
 import type { Permissions } from '../api/permissions.ts'
 import type { ConsoleSettings, GatewayMessage, HttpRequest, ServerMessage } from '../messages.ts'
-import { ClusterConnections } from './cluster-connections.ts'
 import type { ConsoleEnv, ConsoleServices } from './context.ts'
 import { Sessions } from './sessions.ts'
-import { userConnector } from './user-connector.ts'
 
 const CHUNK_BYTES_MAX = 128 * 1024
 
@@ -67,8 +68,7 @@ export class ConsoleServer {
   }
 
   reportInternalError(error: unknown, route: string): void {
-    const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
-    this.#send({ kind: 'internal error', stack, route })
+    this.#send(internalErrorMessage(error, route))
   }
 
   async #serve(id: number, { body, certificate, headers, method, peer, target }: HttpRequest): Promise<void> {

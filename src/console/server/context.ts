@@ -4,10 +4,10 @@ import type { Context } from 'hono'
 
 import type { Principal } from '../../base/principal.ts'
 import type { Weir } from '../../client/types.ts'
+import type { ClusterConnections } from '../../http/server/cluster-connections.ts'
 import type { Clock, Timers } from '../../ports.ts'
 import type { Permissions } from '../api/permissions.ts'
 import type { ConsoleSettings } from '../messages.ts'
-import type { ClusterConnections } from './cluster-connections.ts'
 import type { Sessions } from './sessions.ts'
 
 export interface ConsoleServices {

@@ -5,9 +5,9 @@ import { deleteCookie, getCookie, setCookie } from 'hono/cookie'
 
 import { deferred } from '../../base/async.ts'
 import { canonicalHost } from '../../base/principal.ts'
+import { ApiError } from '../../http/server/api-error.ts'
 import type { LoginMethod } from '../api/session.ts'
 import type { ConsoleContext, ConsoleEnv } from './context.ts'
-import { ApiError } from './errors.ts'
 
 /** The time within which a handler must start its response. */
 const RESPONSE_MS = 45_000

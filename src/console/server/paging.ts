@@ -1,8 +1,9 @@
 // Filters, sorts and pages a list according to `?q=&sort=&offset=&limit=`.
 
+import { integer, oneOf, optional, text } from '../../http/server/fields.ts'
 import type { Page } from '../api/responses.ts'
 import type { ConsoleContext } from './context.ts'
-import { integer, oneOf, optional, queryOf, text } from './parameters.ts'
+import { queryOf } from './parameters.ts'
 
 const LIMIT_DEFAULT = 50
 const LIMIT_MAX = 1_000

@@ -3,8 +3,8 @@
 import type { MiddlewareHandler } from 'hono'
 import { matchedRoutes } from 'hono/route'
 
+import { ApiError } from '../../http/server/api-error.ts'
 import type { ConsoleEnv } from './context.ts'
-import { ApiError } from './errors.ts'
 
 /**
  * Marks a route that also works in read-only mode, such as a preview or a search. It must be the route's first handler:

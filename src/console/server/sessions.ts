@@ -3,9 +3,10 @@
 
 import { deferred, type Deferred } from '../../base/async.ts'
 import { WeirError } from '../../base/error-code.ts'
+import type { LoginResult } from '../../http/messages.ts'
 import type { Ports, Timer } from '../../ports.ts'
 import type { Credentials, LoginMethod } from '../api/session.ts'
-import type { LoginResult, ServerMessage } from '../messages.ts'
+import type { ServerMessage } from '../messages.ts'
 
 export const SESSIONS_MAX = 1_000
 export const SESSIONS_PER_USER_MAX = 20

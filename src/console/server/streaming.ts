@@ -1,8 +1,9 @@
 // Streams a download. Validate the request before starting one, because the status is sent first.
 
 import { deferred } from '../../base/async.ts'
+import { ApiError } from '../../http/server/api-error.ts'
 import type { ConsoleContext } from './context.ts'
-import { ApiError, toApiError } from './errors.ts'
+import { toApiError } from './errors.ts'
 
 export const STREAM_MS_MAX = 3_600_000
 const BUFFERED_BYTES = 256 * 1024

@@ -10,23 +10,15 @@ import type { ErrorBody, Page } from '../../../src/console/api/responses.ts'
 import { CANCEL_MS } from '../../../src/console/gateway/console-process.ts'
 import type { ConsoleSettings } from '../../../src/console/messages.ts'
 import { API, createApp } from '../../../src/console/server/app.ts'
-import { ClusterConnections } from '../../../src/console/server/cluster-connections.ts'
 import type { ConsoleEnv } from '../../../src/console/server/context.ts'
 import { pageOf } from '../../../src/console/server/paging.ts'
-import {
-  bodyOf,
-  boolean,
-  integer,
-  listOf,
-  object,
-  optional,
-  queryOf,
-  text
-} from '../../../src/console/server/parameters.ts'
+import { bodyOf, queryOf } from '../../../src/console/server/parameters.ts'
 import { changesNothing } from '../../../src/console/server/read-only.ts'
 import { AREAS } from '../../../src/console/server/routes/all.ts'
 import { Sessions } from '../../../src/console/server/sessions.ts'
 import { STREAM_MS_MAX, streamDownload } from '../../../src/console/server/streaming.ts'
+import { ClusterConnections } from '../../../src/http/server/cluster-connections.ts'
+import { boolean, integer, listOf, object, optional, text } from '../../../src/http/server/fields.ts'
 import { systemRandom } from '../../../src/os/system.ts'
 import { failureOf } from '../../support/failures.ts'
 import { FakeTime } from '../../support/fake-time.ts'

@@ -8,22 +8,22 @@ import { delegatedPath, delegationHeader, type DelegatedUser } from '../../../sr
 import { secureClient, secureNodes } from '../../../src/cli/secure/secure-files.ts'
 import type { Weir } from '../../../src/client/types.ts'
 import type { Session } from '../../../src/console/api/session.ts'
-import { userConnector } from '../../../src/console/server/user-connector.ts'
+import { userConnector } from '../../../src/http/server/user-connector.ts'
 import { Certificates } from '../../../src/os/certificates.ts'
 import { PortReservations } from '../../../src/os/port-reservations.ts'
 import { systemClock, systemRandom, systemTimers } from '../../../src/os/system.ts'
 import { unary, type Method } from '../../../src/ports.ts'
 import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
 import { methods } from '../../../src/rpc/protos.ts'
+import { failureOf } from '../../support/failures.ts'
+import { until } from '../../support/ledger.ts'
+import { scratch } from '../../support/scratch.ts'
 import {
   AUDIENCE,
   identityProvider,
   ISSUER,
   type IdentityProvider
 } from '../../unit/src/authentication/identity-provider.ts'
-import { failureOf } from '../../support/failures.ts'
-import { until } from '../../support/ledger.ts'
-import { scratch } from '../../support/scratch.ts'
 import type { ConsoleClient } from './console-client.ts'
 import { passwordOf, secureConsoleCluster, type SecureConsoleCluster } from './console-cluster.ts'
 

@@ -4,7 +4,6 @@ import { expect } from 'chai'
 
 import type { Weir } from '../../../src/client/types.ts'
 import type { ServerMessage } from '../../../src/console/messages.ts'
-import { AGE_MAX_MS, ClusterConnections, CONNECTIONS_MAX } from '../../../src/console/server/cluster-connections.ts'
 import {
   LIFETIME_MS,
   Sessions,
@@ -12,6 +11,7 @@ import {
   SESSIONS_PER_USER_MAX,
   type UserSession
 } from '../../../src/console/server/sessions.ts'
+import { AGE_MAX_MS, ClusterConnections, CONNECTIONS_MAX } from '../../../src/http/server/cluster-connections.ts'
 import { systemRandom } from '../../../src/os/system.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 

@@ -1,7 +1,7 @@
 // Limits how many searches and downloads run at once, and how much of the time they work, so that they leave the brokers
 // to producers and consumers.
 
-import { ApiError } from '../errors.ts'
+import { ApiError } from '../../../http/server/api-error.ts'
 
 export const SEARCHES_MAX = 4
 export const DOWNLOADS_MAX = 2

@@ -4,21 +4,11 @@ import { Hono } from 'hono'
 
 import { canonicalHost, userPrincipal } from '../../../base/principal.ts'
 import type { Acl, QuotaEntity } from '../../../client/types.ts'
+import { ApiError, badRequest, notFound } from '../../../http/server/api-error.ts'
+import { dictionaryOf, listOf, nullable, number, object, oneOf, optional, text } from '../../../http/server/fields.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
-import { ApiError, badRequest, notFound } from '../errors.ts'
 import { pageOf } from '../paging.ts'
-import {
-  bodyOf,
-  dictionaryOf,
-  listOf,
-  nullable,
-  number,
-  object,
-  oneOf,
-  optional,
-  queryOf,
-  text
-} from '../parameters.ts'
+import { bodyOf, queryOf } from '../parameters.ts'
 
 /** An empty field of an ACL filter would match every value, and so delete more than one ACL. */
 const NAME = text(1_024, 1)

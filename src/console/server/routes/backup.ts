@@ -2,10 +2,11 @@
 
 import { Hono } from 'hono'
 
+import { text } from '../../../http/server/fields.ts'
 import type { BackupView } from '../../api/backup.ts'
 import type { ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'
-import { bodyOf, text } from '../parameters.ts'
+import { bodyOf } from '../parameters.ts'
 
 const DELETED_TOPIC = { name: text(249, 1), topicId: text(100, 1) }
 

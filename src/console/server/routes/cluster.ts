@@ -4,6 +4,7 @@ import { Hono } from 'hono'
 
 import { WeirError } from '../../../base/error-code.ts'
 import type { ClusterObservation, NodeProbe, PartitionListing } from '../../../client/types.ts'
+import { integer } from '../../../http/server/fields.ts'
 import type {
   BrokerReplica,
   BrokerReplicas,
@@ -15,7 +16,6 @@ import type {
 import type { ConsoleEnv } from '../context.ts'
 import { recentLogDir } from '../disk-usage.ts'
 import { pageOf } from '../paging.ts'
-import { integer } from '../parameters.ts'
 
 const BROKER_ID = integer(0, 2 ** 31 - 1)
 

@@ -2,10 +2,11 @@
 
 import { Hono } from 'hono'
 
+import { badRequest } from '../../../http/server/api-error.ts'
+import { integer, optional, text } from '../../../http/server/fields.ts'
 import type { ExplainSubject } from '../../api/diagnosis.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
-import { badRequest } from '../errors.ts'
-import { integer, optional, queryOf, text } from '../parameters.ts'
+import { queryOf } from '../parameters.ts'
 
 const ID = optional(integer(0, 2 ** 31 - 1))
 const GROUP_ID_CHARS_MAX = 32_767

@@ -3,12 +3,13 @@
 import { Hono } from 'hono'
 
 import type { GroupListing, GroupReset, GroupSummary, ResetTarget } from '../../../client/types.ts'
+import { ApiError, badRequest } from '../../../http/server/api-error.ts'
+import { integer, oneOf, optional, text } from '../../../http/server/fields.ts'
 import { crc32c } from '../../../records/crc32c.ts'
 import type { GroupFilter, GroupList, GroupRow, ResetRequest, ResetResult, ResetRow } from '../../api/groups.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
-import { ApiError, badRequest } from '../errors.ts'
 import { pageOf } from '../paging.ts'
-import { bodyOf, integer, oneOf, optional, queryOf, text } from '../parameters.ts'
+import { bodyOf, queryOf } from '../parameters.ts'
 import { changesNothing } from '../read-only.ts'
 import { memberRows, overviewOf, partitionRows, TOPICS_SHOWN } from './group-views.ts'
 

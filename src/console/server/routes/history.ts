@@ -3,8 +3,9 @@
 import { Hono } from 'hono'
 
 import { HISTORY_PAGE_MAX, HISTORY_TYPES } from '../../../base/history-kinds.ts'
+import { integer, listOf, oneOf, optional, text } from '../../../http/server/fields.ts'
 import type { ConsoleEnv } from '../context.ts'
-import { integer, listOf, oneOf, optional, queryOf, text } from '../parameters.ts'
+import { queryOf } from '../parameters.ts'
 
 export const historyRoutes = new Hono<ConsoleEnv>().get('/history', async (c) => {
   const { withinMs, ...query } = queryOf(c, {

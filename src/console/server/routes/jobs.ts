@@ -4,9 +4,10 @@ import { Hono } from 'hono'
 
 import { JOB_STATES } from '../../../base/job-state.ts'
 import type { JobContent, QueueJob } from '../../../client/types.ts'
+import { integer, oneOf, optional, text } from '../../../http/server/fields.ts'
 import type { JobRow, JobRows } from '../../api/queues.ts'
 import type { ConsoleEnv } from '../context.ts'
-import { bodyOf, integer, oneOf, optional, queryOf, text } from '../parameters.ts'
+import { bodyOf, queryOf } from '../parameters.ts'
 import { ID } from './queues.ts'
 import { bytesOf } from './records.ts'
 

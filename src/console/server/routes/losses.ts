@@ -3,10 +3,11 @@
 import { Hono } from 'hono'
 
 import { partitionName } from '../../../base/topic-partition.ts'
+import { integer, text } from '../../../http/server/fields.ts'
 import type { AcknowledgeRequest } from '../../api/losses.ts'
 import type { ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'
-import { bodyOf, integer, text } from '../parameters.ts'
+import { bodyOf } from '../parameters.ts'
 
 /** The loss that stands for further deleted topics has -1 as its partition and its epoch. */
 const INDEX = integer(-1, 2 ** 31 - 1)

@@ -3,10 +3,11 @@
 import { Hono } from 'hono'
 
 import type { MirrorStatus } from '../../../client/types.ts'
+import { boolean, text } from '../../../http/server/fields.ts'
 import type { MirrorOverview, MirrorRow } from '../../api/mirrors.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'
-import { bodyOf, boolean, queryOf, text } from '../parameters.ts'
+import { bodyOf, queryOf } from '../parameters.ts'
 
 const NAME = text(100, 1)
 const NOTICES_MAX = 3

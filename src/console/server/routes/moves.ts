@@ -6,11 +6,12 @@ import { partitionName } from '../../../base/topic-partition.ts'
 import { cancelMoves } from '../../../client/admin/move-cancellation.ts'
 import { summarizeMoves } from '../../../client/admin/move-summary.ts'
 import type { MovePlan, PartitionMove, StalledMoves } from '../../../client/types.ts'
+import { badRequest } from '../../../http/server/api-error.ts'
+import { boolean, integer, optional, text } from '../../../http/server/fields.ts'
 import type { BalancePlan, CancelResult, MoveList } from '../../api/moves.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
-import { badRequest } from '../errors.ts'
 import { pageOf } from '../paging.ts'
-import { bodyOf, boolean, integer, optional, text } from '../parameters.ts'
+import { bodyOf } from '../parameters.ts'
 
 export const moveRoutes = new Hono<ConsoleEnv>()
   .get('/moves', async (c) => {

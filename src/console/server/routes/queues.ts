@@ -3,10 +3,11 @@
 import { Hono } from 'hono'
 
 import type { QueueCounts, QueueSummary } from '../../../client/types.ts'
+import { boolean, integer, optional, text } from '../../../http/server/fields.ts'
 import type { QueueOverview, QueuePartitionRow, QueueRow, QueueWorkerRow, RedriveOutcome } from '../../api/queues.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'
-import { bodyOf, boolean, integer, optional, queryOf, text } from '../parameters.ts'
+import { bodyOf, queryOf } from '../parameters.ts'
 import { TOPICS_SHOWN } from './group-views.ts'
 
 export const ID = text(32_767, 1)

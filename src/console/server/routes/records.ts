@@ -6,11 +6,8 @@
 import { Hono } from 'hono'
 
 import type { FoundRecord, SearchOptions, SearchResult } from '../../../client/types.ts'
-import type { Bytes, ListedRecord, ProduceResponse, SearchResponse } from '../../api/records.ts'
-import type { ConsoleContext, ConsoleEnv } from '../context.ts'
-import { ApiError, badRequest, notFound } from '../errors.ts'
+import { ApiError, badRequest, notFound } from '../../../http/server/api-error.ts'
 import {
-  bodyOf,
   boolean,
   integer,
   listOf,
@@ -18,11 +15,13 @@ import {
   object,
   oneOf,
   optional,
-  queryOf,
   text,
   type Field,
   type ValuesOf
-} from '../parameters.ts'
+} from '../../../http/server/fields.ts'
+import type { Bytes, ListedRecord, ProduceResponse, SearchResponse } from '../../api/records.ts'
+import type { ConsoleContext, ConsoleEnv } from '../context.ts'
+import { bodyOf, queryOf } from '../parameters.ts'
 import { changesNothing } from '../read-only.ts'
 import { exportFileName, exportRecords } from '../records/record-export.ts'
 import { DOWNLOADS_MAX, RequestSlots, SEARCHES_MAX, SearchPacer } from '../records/search-throttle.ts'

@@ -4,11 +4,12 @@ import { Hono } from 'hono'
 
 import { WeirError } from '../../../base/error-code.ts'
 import { RELEASE_VERSION } from '../../../base/release.ts'
+import { ApiError, badRequest } from '../../../http/server/api-error.ts'
+import { optional, text } from '../../../http/server/fields.ts'
 import type { Credentials, Session } from '../../api/session.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
-import { ApiError, badRequest } from '../errors.ts'
 import { deleteSessionCookie, identityOf, sessionCookie, setSessionCookie, type Identity } from '../identity.ts'
-import { bodyOf, optional, text } from '../parameters.ts'
+import { bodyOf } from '../parameters.ts'
 
 const PASSWORD_CHARS_MAX = 4_096
 const TOKEN_CHARS_MAX = 16_384

@@ -4,10 +4,11 @@ import { Hono } from 'hono'
 
 import { affectsRetention } from '../../../client/admin/retention-preview.ts'
 import type { ConfigChange, ConfigResource } from '../../../client/types.ts'
+import { nullable, oneOf, optional, text } from '../../../http/server/fields.ts'
 import type { Setting, SettingPreview, SettingResult } from '../../api/settings.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'
-import { bodyOf, nullable, oneOf, optional, queryOf, text } from '../parameters.ts'
+import { bodyOf, queryOf } from '../parameters.ts'
 import { changesNothing } from '../read-only.ts'
 
 const RESOURCE = { scope: oneOf('topic', 'broker', 'group'), name: text(undefined, 1) }

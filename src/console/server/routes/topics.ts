@@ -4,13 +4,14 @@ import { Hono } from 'hono'
 
 import { groupByKey } from '../../../base/maps.ts'
 import type { PartitionDescription, TopicDescription } from '../../../client/types.ts'
+import { ApiError } from '../../../http/server/api-error.ts'
+import { dictionaryOf, integer, oneOf, optional, text } from '../../../http/server/fields.ts'
 import type { Page } from '../../api/responses.ts'
 import type { PartitionRow, TopicCondition, TopicList, TopicRow, TopicSummary } from '../../api/topics.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { recentTopicSizes } from '../disk-usage.ts'
-import { ApiError } from '../errors.ts'
 import { pageOf } from '../paging.ts'
-import { bodyOf, dictionaryOf, integer, oneOf, optional, queryOf, text } from '../parameters.ts'
+import { bodyOf, queryOf } from '../parameters.ts'
 import { recentRecordCounts } from '../record-counts.ts'
 
 const TOPIC_NAME = text(249, 1)

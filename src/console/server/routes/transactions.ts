@@ -3,11 +3,12 @@
 import { Hono } from 'hono'
 
 import type { TransactionListing } from '../../../client/types.ts'
+import { ApiError } from '../../../http/server/api-error.ts'
+import { boolean, integer, optional, text } from '../../../http/server/fields.ts'
 import type { TransactionDetail, TransactionList } from '../../api/transactions.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
-import { ApiError } from '../errors.ts'
 import { pageOf } from '../paging.ts'
-import { bodyOf, boolean, integer, optional, queryOf, text } from '../parameters.ts'
+import { bodyOf, queryOf } from '../parameters.ts'
 
 const ID = text(32_767)
 

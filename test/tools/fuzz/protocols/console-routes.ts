@@ -2,9 +2,9 @@
 
 import { noop } from '../../../../src/base/async.ts'
 import type { ConsoleContext, ConsoleEnv } from '../../../../src/console/server/context.ts'
-import type { Field, Fields } from '../../../../src/console/server/parameters.ts'
 import { AREAS } from '../../../../src/console/server/routes/all.ts'
 import { sessionRoutes } from '../../../../src/console/server/routes/session.ts'
+import type { Field, Fields } from '../../../../src/http/server/fields.ts'
 import { text, type FuzzField } from '../message.ts'
 import { PASSWORD, USER } from './credentials.ts'
 

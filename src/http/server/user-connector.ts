@@ -1,4 +1,4 @@
-// Opens SDK connections on behalf of users. This is the only file of the console that has the broker's certificate.
+// Opens SDK connections on behalf of users. This is the only file of a host process that has the broker's certificate.
 
 import { delegatedPath, delegationHeader, type DelegatedUser } from '../../base/delegation.ts'
 import { openConnection } from '../../client/connection.ts'
@@ -6,7 +6,7 @@ import type { Weir } from '../../client/types.ts'
 import { Certificates } from '../../os/certificates.ts'
 import type { Method, Network, Ports } from '../../ports.ts'
 import { grpcNetwork } from '../../rpc/grpc-network.ts'
-import type { ConsoleSettings } from '../messages.ts'
+import type { HostSettings } from '../messages.ts'
 
 /** The default timeout of the SDK's calls. */
 const TIMEOUT_MS = 10_000
@@ -15,7 +15,7 @@ const TIMEOUT_MS = 10_000
 export type UserConnector = (user: DelegatedUser | undefined) => Promise<Weir>
 
 export function userConnector(
-  { bootstrap, isSecure, tls }: ConsoleSettings,
+  { bootstrap, isSecure, tls }: HostSettings,
   ports: Pick<Ports, 'clock' | 'timers' | 'random'>
 ): UserConnector {
   let certificates: Certificates | undefined
@@ -35,7 +35,7 @@ export function userConnector(
 function delegating(network: Network): Network {
   const delegated = <Req, Res>(method: Method<Req, Res>) => ({ ...method, path: delegatedPath(method.path) })
   return {
-    listen: () => Promise.reject(new Error('the console does not listen')),
+    listen: () => Promise.reject(new Error('a delegating network does not listen')),
     dial: (address) => {
       const peer = network.dial(address)
       return {
