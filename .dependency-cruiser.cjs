@@ -131,7 +131,7 @@ module.exports = {
       to: { path: upperClient }
     },
     only('src/cli/', 'src/', '(controller|broker)/program[.]ts$', 'controller/quorum/quorum-(recovery|restore)[.]ts$'),
-    only('src/node/', ports, 'src/(base|config|observe|os|rpc)/'),
+    only('src/node/', ports, 'src/schema/parser/parser-process[.]ts$', 'src/(base|config|observe|os|rpc)/'),
     only('src/http/gateway/', 'src/http/messages[.]ts$', ports, keys, 'src/(authentication|base|os)/'),
     only('src/http/server/', 'src/http/messages[.]ts$', ports, 'src/(base|client|os|rpc)/'),
     only(

@@ -12,6 +12,7 @@ import { createMetrics } from '../observe/metrics.ts'
 import { reportLostLines, writeError } from '../os/error-output.ts'
 import { nodeDisk } from '../os/node-disk.ts'
 import { openObjectStore } from '../os/object-store/threaded-store.ts'
+import { openSchemaParser } from '../schema/parser/parser-process.ts'
 import { dieWith, EXIT, exit, onSignals, readEnv, setExitCode } from '../os/process.ts'
 import { notifySupervisor, supervisedProcesses } from '../os/supervision.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
@@ -109,6 +110,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
         disk: nodeDisk(),
         openKeyValueStore: async (path) => (await import('../os/level-kv.ts')).levelStore(path),
         openObjectStore,
+        openSchemaParser,
         network: grpcNetwork({
           ...listenerLimits(common, { clock, logger }),
           tls,

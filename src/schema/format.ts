@@ -37,7 +37,7 @@ export interface SchemaFormat<Schema extends ParsedSchema = ParsedSchema> {
   parse(text: string, references: readonly ResolvedReference[]): Schema
   /**
    * Lists the reasons why `reader` cannot read all data of `writer`. The new schema is the reader in a backward check,
-   * which is the default, and the writer in a forward check.
+   * which is the default, and the writer in a forward check. `isLenient` selects JSON Schema's LENIENT policy.
    */
-  incompatibilities(reader: Schema, writer: Schema, newSchema?: NewSchema): Incompatibility[]
+  incompatibilities(reader: Schema, writer: Schema, newSchema?: NewSchema, isLenient?: boolean): Incompatibility[]
 }

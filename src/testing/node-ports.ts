@@ -26,6 +26,7 @@ import {
   type Tcp,
   type Timer
 } from '../ports.ts'
+import type { SchemaParser } from '../schema/parser/port.ts'
 
 export interface NodeControl {
   readonly ports: Ports
@@ -85,7 +86,7 @@ export function nodePorts(
 ): NodeControl {
   const faults = new FaultState(onUse)
   const timers = new Set<Timer>()
-  const { openObjectStore } = base
+  const { openObjectStore, openSchemaParser } = base
   const ports: Ports = {
     ...base,
     timers: {
@@ -116,6 +117,7 @@ export function nodePorts(
     disk: guardedDisk(base.disk, faults),
     openKeyValueStore: async (path) => guardedStore(await faults.guard(base.openKeyValueStore(path)), faults),
     ...(openObjectStore && { openObjectStore: (location) => guardedObjects(openObjectStore(location), faults) }),
+    ...(openSchemaParser && { openSchemaParser: (limits) => guardedParser(openSchemaParser(limits), faults) }),
     network: guardedNetwork(base.network, faults),
     tcp: guardedTcp(base.tcp, faults),
     die: (reason, cause) => {
@@ -489,13 +491,29 @@ function guardedStream<Out, In>(
   }
 }
 
-function guardedObjects(store: ObjectStore, faults: FaultState): ObjectStore {
+/** Closes `resource` when the node crashes. Returns a function that closes it earlier. */
+function closeOnCrash(resource: { close(): void }, faults: FaultState): () => void {
   const close = () => {
     faults.onCrash.delete(close)
-    store.close()
+    resource.close()
   }
   if (faults.crashed) close()
   else faults.onCrash.add(close)
+  return close
+}
+
+function guardedParser(parser: SchemaParser, faults: FaultState): SchemaParser {
+  return {
+    parse: (source) => faults.guard(parser.parse(source)),
+    check: (check) => faults.guard(parser.check(check)),
+    serialize: (source) => faults.guard(parser.serialize(source)),
+    warm: () => parser.warm(),
+    close: closeOnCrash(parser, faults)
+  }
+}
+
+function guardedObjects(store: ObjectStore, faults: FaultState): ObjectStore {
+  const close = closeOnCrash(store, faults)
   return {
     put: (key, parts, signal) => faults.guard(store.put(key, parts, signal)),
     get: (key, range, signal) => faults.guard(store.get(key, range, signal)),

@@ -17,6 +17,7 @@ import { levelStore } from '../os/level-kv.ts'
 import { findLocalHost } from '../os/local-host.ts'
 import { nodeDisk } from '../os/node-disk.ts'
 import { openObjectStore } from '../os/object-store/threaded-store.ts'
+import { openSchemaParser } from '../schema/parser/parser-process.ts'
 import { readEnv } from '../os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { systemTcp } from '../os/tcp.ts'
@@ -141,6 +142,7 @@ export class TestNode {
         metrics,
         onInternalError,
         openObjectStore,
+        openSchemaParser,
         network: grpcNetwork({ ...listenerLimits(program.config, { clock, logger }), tls, onInternalError }),
         tcp: systemTcp(tls?.accept, tls?.listeners),
         logger,
