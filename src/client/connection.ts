@@ -8,6 +8,7 @@ import { integerOption, TIMEOUT_MS } from './arguments/numeric-options.ts'
 import { WeirProducer } from './producer/producer.ts'
 import { adminOnDemand, searchOnDemand } from './on-demand.ts'
 import { ClusterClient } from './cluster/cluster-client.ts'
+import { builtinRegistry } from './schema/builtin-registry.ts'
 import { WeirTransactionalProducer } from './transaction/transactional-producer.ts'
 import { WeirWorker } from './worker/worker.ts'
 import type {
@@ -23,6 +24,7 @@ import type {
   Producer,
   ProducerOptions,
   ReadableRecord,
+  SchemaRegistry,
   SearchOptions,
   SearchResult,
   TransactionalProducer,
@@ -33,17 +35,28 @@ import type {
 } from './types.ts'
 
 const TIMEOUT_MS_DEFAULT = 30_000
+/** Longer than a broker may take to parse a schema, so that its verdict arrives before the request is repeated. */
+const SCHEMA_ATTEMPT_MS = 12_000
 
 class WeirConnection implements Weir {
   readonly admin: Admin
   readonly #cluster: ClusterClient
   readonly #open = new Set<Producer | TransactionalProducer | Consumer>()
   readonly #workers = new Set<Worker>()
+  #schemas: SchemaRegistry | undefined
   #closing: Promise<void> | undefined
 
   constructor(cluster: ClusterClient, admin: Admin) {
     this.#cluster = cluster
     this.admin = admin
+  }
+
+  get schemas(): SchemaRegistry {
+    const cluster = this.#cluster
+    this.#schemas ??= builtinRegistry((method, request) =>
+      cluster.callBroker(method, request, cluster.nowMs + cluster.timeoutMs, SCHEMA_ATTEMPT_MS)
+    )
+    return this.#schemas
   }
 
   producer(options: TransactionalProducerOptions): TransactionalProducer

@@ -14,6 +14,7 @@ import type { ClientPorts, ConnectOptions, Weir } from './types.ts'
 
 export { WeirError } from '../base/error-code.ts'
 export { assessHealth } from './admin/health-assessment.ts'
+export { SchemaRegistryError } from './schema/registry-error.ts'
 export { readClientFile } from '../os/client-file.ts'
 export type * from './types.ts'
 

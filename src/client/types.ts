@@ -56,6 +56,7 @@ import type {
 import type { PartitionMove } from './admin/move-types.ts'
 import type { PartitionReplicas } from './admin/replica-types.ts'
 import type { Producer, ProducerOptions } from './producer/producer-types.ts'
+import type { SchemaRegistry } from './schema/registry-types.ts'
 import type { SearchOptions, SearchResult } from './search/search-types.ts'
 import type { TopicPartition } from '../base/topic-partition.ts'
 import type {
@@ -86,6 +87,8 @@ export type * from './admin/queue-types.ts'
 export type * from './admin/move-types.ts'
 export type * from './admin/replica-types.ts'
 export type * from './producer/producer-types.ts'
+export type * from './schema/decoder-types.ts'
+export type * from './schema/registry-types.ts'
 export type * from './search/search-types.ts'
 export type * from '../base/topic-partition.ts'
 export type * from './transaction/transaction-types.ts'
@@ -138,6 +141,8 @@ export interface ConnectOptions {
 export interface Weir extends AsyncDisposable {
   /** The admin API, for managing topics, brokers, consumer groups, transactions and access control. */
   readonly admin: Admin
+  /** The cluster's schema registry. The entry point `weir/schemas` has the serializers that use it. */
+  readonly schemas: SchemaRegistry
   /** Creates a transactional producer, which commits the records of each transaction atomically. */
   producer(options: TransactionalProducerOptions): TransactionalProducer
   /** Creates a producer. */

@@ -13,7 +13,12 @@ export interface SchemaDefinition {
   readonly references?: readonly SchemaReference[] | undefined
 }
 
-export interface RegisteredSchema {
+interface Unsupported {
+  /** The names of an external registry's fields that are set, but that Weir ignores, such as `ruleSet`. */
+  readonly unsupported?: readonly string[]
+}
+
+export interface RegisteredSchema extends Unsupported {
   readonly id: number
   readonly type: SchemaType
   readonly schema: string
@@ -25,7 +30,10 @@ export interface SubjectVersion {
   readonly version: number
 }
 
-export interface SchemaVersion extends RegisteredSchema, SubjectVersion {}
+export interface SchemaVersion extends RegisteredSchema, SubjectVersion {
+  /** Present if the version is soft-deleted. Not every external registry reports this. */
+  readonly deleted?: true
+}
 
 export type VersionSelector = number | 'latest'
 
@@ -35,7 +43,7 @@ export interface CompatibilityResult {
   readonly messages: readonly string[]
 }
 
-export interface RegistryConfig {
+export interface RegistryConfig extends Unsupported {
   readonly compatibility?: CompatibilityLevel | undefined
   /** If true, schemas are normalized even if the request does not ask for it. */
   readonly normalize?: boolean | undefined
@@ -98,7 +106,10 @@ export interface RegisterOptions extends Normalize {
 export interface SchemaRegistry {
   /** The first URL of an external registry, without credentials. Undefined for the cluster's own registry. */
   readonly url: string | undefined
-  /** Adds a version to the subject, unless the subject already has this schema. */
+  /**
+   * Adds a version to the subject, unless the subject already has this schema. The result's version is 0 if an external
+   * registry reveals only the id.
+   */
   register(subject: string, schema: SchemaDefinition, options?: RegisterOptions): Promise<SchemaVersion>
   /** Finds the version of the subject that has this schema. */
   lookup(subject: string, schema: SchemaDefinition, options?: Normalize & Deleted & Format): Promise<SchemaVersion>
@@ -109,6 +120,8 @@ export interface SchemaRegistry {
     options?: Normalize & { readonly version?: VersionSelector | undefined }
   ): Promise<CompatibilityResult>
   getSchema(id: number, options?: Scope & Format): Promise<RegisteredSchema>
+  /** Absent for the cluster's own registry, which has no GUIDs. */
+  getSchemaByGuid?(guid: string): Promise<Omit<RegisteredSchema, 'id'>>
   /** Returns a version of the subject, by default the latest. */
   getVersion(subject: string, version?: VersionSelector, options?: Deleted & Format): Promise<SchemaVersion>
   listSubjects(

@@ -1,0 +1,130 @@
+// Validates the JSON of an external registry's responses, and converts it to the SDK's types.
+
+import { COMPATIBILITY_LEVELS } from '../../schema/types.ts'
+import { isEmpty } from '../arguments/argument-rules.ts'
+import { registryError } from './registry-error.ts'
+import type {
+  CompatibilityResult,
+  RegisteredSchema,
+  RegistryConfig,
+  RegistryMode,
+  SchemaType,
+  SchemaVersion,
+  SubjectVersion
+} from './registry-types.ts'
+
+type Fields = Readonly<Record<string, unknown>>
+
+const BAD_GATEWAY = 502
+/** A parsed `{}` occupies about 20 times its size, so the size limit of a response does not protect the heap. */
+const CONTAINERS_MAX = 500_000
+const UNSUPPORTED_FIELDS = [
+  'metadata',
+  'ruleSet',
+  'alias',
+  'compatibilityGroup',
+  'validateFields',
+  'defaultMetadata',
+  'overrideMetadata',
+  'defaultRuleSet',
+  'overrideRuleSet'
+]
+
+/** Returns undefined if the body is not JSON. */
+export function parseResponse(body: string): unknown {
+  for (let at = 0, containers = 0, isInString = false; at < body.length; at++) {
+    const character = body[at]
+    if (character === '\\') at++
+    else if (character === '"') isInString = !isInString
+    else if (!isInString && (character === '{' || character === '[') && ++containers > CONTAINERS_MAX) {
+      throw unexpected(`at most ${CONTAINERS_MAX} objects and arrays`)
+    }
+  }
+  try {
+    return JSON.parse(body)
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
+    return undefined
+  }
+}
+
+export function readFields(json: unknown): Fields {
+  if (typeof json === 'object' && json !== null && !Array.isArray(json)) return json as Fields
+  throw unexpected('a JSON object')
+}
+
+export function readList<Item>(json: unknown, readItem: (item: unknown) => Item): Item[] {
+  if (Array.isArray(json)) return json.map(readItem)
+  throw unexpected('a JSON array')
+}
+
+export function readString(json: unknown): string {
+  if (typeof json === 'string') return json
+  throw unexpected('a string')
+}
+
+export function readInteger(json: unknown): number {
+  if (typeof json === 'number' && json === (json | 0)) return json
+  throw unexpected('a 32-bit integer')
+}
+
+/** A registry with plug-ins may have other types than ours, which must not make its listings fail. */
+export function readSchema(json: unknown): Omit<RegisteredSchema, 'id'> {
+  const fields = readFields(json)
+  return {
+    type: readString(fields['schemaType'] ?? 'AVRO') as SchemaType,
+    schema: readString(fields['schema']),
+    references: readList(fields['references'] ?? [], (item) => ({
+      name: readString(readFields(item)['name']),
+      ...readSubjectVersion(item)
+    })),
+    ...unsupportedOf(fields)
+  }
+}
+
+export function readSubjectVersion(json: unknown): SubjectVersion {
+  const { subject, version } = readFields(json)
+  return { subject: readString(subject), version: readInteger(version) }
+}
+
+export function readVersion(json: unknown): SchemaVersion {
+  const { deleted, id } = readFields(json)
+  return { ...readSubjectVersion(json), id: readInteger(id), ...readSchema(json), ...(deleted === true && { deleted }) }
+}
+
+export function readCompatibility(json: unknown): CompatibilityResult {
+  const { is_compatible: isCompatible, messages } = readFields(json)
+  if (typeof isCompatible !== 'boolean') throw unexpected('the field is_compatible')
+  return { isCompatible, messages: readList(messages ?? [], readString) }
+}
+
+export function readConfig(json: unknown): RegistryConfig {
+  const fields = readFields(json)
+  const { compatibilityPolicy, normalize } = fields
+  const level = fields['compatibilityLevel'] ?? fields['compatibility'] ?? undefined
+  const compatibility = COMPATIBILITY_LEVELS.find((known) => known === level)
+  if (compatibility !== level) throw unexpected('a compatibility level')
+  return {
+    ...(compatibility && { compatibility }),
+    ...((compatibilityPolicy === 'STRICT' || compatibilityPolicy === 'LENIENT') && { compatibilityPolicy }),
+    ...(typeof normalize === 'boolean' && { normalize }),
+    ...unsupportedOf(fields)
+  }
+}
+
+export function readMode(json: unknown): RegistryMode {
+  return readString(readFields(json)['mode']) as RegistryMode
+}
+
+function unsupportedOf(fields: Fields): { readonly unsupported?: readonly string[] } {
+  const unsupported = UNSUPPORTED_FIELDS.filter((name) => !isEmpty(fields[name]))
+  return unsupported.length === 0 ? {} : { unsupported }
+}
+
+function unexpected(expected: string): Error {
+  return registryError(
+    BAD_GATEWAY,
+    `invalid response from the schema registry: expected ${expected}`,
+    "check that the URL is the root of a registry with Confluent's REST API"
+  )
+}
