@@ -65,7 +65,7 @@ export class Maintenance {
     const timers = new ErrorBoundary(deps, { task: 'controller maintenance' })
     this.#deps = deps
     this.#boundary = timers
-    this.leaderRecovery = new LeaderRecovery(deps)
+    this.leaderRecovery = new LeaderRecovery(deps, () => this.#disconnections.current())
     this.sessions = new BrokerSessions({
       clock,
       timers,
@@ -119,8 +119,8 @@ export class Maintenance {
       reportedBy: (brokerId) => this.sessions.disconnectedPeers(brokerId),
       isSuspecting: (brokerId, peerId) => this.sessions.isSuspecting(brokerId, peerId),
       responsive: () => this.sessions.responsive(),
-      avoid: (disconnections, unresponsive) =>
-        this.#submit({ kind: 'avoidDisconnections', disconnections, unresponsive })
+      avoid: (disconnections, unresponsive, isolated) =>
+        this.#submit({ kind: 'avoidDisconnections', disconnections, unresponsive, isolated })
     })
     this.#diskFaults = new DiskFaultMonitor({
       timers,

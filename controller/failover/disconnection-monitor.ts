@@ -5,7 +5,7 @@ import { getOrCreate } from '../../src/base/maps.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Logger, Timer } from '../../src/ports.ts'
-import type { Disconnections } from '../state/disconnected-brokers.ts'
+import { isolatedPartitions, type Disconnections } from '../state/disconnected-brokers.ts'
 
 const CHECK_MS = 200
 /**
@@ -26,7 +26,7 @@ export interface DisconnectionMonitorDependencies {
   /** Returns the brokers that receive this controller's responses. */
   responsive(): readonly number[]
   /** Submits the `avoidDisconnections` command. Resolves with false if the command was not committed. */
-  avoid(disconnections: Disconnections, unresponsive: readonly number[]): Promise<boolean>
+  avoid(disconnections: Disconnections, unresponsive: readonly number[], isolated: readonly string[]): Promise<boolean>
 }
 
 export class DisconnectionMonitor {
@@ -38,6 +38,8 @@ export class DisconnectionMonitor {
    * when the input has changed.
    */
   #handled: { readonly pairs: string; readonly offset: number; readonly unresponsive: string } | undefined
+  /** The partitions whose leader has resigned. It may win the comparison of logs, and must not resign again then. */
+  readonly #resigned = new Set<string>()
 
   constructor(deps: DisconnectionMonitorDependencies) {
     this.#deps = deps
@@ -99,9 +101,14 @@ export class DisconnectionMonitor {
     const unresponsive = [...brokers.keys()].filter((id) => !responsive.includes(id))
     if (this.#handled?.pairs !== pairs) this.#deps.logger.warn('brokers cannot reach each other', { pairs })
     else if (this.#handled.offset === offset && this.#handled.unresponsive === unresponsive.join()) return
+    if (this.#handled?.pairs !== pairs || this.#handled.unresponsive !== unresponsive.join()) this.#resigned.clear()
+    const isolated = [...isolatedPartitions(this.#deps.image(), disconnections).keys()].filter(
+      (key) => !this.#resigned.has(key)
+    )
+    for (const key of isolated) this.#resigned.add(key)
     this.#handled = { pairs, offset, unresponsive: unresponsive.join() }
     this.#deps.boundary.spawn(
-      this.#deps.avoid(disconnections, unresponsive).then((isCommitted) => {
+      this.#deps.avoid(disconnections, unresponsive, isolated).then((isCommitted) => {
         if (!isCommitted) this.#handled = undefined
       })
     )

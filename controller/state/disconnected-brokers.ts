@@ -3,9 +3,12 @@
 // Leadership moves to an ISR member that can reach more replicas, and members that the leader cannot reach are removed
 // from the ISR. These are clean elections, because every ISR member has all committed records. A leader never adds an
 // unreachable broker back to the ISR, so the former leader cannot be re-elected until the network recovers.
+//
+// If only an eligible replica outside the ISR could commit, the leader resigns, because electing such a replica requires
+// a comparison of the logs (recovery-elections.ts).
 
 import { topicSetting } from '../../src/config/resolver.ts'
-import { type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
+import { eligibleOf, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import { replicationFactor } from '../../src/metadata/reassignment.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { activeIn, unfencedIn } from './election.ts'
@@ -19,6 +22,8 @@ export interface AvoidDisconnections {
   readonly disconnections: Disconnections
   /** The brokers that do not receive the controller's responses, and may soon be fenced. */
   readonly unresponsive: readonly number[]
+  /** The partitions whose leader may resign, as keys of `isolatedPartitions`. */
+  readonly isolated?: readonly string[]
 }
 
 /**
@@ -30,14 +35,58 @@ export function avoidDisconnections(
   command: AvoidDisconnections,
   keepAlive: KeepAlive
 ): CommandResult<number> {
+  const { disconnections, isolated = [] } = command
+  const stillIsolated = isolated.length > 0 ? isolatedPartitions(image, disconnections) : undefined
+  const resigning = new Set(isolated.map((key) => stillIsolated?.get(key)))
   const records = changePartitions(image, (topic, old) => {
     keepAlive()
-    const lost = command.disconnections.get(old.leader)
+    if (resigning.has(old)) return { leader: -1, isr: [] }
+    const lost = disconnections.get(old.leader)
     if (lost === undefined || !old.isr.some((id) => lost.includes(id))) return undefined
-    const minIsr = topicSetting(image, topic.id, 'min.insync.replicas')
-    return decide(image, command, old, Math.min(minIsr, replicationFactor(old)))
+    return decide(image, command, old, minIsrOf(image, topic.id, old))
   })
   return accept(records.length, records)
+}
+
+/** Returns the partitions that only an eligible replica outside the ISR can make writable, keyed by topic id and index. */
+export function isolatedPartitions(image: MetadataImage, disconnections: Disconnections): Map<string, PartitionImage> {
+  const isolated = new Map<string, PartitionImage>()
+  for (const { id, partitions } of image.topics.values()) {
+    for (const [index, partition] of partitions.entries()) {
+      if (eligibleOf(partition).length === 0 || !disconnections.has(partition.leader)) continue
+      const connected = connectedReplicas(image, disconnections, id, partition)
+      const isConnected = (replica: number) => connected.includes(replica)
+      if (!partition.isr.some(isConnected) && eligibleOf(partition).some(isConnected)) {
+        isolated.set(`${id}/${index}`, partition)
+      }
+    }
+  }
+  return isolated
+}
+
+/** Returns the replicas that can reach enough other replicas to commit as the leader. */
+export function connectedReplicas(
+  image: MetadataImage,
+  disconnections: Disconnections,
+  topicId: string,
+  partition: PartitionImage
+): readonly number[] {
+  const minIsr = minIsrOf(image, topicId, partition)
+  const usable = usableReplicas(image, partition)
+  return usable.filter((id) => usable.filter((other) => canReach(disconnections, id, other)).length >= minIsr)
+}
+
+export function canReach(disconnections: Disconnections, from: number, to: number): boolean {
+  return disconnections.get(from)?.includes(to) !== true
+}
+
+function minIsrOf(image: MetadataImage, topicId: string, partition: PartitionImage): number {
+  return Math.min(topicSetting(image, topicId, 'min.insync.replicas'), replicationFactor(partition))
+}
+
+/** A draining broker is on its way out, so it counts only if it is already in the ISR. */
+function usableReplicas(image: MetadataImage, { isr, replicas }: PartitionImage): readonly number[] {
+  return replicas.filter((id) => (isr.includes(id) ? unfencedIn(image) : activeIn(image))(id))
 }
 
 function decide(
@@ -47,9 +96,9 @@ function decide(
   minIsr: number
 ): PartitionUpdate | undefined {
   const lostBy = (id: number) => disconnections.get(id) ?? []
-  const reachedBy = (id: number, among: readonly number[]) => among.filter((other) => !lostBy(id).includes(other))
-  // A draining broker is on its way out, so it counts only if it is already in the ISR.
-  const usable = old.replicas.filter((id) => (old.isr.includes(id) ? unfencedIn(image) : activeIn(image))(id))
+  const reachedBy = (id: number, among: readonly number[]) =>
+    among.filter((other) => canReach(disconnections, id, other))
+  const usable = usableReplicas(image, old)
   const reach = (id: number) => reachedBy(id, usable).length
   // Prefer the broker that can reach more replicas. If two brokers reach equally many, prefer the one with fewer
   // unreachable peers in the whole cluster. With only two replicas, this second rule always decides.

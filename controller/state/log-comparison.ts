@@ -30,6 +30,8 @@ export interface LogComparison {
   readonly disproved: readonly number[]
   /** True if `newest` has every committed record even if one disk is faulty. */
   readonly isCertain: boolean
+  /** The eligible replicas that have every committed record even if one disk is faulty. */
+  readonly certain: readonly LogReport[]
 }
 
 /** Compares at least one log. Of equal logs, the first one wins. */
@@ -59,7 +61,13 @@ export function compareLogs(logs: readonly LogReport[], partition: PartitionImag
   const comparable = candidates.filter((log) => witnesses.includes(log) || log.epochs.length > 0)
   const longer = comparable.filter((log) => log.endOffset > base.endOffset && covers(log, base))
   const disproved = logs.filter((log) => !consistent.includes(log)).map(({ brokerId }) => brokerId)
-  return { newest: longer.length > 0 ? newestOf(longer) : base, trusted, disproved, isCertain: certain.length > 0 }
+  return {
+    newest: longer.length > 0 ? newestOf(longer) : base,
+    trusted,
+    disproved,
+    certain,
+    isCertain: certain.length > 0
+  }
 }
 
 /** True if `log` has all records of `other`, and none that `other` has deleted. */

@@ -7,6 +7,7 @@ import type { MetadataRecord, UnverifiedElection } from '../../src/metadata/reco
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { accept, type CommandResult, type Decision, type KeepAlive } from './command-result.ts'
 import { lossRecords } from './data-loss-commands.ts'
+import { canReach, connectedReplicas, type Disconnections } from './disconnected-brokers.ts'
 import { activeIn, uncleanElectionEnabled, unfencedIn } from './election.ts'
 import { completeReplicas, tracksEligibility } from './eligibility.ts'
 import {
@@ -36,6 +37,7 @@ export interface ElectNewestLogs {
     readonly partition: number
     readonly logs: readonly ReportedLog[]
   }[]
+  readonly disconnections?: Disconnections
 }
 
 /** Elects a leader for each partition whose reports suffice. The reply is the number of leaders elected. */
@@ -44,6 +46,7 @@ export function electNewestLogs(
   command: ElectNewestLogs,
   keepAlive: KeepAlive
 ): CommandResult<number> {
+  const { disconnections = new Map() } = command
   const records: MetadataRecord[] = []
   for (const { topicId, partition, logs: reported } of command.partitions) {
     keepAlive()
@@ -52,7 +55,9 @@ export function electNewestLogs(
     if (topic === undefined || old?.leader !== -1) continue
     const logs = currentLogs(image, old, reported)
     if (logs.length === 0) continue
-    const change = awaitsLogEnds(old) ? electAfterQuorumRecovery(old, logs) : electCleanly(image, old, logs)
+    const change = awaitsLogEnds(old)
+      ? electAfterQuorumRecovery(old, logs)
+      : electCleanly(image, topicId, old, { logs, disconnections })
     if (change !== undefined) records.push(partitionChange(topic, partition, change))
     else if (mayForceElection(image, topic, old, logs)) {
       const forced = forceElection(image, topic, partition, { logs })
@@ -81,13 +86,28 @@ export function currentLogs(
 
 function electCleanly(
   image: MetadataImage,
+  topicId: string,
   old: PartitionImage,
-  logs: readonly ReportedLog[]
+  { disconnections, logs }: { readonly disconnections: Disconnections; readonly logs: readonly ReportedLog[] }
 ): PartitionUpdate | undefined {
   if (!tracksEligibility(image)) return undefined
   if (isSoleEligible(old)) return { leader: old.replicas[0]!, isr: old.replicas }
   const compared = compareLogs(logs, old)
-  const { isCertain, trusted } = compared
+  const { certain, isCertain, newest, trusted } = compared
+  const connected = disconnections.has(newest.brokerId) ? connectedReplicas(image, disconnections, topicId, old) : []
+  if (!connected.includes(newest.brokerId)) {
+    // The newest log's broker could not commit. Records that a complete log lacks are uncommitted, so that log may lead.
+    const leader = certain.find((log) => connected.includes(log.brokerId) && log.corruptEnd === 0)
+    if (leader !== undefined) {
+      const reached = logs.filter(
+        (log) => canReach(disconnections, leader.brokerId, log.brokerId) && log.endOffset <= leader.endOffset
+      )
+      return cleanChange(image, old, reached, { ...compared, newest: leader })
+    }
+    const isAwaited = (id: number) => connected.includes(id) && !logs.some((log) => log.brokerId === id)
+    if (eligibleOf(old).some(isAwaited) && !logs.some((log) => log.hasTimedOut))
+      return withoutDisproved(old, compared, [])
+  }
   const hasWaited = logs.length === old.replicas.length || logs.some((log) => log.hasTimedOut && trusted.includes(log))
   if (isCertain || (hasWaited && trusted.length > 0)) return cleanChange(image, old, logs, compared)
   return withoutDisproved(old, compared, [])

@@ -87,7 +87,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'controller/state/disconnected-brokers.ts',
-        find: 'const lost = command.disconnections.get(old.leader)',
+        find: 'const lost = disconnections.get(old.leader)',
         replace: 'const lost = undefined'
       },
       {

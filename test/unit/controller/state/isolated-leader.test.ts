@@ -1,0 +1,65 @@
+// Tests the election of an eligible replica when the only ISR member cannot reach the other brokers.
+
+import { expect } from 'chai'
+
+import { DisconnectionMonitor } from '../../../../controller/failover/disconnection-monitor.ts'
+import type { ReportedLog } from '../../../../controller/state/recovery-elections.ts'
+import { ErrorBoundary } from '../../../../src/error-boundary.ts'
+import { failOnInternalError, FakeLogger } from '../../../support/fake-ports.ts'
+import { FakeTime } from '../../../support/fake-time.ts'
+import { StateCluster } from './cluster.ts'
+
+/** Broker 1 leads alone and is cut off, broker 2 is eligible, and broker 3 is behind. */
+async function isolate() {
+  const [time, cluster] = [new FakeTime(), new StateCluster().brokers(1, 2, 3)]
+  cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'min.insync.replicas', value: '2' }] })
+  for (const id of [3, 2]) cluster.fence(id)
+  for (const id of [3, 2]) cluster.unfence(id)
+  expect(cluster.partition()).to.deep.include({ leader: 1, isr: [1], eligible: [2] })
+  const monitor = new DisconnectionMonitor({
+    boundary: new ErrorBoundary({ timers: time, onInternalError: failOnInternalError }, {}),
+    logger: new FakeLogger(),
+    image: () => cluster.image,
+    reportedBy: (id) => (id === 1 ? [2, 3] : [1]),
+    isSuspecting: () => false,
+    responsive: () => [1, 2, 3],
+    avoid: (disconnections, unresponsive, isolated) => {
+      cluster.run({ kind: 'avoidDisconnections', disconnections, unresponsive, isolated })
+      return Promise.resolve(true)
+    }
+  })
+  monitor.start()
+  await time.advance(1_000)
+  const elect = (...logs: readonly ReportedLog[]) => {
+    const partitions = [{ topicId: cluster.topicId(), partition: 0, logs }]
+    cluster.run({ kind: 'electNewestLogs', partitions, disconnections: monitor.current() })
+    return cluster.partition().leader
+  }
+  return { cluster, elect, time, longest: cluster.report(1, { condition: 'open', endOffset: 1_000 }) }
+}
+
+describe('an isolated leader without other ISR members', () => {
+  it('is replaced by an eligible replica whose log has stayed open', async () => {
+    const { cluster, elect, longest } = await isolate()
+    expect(elect(longest)).to.equal(-1)
+    elect(longest, cluster.report(2, { condition: 'open' }))
+    expect(cluster.partition()).to.deep.include({ leader: 2, isr: [2], eligible: [1] })
+  })
+
+  it('leads again, and stays, if the eligible replica has read a shorter log from its disk', async () => {
+    const { cluster, elect, longest, time } = await isolate()
+    expect(elect(longest, cluster.report(2, { condition: 'intact' }))).to.equal(1)
+    await time.advance(5_000)
+    expect(cluster.partition().leader).to.equal(1)
+  })
+
+  it('leads again if the eligible replica lacks committed records', async () => {
+    const { cluster, elect, longest } = await isolate()
+    expect(elect({ ...longest, highWatermark: 1_000 }, cluster.report(2, { condition: 'open' }))).to.equal(1)
+  })
+
+  it('leads again if the eligible replica does not report in time', async () => {
+    const { elect, longest } = await isolate()
+    expect(elect({ ...longest, hasTimedOut: true })).to.equal(1)
+  })
+})
