@@ -1,0 +1,91 @@
+// What the steps of one pass over two registries share: their options, and the result that they build.
+
+import { SchemaRegistryError } from '../registry-error.ts'
+import type { SchemaRegistry } from '../registry-types.ts'
+import type { ImportOptions, ImportProblem } from './import-types.ts'
+
+const CONCURRENT_REQUESTS = 8
+const SUBJECT_CHARS_MAX = 300
+/** These statuses concern one request. After any other failure, the next request would fail too. */
+const REJECTIONS: ReadonlySet<number> = new Set([400, 403, 404, 409, 413, 422])
+
+export interface CopyOptions extends ImportOptions {
+  readonly source: SchemaRegistry
+  readonly target: SchemaRegistry
+  /** If true, the target is a replica, and loses what the source does not have. Otherwise its own content stays. */
+  readonly isReplica: boolean
+  /** Called before each registration. */
+  readonly prepareTarget?: () => Promise<void>
+  /** For each digest at the source, that of the same schema at the target. Keeping it saves requests in later passes. */
+  readonly equivalents?: Map<string, string>
+}
+
+/** An empty subject stands for the whole registry. */
+interface Scope {
+  readonly subject: string
+  readonly version?: number
+}
+
+export class CopyRun {
+  readonly options: CopyOptions
+  readonly result = {
+    subjects: 0,
+    imported: 0,
+    unchanged: 0,
+    deleted: 0,
+    levels: 0,
+    problems: new Array<ImportProblem>(),
+    warnings: new Array<ImportProblem>()
+  }
+
+  constructor(options: CopyOptions) {
+    this.options = options
+  }
+
+  fail(code: ImportProblem['code'], scope: Scope, text: string): void {
+    this.result.problems.push(problemOf(code, scope, text))
+  }
+
+  warn(code: ImportProblem['code'], scope: Scope, text: string): void {
+    this.result.warnings.push(problemOf(code, scope, text))
+  }
+
+  /** Runs `step`. If a registry rejects one of its requests, records a problem and resolves with undefined. */
+  async attempt<T>(code: ImportProblem['code'], scope: Scope, step: () => Promise<T>): Promise<T | undefined> {
+    this.options.signal?.throwIfAborted()
+    try {
+      return await step()
+    } catch (error) {
+      if (!(error instanceof SchemaRegistryError && REJECTIONS.has(error.status))) throw error
+      this.fail(code, scope, error.fault().message)
+      return undefined
+    }
+  }
+}
+
+function problemOf(code: ImportProblem['code'], { subject, version }: Scope, text: string): ImportProblem {
+  const name = `subject ${JSON.stringify(subject.slice(0, SUBJECT_CHARS_MAX))}`
+  const place = version === undefined ? name : `version ${version} of ${name}`
+  return { code, subject, message: subject === '' ? text : `${place}: ${text}` }
+}
+
+/** Resolves with undefined if the registry responds with one of `statuses`. */
+export async function unlessMissing<T>(request: Promise<T>, statuses: readonly number[] = [404]): Promise<T | undefined> {
+  try {
+    return await request
+  } catch (error) {
+    if (error instanceof SchemaRegistryError && statuses.includes(error.status)) return undefined
+    throw error
+  }
+}
+
+/** Visits a few items at a time. After a failure, it rejects once no visit is running. */
+export async function visitAll<T>(items: Iterable<T>, visit: (item: T) => Promise<unknown>): Promise<void> {
+  const remaining = [...items].values()
+  const errors: unknown[] = []
+  const work = async () => {
+    for (const item of remaining) if (errors.length === 0) await visit(item).catch((error: unknown) => errors.push(error))
+  }
+  await Promise.all(Array.from({ length: CONCURRENT_REQUESTS }, work))
+  if (errors.length > 0) throw errors[0]
+}

@@ -1,0 +1,138 @@
+// Gives the target the source's versions under the same ids and numbers. Every pass compares the two registries, so it
+// continues wherever an earlier one stopped.
+
+import type { SchemaVersion } from '../registry-types.ts'
+import { unlessMissing, type CopyRun } from './copy-run.ts'
+import { digestOf, inReferenceOrder, readInventory, subjectsOf, type Inventory, type ListedVersion } from './inventory.ts'
+
+export interface CopiedVersions {
+  /** The source's subjects that have no problem. */
+  readonly subjects: ReadonlySet<string>
+  /** The highest id at the source, or 0. */
+  readonly lastId: number
+  /** The live versions that only the target had. */
+  readonly local: readonly ListedVersion[]
+}
+
+export async function copyVersions(run: CopyRun): Promise<CopiedVersions> {
+  const { isReplica, onProgress, source, target } = run.options
+  const originals = await readInventory(run, source)
+  const copies = await readInventory(run, target)
+  const copier = new VersionCopier(run, originals, copies)
+  const local = [...copies.values()].filter(({ id, isDeleted, key }) => !isDeleted && originals.get(key)?.id !== id)
+  // A soft deletion keeps the ids of copied records readable, and can be undone if the source has only lost its data.
+  if (isReplica) await copier.softDelete(local)
+  const byId = [...originals.values()].sort((a, b) => a.id - b.id || a.version - b.version)
+  // The highest id comes first, so that the target assigns none of the source's ids if the pass is interrupted.
+  const ordered = inReferenceOrder([...byId.slice(-1), ...byId.slice(0, -1)])
+  for (const [index, original] of ordered.entries()) {
+    await run.attempt('rejected', original, () => copier.copy(original))
+    onProgress?.(index + 1, ordered.length)
+  }
+  await copier.softDelete(ordered.filter(({ isDeleted, key }) => isDeleted && copier.copied.has(key)))
+  const subjects = subjectsOf(originals)
+  run.result.subjects = subjects.size
+  for (const { subject } of run.result.problems) subjects.delete(subject)
+  return { subjects, lastId: byId.at(-1)?.id ?? 0, local }
+}
+
+class VersionCopier {
+  /** The keys of the versions that are known to be the same in both registries. */
+  readonly copied = new Set<string>()
+  readonly #run: CopyRun
+  readonly #copies: Inventory
+  /** For each id that the target had before this pass, one version with that id. */
+  readonly #holders: Map<number, ListedVersion>
+  readonly #equivalents: Map<string, string>
+
+  constructor(run: CopyRun, originals: Inventory, copies: Inventory) {
+    this.#run = run
+    this.#copies = copies
+    this.#holders = new Map(Array.from(copies.values(), (copy) => [copy.id, copy]))
+    this.#equivalents = run.options.equivalents ?? new Map<string, string>()
+    if (this.#equivalents.size > 2 * originals.size) this.#equivalents.clear()
+  }
+
+  async copy(original: ListedVersion): Promise<void> {
+    const run = this.#run
+    const { id, isDeleted, key, unsupported } = original
+    const existing = this.#copies.get(key)
+    const conflict = await this.#findConflict(original, existing)
+    if (conflict !== undefined) return run.fail('conflict', original, conflict)
+    const isHidden = existing?.isDeleted === true && !isDeleted
+    if (existing?.id === id && !(isHidden && run.options.isReplica)) {
+      if (isHidden) run.warn('local', original, 'it stays soft-deleted in the target')
+      run.result.unchanged++
+    } else {
+      const failure = run.options.dryRun === true ? undefined : await this.#register(original, existing)
+      if (failure !== undefined) return run.fail('conflict', original, failure)
+      this.#copies.set(key, { ...original, isDeleted: false })
+      run.result.imported++
+    }
+    this.copied.add(key)
+    if (unsupported.length > 0) run.warn('unsupported', original, `the copy has no ${unsupported.join(' or ')}`)
+  }
+
+  /** Deletes each of `versions` in the target, once the source has confirmed that it is not live there. */
+  async softDelete(versions: readonly ListedVersion[]): Promise<void> {
+    const { dryRun = false, source, target } = this.#run.options
+    for (const listed of inReferenceOrder(versions).reverse()) {
+      const { id, key, subject, version } = listed
+      if (this.#copies.get(key)!.isDeleted) continue
+      await this.#run.attempt('rejected', listed, async () => {
+        if ((await unlessMissing(source.getVersion(subject, version)))?.id === id) return
+        if (!dryRun) await target.deleteVersion(subject, version)
+        this.#copies.set(key, { ...listed, isDeleted: true })
+        this.#run.result.deleted++
+      })
+    }
+  }
+
+  async #findConflict(original: ListedVersion, existing: ListedVersion | undefined): Promise<string | undefined> {
+    const { id, isDeleted, references } = original
+    if (existing !== undefined && existing.id !== id && !this.#run.options.isReplica) {
+      return `it has id ${id} at the source, but id ${existing.id} in the target`
+    }
+    // A soft-deleted version can outlive what it references.
+    const missing = isDeleted && existing?.id === id ? undefined : references.find((key) => !this.copied.has(key))
+    if (missing !== undefined) return `it references version ${missing.replace(' ', ' of ')}, which was not copied`
+    const holder = existing?.id === id ? existing : this.#holders.get(id)
+    if (holder === undefined || (await this.#isSameSchema(original, holder))) return undefined
+    return `id ${id} is a different schema in the target, under subject ${JSON.stringify(holder.subject)}`
+  }
+
+  /** Two registries may print a schema differently, and then only the target can tell. */
+  async #isSameSchema(original: ListedVersion, { digest, subject }: ListedVersion): Promise<boolean> {
+    if (original.digest === digest || this.#equivalents.get(original.digest) === digest) return true
+    const { references, schema, type } = await this.#read(original)
+    const lookup = this.#run.options.target.lookup(subject, { type, schema, references }, { deleted: true })
+    const found = await unlessMissing(lookup)
+    if (found === undefined || digestOf(found) !== digest) return false
+    this.#equivalents.set(original.digest, digest)
+    return true
+  }
+
+  /** Resolves with the reason if the version was not copied. */
+  async #register(original: ListedVersion, existing: ListedVersion | undefined): Promise<string | undefined> {
+    const { prepareTarget, target } = this.#run.options
+    const { id, subject, version } = original
+    const { id: currentId, references, schema, type } = await this.#read(original)
+    if (currentId !== id) return 'it was replaced at the source during the import'
+    await prepareTarget?.()
+    // The source has deleted the version permanently, and used its number again.
+    if (existing !== undefined && existing.id !== id) {
+      await target.deleteVersion(subject, version, { permanent: true })
+      if (this.#holders.get(existing.id)?.key === existing.key) this.#holders.delete(existing.id)
+    }
+    const copy = await target.register(subject, { type, schema, references }, { id, version })
+    if (copy.id !== id || copy.version !== version) {
+      return `the target has this schema as version ${copy.version} with id ${copy.id}`
+    }
+    this.#equivalents.set(original.digest, digestOf(copy))
+    return undefined
+  }
+
+  #read({ subject, version }: ListedVersion): Promise<SchemaVersion> {
+    return this.#run.options.source.getVersion(subject, version, { deleted: true })
+  }
+}
