@@ -8,7 +8,7 @@ import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord, RecordKind } from '../../src/metadata/records.ts'
 import { REMOTE_LEVEL } from '../../src/metadata/remote.ts'
 import { epochCeiling, isSameSource, type RestoreSource } from '../../src/metadata/restore.ts'
-import { DEAD_JOBS_TOPIC, isInternalTopic, OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, isInternalTopic, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
@@ -26,6 +26,7 @@ const IMPORTED_KINDS: ReadonlySet<RecordKind> = new Set([
   'topicMirror',
   'checkedEpochs',
   'jobTopic',
+  'schemaIdSkips',
   'tierHead'
 ])
 
@@ -89,6 +90,14 @@ function checkEmpty(image: MetadataImage, { archives }: BeginRestore): Fault | u
   }
   if (archives.some(({ id }) => image.remote.archives.has(id))) {
     return fault('INVALID_REQUEST', 'a cluster cannot be restored from its own backup', hint)
+  }
+  // Clients cache ids, and the restored registry may use the same ones for other schemas.
+  if (image.topicIdByName.has(SCHEMAS_TOPIC)) {
+    return fault(
+      'INVALID_REQUEST',
+      'a restore needs an empty cluster, but its schema registry has been written to',
+      hint
+    )
   }
   const topics = [...image.topicIdByName.keys()].filter((name) => !isInternalTopic(name)).length
   // A deleted topic would lose its group offsets and dead jobs with the internal topics.

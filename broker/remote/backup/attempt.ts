@@ -42,6 +42,7 @@ export class Attempt {
     // Groups and queues come first, so that they only refer to records before the ends of the topics.
     await this.#step('groups')
     await this.#step('topics')
+    // The release also cuts the schemas. They come last, so that every record's schema is in the point.
     const released = await this.#step('release')
     const held = new Set(
       released.flatMap((one) => one.heldPartitions.map((index, at) => `${index}:${one.heldEpochs[at]}`))

@@ -3,7 +3,7 @@
 import { withTimeout } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type { Timer, Timers } from '../../../src/ports.ts'
 import type { LogPin } from '../../log/log-pin.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
@@ -13,6 +13,13 @@ import type { CommitHold } from '../../transaction/commit-gate.ts'
 /** The longest delay of a commit's markers, which only occurs if a broker fails during the cut. */
 export const HOLD_MS = 3_000
 const DRAIN_MS = 2_000
+
+type CutPhase = 'groups' | 'topics' | 'schemas'
+
+function phaseOf(topic: string): CutPhase {
+  if (topic === OFFSETS_TOPIC) return 'groups'
+  return topic === SCHEMAS_TOPIC ? 'schemas' : 'topics'
+}
 
 export interface PartitionCut {
   readonly partition: Partition
@@ -73,11 +80,10 @@ export class LocalCut {
     )
   }
 
-  noteEnds(of: 'groups' | 'topics'): void {
+  noteEnds(phase: CutPhase): void {
     for (const cut of this.partitions.values()) {
       const { leader, log, topic } = cut.partition
-      if ((topic === OFFSETS_TOPIC) !== (of === 'groups') || leader !== cut.leader || !leader.knowsCommittedEnd)
-        continue
+      if (phaseOf(topic) !== phase || leader !== cut.leader || !leader.knowsCommittedEnd) continue
       // No transaction coordinator waits for these markers.
       if (log.highWatermark < leader.missedMarkersEnd) continue
       cut.endOffset = log.highWatermark

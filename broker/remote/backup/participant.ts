@@ -46,8 +46,10 @@ export class BackupParticipant {
     if (step === 'prepare') await this.#prepare(attempt, metadataOffset)
     else if (step === 'hold') await this.#cutOf(attempt).hold(valueOf(this.#deps.transactions.holdCommits()))
     else if (step === 'groups' || step === 'topics') this.#cutOf(attempt).noteEnds(step)
-    else if (step === 'release') held = this.#cutOf(attempt).release()
-    else if (step !== 'cancel') throw weirError('INVALID_REQUEST', 'unknown step of a backup round')
+    else if (step === 'release') {
+      this.#cutOf(attempt).noteEnds('schemas')
+      held = this.#cutOf(attempt).release()
+    } else if (step !== 'cancel') throw weirError('INVALID_REQUEST', 'unknown step of a backup round')
     else if (this.#cut?.attempt === attempt) this.#cut.close()
     return { heldPartitions: held.map((one) => one.partition), heldEpochs: held.map((one) => one.leaderEpoch) }
   }

@@ -3,7 +3,7 @@
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import { NO_TIER, tierHeadOf } from '../../../src/metadata/remote.ts'
-import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type { BackupProblem, TopicToBackUp } from '../../../src/rpc/messages.ts'
 import { partitionProblem, PROBLEMS_MAX } from './problems.ts'
 
@@ -13,7 +13,8 @@ export function backupCoordinatorOf({ brokers }: MetadataImage): number {
 }
 
 export function isExcluded({ configs }: MetadataImage, { id, name }: TopicImage): boolean {
-  return name !== TRANSACTIONS_TOPIC && configs.topics.get(id)?.get('remote.backup.enable') === 'false'
+  if (name === TRANSACTIONS_TOPIC || name === SCHEMAS_TOPIC) return false
+  return configs.topics.get(id)?.get('remote.backup.enable') === 'false'
 }
 
 /** Returns the brokers that lead a partition, and the partitions whose lack of a leader prevents a round. */

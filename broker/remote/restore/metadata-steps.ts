@@ -11,6 +11,7 @@ import { mirrorRecords } from '../../../src/metadata/mirror-records.ts'
 import type { MirrorImage, MirrorStop } from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { UNKNOWN_END } from '../../../src/metadata/restore.ts'
+import { skipSchemaIds } from '../../../src/metadata/schema-registry.ts'
 import type { RestoreStep, RestoreStepTopic } from '../../../src/rpc/messages.ts'
 import { inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
 
@@ -33,7 +34,7 @@ interface Unit {
 export function* metadataSteps(point: RestorePoint, names: readonly string[]): Generator<RestoreStep> {
   const topics = selectTopics(point, names)
   const groups = [
-    ...grouped([...accessUnits(point.image), ...settingUnits(point.image)]),
+    ...grouped([...accessUnits(point.image), ...settingUnits(point.image), { records: [skipSchemaIds(point.image)] }]),
     ...selectMirrors(point.image, names, topics).map((mirror) => [mirrorUnit(mirror)]),
     ...grouped(topics.map((topic) => topicUnit(point, topic)))
   ]

@@ -6,7 +6,7 @@ import { byText } from '../../../src/base/compare.ts'
 import type { TopicImage } from '../../../src/metadata/image.ts'
 import { replicationFactor } from '../../../src/metadata/reassignment.ts'
 import { tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
-import { DEAD_JOBS_TOPIC, isInternalTopic, OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, isInternalTopic, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
 
 export interface SelectedTopic extends TopicImage {
   readonly replicationFactor: number
@@ -16,7 +16,12 @@ export interface SelectedTopic extends TopicImage {
 
 /** The offsets topic comes last, because a group coordinator deletes the offsets of topics that do not exist. */
 export function selectTopics({ image, partitions }: RestorePoint, names: readonly string[]): readonly SelectedTopic[] {
-  const named = new Set([...names.filter((name) => !isInternalTopic(name)), DEAD_JOBS_TOPIC, OFFSETS_TOPIC])
+  const named = new Set([
+    ...names.filter((name) => !isInternalTopic(name)),
+    DEAD_JOBS_TOPIC,
+    OFFSETS_TOPIC,
+    SCHEMAS_TOPIC
+  ])
   return [...image.topics.values()]
     .filter(({ name }) => named.has(name) || (names.length === 0 && !isInternalTopic(name)))
     .sort((a, b) => Number(a.name === OFFSETS_TOPIC) - Number(b.name === OFFSETS_TOPIC) || byText(a.name, b.name))

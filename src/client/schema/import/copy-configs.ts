@@ -25,12 +25,17 @@ async function copyConfig(run: CopyRun, subject: string, isKept: boolean): Promi
   }
   const isSet = (field: (typeof FIELDS)[number]) => original[field] !== undefined
   const changed = FIELDS.filter(
-    (field) => (isReplica || isSet(field)) && (original[field] ?? defaults?.[field]) !== (copy[field] ?? defaults?.[field])
+    (field) =>
+      (isReplica || isSet(field)) && (original[field] ?? defaults?.[field]) !== (copy[field] ?? defaults?.[field])
   )
   if (changed.length === 0) return
   if (isKept) {
     const values = changed.map((field) => `${field}=${original[field]}`).join(', ')
-    return run.warn('local', { subject }, `the global ${values} is not copied, because the target has schemas of its own`)
+    return run.warn(
+      'local',
+      { subject },
+      `the global ${values} is not copied, because the target has schemas of its own`
+    )
   }
   if (!dryRun && !changed.every(isSet)) await target.deleteConfig(scope)
   if (!dryRun && FIELDS.some(isSet)) await target.setConfig(original, scope)

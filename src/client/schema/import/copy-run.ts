@@ -70,7 +70,10 @@ function problemOf(code: ImportProblem['code'], { subject, version }: Scope, tex
 }
 
 /** Resolves with undefined if the registry responds with one of `statuses`. */
-export async function unlessMissing<T>(request: Promise<T>, statuses: readonly number[] = [404]): Promise<T | undefined> {
+export async function unlessMissing<T>(
+  request: Promise<T>,
+  statuses: readonly number[] = [404]
+): Promise<T | undefined> {
   try {
     return await request
   } catch (error) {
@@ -84,7 +87,8 @@ export async function visitAll<T>(items: Iterable<T>, visit: (item: T) => Promis
   const remaining = [...items].values()
   const errors: unknown[] = []
   const work = async () => {
-    for (const item of remaining) if (errors.length === 0) await visit(item).catch((error: unknown) => errors.push(error))
+    for (const item of remaining)
+      if (errors.length === 0) await visit(item).catch((error: unknown) => errors.push(error))
   }
   await Promise.all(Array.from({ length: CONCURRENT_REQUESTS }, work))
   if (errors.length > 0) throw errors[0]

@@ -3,7 +3,14 @@
 
 import type { SchemaVersion } from '../registry-types.ts'
 import { unlessMissing, type CopyRun } from './copy-run.ts'
-import { digestOf, inReferenceOrder, readInventory, subjectsOf, type Inventory, type ListedVersion } from './inventory.ts'
+import {
+  digestOf,
+  inReferenceOrder,
+  readInventory,
+  subjectsOf,
+  type Inventory,
+  type ListedVersion
+} from './inventory.ts'
 
 export interface CopiedVersions {
   /** The source's subjects that have no problem. */

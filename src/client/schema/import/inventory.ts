@@ -57,18 +57,22 @@ export async function readInventory(run: CopyRun, registry: SchemaRegistry): Pro
     for await (const found of listAll(run, registry, deleted)) add(found, deleted)
   }
   const listed = subjectsOf(inventory)
-  await visitAll(subjects.filter((subject) => !listed.has(subject)), async (subject) => {
-    const obstacle = obstacleOf(subject)
-    if (obstacle !== undefined) {
-      if (registry === run.options.source) run.fail('unsupported', { subject }, obstacle)
-      return
+  await visitAll(
+    subjects.filter((subject) => !listed.has(subject)),
+    async (subject) => {
+      const obstacle = obstacleOf(subject)
+      if (obstacle !== undefined) {
+        if (registry === run.options.source) run.fail('unsupported', { subject }, obstacle)
+        return
+      }
+      await run.attempt('unreadable', { subject }, async () => {
+        const all = await unlessMissing(registry.listVersions(subject, { deleted: true }))
+        const live = new Set(await unlessMissing(registry.listVersions(subject)))
+        for (const version of all ?? [])
+          add(await registry.getVersion(subject, version, { deleted: true }), !live.has(version))
+      })
     }
-    await run.attempt('unreadable', { subject }, async () => {
-      const all = await unlessMissing(registry.listVersions(subject, { deleted: true }))
-      const live = new Set(await unlessMissing(registry.listVersions(subject)))
-      for (const version of all ?? []) add(await registry.getVersion(subject, version, { deleted: true }), !live.has(version))
-    })
-  })
+  )
   return inventory
 }
 
