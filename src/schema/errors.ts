@@ -1,5 +1,7 @@
 // The errors that the schema formats throw for bad input. Any other error is a bug.
 
+import { shareClass } from '../base/shared-class.ts'
+
 /** A schema is malformed or exceeds a limit. */
 export class InvalidSchemaError extends Error {
   override readonly name = 'InvalidSchemaError'
@@ -9,6 +11,9 @@ export class InvalidSchemaError extends Error {
 export class InvalidValueError extends Error {
   override readonly name = 'InvalidValueError'
 }
+
+shareClass(InvalidSchemaError, 'InvalidSchemaError')
+shareClass(InvalidValueError, 'InvalidValueError')
 
 const MAX_QUOTED_LENGTH = 100
 

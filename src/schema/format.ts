@@ -18,6 +18,11 @@ export interface ParsedSchema {
   readonly normalized: string
   /** The full name of the Avro type or of the first Protobuf message, or the title of a JSON schema. */
   readonly recordName: string | undefined
+  /**
+   * Why the schema may not be registered as a new one. Older registries accepted such schemas, so they can still be
+   * imported and used.
+   */
+  readonly defect?: string | undefined
   /** Protobuf: the FileDescriptorProto in base64. */
   readonly serialized?: string
   /**

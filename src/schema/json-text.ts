@@ -124,7 +124,8 @@ class JsonReader {
       const value = JSON.parse(text.slice(this.#position, end + 1)) as string
       this.#position = end + 1
       return value
-    } catch {
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw error
       throw this.#syntaxError('a terminated string with valid escapes')
     }
   }

@@ -1,5 +1,6 @@
 // The values that records of all formats decode to.
 
+import { shareClass } from '../base/shared-class.ts'
 import { InvalidValueError, quote } from './errors.ts'
 import { MAX_NUMBER_DIGITS } from './limits.ts'
 
@@ -130,6 +131,9 @@ export class Timestamp {
     return this.toString()
   }
 }
+
+shareClass(Decimal, 'Decimal')
+shareClass(Timestamp, 'Timestamp')
 
 function divideDown(dividend: bigint, divisor: bigint): bigint {
   return dividend / divisor - (dividend % divisor < 0n ? 1n : 0n)

@@ -1,0 +1,48 @@
+// The Avro format.
+
+import { getOrCreate } from '../../base/maps.ts'
+import type { EncodeOptions, ParsedSchema, SchemaFormat } from '../format.ts'
+import type { ResolvedReference } from '../types.ts'
+import type { SchemaValue } from '../value.ts'
+import type { AvroType } from './avro-type.ts'
+import { listIncompatibilities } from './compatibility.ts'
+import { decode } from './decode.ts'
+import { encode } from './encode.ts'
+import { parseTypes } from './parse.ts'
+import { printSchema } from './print.ts'
+import { type Pair, resolve } from './resolution.ts'
+
+export class AvroSchema implements ParsedSchema {
+  readonly root: AvroType
+  readonly canonical: string
+  readonly normalized: string
+  readonly recordName: string | undefined
+  readonly defect: string | undefined
+  readonly #resolutions = new WeakMap<AvroSchema, Pair>()
+
+  constructor(text: string, references: readonly ResolvedReference[]) {
+    const { root, referenced, defect } = parseTypes(text, references)
+    this.root = root
+    this.canonical = printSchema(root, referenced, 'canonical')
+    this.normalized = printSchema(root, referenced, 'normalized')
+    this.recordName = 'name' in root ? root.name : undefined
+    this.defect = defect
+  }
+
+  decode(payload: Uint8Array, reader: AvroSchema = this): SchemaValue {
+    return decode(
+      getOrCreate(this.#resolutions, reader, () => resolve(reader.root, this.root)),
+      payload
+    )
+  }
+
+  encode(value: unknown, options?: EncodeOptions): Uint8Array {
+    return encode(this.root, value, options?.fromText ?? false)
+  }
+}
+
+export const avroFormat: SchemaFormat<AvroSchema> = {
+  parse: (text, references) => new AvroSchema(text, references),
+  incompatibilities: (reader, writer, newSchema = 'reader') =>
+    listIncompatibilities(resolve(reader.root, writer.root), newSchema)
+}
