@@ -40,7 +40,7 @@ const BUILTIN_IMPORTERS = {
     'src/console/server/assets[.]ts$'
   ],
   'net|tls': ['src/rpc/dial[.]ts$'],
-  'https?': ['src/observe/(endpoint|console-connections)[.]ts$', 'src/console/gateway/'],
+  'https?': ['src/observe/(endpoint|console-connections)[.]ts$', 'src/registry/server/', 'src/console/gateway/'],
   crypto: ['src/client/schema/import/inventory[.]ts$'],
   zlib: ['src/records/(compression|scratch/gzip)[.]ts$'],
   // Used to load large, rarely needed packages lazily.
@@ -151,6 +151,21 @@ module.exports = {
       'src/(base|client|metadata|os|records|rpc|schema)/'
     ),
     only('src/console/ui/', 'src/console/api/', 'src/base/(job-state|printable)[.]ts$'),
+    only(
+      'src/registry/gateway/',
+      'src/(http|registry)/messages[.]ts$',
+      'src/http/gateway/',
+      ports,
+      'src/(authentication|base|config|os|rpc)/'
+    ),
+    only(
+      'src/registry/server/',
+      'src/(http|registry)/messages[.]ts$',
+      'src/http/server/',
+      ports,
+      'src/schema/errors[.]ts$',
+      'src/(base|client|os)/'
+    ),
     only('src/drill/', ports, 'src/(base|client)/'),
     only('src/bench/', ports, 'src/(base|client|drill|records|rpc)/'),
     only('src/testing/', 'src/', '(controller|broker)/server[.]ts$'),
@@ -227,6 +242,7 @@ module.exports = {
     ),
     only(
       'broker/',
+      'src/registry/gateway/',
       'src/console/gateway/',
       ports,
       'src/(access|archive|base|storage|records|metadata|authentication|rpc|kafka|kafka-client|config|observe|os|node)/'

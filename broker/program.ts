@@ -5,6 +5,7 @@ import { ConsoleGateway } from '../src/console/gateway/gateway.ts'
 import type { NodeProgram } from '../src/node/run.ts'
 import { findLocalHost } from '../src/os/local-host.ts'
 import { notifySupervisor, supervisedProcesses } from '../src/os/supervision.ts'
+import { RegistryGateway } from '../src/registry/gateway/gateway.ts'
 import { readStoredProcesses, rejectAbandonedReplicas } from '../src/storage/process-dirs.ts'
 import { cleaningThread } from './wiring/cleaning-thread.ts'
 import { compressionThread, searchThread, validationThread } from './wiring/compression-thread.ts'
@@ -32,6 +33,11 @@ export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
     })
     const { access, advertised, authenticator } = broker
     const gateway = new ConsoleGateway({ ...ports, config, access, advertised, authenticator })
+    const registry = new RegistryGateway({ ...ports, config, advertised, authenticator })
+    await registry.listen().catch(async (error: unknown) => {
+      await broker.close()
+      throw error
+    })
     return {
       address: broker.address,
       health: () => {
@@ -41,9 +47,10 @@ export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
       canStop: broker.canStop,
       authorizeHttpRequest: broker.authorizeHttpRequest,
       console: gateway,
-      close: () => {
+      close: async () => {
         gateway.close()
-        return broker.close()
+        await registry.drain()
+        await broker.close()
       }
     }
   }

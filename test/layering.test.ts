@@ -49,6 +49,8 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['src/client/producer/p140.ts', 'src/client/admin/admin.ts', 'data-client-ignores-upper-layers'],
   ['src/http/gateway/p122.ts', 'src/rpc/protos.ts', 'src/http/gateway/ imports only allowed layers'],
   ['src/http/server/p123.ts', 'broker/group/state.ts', 'src/http/server/ imports only allowed layers'],
+  ['src/registry/gateway/p124.ts', 'src/client/types.ts', 'src/registry/gateway/ imports only allowed layers'],
+  ['src/registry/server/p125.ts', 'broker/group/state.ts', 'src/registry/server/ imports only allowed layers'],
   ['src/console/gateway/p120.ts', 'src/rpc/protos.ts', 'src/console/gateway/ imports only allowed layers'],
   ['src/console/server/p121.ts', 'broker/group/state.ts', 'src/console/server/ imports only allowed layers'],
   ['src/console/ui/p130.ts', 'src/client/types.ts', 'src/console/ui/ imports only allowed layers'],

@@ -14,6 +14,7 @@ const ROOTS = [
   'src/cli/drill-member/main.ts',
   'src/client/index.ts',
   'src/console/server/main.ts',
+  'src/registry/server/main.ts',
   'src/testing/cluster.ts',
   'src/tools/bundle/main.ts',
   'src/tools/commonjs/main.ts',

@@ -55,19 +55,19 @@ export class PortReservations {
   }
 }
 
-export function isPortFree(port: number): Promise<boolean> {
-  return probe(port).then(
+export function isPortFree(port: number, host = HOST): Promise<boolean> {
+  return probe(port, host).then(
     () => true,
     () => false
   )
 }
 
 /** Rejects unless a TCP server can listen on the port. */
-async function probe(port: number): Promise<void> {
+async function probe(port: number, host = HOST): Promise<void> {
   // Destroy connections, so that a client of the port's previous owner cannot prevent the server from closing.
   const server = createServer((connection) => {
     connection.destroy()
   })
-  await once(server.listen({ host: HOST, port, exclusive: true }), 'listening')
+  await once(server.listen({ host, port, exclusive: true }), 'listening')
   await once(server.close(), 'close')
 }

@@ -15,6 +15,8 @@ const BACKLOG = 511
 export interface SocketOptions {
   /** The number of buffered bytes above which a socket's `write` returns false. Default: the Node.js default. */
   readonly highWaterMark?: number
+  /** If true, a socket reads nothing, so that it can be passed to another process. */
+  readonly pauseOnConnect?: boolean
   /** If undefined, all connections are plaintext. */
   readonly tls?: TlsAcceptance | undefined
 }

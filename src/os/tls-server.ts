@@ -34,11 +34,15 @@ export interface TlsAcceptance {
 /**
  * Returns a handler for new connections, which performs the TLS handshake and passes allowed connections to `accept`.
  */
-export function acceptTls(tls: TlsAcceptance, accept: (socket: Socket) => void): (socket: Socket) => void {
+export function acceptTls(
+  tls: TlsAcceptance,
+  accept: (socket: Socket) => void,
+  protocols: readonly string[] = ['h2', 'http/1.1']
+): (socket: Socket) => void {
   let used = tls.certificates.current
   const server = createServer({
     ...contextOptions(used.pem),
-    ALPNProtocols: ['h2', 'http/1.1'],
+    ALPNProtocols: [...protocols],
     requestCert: true,
     rejectUnauthorized: tls.needsCertificate,
     handshakeTimeout: HANDSHAKE_MS

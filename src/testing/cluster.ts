@@ -29,6 +29,8 @@ export interface Cluster extends AsyncDisposable {
   readonly bootstrap: readonly string[]
   /** The brokers' Kafka listener addresses, for Kafka clients. */
   readonly kafkaBootstrap: readonly string[]
+  /** The URL of the first broker's schema registry, for Confluent's clients. Every broker has its own URL. */
+  readonly schemaRegistry: string
   readonly controllers: readonly TestNode[]
   readonly brokers: readonly TestNode[]
   /** Connects a client to this cluster. The client is closed when the cluster is closed. */
@@ -113,6 +115,10 @@ class RunningCluster implements Cluster {
     return this.brokers.map(({ kafkaAddress }) => kafkaAddress)
   }
 
+  get schemaRegistry(): string {
+    return this.brokers[0]?.schemaRegistry ?? ''
+  }
+
   broker(id: number): TestNode {
     return findNode(this.brokers, id)
   }
@@ -195,6 +201,7 @@ class RunningCluster implements Cluster {
   async reservePorts(): Promise<void> {
     for (const node of [...this.controllers, ...this.brokers]) node.address = await this.#reserveAddress()
     for (const node of this.brokers) node.kafkaAddress = await this.#reserveAddress()
+    for (const node of this.brokers) node.registryAddress = await this.#reserveAddress()
     if (this.#shared.options.console !== true) return
     for (const node of this.brokers) node.httpAddress = await this.#reserveAddress()
   }

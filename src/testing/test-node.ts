@@ -22,6 +22,7 @@ import { readEnv } from '../os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { systemTcp } from '../os/tcp.ts'
 import type { Disk, OpenKeyValueStore, Ports } from '../ports.ts'
+import { RegistryGateway } from '../registry/gateway/gateway.ts'
 import { grpcNetwork } from '../rpc/grpc-network.ts'
 import { listenerLimits, type ListenerLimitConfig } from '../rpc/listener-limits.ts'
 import { nodeTls, type TlsConfig } from '../rpc/node-tls.ts'
@@ -69,12 +70,17 @@ export class TestNode {
   kafkaAddress = ''
   /** The `host:port` address of a broker's HTTP endpoint. Empty unless the cluster has the `console` option. */
   httpAddress = ''
+  /** The URL of a broker's schema registry, or an empty string for a controller. It is kept across restarts. */
+  schemaRegistry = ''
+  /** The `host:port` address that is reserved for `schemaRegistry`. */
+  registryAddress = ''
   readonly #shared: SharedClusterState
   readonly #storage: NodeStorage
   readonly #seeds: readonly TestNode[] | undefined
   #state: NodeState = 'stopped'
   #incarnation: NodeIncarnation | undefined
   #console: ServedConsole | undefined
+  #registry: RegistryGateway | undefined
   #failure: string | undefined
   /** The most recent crash. It may still be in progress, because nobody waits for the one after a fatal error. */
   #crashed: Promise<void> | undefined
@@ -161,16 +167,26 @@ export class TestNode {
     try {
       const server = await program.start(control.ports)
       this.#incarnation = { control, server }
-      if (this.httpAddress !== '') {
+      if (this.kind === 'broker') {
         const ports = { clock, logger, metrics, onInternalError, timers: systemTimers() }
-        this.#console = await serveConsole(server as RunningBroker, program.config as BrokerConfig, ports, tls?.accept)
+        await this.#serveHttp(server as RunningBroker, program.config as BrokerConfig, ports, tls?.accept)
       }
     } catch (error) {
       this.#incarnation = undefined
       this.#state = 'stopped'
-      await this.#crash(control)
+      await Promise.all([this.#crash(control), this.#closeHttp()])
       throw error
     }
+  }
+
+  async #serveHttp(...[broker, config, ports, tls]: Parameters<typeof serveConsole>): Promise<void> {
+    const { advertised, authenticator } = broker
+    const registry = new RegistryGateway({ ...ports, config, advertised, authenticator })
+    this.schemaRegistry = await registry.listen()
+    this.#registry = registry
+    if (this.httpAddress !== '') this.#console = await serveConsole(broker, config, ports, tls)
+    // The node may have been killed in the meantime.
+    if (this.#incarnation === undefined) await this.#closeHttp()
   }
 
   /** Loads the node's configuration and returns it with a function that starts the server. Throws ConfigError. */
@@ -193,6 +209,7 @@ export class TestNode {
         flags: {
           ...flags,
           'kafka.listen': this.kafkaAddress,
+          'schema.registry.listen': this.registryAddress,
           http: this.httpAddress,
           rack: options.racks?.[this.id - 1] ?? '',
           'broker.host.id': options.hostIds?.[this.id - 1] ?? '',
@@ -220,7 +237,7 @@ export class TestNode {
     this.#incarnation = undefined
     if (this.#state === 'running') this.#state = 'killed'
     if (incarnation !== undefined) this.#crashed = this.#crash(incarnation.control)
-    await Promise.all([this.#crashed, this.#closeConsole()])
+    await Promise.all([this.#crashed, this.#closeHttp()])
   }
 
   async #crash(control: NodeControl): Promise<void> {
@@ -229,10 +246,10 @@ export class TestNode {
     if (this.#shared.options.directory !== undefined) await control.diskIdle()
   }
 
-  async #closeConsole(): Promise<void> {
+  async #closeHttp(): Promise<void> {
     const served = this.#console
     this.#console = undefined
-    await served?.close()
+    await Promise.all([served?.close(), this.#registry?.close()])
   }
 
   /**
@@ -255,7 +272,7 @@ export class TestNode {
   async stop(): Promise<void> {
     const incarnation = this.#incarnation
     if (incarnation === undefined) return
-    await Promise.all([incarnation.server.close(), this.#closeConsole()])
+    await Promise.all([incarnation.server.close(), this.#closeHttp()])
     this.#incarnation = undefined
     this.#state = 'stopped'
     await this.#crash(incarnation.control)

@@ -39,7 +39,7 @@ export function addUp(program: Command, cli: CommandLine): void {
     .option(
       '--port <base>',
       'base port; the ports of node 1 are base+1 (controller gRPC), base+101 (broker gRPC), base+1992 (Kafka), ' +
-        'base+201 (broker HTTP) and base+301 (controller HTTP)',
+        'base+981 (schema registry), base+201 (broker HTTP) and base+301 (controller HTTP)',
       option(integer(BASE_MIN, BASE_MAX)),
       7_100
     )
@@ -83,6 +83,7 @@ async function up(run: CommandRun, options: UpOptions): Promise<void> {
       brokers: options.brokers,
       port: options.port,
       bucket,
+      schemaRegistry: true,
       bind: options.bind,
       advertise: options.advertise,
       restart: options.restart === true,
@@ -129,10 +130,19 @@ function documentOf(cluster: LocalCluster, readyMs: number): unknown {
   return {
     readyMs,
     console: consoleUrl(cluster),
+    schemaRegistry: cluster.schemaRegistries[0],
     data: cluster.data,
     ...(cluster.clientFile === undefined ? {} : { client: cluster.clientFile }),
     controllers: cluster.controllers.map(({ id, grpc, http, pid }) => ({ id, grpc, http, pid })),
-    brokers: cluster.brokers.map(({ id, grpc, kafka, http, pid, dir }) => ({ id, grpc, kafka, http, pid, dir }))
+    brokers: cluster.brokers.map(({ id, grpc, kafka, http, pid, dir }, index) => ({
+      id,
+      grpc,
+      kafka,
+      http,
+      schemaRegistry: cluster.schemaRegistries[index],
+      pid,
+      dir
+    }))
   }
 }
 
@@ -149,6 +159,7 @@ function textOf(cluster: LocalCluster, readyMs: number, isPersistent: boolean): 
       ['console', consoleUrl(cluster)],
       ['bootstrap', cluster.bootstrap.join(',')],
       ['Kafka bootstrap', cluster.kafkaBootstrap.join(',')],
+      ['schema registry', cluster.schemaRegistries[0]!],
       ...(clientFile === undefined
         ? []
         : [

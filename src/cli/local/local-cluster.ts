@@ -17,7 +17,7 @@ import type { DiskLock } from '../../ports.ts'
 import { hostsOf, LOOPBACK, type HostOptions } from './local-hosts.ts'
 import { lockData } from './local-lock.ts'
 import { LocalNode } from './local-node.ts'
-import { fixedPorts, freePorts, type NodePorts, type PortPlan } from './local-ports.ts'
+import { fixedPorts, freePorts, withRegistryPorts, type NodePorts, type PortPlan } from './local-ports.ts'
 import { RestartBackoff } from './restart-backoff.ts'
 import type { BucketLocation } from '../parse-bucket.ts'
 import { fileError, UsageError } from '../parse.ts'
@@ -47,7 +47,8 @@ const NODE_SPECIFIC_VARIABLES = [
   'WEIR_DATA_DIR',
   'WEIR_CONTROLLERS',
   'WEIR_KAFKA_LISTEN',
-  'WEIR_KAFKA_ADVERTISED'
+  'WEIR_KAFKA_ADVERTISED',
+  'WEIR_SCHEMA_REGISTRY_LISTEN'
 ]
 
 export interface LocalClusterOptions extends HostOptions {
@@ -66,6 +67,8 @@ export interface LocalClusterOptions extends HostOptions {
    * was created as secure in `data` stays secure.
    */
   readonly secure?: boolean
+  /** If true, every broker serves the schema registry. Older releases do not start with it. */
+  readonly schemaRegistry?: boolean
   /** Replaces a bucket that the environment names. An empty URL means no bucket. */
   readonly bucket?: BucketLocation | undefined
   /** Additional settings for every broker or controller, in configuration file form. */
@@ -130,6 +133,12 @@ export class LocalCluster {
     return this.brokers.map(({ kafka }) => kafka)
   }
 
+  /** The URLs of the brokers' schema registry. Empty without the `schemaRegistry` option. */
+  get schemaRegistries(): string[] {
+    const scheme = this.clientFile === undefined ? 'http' : 'https'
+    return this.brokers.flatMap(({ registry }) => (registry === '' ? [] : [`${scheme}://${registry}`]))
+  }
+
   /** Starts a controller with `quorum.join` and the next unused id. It is not added to `controllers`. */
   startController(seeds: readonly { readonly id: number; readonly grpc: string }[]): Promise<LocalNode> {
     return this.#nodes.startJoining(seeds.map(({ id, grpc }) => `${id}@${grpc}`).join(','))
@@ -191,11 +200,11 @@ class NodeSupervisor {
   /** Creates a node and writes its configuration file. `controllers` is the value of that setting. */
   #createNode(
     kind: LocalNode['kind'],
-    ports: NodePorts & { kafka?: number },
+    ports: NodePorts & { kafka?: number; registry?: number },
     id: number,
     controllers: string
   ): LocalNode {
-    const { grpc, http, kafka } = ports
+    const { grpc, http, kafka, registry } = ports
     const name = `${kind}-${id}`
     const { advertise, bind, local } = hostsOf(this.#options)
     // Only the nodes connect to a controller's gRPC listener, because the brokers forward the requests of clients.
@@ -209,6 +218,7 @@ class NodeSupervisor {
       http: `${advertise}:${http}`,
       localHttp: `${local}:${http}`,
       kafka: isBroker ? `${advertise}:${kafka}` : '',
+      registry: registry === undefined ? '' : `${advertise}:${registry}`,
       dir: join(this.data, name),
       onUnexpectedExit: (dead, code) => {
         this.#onNodeExit(dead, code)
@@ -220,6 +230,7 @@ class NodeSupervisor {
       listen: `${isBroker ? bind : LOOPBACK}:${grpc}`,
       http: `${bind}:${http}`,
       ...(isBroker && { 'kafka.listen': `${bind}:${kafka}` }),
+      ...(registry !== undefined && { 'schema.registry.listen': `${bind}:${registry}` }),
       ...(isBroker && advertise !== bind && { advertised: node.grpc, 'kafka.advertised': node.kafka })
     }
     const configure = () => {
@@ -359,7 +370,10 @@ async function prepareCluster(options: LocalClusterOptions): Promise<NodeSupervi
   try {
     if (options.data !== undefined) lock = await lockData(resolve(options.data))
     const port = options.port ?? BASE_PORT
-    const ports = port === 'free' ? await freePorts(options, reservations) : await fixedPorts(port, options)
+    let ports = port === 'free' ? await freePorts(options, reservations) : await fixedPorts(port, options)
+    if (options.schemaRegistry === true) {
+      ports = await withRegistryPorts(ports, { base: port, bind: hostsOf(options).bind }, reservations, options.onNote)
+    }
     const nodes = new NodeSupervisor(options, ports, release)
     await nodes.secure()
     return nodes

@@ -29,6 +29,8 @@ export interface LocalNodeOptions {
   readonly localHttp: string
   /** The Kafka listener address, or an empty string for a controller. */
   readonly kafka: string
+  /** The address of the schema registry's REST API, or an empty string if the node has none. */
+  readonly registry: string
   /** The directory that contains the node's data, config.json and log file. */
   readonly dir: string
   readonly env: Readonly<Record<string, string | undefined>>
@@ -44,6 +46,7 @@ export class LocalNode {
   readonly grpc: string
   readonly http: string
   readonly kafka: string
+  readonly registry: string
   readonly dir: string
   readonly configFile: string
   readonly logFile: string
@@ -62,6 +65,7 @@ export class LocalNode {
     this.grpc = nodeOptions.grpc
     this.http = nodeOptions.http
     this.kafka = nodeOptions.kafka
+    this.registry = nodeOptions.registry
     this.dir = nodeOptions.dir
     this.configFile = join(nodeOptions.dir, 'config.json')
     this.logFile = join(nodeOptions.dir, 'log')

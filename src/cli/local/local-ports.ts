@@ -1,5 +1,6 @@
 // Chooses the ports of a local cluster. They are either at fixed offsets from a base port, or any ports that are free.
 
+import { bareHost } from '../../base/address.ts'
 import { isPortFree, PortReservations } from '../../os/port-reservations.ts'
 import { describePortOwner } from './port-probes.ts'
 import { UsageError } from '../parse.ts'
@@ -14,16 +15,18 @@ export interface NodePorts {
 }
 export interface BrokerPorts extends NodePorts {
   readonly kafka: number
+  readonly registry?: number
 }
 
 /**
  * These numbers are added to the base port to get the ports of node 1. With base port 7100, the ports are 7101, 7201,
- * 7301, 7401 and 9092 (Kafka's default).
+ * 7301, 7401, 8081 (the usual port of a schema registry) and 9092 (Kafka's default).
  */
 const CONTROLLER_GRPC = 1
 const BROKER_GRPC = 101
 const BROKER_HTTP = 201
 const CONTROLLER_HTTP = 301
+const BROKER_REGISTRY = 981
 const BROKER_KAFKA = 1_992
 export const NODES_MAX = 99
 export const BASE_MAX = 65_535 - BROKER_KAFKA - NODES_MAX
@@ -69,6 +72,34 @@ export async function fixedPorts(base: number, counts: NodeCounts): Promise<Port
     `${shown}${more} already in use${owner === undefined ? '' : `; port ${taken[0]!.port} belongs to ${owner}`}`,
     `stop the process that is listening (another \`weir up\`?), or use different ports with --port ${other}`
   )
+}
+
+/**
+ * Adds a schema registry port to each broker. A port that is in use is replaced with a free one, because many other
+ * programs default to 8081.
+ */
+export async function withRegistryPorts(
+  plan: PortPlan,
+  { base, bind }: { readonly base: number | 'free'; readonly bind: string },
+  reservations: PortReservations,
+  onNote?: (text: string) => void
+): Promise<PortPlan> {
+  const used = new Set([...plan.controllers, ...plan.brokers].flatMap((ports) => Object.values(ports) as number[]))
+  const brokers: BrokerPorts[] = []
+  for (const [index, ports] of plan.brokers.entries()) {
+    const preferred = base === 'free' ? undefined : base + BROKER_REGISTRY + index
+    const isFree = preferred !== undefined && (await isPortFree(preferred, bareHost(bind)))
+    let registry = isFree ? preferred : undefined
+    while (registry === undefined || used.has(registry)) registry = await reservations.reserve()
+    used.add(registry)
+    if (preferred !== undefined && registry !== preferred) {
+      onNote?.(
+        `warning: port ${preferred} is in use, so the schema registry of broker ${index + 1} uses port ${registry}`
+      )
+    }
+    brokers.push({ ...ports, registry })
+  }
+  return { ...plan, brokers }
 }
 
 function namesOf(node: string, { grpc, http }: NodePorts): readonly { readonly port: number; readonly what: string }[] {

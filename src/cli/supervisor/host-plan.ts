@@ -15,7 +15,7 @@ import { brokerIdOf } from './process-numbers.ts'
 const AUTO_PROCESSES_MAX = 16
 const AUTO_BYTES_PER_PROCESS = 1024 * MIB
 const PORT_MAX = 65_535
-const BOUND = ['listen', 'http', 'kafka.listen'] as const
+const BOUND = ['listen', 'http', 'kafka.listen', 'schema.registry.listen'] as const
 const ADVERTISED = ['advertised', 'kafka.advertised'] as const
 type AddressSetting = (typeof BOUND)[number] | (typeof ADVERTISED)[number]
 

@@ -122,7 +122,7 @@ function numeric(kind: string, min: number, max: number, isValid: (value: number
   })
 }
 
-function asObject(value: unknown, name: string): object {
+export function asObject(value: unknown, name: string): object {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
   throw invalid(name, 'an object', value)
 }

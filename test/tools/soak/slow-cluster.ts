@@ -96,6 +96,7 @@ export class SlowCluster {
   #createNode(kind: LocalNode['kind'], id: number, ports: NodePorts & { readonly kafka?: number }): LocalNode {
     const dir = join(this.#dir, `${kind}-${id}`)
     return new LocalNode({
+      registry: '',
       kind,
       id,
       dir,

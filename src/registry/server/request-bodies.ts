@@ -1,0 +1,113 @@
+// Converts the JSON bodies of Confluent's API into the SDK's arguments. Unknown fields are ignored, and null means absent.
+
+import { registryError } from '../../client/schema/registry-error.ts'
+import type { RegisterOptions, RegistryConfig, SchemaDefinition } from '../../client/schema/registry-types.ts'
+import { ApiError } from '../../http/server/api-error.ts'
+import {
+  asObject,
+  boolean,
+  integer,
+  listOf,
+  oneOf,
+  optional,
+  text,
+  type Field,
+  type Fields,
+  type ValuesOf
+} from '../../http/server/fields.ts'
+import { MAX_REFERENCES, MAX_SCHEMA_LENGTH } from '../../schema/limits.ts'
+import { COMPATIBILITY_LEVELS, REGISTRY_MODES, SCHEMA_TYPES, type RegistryMode } from '../../schema/types.ts'
+import { INT32_MAX, unqualified } from './parameters.ts'
+import type { RouteRequest } from './route.ts'
+
+/** The registry itself enforces the real limits. */
+const TEXT = text(MAX_SCHEMA_LENGTH)
+const NUMBER = integer(-1, INT32_MAX)
+
+const SCHEMA = {
+  schema: TEXT,
+  schemaType: keyword(SCHEMA_TYPES),
+  references: optional(listOf(openObject({ name: TEXT, subject: TEXT, version: NUMBER }), MAX_REFERENCES), []),
+  id: optional(NUMBER, -1),
+  version: optional(NUMBER, 0),
+  ruleSet: unsupported,
+  metadata: unsupported,
+  schemaTagsToAdd: unsupported,
+  schemaTagsToRemove: unsupported
+}
+
+const CONFIG = {
+  compatibility: keyword(COMPATIBILITY_LEVELS),
+  compatibilityPolicy: keyword(['STRICT', 'LENIENT']),
+  normalize: optional(boolean),
+  alias: unsupported,
+  aliasForDeks: unsupported,
+  compatibilityGroup: unsupported,
+  validateFields: unsupported,
+  defaultMetadata: unsupported,
+  overrideMetadata: unsupported,
+  defaultRuleSet: unsupported,
+  overrideRuleSet: unsupported
+}
+
+export function schemaOf(request: RouteRequest): { readonly schema: SchemaDefinition } & RegisterOptions {
+  const { id, references, schema, schemaType: type, version } = bodyOf(request, SCHEMA, 42201)
+  return {
+    schema: { type, schema, references: references.map((one) => ({ ...one, subject: unqualified(one.subject) })) },
+    id: id < 0 ? undefined : id,
+    version: version < 1 ? undefined : version
+  }
+}
+
+export function configOf(request: RouteRequest): RegistryConfig {
+  const { compatibility, compatibilityPolicy, normalize } = bodyOf(request, CONFIG, 42203)
+  return { compatibility, compatibilityPolicy, normalize }
+}
+
+export function modeOf(request: RouteRequest): RegistryMode {
+  const { mode } = bodyOf(request, { mode: keyword(REGISTRY_MODES) }, 42204)
+  if (mode !== undefined) return mode
+  throw registryError(42204, `mode is missing: expected one of ${REGISTRY_MODES.join(', ')}`)
+}
+
+/** Throws `errorCode` if a field is invalid, and 400 if the body is not a JSON object. */
+function bodyOf<F extends Fields>(request: RouteRequest, fields: F, errorCode: number): ValuesOf<F> {
+  const body = asObject(request.body(), 'the request body')
+  try {
+    // As in a query, numbers and booleans may be strings.
+    return openObject(fields)(body, '', true)
+  } catch (error) {
+    throw error instanceof ApiError ? registryError(errorCode, error.message, error.hint) : error
+  }
+}
+
+function openObject<F extends Fields>(fields: F): Field<ValuesOf<F>> {
+  return (value, name, isQuery) => {
+    const given = asObject(value, name) as Readonly<Record<string, unknown>>
+    const prefix = name === '' ? '' : `${name}.`
+    return Object.fromEntries(
+      Object.entries(fields).map(([key, field]) => [key, field(given[key] ?? undefined, prefix + key, isQuery)])
+    ) as ValuesOf<F>
+  }
+}
+
+/** An optional, case-insensitive choice. */
+function keyword<const T extends string>(values: readonly T[]): Field<T | undefined> {
+  const field = optional(oneOf(...values))
+  return (value, name) => field(typeof value === 'string' ? value.toUpperCase() || undefined : value, name, false)
+}
+
+/** Ignoring such a field would do harm. For example, without its rule, a producer would not encrypt a field. */
+function unsupported(value: unknown, name: string): void {
+  if (isEmpty(value) || (typeof value === 'object' && Object.values(value!).every(isEmpty))) return
+  throw new ApiError(
+    422,
+    'UNSUPPORTED',
+    `${name} is not supported: this registry would neither store nor apply it`,
+    'remove the field, or keep this subject in a registry that supports it'
+  )
+}
+
+function isEmpty(value: unknown): boolean {
+  return !value || (typeof value === 'object' && Object.keys(value).length === 0)
+}
