@@ -61,6 +61,12 @@ export function isEmpty(value: unknown): boolean {
   return Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null && Object.keys(value).length === 0
 }
 
+export function withoutNulls<T extends object>(options: T): { [Key in keyof T]?: NonNullable<T[Key]> } {
+  return Object.fromEntries(
+    Object.entries(options).filter(([, value]) => value !== null && value !== undefined)
+  ) as object
+}
+
 /** An empty rule, for values that are validated where they are used. */
 export const CHECKED_ON_USE: ArgumentRule = {}
 
@@ -92,6 +98,15 @@ const isSignal = (value: unknown) => typeof (value as Partial<AbortSignal> | nul
 export const ABORT_SIGNAL: ArgumentRule = {
   ...satisfying('an AbortSignal', isSignal),
   isDefault: (value) => ![value].flat().some(isSignal)
+}
+
+export function oneOf(...values: readonly string[]): ArgumentRule {
+  return {
+    check: (value, call, path) => {
+      if (values.includes(value as string)) return
+      throw invalidArgumentError(call, path, values.map((one) => `'${one}'`).join(' or '), value)
+    }
+  }
 }
 
 /** Accepts an array or another iterable. Rejects strings, which would be iterated character by character. */

@@ -3,6 +3,8 @@
 import type { Method } from '../../ports.ts'
 import type * as wire from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
+import { withoutNulls } from '../arguments/argument-rules.ts'
+import { collect, selectRange } from './listings.ts'
 import { withRegistryChecks } from './registry-arguments.ts'
 import { registryError } from './registry-error.ts'
 import type {
@@ -34,15 +36,22 @@ export function builtinRegistry(callBroker: BrokerCall): SchemaRegistry {
     return response
   }
 
-  const listVersions = (selection: Partial<wire.ListSchemaVersionsRequest>, range: SchemaListOptions = {}) =>
-    collectPages(range, async (pageToken) => {
-      const page = await call(schemas.listSchemaVersions, { ...ALL_VERSIONS, ...selection, pageToken })
-      return [page.versions, page.nextPageToken]
-    })
+  const scanVersions = <Item>(
+    selection: Partial<wire.ListSchemaVersionsRequest>,
+    range: SchemaListOptions,
+    convert: (version: wire.SchemaVersion) => Item
+  ) => {
+    const fetchPage = (pageToken: string) =>
+      call(schemas.listSchemaVersions, { ...ALL_VERSIONS, ...selection, pageToken })
+    return selectRange(
+      pagesOf(fetchPage, ({ versions }) => versions.map(convert)),
+      range
+    )
+  }
 
   const checked = withRegistryChecks({
     async register(subject, schema, { id, normalize = false, version = 0 } = {}) {
-      const request = { subject, schema: toWire(schema), normalize, version, ...withoutAbsent({ id }) }
+      const request = { subject, schema: toWire(schema), normalize, version, ...withoutNulls({ id }) }
       return versionOf((await call(schemas.registerSchema, request)).version!)
     },
     async lookup(subject, schema, { deleted = false, format, normalize = false } = {}) {
@@ -62,19 +71,22 @@ export function builtinRegistry(callBroker: BrokerCall): SchemaRegistry {
       return versionOf((await call(schemas.getSchemaVersion, request)).version!)
     },
     listSubjects({ deleted = false, deletedOnly = false, subjectPrefix: prefix = '', ...range } = {}) {
-      return collectPages(range, async (pageToken) => {
-        const page = await call(schemas.listSubjects, { prefix, deleted, deletedOnly, pageToken })
-        return [page.subjects, page.nextPageToken]
-      })
+      const fetchPage = (pageToken: string) => call(schemas.listSubjects, { prefix, deleted, deletedOnly, pageToken })
+      return collect(
+        selectRange(
+          pagesOf(fetchPage, ({ subjects }) => subjects),
+          range
+        )
+      )
     },
-    async listVersions(subject, { deleted = false, deletedOnly = false, ...range } = {}) {
-      return (await listVersions({ subject, deleted, deletedOnly }, range)).map(({ version }) => version)
+    listVersions(subject, { deleted = false, deletedOnly = false, ...range } = {}) {
+      return collect(scanVersions({ subject, deleted, deletedOnly }, range, ({ version }) => version))
     },
-    async listSchemas({ deleted = false, latestOnly = false, subjectPrefix: prefix = '', ...range } = {}) {
-      return (await listVersions({ prefix, deleted, latestOnly, withSchemas: true }, range)).map(versionOf)
+    scanSchemas({ deleted = false, latestOnly = false, subjectPrefix: prefix = '', ...range } = {}) {
+      return scanVersions({ prefix, deleted, latestOnly, withSchemas: true }, range, versionOf)
     },
-    async listUsages(id, { deleted = false } = {}) {
-      return (await listVersions({ id, deleted })).map(({ subject, version }) => ({ subject, version }))
+    listUsages(id, { deleted = false } = {}) {
+      return collect(scanVersions({ id, deleted }, {}, ({ subject, version }) => ({ subject, version })))
     },
     async listReferrers(subject, version) {
       return (await call(schemas.listSchemaReferrers, { subject, version: versionNumber(version) })).ids
@@ -87,49 +99,38 @@ export function builtinRegistry(callBroker: BrokerCall): SchemaRegistry {
       return (await call(schemas.deleteSchemaVersion, request)).versions[0]!
     },
     async getConfig({ defaultToGlobal = false, subject } = {}) {
-      return configOf(await call(schemas.getSchemaConfig, { ...withoutAbsent({ subject }), defaultToGlobal }))
+      return configOf(await call(schemas.getSchemaConfig, { ...withoutNulls({ subject }), defaultToGlobal }))
     },
     async setConfig({ compatibility, compatibilityPolicy, normalize }, { subject } = {}) {
-      const config = withoutAbsent({ compatibility, compatibilityPolicy, normalize })
-      await call(schemas.setSchemaConfig, { ...withoutAbsent({ subject }), config })
+      const config = withoutNulls({ compatibility, compatibilityPolicy, normalize })
+      await call(schemas.setSchemaConfig, { ...withoutNulls({ subject }), config })
     },
     async deleteConfig({ subject } = {}) {
-      return configOf(await call(schemas.deleteSchemaConfig, withoutAbsent({ subject })))
+      return configOf(await call(schemas.deleteSchemaConfig, withoutNulls({ subject })))
     },
     async getMode({ defaultToGlobal = false, subject } = {}) {
-      return (await call(schemas.getSchemaMode, { ...withoutAbsent({ subject }), defaultToGlobal }))
-        .mode as RegistryMode
+      return (await call(schemas.getSchemaMode, { ...withoutNulls({ subject }), defaultToGlobal })).mode as RegistryMode
     },
     async setMode(mode, { force = false, subject } = {}) {
-      await call(schemas.setSchemaMode, { ...withoutAbsent({ subject }), mode, force })
+      await call(schemas.setSchemaMode, { ...withoutNulls({ subject }), mode, force })
     },
     async deleteMode({ subject } = {}) {
-      return (await call(schemas.deleteSchemaMode, withoutAbsent({ subject }))).mode as RegistryMode
+      return (await call(schemas.deleteSchemaMode, withoutNulls({ subject }))).mode as RegistryMode
     }
   })
   return { ...checked, url: undefined }
 }
 
-async function collectPages<Item>(
-  { limit, offset }: SchemaListOptions,
-  fetchPage: (token: string) => Promise<readonly [items: readonly Item[], nextToken: string]>
-): Promise<Item[]> {
-  const start = offset ?? 0
-  const end = start + (limit ?? Infinity)
-  const pages: Item[][] = []
-  for (let token = '', seen = 0; ; ) {
-    const [items, nextToken] = await fetchPage(token)
-    pages.push(items.slice(Math.max(start - seen, 0), end - seen))
-    seen += items.length
-    token = nextToken
-    if (token === '' || seen >= end) return pages.flat()
-  }
-}
-
-function withoutAbsent<T extends object>(fields: T): { [Key in keyof T]?: NonNullable<T[Key]> } {
-  return Object.fromEntries(
-    Object.entries(fields).filter(([, value]) => value !== undefined && value !== null)
-  ) as object
+async function* pagesOf<Page extends { readonly nextPageToken: string }, Item>(
+  fetchPage: (token: string) => Promise<Page>,
+  itemsOf: (page: Page) => readonly Item[]
+): AsyncGenerator<readonly Item[]> {
+  let token = ''
+  do {
+    const page = await fetchPage(token)
+    yield itemsOf(page)
+    token = page.nextPageToken
+  } while (token !== '')
 }
 
 function versionNumber(version: VersionSelector): number {
@@ -155,5 +156,5 @@ function versionOf({ deleted, id, schema, subject, version }: wire.SchemaVersion
 
 function configOf({ config }: wire.SchemaConfigResponse): RegistryConfig {
   const { compatibility, compatibilityPolicy, normalize } = config ?? {}
-  return withoutAbsent({ compatibility, compatibilityPolicy, normalize }) as RegistryConfig
+  return withoutNulls({ compatibility, compatibilityPolicy, normalize }) as RegistryConfig
 }

@@ -1,9 +1,16 @@
 // The client of an external schema registry, over Confluent's REST API.
 
+import { selectRange } from './listings.ts'
 import { withRegistryChecks, type RegistryMethods } from './registry-arguments.ts'
 import { asRegistryError, registryError, SchemaRegistryError } from './registry-error.ts'
-import type { ExternalRegistry, ExternalRegistryOptions, SchemaDefinition, VersionSelector } from './registry-types.ts'
-import { RestConnection } from './rest-connection.ts'
+import type {
+  ExternalRegistry,
+  ExternalRegistryOptions,
+  SchemaDefinition,
+  SchemaVersion,
+  VersionSelector
+} from './registry-types.ts'
+import { RestConnection, type Query } from './rest-connection.ts'
 import {
   readCompatibility,
   readConfig,
@@ -16,6 +23,10 @@ import {
   readSubjectVersion,
   readVersion
 } from './rest-responses.ts'
+
+const PAGE_VERSIONS = 1_000
+const LISTED_VERSIONS_MAX = 1_000_000
+const TOO_LARGE = 42209
 
 /**
  * Creates a client of any registry with Confluent's REST API. It connects on first use, and never follows a redirect.
@@ -71,8 +82,8 @@ function restMethods(rest: RestConnection): RegistryMethods {
     async listVersions(subject, query) {
       return readList(await rest.request('GET', versionsPath(subject), { ...query }), readInteger)
     },
-    async listSchemas(query) {
-      return readList(await rest.request('GET', '/schemas', { ...query }), readVersion)
+    scanSchemas({ limit, offset, ...query } = {}) {
+      return selectRange(schemaPages(rest, query), { limit, offset })
     },
     async listUsages(id, query) {
       return readList(await rest.request('GET', `/schemas/ids/${id}/versions`, { ...query }), readSubjectVersion)
@@ -107,6 +118,32 @@ function restMethods(rest: RestConnection): RegistryMethods {
       return readMode(await rest.request('DELETE', scopedPath('/mode', subject)))
     }
   }
+}
+
+/** Confluent's server silently caps the size of a page, and other servers ignore `offset` and `limit`. */
+async function* schemaPages(rest: RestConnection, query: Query): AsyncGenerator<readonly SchemaVersion[]> {
+  const keyOf = ({ subject, version }: SchemaVersion) => `${version} ${subject}`
+  let previous = new Set<string>()
+  for (let offset = 0, limit = PAGE_VERSIONS; offset <= LISTED_VERSIONS_MAX; ) {
+    let page: SchemaVersion[]
+    try {
+      page = readList(await rest.request('GET', '/schemas', { ...query, offset, limit }), readVersion)
+    } catch (error) {
+      if ((error as Error).name !== 'MESSAGE_TOO_LARGE' || limit === 1) throw error
+      limit = Math.ceil(limit / 10)
+      continue
+    }
+    const unseen = page.filter((version) => !previous.has(keyOf(version)))
+    if (unseen.length === 0) return
+    yield unseen
+    previous = new Set(page.map(keyOf))
+    offset += page.length
+  }
+  throw registryError(
+    TOO_LARGE,
+    `the listing exceeds the limit of ${LISTED_VERSIONS_MAX} versions`,
+    'set subjectPrefix'
+  )
 }
 
 function bodyOf({ references, schema, type }: SchemaDefinition): object {

@@ -11,10 +11,11 @@ import {
   type ArgumentRule
 } from '../arguments/argument-rules.ts'
 import { shape } from '../arguments/argument-shape.ts'
+import { collect } from './listings.ts'
 import { asRegistryError, registryError } from './registry-error.ts'
 import type { RegistryConfig, SchemaDefinition, SchemaReference, SchemaRegistry } from './registry-types.ts'
 
-export type RegistryMethods = Omit<SchemaRegistry, 'url' | 'getSchemaByGuid'>
+export type RegistryMethods = Omit<SchemaRegistry, 'url' | 'getSchemaByGuid' | 'listSchemas'>
 
 const INT32_MAX = 2 ** 31 - 1
 
@@ -43,6 +44,13 @@ const VERSION: ArgumentRule = {
   }
 }
 
+export const REFERENCES = listOf(
+  shape<SchemaReference>(
+    { name: required(STRING), subject: required(STRING), version: required(INT32) },
+    { unknownKeys: 'ignore' }
+  )
+)
+
 const subject = required(SUBJECT)
 const version = required(VERSION)
 const id = required(INT32)
@@ -51,12 +59,7 @@ const schema = required(
     {
       type: STRING,
       schema: required(STRING),
-      references: listOf(
-        shape<SchemaReference>(
-          { name: required(STRING), subject: required(STRING), version: required(INT32) },
-          { unknownKeys: 'ignore' }
-        )
-      )
+      references: REFERENCES
     },
     { aliases: { schemaType: 'type' }, unknownKeys: 'ignore' }
   )
@@ -87,7 +90,9 @@ const options = shape<Record<string, unknown>>(
   { unknownKeys: 'reject' }
 )
 
-const PARAMETERS: Readonly<Record<keyof RegistryMethods, Readonly<Record<string, ArgumentRule>>>> = {
+const PARAMETERS: Readonly<
+  Record<Exclude<keyof RegistryMethods, 'scanSchemas'>, Readonly<Record<string, ArgumentRule>>>
+> = {
   register: { subject, schema, options },
   lookup: { subject, schema, options },
   checkCompatibility: { subject, schema, options },
@@ -95,7 +100,6 @@ const PARAMETERS: Readonly<Record<keyof RegistryMethods, Readonly<Record<string,
   getVersion: { subject, version: VERSION, options },
   listSubjects: { options },
   listVersions: { subject, options },
-  listSchemas: { options },
   listUsages: { id, options },
   listReferrers: { subject, version },
   deleteSubject: { subject, options },
@@ -109,7 +113,7 @@ const PARAMETERS: Readonly<Record<keyof RegistryMethods, Readonly<Record<string,
 }
 
 /** The returned methods validate their arguments, and reject with a `SchemaRegistryError` instead of a `WeirError`. */
-export function withRegistryChecks(methods: RegistryMethods): RegistryMethods {
+export function withRegistryChecks(methods: RegistryMethods): Omit<SchemaRegistry, 'url'> {
   const checked = Object.entries(PARAMETERS).map(([call, parameters]) => [
     call,
     async (...given: readonly unknown[]) => {
@@ -124,5 +128,17 @@ export function withRegistryChecks(methods: RegistryMethods): RegistryMethods {
       }
     }
   ])
-  return Object.fromEntries(checked) as RegistryMethods
+  const scanSchemas: SchemaRegistry['scanSchemas'] = async function* (given) {
+    try {
+      applyRule(options, given, 'listSchemas', 'options')
+      yield* methods.scanSchemas(given ?? undefined)
+    } catch (error) {
+      throw asRegistryError(error)
+    }
+  }
+  return {
+    ...(Object.fromEntries(checked) as RegistryMethods),
+    scanSchemas,
+    listSchemas: (given) => collect(scanSchemas(given))
+  }
 }

@@ -135,6 +135,10 @@ export interface SchemaRegistry {
   listSchemas(
     options?: SubjectListOptions & { readonly latestOnly?: boolean | undefined }
   ): Promise<readonly SchemaVersion[]>
+  /** Like `listSchemas`, but holds only one page in memory. */
+  scanSchemas(
+    options?: SubjectListOptions & { readonly latestOnly?: boolean | undefined }
+  ): AsyncIterable<SchemaVersion>
   /** Lists the versions that have this id. */
   listUsages(id: number, options?: Deleted): Promise<readonly SubjectVersion[]>
   /** Lists the ids of the schemas that reference this version. */

@@ -2,9 +2,14 @@
 //
 // A filter is data. It contains no code and no regular expression, and each of its tests takes linear time.
 
+import { isUtf8 } from 'node:buffer'
+
 import { bufferOf } from '../../base/bytes.ts'
 import { weirError } from '../../base/error-code.ts'
-import type { ConsumedRecord } from '../consumer/consumer-types.ts'
+import { printable } from '../../base/printable.ts'
+import type { DecodedRecord, EncodedRecord, RecordPart } from '../schema/decoder-types.ts'
+import { readIdPrefix } from '../schema/framing.ts'
+import { filteredForm, type FilteredRecord } from './decoded-forms.ts'
 import { parseCondition, splitConditions, type ConditionOptions } from './field-condition.ts'
 import { hasField } from './json-fields.ts'
 import type { RecordFilter, SearchWarning } from './search-types.ts'
@@ -16,7 +21,6 @@ const TEXT_BYTES_MAX = 200
 /** A JSON document is often embedded in a string of another one, which escapes it twice. */
 const ESCAPE_LEVELS_MAX = 2
 
-export type FilteredRecord = Pick<ConsumedRecord, 'key' | 'value' | 'headers'>
 export type RecordTest = (record: FilteredRecord) => boolean
 type BytesTest = (bytes: Buffer) => boolean
 
@@ -25,12 +29,16 @@ export interface CompiledFilter {
   readonly tests: readonly RecordTest[]
   /** The reasons why the matches may not be what the user expects. Testing records can add to this list. */
   readonly warnings: readonly SearchWarning[]
-  matches(this: void, record: FilteredRecord): boolean
-  /** Returns false only if none of the uncompressed records in `bytes` can match. It decodes nothing. */
+  /** With `decoded`, the filter tests the JSON form of the key and the value. */
+  matches(this: void, record: EncodedRecord, decoded?: DecodedRecord): boolean
+  /** Returns false only if none of the uncompressed records in `bytes` can match without a decoder. */
   mayMatch(bytes: Uint8Array): boolean
 }
 
 interface FilterTerm {
+  /** The parts of a record whose decoding affects the test. */
+  readonly parts: readonly RecordPart[]
+  readonly needsJson?: true
   readonly test: RecordTest
   readonly mayMatch: BytesTest
 }
@@ -61,19 +69,58 @@ export function compileFilter(filter: RecordFilter): CompiledFilter | undefined 
     ...where.map((one) => fieldTerm(one, { ignoreCase, warn }))
   ]
   if (terms.length === 0) return undefined
-  const tests = terms.map(({ test }) => test)
+  const explainMismatch = undecodedWarner(warn)
+  const tests = terms.map(
+    (term): RecordTest =>
+      (record) => {
+        if (term.test(record)) return true
+        explainMismatch(term, record)
+        return false
+      }
+  )
   return {
     tests,
     warnings,
-    matches: (record) => tests.every((test) => test(record)),
+    matches: (record, decoded) => {
+      const form = decoded === undefined ? record : filteredForm(record, decoded)
+      return tests.every((test) => test(form))
+    },
     mayMatch: (bytes) => terms.every(({ mayMatch }) => mayMatch(bufferOf(bytes)))
   }
 }
 
+/** Warns, once for each kind of problem, that a record might have passed a test if it had been decoded. */
+function undecodedWarner(warn: ConditionOptions['warn']): (term: FilterTerm, record: FilteredRecord) => void {
+  const reported = new Set<string>()
+  const warnOnce = (kind: string, message: string) => {
+    if (!reported.has(kind)) warn({ code: 'undecoded-records', message: printable(message) })
+    reported.add(kind)
+  }
+  return ({ needsJson, parts }, record) => {
+    if (record.decoded !== undefined) {
+      for (const part of parts) {
+        const result = record.decoded[part]
+        if (result.status !== 'failed') continue
+        warnOnce(
+          `${part} ${result.problem}`,
+          `some ${part}s could not be decoded, so matches may be missing: ${result.reason}`
+        )
+      }
+    } else if (needsJson && reported.size === 0 && record.value !== null && readIdPrefix(record.value)?.schemaKey) {
+      warnOnce('no decoder', 'some values start with a schema id, and conditions match them only if they are decoded')
+    }
+  }
+}
+
+/** A decoded key matches in its stored form and as JSON. A JSON string also matches without its quotes. */
 function keyTerm(expected: Buffer): FilterTerm {
   const prefix = expected.subarray(0, TEXT_BYTES_MAX)
+  const quoted = isUtf8(expected) ? JSON.stringify(expected.toString()) : undefined
+  const isExpected = (key: Uint8Array | null | undefined) => key?.length === expected.length && expected.equals(key)
   return {
-    test: ({ key }) => key !== null && key.length === expected.length && expected.equals(key),
+    parts: ['key'],
+    test: ({ decoded, key, storedKey }) =>
+      isExpected(key) || (decoded?.key.status === 'decoded' && (decoded.key.json === quoted || isExpected(storedKey))),
     mayMatch: (bytes) => bytes.includes(prefix)
   }
 }
@@ -104,6 +151,7 @@ function textTerm(text: string, ignoreCase: boolean): FilterTerm {
     return true
   }
   return {
+    parts: ['key', 'value'],
     // The headers come last, because reading them decodes them.
     test: (record) =>
       isIn(record.value) || isIn(record.key) || record.headers.some(({ key, value }) => isInText(key) || isIn(value)),
@@ -118,6 +166,8 @@ function fieldTerm(condition: string, options: ConditionOptions): FilterTerm {
   const escape = escapePrefix(requiredText)
   const mayMatch: BytesTest = (bytes) => bytes.includes(required) || bytes.includes(escape)
   return {
+    parts: ['value'],
+    needsJson: true,
     test: ({ value }) => {
       if (value === null) return false
       const json = bufferOf(value)

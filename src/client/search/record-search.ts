@@ -7,6 +7,8 @@ import { markerAt, RecordWalker, type StoredRecord } from '../../records/record.
 import type { FetchResult, Isolation } from '../../rpc/messages.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
+import type { DecodedRecord, RecordDecoder } from '../schema/decoder-types.ts'
+import { filteredForm, foundParts, type FilteredRecord } from './decoded-forms.ts'
 import { LOOKAHEAD_RECORDS, PartitionMerge } from './partition-merge.ts'
 import { PartitionScan } from './partition-scan.ts'
 import { compileFilter, type CompiledFilter } from './record-filter.ts'
@@ -25,6 +27,10 @@ const PARTITIONS_PER_FETCH = 64
 const PAUSE_CHECK_BYTES = 16 * 1024
 /** The largest batch or record to which the whole filter is applied without a pause. */
 const UNINTERRUPTED_BYTES_MAX = 1024 * 1024
+/** A batch with more records is decoded in several passes, which bounds the memory for records that await decoding. */
+const DECODED_RECORDS_PER_WALK = 20_000
+
+type AddMatch = (match: StoredRecord, decoded?: DecodedRecord) => void
 
 export async function searchRecords(cluster: ClusterClient, given: SearchOptions): Promise<SearchResult> {
   const options = checkedSearchOptions(given)
@@ -172,7 +178,7 @@ class RecordSearch {
     }
     for (const at of batches) {
       if (scan.isFinished || this.#reachedLimit !== undefined) return true
-      await this.#scanBatch(scan, bytes, at)
+      if (!(await this.#scanBatch(scan, bytes, at))) return true
       scan.passBatch(bytes, at)
       this.#hasProgressed = true
     }
@@ -181,7 +187,8 @@ class RecordSearch {
     return true
   }
 
-  async #scanBatch(scan: PartitionScan, bytes: Uint8Array, at: number): Promise<void> {
+  /** Resolves with false if it stops before the end of the batch. */
+  async #scanBatch(scan: PartitionScan, bytes: Uint8Array, at: number): Promise<boolean> {
     const { filter, limits, options, session } = this.#plan
     if (session.isPauseDue) await session.pause()
     const size = batch.batchBytes(bytes, at)
@@ -190,25 +197,73 @@ class RecordSearch {
     const walker = new RecordWalker(bytes, at)
     const content = batch.codecOf(bytes, at) === 0 ? bytes.subarray(at, at + size) : walker.bytes
     this.scannedBytes += content.length
-    const mayMatch = batch.isControl(bytes, at)
-      ? options.markers === true && filter === undefined && markerAt(bytes, at) !== undefined
-      : filter === undefined || content.length > UNINTERRUPTED_BYTES_MAX || filter.mayMatch(content)
-    const matches = mayMatch ? await this.#findMatches(scan, walker) : []
-    for (const match of matches) {
+    const isControl = batch.isControl(bytes, at)
+    let hasMatches = false
+    const add: AddMatch = (match, decoded) => {
       const whole = this.#describe(match, scan.partition, bytes, at)
-      const record = truncatedCopy(whole, limits.truncateBytes)
+      const record = {
+        ...truncatedCopy(whole, limits.truncateBytes),
+        ...(decoded && foundParts(decoded, limits.truncateBytes))
+      }
       this.#merge.add(scan, { timestamp: match.timestamp, bytes: recordBytes(whole), record })
-      if (scan.isFinished) return
+      hasMatches = true
+    }
+    if (options.decoder !== undefined && !isControl) {
+      for (let next = walker; ; next = new RecordWalker(bytes, at)) {
+        const records = await this.#findMatches(scan, next, undefined, DECODED_RECORDS_PER_WALK)
+        if (!(await this.#scanDecoded(scan, records, options.decoder, add))) return false
+        if (records.length < DECODED_RECORDS_PER_WALK) break
+      }
+    } else if (
+      isControl
+        ? options.markers === true && filter === undefined && markerAt(bytes, at) !== undefined
+        : filter === undefined || content.length > UNINTERRUPTED_BYTES_MAX || filter.mayMatch(content)
+    ) {
+      for (const match of await this.#findMatches(scan, walker, filter, limits.maxRecords + LOOKAHEAD_RECORDS + 1)) {
+        add(match)
+        if (scan.isFinished) break
+      }
+    } else if (!isControl && walker.next() && walker.value?.[0] === 0) {
+      // Nothing matches, but the filter warns if that is for lack of a decoder.
+      filter?.matches(walker)
     }
     // A marker has the broker's time, which says nothing about the timestamps of the records around it.
-    if (matches.length > 0 || batch.isControl(bytes, at)) return
-    this.#merge.add(scan, { timestamp: batch.maxTimestamp(bytes, at), bytes: content.length })
+    if (!hasMatches && !isControl)
+      this.#merge.add(scan, { timestamp: batch.maxTimestamp(bytes, at), bytes: content.length })
+    return true
   }
 
-  /** Returns the first matches of a batch in scan order: all of them, or enough to overflow the page. */
-  async #findMatches(scan: PartitionScan, walker: RecordWalker): Promise<readonly StoredRecord[]> {
-    const { filter, limits, session } = this.#plan
-    const needed = limits.maxRecords + LOOKAHEAD_RECORDS + 1
+  /** Decoding even a tiny record can be slow, so the time limit applies after each. Resolves with false if it stops early. */
+  async #scanDecoded(
+    scan: PartitionScan,
+    records: readonly StoredRecord[],
+    decoder: RecordDecoder,
+    add: AddMatch
+  ): Promise<boolean> {
+    const { filter, session } = this.#plan
+    for (const record of records) {
+      if (scan.isFinished || (this.#hasProgressed && session.cluster.nowMs >= this.#endMs)) return false
+      if (session.isPauseDue) await session.pause()
+      const result = decoder.decode(record)
+      const decoded = 'then' in result ? await session.wait(result) : result
+      const form = filter && filteredForm(record, decoded)
+      const isLarge = (form?.key?.length ?? 0) + (form?.value?.length ?? 0) > UNINTERRUPTED_BYTES_MAX
+      if (filter === undefined || (isLarge ? await this.#matchesLarge(filter, form!) : filter.matches(form!)))
+        add(record, decoded)
+      scan.pass(record.offset, record.offset + 1)
+      this.#hasProgressed = true
+    }
+    return true
+  }
+
+  /** Returns the first matches of a batch in scan order: all of them, or at least `needed`. */
+  async #findMatches(
+    scan: PartitionScan,
+    walker: RecordWalker,
+    filter: CompiledFilter | undefined,
+    needed: number
+  ): Promise<readonly StoredRecord[]> {
+    const { session } = this.#plan
     let matches: StoredRecord[] = []
     let uncheckedBytes = 0
     while (walker.next() && walker.offset < scan.end) {
@@ -228,9 +283,9 @@ class RecordSearch {
     return this.#isBackward ? matches.toReversed() : matches
   }
 
-  async #matchesLarge({ tests }: CompiledFilter, walker: RecordWalker): Promise<boolean> {
+  async #matchesLarge({ tests }: CompiledFilter, record: FilteredRecord): Promise<boolean> {
     for (const test of tests) {
-      if (!test(walker)) return false
+      if (!test(record)) return false
       await this.#plan.session.pause()
     }
     return true

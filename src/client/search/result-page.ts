@@ -56,7 +56,12 @@ export class ResultPage {
 }
 
 export function recordBytes(record: FoundRecord): number {
-  return record.headers.reduce((sum, header) => sum + sizeOf(header), sizeOf(record))
+  const decodedBytes = decodedSize(record.decodedKey) + decodedSize(record.decodedValue)
+  return record.headers.reduce((sum, header) => sum + sizeOf(header), sizeOf(record) + decodedBytes)
+}
+
+function decodedSize(part: FoundRecord['decodedValue']): number {
+  return part === undefined ? 0 : Buffer.byteLength(part.status === 'decoded' ? part.json : part.reason)
 }
 
 function sizeOf({ key, value }: FoundRecord | RecordHeader): number {

@@ -9,8 +9,10 @@ import {
   INTEGER,
   invalidArgumentError,
   listOf,
+  oneOf,
   required,
   STRING,
+  withoutNulls,
   type ArgumentRule
 } from '../arguments/argument-rules.ts'
 import { shape } from '../arguments/argument-shape.ts'
@@ -27,19 +29,17 @@ export interface SearchLimits extends PageLimits {
   readonly maxDurationMs: number
 }
 
-function oneOf(...values: readonly string[]): ArgumentRule {
-  return {
-    check: (value, call, path) => {
-      if (values.includes(value as string)) return
-      throw invalidArgumentError(call, path, values.map((one) => `'${one}'`).join(' or '), value)
-    }
-  }
-}
-
 const KEY: ArgumentRule = {
   check: (value, call, path) => {
     if (typeof value === 'string' || ArrayBuffer.isView(value)) return
     throw invalidArgumentError(call, path, 'a string or a Uint8Array', value)
+  }
+}
+
+const DECODER: ArgumentRule = {
+  check: (value, call, path) => {
+    if (typeof (value as { readonly decode?: unknown }).decode === 'function') return
+    throw invalidArgumentError(call, path, 'the result of createDecoder', value)
   }
 }
 
@@ -57,6 +57,7 @@ const SEARCH = required(
         { aliases: { grep: 'text', value: 'text' } }
       ),
       isolation: oneOf('read_committed', 'read_uncommitted'),
+      decoder: DECODER,
       markers: BOOLEAN,
       maxRecords: CHECKED_ON_USE,
       maxResultBytes: CHECKED_ON_USE,
@@ -66,7 +67,16 @@ const SEARCH = required(
       pace: FUNCTION,
       signal: ABORT_SIGNAL
     },
-    { aliases: { key: 'filter', text: 'filter', where: 'filter', limit: 'maxRecords', abortSignal: 'signal' } }
+    {
+      aliases: {
+        key: 'filter',
+        text: 'filter',
+        where: 'filter',
+        decode: 'decoder',
+        limit: 'maxRecords',
+        abortSignal: 'signal'
+      }
+    }
   )
 )
 
@@ -78,10 +88,6 @@ export function checkedSearchOptions(options: SearchOptions): SearchOptions {
     partitions: options.partitions?.map(Number),
     filter: withoutNulls(options.filter ?? {})
   }) as SearchOptions
-}
-
-function withoutNulls(options: object): object {
-  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== null && value !== undefined))
 }
 
 export function searchLimits(options: SearchOptions): SearchLimits {

@@ -1,6 +1,7 @@
 // The public types of the SDK for searching the records of a topic.
 
 import type { ConsumedRecord, Isolation, Position } from '../consumer/consumer-types.ts'
+import type { FoundPart, RecordDecoder } from '../schema/decoder-types.ts'
 
 /** Selects records. A record matches if it satisfies every part of the filter. */
 export interface RecordFilter {
@@ -41,6 +42,11 @@ export interface SearchOptions {
   readonly order?: 'oldest' | 'newest' | 'partition'
   /** Default: every record matches. */
   readonly filter?: RecordFilter
+  /**
+   * From `createDecoder` of `weir/schemas`. The filter then tests the JSON form of each key and value that has a schema,
+   * and the records have `decodedKey` and `decodedValue`.
+   */
+  readonly decoder?: RecordDecoder | undefined
   /** Default: `'read_committed'`. */
   readonly isolation?: Isolation
   /** If true and there is no filter, the result includes transaction markers. Default: false. */
@@ -70,6 +76,10 @@ export interface FoundRecord extends ConsumedRecord {
   readonly keyBytes: number
   /** The size of the whole value in bytes, or -1 if the value is null. */
   readonly valueBytes: number
+  /** Present if the search has a `decoder` and the key names a schema. */
+  readonly decodedKey?: FoundPart
+  /** Present if the search has a `decoder` and the value names a schema. */
+  readonly decodedValue?: FoundPart
   /** True if some headers are missing, or the value of the last one is incomplete. */
   readonly headersTruncated: boolean
   /** The number of headers of the whole record. */
@@ -87,7 +97,7 @@ export interface FoundRecord extends ConsumedRecord {
 
 /** A reason why a result may lack records that the caller expects. */
 export interface SearchWarning {
-  readonly code: 'open-transaction' | 'timestamp-order' | 'incomparable-value' | 'literal-filter'
+  readonly code: 'open-transaction' | 'timestamp-order' | 'incomparable-value' | 'literal-filter' | 'undecoded-records'
   readonly message: string
 }
 

@@ -9,7 +9,7 @@ import { repoPath } from '../paths.ts'
 
 const FROM = repoPath('dist')
 const TO = repoPath('dist/commonjs')
-const ENTRIES = ['src/client/index', 'src/testing/cluster']
+const ENTRIES = ['src/client/index', 'src/client/schema/index', 'src/testing/cluster']
 
 const OPTIONS: Options = {
   configFile: false,

@@ -1,0 +1,76 @@
+// Decodes keys and values to exact JSON for the command line, the console and searches.
+
+import { systemClock } from '../../os/system.ts'
+import { InvalidValueError } from '../../schema/errors.ts'
+import { printJson } from '../../schema/json-text.ts'
+import type { ClientPorts } from '../types.ts'
+import type { DecodeResult, EncodedRecord, RecordDecoder, RecordPart } from './decoder-types.ts'
+import { FailedLookups, type Failure } from './failed-lookups.ts'
+import { readFrame, type Frame } from './framing.ts'
+import { SchemaRegistryError } from './registry-error.ts'
+import type { SchemaRegistry } from './registry-types.ts'
+import { SchemaLoader, type LoadedSchema } from './schema-loader.ts'
+
+export const LOOKUP_TIMEOUT_MS = 15_000
+const PLAIN = { status: 'plain' } as const
+
+/** Options for `createDecoder`. */
+export interface DecoderOptions {
+  /** If true, each schema of an external registry is first parsed in a child process with limits. Default: true. */
+  readonly isolate?: boolean | undefined
+  /** Overrides the clock and the timers. */
+  readonly ports?: Pick<ClientPorts, 'clock' | 'timers'> | undefined
+}
+
+/** Creates a decoder for records of unknown origin. It repeats a failed lookup after 30 seconds at the earliest. */
+export function createDecoder(registry: SchemaRegistry, { isolate = true, ports }: DecoderOptions = {}): RecordDecoder {
+  const loader = new SchemaLoader(registry, { isolate, ports, timeoutMs: LOOKUP_TIMEOUT_MS })
+  const failedLookups = new FailedLookups(ports?.clock ?? systemClock())
+
+  function decodePart(record: EncodedRecord, part: RecordPart): DecodeResult | Promise<DecodeResult> {
+    const frame = readFrame(record, part)
+    if (frame === undefined) return PLAIN
+    const cached = loader.cached(frame.schemaKey)
+    if (cached !== undefined) return decodeFrame(frame, cached)
+    const failure = failedLookups.find(frame.schemaKey, part)
+    if (failure !== undefined) return lookupFailure(frame, failure)
+    return loader.load(frame.schemaKey).then(
+      (schema) => decodeFrame(frame, schema),
+      (error: unknown) => {
+        if (!(error instanceof SchemaRegistryError)) throw error
+        return lookupFailure(frame, failedLookups.add(frame.schemaKey, part, error))
+      }
+    )
+  }
+
+  return {
+    decode(record) {
+      const key = decodePart(record, 'key')
+      const value = decodePart(record, 'value')
+      if ('status' in key && 'status' in value) return { key, value }
+      return Promise.all([key, value]).then((parts) => ({ key: parts[0], value: parts[1] }))
+    }
+  }
+}
+
+function lookupFailure(frame: Frame, failure: Failure): DecodeResult {
+  // Every small 64-bit integer appears to have the id 0, which exists only if it was imported.
+  if (frame.schemaKey === 0 && failure.problem === 'unknown-schema') return PLAIN
+  return { status: 'failed', schemaId: idOf(frame), ...failure }
+}
+
+function decodeFrame(frame: Frame, { parsed, type }: LoadedSchema): DecodeResult {
+  const schemaId = idOf(frame)
+  try {
+    const value = parsed.decode(frame.payload)
+    return { status: 'decoded', schemaId, type, value, json: printJson(value) }
+  } catch (error) {
+    if (!(error instanceof InvalidValueError || error instanceof RangeError)) throw error
+    const reason = `cannot decode with schema ${frame.schemaKey}: ${error.message}`
+    return { status: 'failed', schemaId, problem: 'invalid-payload', reason }
+  }
+}
+
+function idOf({ schemaKey }: Frame): number | undefined {
+  return typeof schemaKey === 'number' ? schemaKey : undefined
+}
