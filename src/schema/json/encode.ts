@@ -1,0 +1,96 @@
+// Encodes a value or a CSV row as JSON text, after validating it.
+
+import { Buffer } from 'node:buffer'
+import { types } from 'node:util'
+
+import { describeValue, toBoolean, toDecimal, toTimestamp } from '../convert.ts'
+import { InvalidValueError } from '../errors.ts'
+import { printJson, readJson, type JsonMap, type JsonNode } from '../json-text.ts'
+import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
+import { isObject } from '../value.ts'
+import { commonKinds, possibleParts, withParts, type SchemaNode } from './schema-node.ts'
+import type { Validator } from './validator.ts'
+import { propertyStep, ROOT_PATH } from './value-path.ts'
+
+const BASE_STEPS = 2_000_000
+const STEPS_PER_CHARACTER = 100
+const MAX_STEPS = 50_000_000
+
+export function encodeJson(schema: SchemaNode, validator: Validator, input: unknown, fromText: boolean): Uint8Array {
+  let value = toJsonNode(input)
+  let text = printJson(value)
+  validator.budget.reset(Math.min(BASE_STEPS + STEPS_PER_CHARACTER * text.length, MAX_STEPS))
+  if (fromText && value instanceof Map) {
+    // Converting again applies the limits to the row as a whole.
+    value = toJsonNode(convertRow(schema, validator, value))
+    text = printJson(value)
+  }
+  const problem = validator.validate(schema, value)
+  if (problem !== undefined) throw new InvalidValueError(problem)
+  return Buffer.from(text)
+}
+
+/** Omits undefined properties, and rejects everything else that `JSON.stringify` would drop or turn into null. */
+function toJsonNode(input: unknown): JsonNode {
+  let items = 0
+  const steps: (string | number)[] = []
+  const convertAt = (step: string | number, value: unknown): JsonNode => {
+    if (steps.push(step) > MAX_VALUE_DEPTH)
+      throw new InvalidValueError(`the value exceeds the limit of ${MAX_VALUE_DEPTH} levels of nesting`)
+    const node = convert(value)
+    steps.pop()
+    return node
+  }
+  const convert = (value: unknown): JsonNode => {
+    if (++items > MAX_VALUE_ITEMS)
+      throw new InvalidValueError(`the value exceeds the limit of ${MAX_VALUE_ITEMS} items`)
+    if (value === null || typeof value === 'string' || typeof value === 'boolean') return value
+    if (Array.isArray(value)) return Array.from(value, (item, index) => convertAt(index, item))
+    if (types.isUint8Array(value)) return Buffer.from(value).toString('base64')
+    if (types.isMap(value) || isObject(value)) {
+      const object: JsonMap = new Map()
+      for (const [name, item] of types.isMap(value) ? value : Object.entries(value)) {
+        if (item !== undefined) object.set(String(name), convertAt(String(name), item))
+      }
+      return object
+    }
+    const scalar = toDecimal(Object.is(value, -0) ? '-0' : value) ?? toTimestamp(value)?.toString()
+    if (scalar !== undefined) return scalar
+    const path = steps.map((step) => (typeof step === 'string' ? propertyStep(step) : `[${step}]`)).join('')
+    throw new InvalidValueError(`${ROOT_PATH}${path}: JSON cannot represent ${describeValue(value)}`)
+  }
+  return convert(input)
+}
+
+/** Gives each cell the first reading that its property accepts. An empty cell without such a reading is omitted. */
+function convertRow(schema: SchemaNode, validator: Validator, row: JsonMap): JsonMap {
+  const mandatory = new Set(withParts([schema]))
+  const conditional = withParts([schema], possibleParts).filter((part) => !mandatory.has(part))
+  const converted: JsonMap = new Map()
+  for (const [name, cell] of row) {
+    validator.budget.spend(mandatory.size + conditional.length)
+    const schemasIn = (parts: Iterable<SchemaNode>) =>
+      [...parts].flatMap((part) => validator.patterns.schemasOfProperty(part, name))
+    const [all, some] = [schemasIn(mandatory), schemasIn(conditional)]
+    const readings = typeof cell === 'string' && all.length + some.length > 0 ? readingsOf(cell) : [cell]
+    const valid = readings.filter((reading) => all.every((node) => validator.accepts(node, reading)))
+    const preferred = valid.filter((reading) => some.some((node) => validator.accepts(node, reading)))
+    const [value] = all.length === 0 && some.length > 0 ? preferred : [...preferred, ...valid]
+    if (value !== undefined) converted.set(name, value)
+    // Validation will reject the cell. The reading of the expected type gives the more useful error.
+    else if (cell !== '') converted.set(name, commonKinds(withParts(all)).includes('string') ? cell : readings.at(-1)!)
+  }
+  return converted
+}
+
+function readingsOf(cell: string): JsonNode[] {
+  if (cell === '') return [null, '']
+  try {
+    const parsed =
+      toBoolean(cell) ?? toDecimal(cell) ?? (/^(null$|[[{])/.test(cell) ? toJsonNode(readJson(cell)) : undefined)
+    return parsed === undefined ? [cell] : [cell, parsed]
+  } catch (error) {
+    if (error instanceof InvalidValueError) return [cell]
+    throw error
+  }
+}

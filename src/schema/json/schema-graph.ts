@@ -1,0 +1,66 @@
+// Builds the graph of a schema. Each subschema is read once, however many times it is referenced.
+
+import { InvalidSchemaError, InvalidValueError, quote } from '../errors.ts'
+import type { JsonMap, JsonNode } from '../json-text.ts'
+import { MAX_SCHEMA_DEPTH } from '../limits.ts'
+import type { ResolvedReference } from '../types.ts'
+import { Documents } from './documents.ts'
+import { KeywordReader } from './keywords.ts'
+import { ANYTHING, NOTHING, possibleParts, type SchemaNode } from './schema-node.ts'
+
+const MAX_SUBSCHEMAS = 100_000
+
+interface LocatedNode {
+  readonly node: SchemaNode
+  readonly path: string
+}
+
+export function buildGraph(root: JsonNode, references: readonly ResolvedReference[]): SchemaNode {
+  const documents = new Documents(root, references)
+  const nodes = new Map<JsonMap, LocatedNode>()
+  const subschema = (schema: JsonNode, path: string): SchemaNode => {
+    if (typeof schema === 'boolean') return schema ? ANYTHING : NOTHING
+    if (!(schema instanceof Map))
+      throw new InvalidSchemaError(`the schema at ${quote(path)} must be an object or a boolean`)
+    if (!nodes.has(schema)) nodes.set(schema, { node: { ...ANYTHING }, path })
+    if (nodes.size > MAX_SUBSCHEMAS)
+      throw new InvalidSchemaError(`the schema exceeds the limit of ${MAX_SUBSCHEMAS} subschemas`)
+    return nodes.get(schema)!.node
+  }
+  const graph = subschema(root, '#')
+  // Iterating over a Map also visits the entries added during the loop.
+  for (const [schema, { node, path }] of nodes) {
+    const resolve = (ref: string, isDynamic: boolean) =>
+      subschema(isDynamic ? documents.resolveDynamic(ref, schema) : documents.resolve(ref, schema), ref)
+    const { draft } = documents.scopeOf(schema)
+    try {
+      Object.assign(node, new KeywordReader(schema, { draft, path, subschema, resolve }).read())
+    } catch (error) {
+      throw error instanceof InvalidValueError ? new InvalidSchemaError(`${error.message} at ${quote(path)}`) : error
+    }
+  }
+  rejectEndlessCycles(nodes.values())
+  return graph
+}
+
+/** Recursion through a property or an item ends with the value. Any other recursion never ends. */
+function rejectEndlessCycles(nodes: Iterable<LocatedNode>): void {
+  const open = new Set<SchemaNode>()
+  const finished = new Set<SchemaNode>()
+  const visit = (node: SchemaNode, path: string): void => {
+    if (finished.has(node)) return
+    if (open.has(node)) {
+      throw new InvalidSchemaError(
+        `the schema at ${quote(path)} has an endless $ref cycle; recursion must pass through a property or an item`
+      )
+    }
+    if (open.size > MAX_SCHEMA_DEPTH) {
+      throw new InvalidSchemaError(`the $ref chain at ${quote(path)} exceeds the limit of ${MAX_SCHEMA_DEPTH} levels`)
+    }
+    open.add(node)
+    for (const part of possibleParts(node).concat(node.not ?? [])) visit(part, path)
+    open.delete(node)
+    finished.add(node)
+  }
+  for (const { node, path } of nodes) visit(node, path)
+}

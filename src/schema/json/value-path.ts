@@ -1,0 +1,9 @@
+// Writes the location of a value as a JSONPath, such as `$.items[0].price`.
+
+import { quote } from '../errors.ts'
+
+export const ROOT_PATH = '$'
+
+export function propertyStep(name: string): string {
+  return /^[\w$-]{1,100}$/.test(name) ? `.${name}` : `[${quote(name)}]`
+}
