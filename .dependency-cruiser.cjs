@@ -60,7 +60,7 @@ const PACKAGE_IMPORTERS = {
   '@node-rs/crc32': ['src/records/crc32c[.]ts$'],
   '@grpc/[^/]+': ['src/rpc/'],
   'grpc-health-check': ['src/rpc/'],
-  protobufjs: ['src/rpc/', 'src/schema/protobuf/'],
+  protobufjs: ['src/rpc/'],
   '@bufbuild/protobuf': ['src/schema/protobuf/'],
   avsc: ['src/schema/avro/'],
   'ajv|ajv-draft-04': ['src/schema/json/'],

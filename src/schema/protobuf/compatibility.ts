@@ -1,0 +1,180 @@
+// Finds the changes that keep one schema from reading the data of another. Fields are matched by number, and messages
+// by their name within the package.
+
+import type { DescField, DescFile, DescMessage, DescOneof } from '@bufbuild/protobuf'
+import { nestedTypes } from '@bufbuild/protobuf/reflect'
+
+import type { NewSchema } from '../format.ts'
+import { MAX_INCOMPATIBILITIES } from '../limits.ts'
+import type { Incompatibility } from '../types.ts'
+import { fieldsOf, isGroup, isRequired } from './fields.ts'
+import { scalarOf, SCALARS } from './scalars.ts'
+
+const USE_BACKWARD = 'or use the BACKWARD compatibility level and upgrade consumers first'
+
+export function findIncompatibilities(reader: DescFile, writer: DescFile, newSchema: NewSchema): Incompatibility[] {
+  const found: Incompatibility[] = []
+  for (const incompatibility of new Comparison(newSchema).files(reader, writer)) {
+    if (found.push(incompatibility) === MAX_INCOMPATIBILITIES) break
+  }
+  return found
+}
+
+class Comparison {
+  readonly #isReaderNew: boolean
+  /** The messages to compare. The map grows while it is iterated, so that cycles and long chains need no recursion. */
+  readonly #pairs = new Map<string, [reader: DescMessage, writer: DescMessage]>()
+
+  constructor(newSchema: NewSchema) {
+    this.#isReaderNew = newSchema === 'reader'
+  }
+
+  *files(reader: DescFile, writer: DescFile): Generator<Incompatibility> {
+    const [before, after] = this.#oldAndNew(reader.proto.package, writer.proto.package)
+    if (before !== after) {
+      yield {
+        path: 'package',
+        problem: `the package changed from "${before}" to "${after}"`,
+        remedy: 'keep the package, or register the schema under a new subject'
+      }
+    }
+    const readable = messagesByName(reader)
+    for (const [path, written] of messagesByName(writer)) {
+      const read = readable.get(path)
+      if (read) this.#addPair(read, written)
+      else if (written.parent && !readable.has(localName(written.parent))) continue
+      else if (this.#isReaderNew)
+        yield {
+          path,
+          problem: 'the message was removed',
+          remedy: 'keep the message, and mark it with option deprecated = true'
+        }
+      else
+        yield {
+          path,
+          problem: 'the message was added, and the old schema cannot read it',
+          remedy: `declare it in an imported file, ${USE_BACKWARD}`
+        }
+    }
+    for (const [read, written] of this.#pairs.values()) {
+      yield* this.#requiredFields(...this.#oldAndNew(read, written))
+      yield* this.#fieldTypes(read, written)
+      yield* this.#oneofs(read, written)
+    }
+  }
+
+  #oldAndNew<T>(reader: T, writer: T): [T, T] {
+    return this.#isReaderNew ? [writer, reader] : [reader, writer]
+  }
+
+  #addPair(reader: DescMessage, writer: DescMessage): void {
+    this.#pairs.set(`${reader.typeName} ${writer.typeName}`, [reader, writer])
+  }
+
+  *#requiredFields(before: DescMessage, after: DescMessage): Generator<Incompatibility> {
+    for (const field of fieldsOf(before).required) {
+      const other = counterpart(field, after)
+      if (!other || !isRequired(other))
+        yield about(
+          field,
+          other ? 'is no longer required' : 'is required and was removed',
+          'keep it as a required field'
+        )
+    }
+    for (const field of fieldsOf(after).required) {
+      const other = counterpart(field, before)
+      if (!other || !isRequired(other))
+        yield about(field, other ? 'became required' : 'was added as a required field', 'make it optional')
+    }
+  }
+
+  *#fieldTypes(reader: DescMessage, writer: DescMessage): Generator<Incompatibility> {
+    for (const written of writer.fields) {
+      const read = counterpart(written, reader)
+      if (!read) continue
+      if (encodingOf(read) !== encodingOf(written)) {
+        const [before, after] = this.#oldAndNew(read, written)
+        yield about(
+          after,
+          `changed from ${describeType(before)} to ${describeType(after)}`,
+          `keep it as ${describeType(before)}, and add a field with a new number for the new type`
+        )
+      } else if (read.message && written.message) this.#addPair(read.message, written.message)
+    }
+  }
+
+  *#oneofs(reader: DescMessage, writer: DescMessage): Generator<Incompatibility> {
+    const writerOneofs = new Map(writer.oneofs.map((oneof) => [oneof.name, oneof]))
+    for (const oneof of reader.oneofs) {
+      yield* this.#exclusiveFields(oneof, writer)
+      for (const field of writerOneofs.get(oneof.name)?.fields ?? []) {
+        if (counterpart(field, reader)?.oneof === oneof) continue
+        yield this.#isReaderNew
+          ? about(
+              field,
+              `was removed from oneof ${oneof.name}`,
+              'keep it in the oneof, and mark it with [deprecated = true]'
+            )
+          : about(
+              field,
+              `was added to oneof ${oneof.name}, which the old schema would read as unset`,
+              `declare it outside the oneof, ${USE_BACKWARD}`
+            )
+      }
+    }
+  }
+
+  /** A reader keeps one field of a oneof, so the writer must not be able to set two of them. */
+  *#exclusiveFields(oneof: DescOneof, writer: DescMessage): Generator<Incompatibility> {
+    const written = oneof.fields.flatMap((field) => counterpart(field, writer) ?? [])
+    const anchor =
+      written.find((field) => field.oneof?.name === oneof.name) ?? written.find((field) => field.oneof) ?? written[0]
+    if (!anchor) return
+    for (const field of written.filter((each) => (each.oneof ?? each) !== (anchor.oneof ?? anchor))) {
+      yield this.#isReaderNew
+        ? about(
+            field,
+            `moved into oneof ${oneof.name} with ${anchor.name}, but old records can have both`,
+            'leave it where it was, and add a field with a new number to the oneof'
+          )
+        : about(
+            field,
+            `no longer shares oneof ${oneof.name} with ${anchor.name}, but the old schema reads only one of them`,
+            'keep both in the oneof'
+          )
+    }
+  }
+}
+
+/** Two fields can read each other's data if this text is equal, and their messages, if any, are compatible. */
+function encodingOf(field: DescField): string {
+  const item = field.message
+    ? `${isGroup(field) ? 'group' : 'message'} ${localName(field.message)}`
+    : scalarOf(field).family
+  if (field.fieldKind === 'map') return `map ${SCALARS[field.mapKey].family} ${item}`
+  return field.fieldKind === 'list' && !field.message && item !== 'bytes' ? `packable ${item}` : item
+}
+
+function describeType(field: DescField): string {
+  const item = (isGroup(field) ? 'group ' : '') + ((field.message ?? field.enum)?.typeName ?? scalarOf(field).name)
+  if (field.fieldKind === 'map') return `map<${SCALARS[field.mapKey].name}, ${item}>`
+  return field.fieldKind === 'list' ? `repeated ${item}` : item
+}
+
+function about(field: DescField, change: string, remedy: string): Incompatibility {
+  return { path: `${localName(field.parent)}.${field.name}`, problem: `field ${field.number} ${change}`, remedy }
+}
+
+function counterpart(field: DescField, message: DescMessage): DescField | undefined {
+  return fieldsOf(message).byNumber.get(field.number)
+}
+
+function localName({ typeName, file }: DescMessage): string {
+  return file.proto.package === '' ? typeName : typeName.slice(file.proto.package.length + 1)
+}
+
+function messagesByName(file: DescFile): Map<string, DescMessage> {
+  return new Map(
+    [...nestedTypes(file)].filter((type) => type.kind === 'message').map((type) => [localName(type), type])
+  )
+}

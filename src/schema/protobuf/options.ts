@@ -1,0 +1,130 @@
+// Converts options between .proto text and the option messages of a descriptor. Printing from the messages gives every
+// spelling of an option, including its binary form, the same text.
+
+import {
+  create,
+  type DescMessage,
+  getExtension,
+  isMessage,
+  mergeFromBinary,
+  type Message,
+  type Registry,
+  setExtension,
+  toBinary
+} from '@bufbuild/protobuf'
+import { isReflectMessage, reflect } from '@bufbuild/protobuf/reflect'
+import { fromText, toText } from '@bufbuild/protobuf/txtpb'
+import * as wkt from '@bufbuild/protobuf/wkt'
+
+import { quote } from '../errors.ts'
+import { readOptionFields } from './option-value.ts'
+import { Scanner } from './scanner.ts'
+import type { Scope } from './scope.ts'
+import { type Element, type SourceFile, type TextOption, within } from './source-file.ts'
+
+const OPTION_TYPES: Record<Element['$typeName'], DescMessage> = {
+  'google.protobuf.FileDescriptorProto': wkt.FileOptionsSchema,
+  'google.protobuf.DescriptorProto': wkt.MessageOptionsSchema,
+  'google.protobuf.DescriptorProto.ExtensionRange': wkt.ExtensionRangeOptionsSchema,
+  'google.protobuf.FieldDescriptorProto': wkt.FieldOptionsSchema,
+  'google.protobuf.OneofDescriptorProto': wkt.OneofOptionsSchema,
+  'google.protobuf.EnumDescriptorProto': wkt.EnumOptionsSchema,
+  'google.protobuf.EnumValueDescriptorProto': wkt.EnumValueOptionsSchema,
+  'google.protobuf.ServiceDescriptorProto': wkt.ServiceOptionsSchema,
+  'google.protobuf.MethodDescriptorProto': wkt.MethodOptionsSchema
+}
+
+/** Applies the options of descriptor.proto. They can change the encoding, so an invalid one is an error. */
+export function applyStandardOptions(file: SourceFile, element: Element): void {
+  const remaining = file.textOptions.get(element)?.filter((option) => {
+    const name = option.path.join('.')
+    const isStandard = OPTION_TYPES[element.$typeName].fields.some((field) => field.name === option.path[0])
+    const hasExtension = name.includes('(') || (name === 'features' && option.value.includes('['))
+    if (!isStandard || hasExtension) return true
+    within(`invalid option ${quote(name)}`, () => apply(element, option))
+    return false
+  })
+  if (remaining) file.textOptions.set(element, remaining)
+}
+
+/** Applies the other options. One that matches no definition remains text, as in Confluent's registry. */
+export function applyCustomOptions(file: SourceFile, registry: Registry): void {
+  for (const [element, options] of file.textOptions) {
+    const remaining = options.filter((option) => {
+      try {
+        apply(element, option, registry)
+        return false
+      } catch {
+        return true
+      }
+    })
+    file.textOptions.set(element, remaining)
+  }
+}
+
+function apply(element: Element, { path, value }: TextOption, registry?: Registry): void {
+  const type = OPTION_TYPES[element.$typeName]
+  const names = path.map((part) => part.replace('(', '[').replace(')', ']'))
+  const parsed = fromText(type, `${names.join(' { ')}: ${value}${' }'.repeat(names.length - 1)}`, { registry })
+  const bytes = toBinary(type, parsed)
+  const owner: { options?: Message | undefined } = element
+  mergeFromBinary(type, (owner.options ??= create(type)), bytes)
+}
+
+/** Returns an element's options as `name = value`, sorted by name. */
+export function printOptions(file: SourceFile, element: Element, scope: Scope, registry: Registry): string[] {
+  const options = (file.textOptions.get(element) ?? []).map(({ path, value }) => ({ name: path.join('.'), value }))
+  const addFields = (prefix: string, text: string): void => {
+    for (const [field, values] of readOptionFields(new Scanner(text, { tokens: 0 }), '')) {
+      const name =
+        prefix +
+        field.replace(/^\[(.*)\]$/, (_, fullName: string) => `(${scope.hides(fullName) ? '.' : ''}${fullName})`)
+      for (const value of values) {
+        if (name === 'features') addFields('features.', value.slice(1, -1))
+        else options.push({ name, value })
+      }
+    }
+  }
+  const message = element.options
+  if (message) {
+    const type = OPTION_TYPES[element.$typeName]
+    within(`invalid option of ${scope.fullName || 'the file'}`, () => {
+      sortMapsInExtensions(type, message, registry)
+      addFields('', toText(type, message, { registry }))
+    })
+  }
+  return options.sort((a, b) => compareText(a.name, b.name)).map(({ name, value }) => `${name} = ${value}`)
+}
+
+/** Serializers write the entries of a map, such as the `params` of `confluent.field_meta`, in any order. */
+function sortMapsInExtensions(type: DescMessage, options: Message, registry: Registry): void {
+  for (const number of new Set(options.$unknown?.map(({ no }) => no))) {
+    const extension = registry.getExtensionFor(type, number)
+    if (!extension?.message) continue
+    const value = getExtension(options, extension)
+    for (const item of [value].flat())
+      if (isMessage(item, extension.message)) sortMaps(reflect(extension.message, item))
+    setExtension(options, extension, value)
+  }
+}
+
+function sortMaps(value: unknown): void {
+  if (!isReflectMessage(value)) return
+  for (const field of value.fields.filter((each) => value.isSet(each))) {
+    if (field.fieldKind === 'message') sortMaps(value.get(field))
+    else if (field.fieldKind === 'list') for (const item of value.get(field)) sortMaps(item)
+    else if (field.fieldKind === 'map') {
+      const map = value.get(field)
+      const entries = [...map].sort(([a], [b]) => compareText(String(a), String(b)))
+      map.clear()
+      for (const [key, item] of entries) {
+        sortMaps(item)
+        map.set(key, item)
+      }
+    }
+  }
+}
+
+function compareText(a: string, b: string): number {
+  return Number(a > b) - Number(a < b)
+}

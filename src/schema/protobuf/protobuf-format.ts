@@ -1,0 +1,57 @@
+// The Protobuf schema format.
+
+import { Buffer } from 'node:buffer'
+
+import { type DescFile, toBinary } from '@bufbuild/protobuf'
+import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
+
+import type { EncodeOptions, ParsedSchema, SchemaFormat } from '../format.ts'
+import type { ResolvedReference } from '../types.ts'
+import type { SchemaValue } from '../value.ts'
+import { findIncompatibilities } from './compatibility.ts'
+import { compile, type CompiledSchema } from './compile.ts'
+import { decodePayload, encodePayload } from './payload.ts'
+import { print } from './print.ts'
+
+export class ProtobufSchema implements ParsedSchema {
+  readonly canonical: string
+  readonly recordName: string | undefined
+  /** The file with the records' types. A schema that only re-exports one file stands for that file. */
+  readonly file: DescFile
+  readonly #compiled: CompiledSchema
+
+  constructor(text: string, references: readonly ResolvedReference[]) {
+    // Only the canonical text is stored. Compiling it proves that it can be read back, and that everything else
+    // follows from it.
+    this.canonical = print(compile(text, references), { normalize: false })
+    this.#compiled = compile(this.canonical, references)
+    const { file } = this.#compiled
+    const [imported, ...others] = file.dependencies
+    const isReexport =
+      file.messages.length + file.enums.length + others.length === 0 && file.proto.publicDependency.length === 1
+    this.file = isReexport && imported ? imported : file
+    this.recordName = (this.file.messages[0] ?? this.file.enums[0])?.typeName
+  }
+
+  get normalized(): string {
+    return print(this.#compiled, { normalize: true })
+  }
+
+  get serialized(): string {
+    return Buffer.from(toBinary(FileDescriptorProtoSchema, this.#compiled.file.proto)).toString('base64')
+  }
+
+  decode(payload: Uint8Array): SchemaValue {
+    return decodePayload(this.file, this.#compiled.registry, payload)
+  }
+
+  encode(value: unknown, options: EncodeOptions = {}): Uint8Array {
+    return encodePayload(this.file, this.#compiled.registry, value, options)
+  }
+}
+
+export const protobufFormat: SchemaFormat<ProtobufSchema> = {
+  parse: (text, references) => new ProtobufSchema(text, references),
+  incompatibilities: (reader, writer, newSchema = 'reader') =>
+    findIncompatibilities(reader.file, writer.file, newSchema)
+}

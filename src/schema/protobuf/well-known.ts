@@ -1,0 +1,154 @@
+// The message types that stand for a single value, such as a time or a decimal.
+
+import { Buffer } from 'node:buffer'
+
+import { type DescMessage, getExtension, type Registry } from '@bufbuild/protobuf'
+
+import { toDecimal, toTimestamp } from '../convert.ts'
+import { InvalidValueError } from '../errors.ts'
+import { MAX_NUMBER_DIGITS } from '../limits.ts'
+import { Decimal, isObject, type SchemaObject, type SchemaValue, Timestamp } from '../value.ts'
+import type { Field } from './fields.ts'
+import { scalarOf } from './scalars.ts'
+
+export interface Conversion {
+  /** The fields that the type must have, since a schema can declare anything under a well-known name. */
+  readonly signature: string
+  /** Describes the value in an error message. */
+  readonly expected: string
+  /** Whether a CSV cell holds the value itself, and not JSON. */
+  readonly isScalar: boolean
+  /** Returns the fields themselves if they do not form a valid value. */
+  toValue(fields: SchemaObject): SchemaValue
+  /** Returns undefined if the input is not such a value, in which case it may still be the fields. */
+  toFields(value: unknown, scaleOfField: () => number | undefined): object | undefined
+}
+
+const NANOS_PER_SECOND = 1_000_000_000n
+
+const timestamp: Conversion = {
+  signature: 'int64 seconds,int32 nanos',
+  expected: 'an ISO 8601 time',
+  isScalar: true,
+  toValue(fields) {
+    const { seconds = 0n, nanos = 0 } = fields as { seconds?: bigint; nanos?: number }
+    return nanos < 0 || nanos >= 1e9 ? fields : new Timestamp(seconds * NANOS_PER_SECOND + BigInt(nanos))
+  },
+  toFields(value) {
+    const total = toTimestamp(value)?.epochNanoseconds
+    if (total === undefined) return undefined
+    const nanos = ((total % NANOS_PER_SECOND) + NANOS_PER_SECOND) % NANOS_PER_SECOND
+    return { seconds: (total - nanos) / NANOS_PER_SECOND, nanos }
+  }
+}
+
+const duration: Conversion = {
+  signature: timestamp.signature,
+  expected: 'a duration such as "1.5s"',
+  isScalar: true,
+  toValue(fields) {
+    const { seconds = 0n, nanos = 0 } = fields as { seconds?: bigint; nanos?: number }
+    if (Math.abs(nanos) >= 1e9 || Number(seconds) * nanos < 0) return fields
+    return `${Decimal.fromUnscaled(seconds * NANOS_PER_SECOND + BigInt(nanos), 9).text.replace(/\.?0{1,9}$/, '')}s`
+  },
+  toFields(value) {
+    const total =
+      typeof value === 'string' && value.endsWith('s') ? toDecimal(value.slice(0, -1))?.toUnscaled(9) : undefined
+    return total === undefined ? undefined : { seconds: total / NANOS_PER_SECOND, nanos: total % NANOS_PER_SECOND }
+  }
+}
+
+const decimal: Conversion = {
+  signature: 'bytes value,uint32 precision,int32 scale',
+  expected: 'a decimal number',
+  isScalar: true,
+  toValue(fields) {
+    const { value = new Uint8Array(), scale = 0 } = fields as { value?: Uint8Array; scale?: number }
+    return Decimal.fromUnscaled(fromTwosComplement(value), scale)
+  },
+  toFields(value, scaleOfField) {
+    const number = toDecimal(value)
+    if (!number) return undefined
+    const scale = scaleOfField() ?? number.scale
+    const unscaled = number.toUnscaled(scale)
+    if (unscaled === undefined) throw new InvalidValueError(`${number.text} does not fit the field's scale of ${scale}`)
+    return { value: toTwosComplement(unscaled), precision: `${unscaled}`.replace('-', '').length, scale }
+  }
+}
+
+function fromTwosComplement(bytes: Uint8Array): bigint {
+  if (bytes.length > MAX_NUMBER_DIGITS)
+    throw new InvalidValueError(`a decimal of ${bytes.length} bytes exceeds the limit of ${MAX_NUMBER_DIGITS} digits`)
+  return BigInt.asIntN(bytes.length * 8, BigInt(`0x0${Buffer.from(bytes).toString('hex')}`))
+}
+
+function toTwosComplement(value: bigint): Uint8Array {
+  const length = ((value < 0n ? ~value : value).toString(2).length >> 3) + 1
+  return Buffer.from(
+    BigInt.asUintN(length * 8, value)
+      .toString(16)
+      .padStart(length * 2, '0'),
+    'hex'
+  )
+}
+
+const jsonValue: Conversion = {
+  signature:
+    'int32 null_value,double number_value,string string_value,bool bool_value,Struct struct_value,ListValue list_value',
+  expected: 'a JSON value',
+  isScalar: false,
+  toValue: (fields) => ('null_value' in fields ? null : (Object.values(fields)[0] ?? null)),
+  toFields(value) {
+    if (value === null) return { null_value: 0 }
+    if (typeof value === 'string') return { string_value: value }
+    if (typeof value === 'boolean') return { bool_value: value }
+    if (Array.isArray(value)) return { list_value: value }
+    return isObject(value) ? { struct_value: value } : { number_value: value }
+  }
+}
+
+/** A message that stands for its only field. */
+function wrapper(type: string, name: string, expected: string, isScalar: boolean): Conversion {
+  return {
+    signature: `${type} ${name}`,
+    expected,
+    isScalar,
+    toValue: (fields) => fields[name] ?? fields,
+    toFields: (value) =>
+      value === null || value === undefined || (isScalar && isObject(value)) ? undefined : { [name]: value }
+  }
+}
+
+const CONVERSIONS = new Map<string, Conversion>([
+  ['google.protobuf.Timestamp', timestamp],
+  ['google.protobuf.Duration', duration],
+  ['confluent.type.Decimal', decimal],
+  ['google.protobuf.Value', jsonValue],
+  ['google.protobuf.Struct', wrapper('map Value', 'fields', 'an object', false)],
+  ['google.protobuf.ListValue', wrapper('list Value', 'values', 'an array', false)],
+  ...['Double', 'Float', 'Int64', 'UInt64', 'Int32', 'UInt32', 'Bool', 'String', 'Bytes'].map(
+    (type) => [`google.protobuf.${type}Value`, wrapper(type.toLowerCase(), 'value', type.toLowerCase(), true)] as const
+  )
+])
+
+const signatures = new WeakMap<DescMessage, string>()
+
+export function conversionOf(type: DescMessage): Conversion | undefined {
+  const conversion = CONVERSIONS.get(type.typeName)
+  if (!conversion) return undefined
+  if (!signatures.has(type)) signatures.set(type, type.fields.map(signatureOf).join())
+  return signatures.get(type) === conversion.signature ? conversion : undefined
+}
+
+function signatureOf(field: Field): string {
+  const collection = field.fieldKind === 'list' || field.fieldKind === 'map' ? `${field.fieldKind} ` : ''
+  return `${collection}${field.message?.name ?? scalarOf(field).name} ${field.name}`
+}
+
+/** Kafka Connect declares the scale of a decimal field in `confluent.field_meta`, and expects it in every value. */
+export function declaredScale(field: Field, registry: Registry): number | undefined {
+  const extension = registry.getExtension('confluent.field_meta')
+  if (!extension || !field.proto.options) return undefined
+  const scale = (getExtension(field.proto.options, extension) as { params?: { scale?: string } }).params?.scale ?? ''
+  return /^-?\d+$/.test(scale) ? Number(scale) : undefined
+}
