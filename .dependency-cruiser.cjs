@@ -209,6 +209,14 @@ module.exports = {
       'src/(access|archive|base|records|metadata|rpc|storage)/'
     ),
     only('broker/coordinator/', ports, 'src/(base|kafka|records|metadata)/'),
+    only(
+      'broker/schema/',
+      'broker/(coordinator|cluster)/',
+      ports,
+      keys,
+      'src/schema/(errors|parser/port)[.]ts$',
+      'src/(access|base|metadata|rpc)/'
+    ),
     only('broker/group/', 'broker/coordinator/', ports, 'src/(access|base|kafka|records|metadata)/'),
     only(
       'broker/share/',
@@ -228,7 +236,7 @@ module.exports = {
     ),
     only(
       'broker/listener/grpc/',
-      'broker/(replica|group|share|transaction|coordinator|cluster|mirror|remote)/',
+      'broker/(replica|group|share|transaction|coordinator|cluster|mirror|remote|schema)/',
       ports,
       'src/(access|base|records|metadata|rpc)/'
     ),

@@ -310,6 +310,7 @@ function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
     components.loadReporter,
     coordinators.shares,
     ...coordinators.runtimes,
+    coordinators.schemas,
     coordinators.internalTopics,
     replication.replicas,
     membership.lifecycle,

@@ -4,7 +4,7 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { NODE } from '../../src/base/principal.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { Ports } from '../../src/ports.ts'
 import { fetchLogStarts } from '../cluster/high-watermarks.ts'
 import { InternalTopics } from '../cluster/internal-topic-creator.ts'
@@ -24,6 +24,7 @@ import type { ShareManager } from '../share/share-manager.ts'
 import { TransactionCoordinator } from '../transaction/transaction-coordinator.ts'
 import { createEpochFetcher, createCoordinatorLog } from './coordinator-partition.ts'
 import { createGroupRuntime, offsetsTopic } from './create-group-coordinator.ts'
+import { createSchemaRegistry, schemasTopic, type SchemaRegistryParts } from './create-schema-registry.ts'
 import { createShares, deadJobsTopic } from './create-shares.ts'
 import { createTransactionRuntime, transactionsTopic } from './create-transaction-coordinator.ts'
 import type { ClusterMembership } from './membership.ts'
@@ -46,6 +47,7 @@ export interface Coordinators {
   readonly groups: GroupCoordinator
   readonly shares: ShareManager
   readonly jobGuard: JobGuard
+  readonly schemas: SchemaRegistryParts
   readonly transactions: TransactionCoordinator
   readonly addOrVerifyPartition: AddOrVerifyPartition
   readonly producerIds: ProducerIdManager
@@ -76,14 +78,20 @@ export function createCoordinators(
     image,
     producerIds
   })
+  const barrier = new MetadataBarrier({ calls: adminCalls, clock, timers, image })
+  const schemas = createSchemaRegistry(config, ports, membership, {
+    access,
+    catchUp: () => barrier.catchUp(NODE),
+    createTopic: (): Promise<void> => internalTopics.ensure(SCHEMAS_TOPIC)
+  })
   const hosted: readonly HostedCoordinator[] = [
     { topic: offsetsTopic(config), runtime: groupShards },
-    { topic: transactionsTopic(config), runtime: transactionShards }
+    { topic: transactionsTopic(config), runtime: transactionShards },
+    { topic: schemasTopic(config), runtime: schemas.runtime }
   ]
   attachCoordinators(hosted, ports, membership, replicas)
   const addOrVerifyPartition = createPartitionVerifier({ brokerCalls, clock, timers, image })
   const admission = createGroupAdmission(membership, replicas, addOrVerifyPartition)
-  const barrier = new MetadataBarrier({ calls: adminCalls, clock, timers, image })
   const groups = new GroupCoordinator(groupShards, access, admission, timers, {
     fetchLogStarts: (all) => fetchLogStarts(brokerCalls, all),
     awaitUndeletes: createUndeleteBarrier(() => barrier.catchUp(NODE), image)
@@ -98,6 +106,7 @@ export function createCoordinators(
     runtimes: hosted.map(({ runtime }) => runtime),
     groups,
     shares,
+    schemas,
     jobGuard: new JobGuard({ ...ports, access, brokerCalls, image, keptBytesMax, replicas, shares }),
     transactions: new TransactionCoordinator(transactionShards, access, image),
     addOrVerifyPartition,

@@ -21,6 +21,7 @@ import { replicaService } from '../listener/grpc/replica-service.ts'
 import { copyGroups } from '../listener/grpc/group-copy.ts'
 import { syncShareStates } from '../listener/grpc/share-state-sync.ts'
 import { transactionLinks } from '../listener/grpc/transaction-links.ts'
+import { schemaService } from '../listener/grpc/schema-service.ts'
 import { transactionService } from '../listener/grpc/transaction-service.ts'
 import { workService, type WorkService } from '../listener/grpc/work-service.ts'
 import type { KafkaListener } from '../listener/kafka/connections.ts'
@@ -84,6 +85,7 @@ export async function openListeners(
   const work = createWorkService(ports, backends)
   const clientHandlers = measureRequests(ports, [
     ...createClientHandlers(config, ports, backends, kafka),
+    ...schemaService(backends.coordinators.schemas.router, backends.membership.image),
     ...backends.mirrors.forClients,
     ...backends.remote.forClients,
     work.forClients

@@ -12,7 +12,7 @@ import { checkItemCount, checkSettingCount } from '../../src/metadata/item-limit
 import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { selectsTopic } from '../../src/metadata/mirror-filter.ts'
 import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
-import { isInternalTopic, topicNameFault } from '../../src/metadata/topic-name.ts'
+import { isInternalTopic, SCHEMAS_TOPIC, topicNameFault } from '../../src/metadata/topic-name.ts'
 import type { Caller, Clock, Handler, Network, Random } from '../../src/ports.ts'
 import type {
   AddPartitionsRequest,
@@ -72,6 +72,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
           changeFault(principal, 'createTopic', name) ??
           checkSettingCount(configs.length) ??
           pause.check(caller) ??
+          checkReservedName(caller, name) ??
           checkMirroredName(controller.latestImage, caller, name),
         denied: ({ name }, error) => ({
           name,
@@ -205,6 +206,12 @@ function checkMirroredName(image: MetadataImage, caller: Caller, name: string): 
       'create it explicitly'
     )
   )
+}
+
+/** A client could create the registry's topic with too few replicas, and nobody could delete it again. */
+function checkReservedName(caller: Caller, name: string): Fault | undefined {
+  if (name !== SCHEMAS_TOPIC || viaOf(caller) === 'auto-creation') return undefined
+  return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} is reserved: the schema registry creates it on first use`)
 }
 
 async function createTopics(

@@ -22,6 +22,14 @@ const on = (resource: ProtectedResource, operation: Operation, ...requests: read
   requests
 })
 
+const SCHEMA_SETTING_READS = ['Schemas/GetSchemaConfig', 'Schemas/GetSchemaMode']
+const SCHEMA_SETTING_CHANGES = [
+  'Schemas/SetSchemaConfig',
+  'Schemas/DeleteSchemaConfig',
+  'Schemas/SetSchemaMode',
+  'Schemas/DeleteSchemaMode'
+]
+
 export const ACTIONS = {
   produce: on('TOPIC', 'WRITE', 'Produce', 'Data/Produce', 'Data/ProduceStream'),
   fetch: on('TOPIC', 'READ', 'Fetch', 'Data/Fetch', 'Data/FetchStream'),
@@ -171,6 +179,30 @@ export const ACTIONS = {
   alterClusterConfigs: on('CLUSTER', 'ALTER_CONFIGS', 'AlterConfigs', 'IncrementalAlterConfigs', 'AlterClientQuotas'),
   /** As in Kafka, this is an alternative to `findOffsets` on each topic. */
   findAllEpochOffsets: on('CLUSTER', 'CLUSTER_ACTION', 'OffsetForLeaderEpoch'),
+  /** A schema's id requires it on any subject that has the id. A reference requires it on the referenced subject. */
+  readSubject: on(
+    'SUBJECT',
+    'READ',
+    'Schemas/GetSchema',
+    'Schemas/GetSchemaVersion',
+    'Schemas/LookupSchema',
+    'Schemas/CheckSchema'
+  ),
+  writeSubject: on('SUBJECT', 'WRITE', 'Schemas/RegisterSchema'),
+  deleteSubject: on('SUBJECT', 'DELETE', 'Schemas/DeleteSubject', 'Schemas/DeleteSchemaVersion'),
+  describeSubject: on(
+    'SUBJECT',
+    'DESCRIBE',
+    'Schemas/ListSubjects',
+    'Schemas/ListSchemaVersions',
+    'Schemas/ListSchemaReferrers'
+  ),
+  describeSubjectConfigs: on('SUBJECT', 'DESCRIBE_CONFIGS', ...SCHEMA_SETTING_READS),
+  alterSubjectConfigs: on('SUBJECT', 'ALTER_CONFIGS', ...SCHEMA_SETTING_CHANGES),
+  /** For requests without a subject. */
+  describeRegistry: on('CLUSTER', 'DESCRIBE_CONFIGS', ...SCHEMA_SETTING_READS),
+  /** For requests without a subject, and also for entering IMPORT mode and for choosing a schema's id. */
+  alterRegistry: on('CLUSTER', 'ALTER_CONFIGS', ...SCHEMA_SETTING_CHANGES),
   /** These methods require a node certificate, regardless of the ACLs. */
   actAsNode: on(
     'CLUSTER',

@@ -6,7 +6,7 @@ import { getOrCreate, groupByKey } from '../base/maps.ts'
 import { canonicalHost, principalText, type Principal } from '../base/principal.ts'
 import { StringMap } from '../base/string-map.ts'
 import { CLUSTER_NAME, WILDCARD, OPERATIONS, type Acl, type Operation, type ResourceType } from '../metadata/acl.ts'
-import { DEAD_JOBS_TOPIC } from '../metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, SCHEMAS_TOPIC } from '../metadata/topic-name.ts'
 import { AclIndex } from './acl-index.ts'
 import { ACTIONS, type ActionName, type ProtectedResource } from './actions.ts'
 import type { AuditedChange } from './audit.ts'
@@ -19,6 +19,12 @@ const IMPLIED_BY: Readonly<Partial<Record<Operation, readonly Operation[]>>> = {
   DESCRIBE: ['READ', 'WRITE', 'DELETE', 'ALTER'],
   DESCRIBE_CONFIGS: ['ALTER_CONFIGS']
 }
+
+/** These topics have data that other ACLs protect, so even a wildcard ACL on topics could bypass a DENY. */
+const SUPER_USER_OPERATIONS = new Map<string, readonly Operation[]>([
+  [DEAD_JOBS_TOPIC, ['READ']],
+  [SCHEMAS_TOPIC, ['READ', 'ALTER_CONFIGS']]
+])
 
 const ERRORS = {
   TOPIC: 'TOPIC_AUTHORIZATION_FAILED',
@@ -193,8 +199,7 @@ export class Authorizer implements Access {
     const principalName = principalText(principal)
     if (principal.type === 'Node' || this.#deps.superUsers.has(principalName))
       return { isAllowed: true, by: 'super user' }
-    // It has copies of records from any topic, so even a wildcard ACL could bypass a DENY.
-    if (type === 'TOPIC' && name === DEAD_JOBS_TOPIC && operation === 'READ')
+    if (type === 'TOPIC' && SUPER_USER_OPERATIONS.get(name)?.includes(operation) === true)
       return { isAllowed: false, by: 'only super users' }
     const acls = this.#index.matching(type, nameOf(type, name))
     const matching = acls.filter((acl) => matchesPrincipal(acl, principal, principalName))

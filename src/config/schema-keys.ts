@@ -41,6 +41,22 @@ export const SCHEMA_KEYS = {
     default: MIB,
     doc: 'The maximum size of one schema'
   },
+  'schema.registry.parse.timeout.ms': {
+    ...LIMIT,
+    unit: 'ms',
+    min: 100,
+    max: 60_000,
+    default: 5_000,
+    doc: 'The maximum time for parsing one schema or comparing two'
+  },
+  'schema.registry.parse.heap.mb': {
+    ...LIMIT,
+    unit: 'MiB',
+    min: 64,
+    max: 8_192,
+    default: 256,
+    doc: 'The heap limit of the process that parses schemas. A change applies when that process next starts'
+  },
   'schema.registry.max.bytes': {
     ...LIMIT,
     unit: 'bytes',

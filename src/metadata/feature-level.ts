@@ -24,6 +24,9 @@ export const JOB_TOPIC_LEVEL = 3
 /** The level that adds ACLs on schema registry subjects. */
 export const SUBJECT_ACL_LEVEL = 3
 
+/** The level at which every broker can coordinate the schema registry and protects its topic. */
+export const SCHEMA_REGISTRY_LEVEL = 3
+
 /** The release that this node reports. */
 export const OWN_RELEASE: NodeRelease = { version: RELEASE_VERSION, featureLevel: NEWEST_FEATURE_LEVEL }
 

@@ -7,7 +7,7 @@ import { ErrorCode, fault, weirError, type Fault } from '../../../src/base/error
 import { describeCluster, describeTopicPartitions, metadata } from '../../../src/kafka/messages/cluster-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/metadata/image.ts'
-import { DEAD_JOBS_TOPIC, isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, SCHEMAS_TOPIC, isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AutoCreation } from './auto-creation.ts'
 import { handler, type ApiHandler, type ConnectionContext } from './dispatch.ts'
 import { brokerEndpoints, lacksListener, type ClientOrigin } from './endpoints.ts'
@@ -114,7 +114,7 @@ async function topicsOf(
     const image = deps.image()
     // Some clients match subscription patterns such as `.*jobs` against this list, including its internal topics.
     return visibleTopics(access, principal, image)
-      .filter(({ name }) => name !== DEAD_JOBS_TOPIC)
+      .filter(({ name }) => name !== DEAD_JOBS_TOPIC && name !== SCHEMAS_TOPIC)
       .map((topic) => topicMetadata(image, view, topic, operationsOn(topic.name)))
   }
   if (request.allowAutoTopicCreation) {

@@ -1,7 +1,7 @@
 // Derives a health report from the cluster state that `health-observer.ts` collects. This module performs no I/O.
 
 import { conflictText, lossText } from '../../base/loss-text.ts'
-import { DEAD_JOBS_TOPIC, OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../metadata/topic-name.ts'
 import type {
   BrokerDescription,
   ClusterDescription,
@@ -244,7 +244,9 @@ function partitionProblems({ health }: ClusterDescription): HealthProblem[] {
           `${topic} has partitions that reject writes: some ` +
           (topic === DEAD_JOBS_TOPIC
             ? 'queues cannot store dead jobs'
-            : `${topic === OFFSETS_TOPIC ? 'consumer groups' : 'transactional producers'} cannot commit`)
+            : topic === SCHEMAS_TOPIC
+              ? 'clients cannot register schemas'
+              : `${topic === OFFSETS_TOPIC ? 'consumer groups' : 'transactional producers'} cannot commit`)
       })
     )
   ]

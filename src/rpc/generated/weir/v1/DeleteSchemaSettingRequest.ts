@@ -3,10 +3,14 @@
 
 export interface DeleteSchemaSettingRequest {
   'subject'?: (string);
+  'requestId'?: (string);
   '_subject'?: "subject";
+  '_requestId'?: "requestId";
 }
 
 export interface DeleteSchemaSettingRequest__Output {
   'subject'?: (string);
+  'requestId'?: (string);
   '_subject'?: "subject";
+  '_requestId'?: "requestId";
 }

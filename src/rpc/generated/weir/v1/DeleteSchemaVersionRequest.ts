@@ -5,10 +5,14 @@ export interface DeleteSchemaVersionRequest {
   'subject'?: (string);
   'version'?: (number);
   'permanent'?: (boolean);
+  'requestId'?: (string);
+  '_requestId'?: "requestId";
 }
 
 export interface DeleteSchemaVersionRequest__Output {
   'subject': (string);
   'version': (number);
   'permanent': (boolean);
+  'requestId'?: (string);
+  '_requestId'?: "requestId";
 }

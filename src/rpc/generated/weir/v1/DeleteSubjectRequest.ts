@@ -4,9 +4,13 @@
 export interface DeleteSubjectRequest {
   'subject'?: (string);
   'permanent'?: (boolean);
+  'requestId'?: (string);
+  '_requestId'?: "requestId";
 }
 
 export interface DeleteSubjectRequest__Output {
   'subject': (string);
   'permanent': (boolean);
+  'requestId'?: (string);
+  '_requestId'?: "requestId";
 }

@@ -1,0 +1,63 @@
+// Parses the schema in a request, and finds the version of a subject that already has it.
+
+import { byText } from '../../src/base/compare.ts'
+import { throwIf } from '../../src/base/error-code.ts'
+import type { RegisterSchemaRequest } from '../../src/rpc/messages.ts'
+import { SCHEMA_TYPES, type SchemaSource, type SchemaType } from '../../src/schema/types.ts'
+import { fingerprintOf, type PinnedReference } from './fingerprint.ts'
+import { pinReferences, resolveReferences } from './references.ts'
+import type { RegistryState } from './registry-state.ts'
+import { Rejection } from './rejection.ts'
+import type { RequestScope } from './request-scope.ts'
+import type { VersionRecord } from './schema-records.ts'
+import { effectiveConfig } from './settings.ts'
+import { checkSchemaSize, parseChoice } from './validation.ts'
+
+/** A valid schema in the form in which it would be stored. */
+export interface Candidate {
+  readonly type: SchemaType
+  readonly text: string
+  readonly references: readonly PinnedReference[]
+  readonly fingerprint: string
+  readonly equivalence: string
+  readonly isNormalized: boolean
+  readonly source: SchemaSource
+}
+
+export async function parseCandidate(
+  scope: RequestScope,
+  { normalize, schema, subject }: Pick<RegisterSchemaRequest, 'normalize' | 'schema' | 'subject'>,
+  isImport = false
+): Promise<Candidate> {
+  const { access, principal, state } = scope
+  if (schema === null || schema.text === '') throw new Rejection('invalidSchema', 'the schema is empty')
+  const type = schema.type === '' ? 'AVRO' : parseChoice('invalidSchema', 'schema type', SCHEMA_TYPES, schema.type)
+  const given = pinReferences(scope, type, schema.references)
+  checkSchemaSize(scope, schema.text, given)
+  // An imported id must keep its schema, whatever the configuration has become since the id was assigned.
+  const isNormalized = normalize || (!isImport && effectiveConfig(state, subject).normalize === true)
+  const sorted = [...new Map(given.map((one) => [one.name, one])).values()].sort((a, b) => byText(a.name, b.name))
+  const references = isNormalized ? sorted : given
+  // The parser's messages can quote any schema that it receives.
+  const resolved = resolveReferences(state, references, (name) =>
+    throwIf(access.authorize(principal, 'readSubject', name))
+  )
+  const source = { schemaType: type, schema: schema.text, references: resolved }
+  const { canonical, normalized } = await scope.parser().parse(source)
+  const text = isNormalized ? normalized : canonical
+  const fingerprint = fingerprintOf(type, text, references)
+  const equivalence = fingerprintOf(type, normalized, sorted)
+  return { type, text, references, fingerprint, equivalence, isNormalized, source }
+}
+
+/** Returns the last of `versions` that has the same schema or, if `allowsEquivalent`, another spelling of it. */
+export function findCandidate(
+  { schemas }: RegistryState,
+  versions: readonly VersionRecord[],
+  candidate: Candidate,
+  allowsEquivalent: boolean
+): VersionRecord | undefined {
+  const findBy = (field: 'fingerprint' | 'equivalence') =>
+    versions.findLast(({ id }) => schemas.get(id)![field] === candidate[field])
+  return findBy('fingerprint') ?? (allowsEquivalent ? findBy('equivalence') : undefined)
+}

@@ -1,0 +1,58 @@
+// Applies a subject's compatibility level to a new schema.
+
+import type { CheckSchemaRequest, CheckSchemaResponse } from '../../src/rpc/messages.ts'
+import { findCandidate, parseCandidate, type Candidate } from './candidate.ts'
+import { checkPinned, storedSource } from './references.ts'
+import { isLive } from './registry-state.ts'
+import { Rejection, versionText } from './rejection.ts'
+import type { RequestScope } from './request-scope.ts'
+import type { VersionRecord } from './schema-records.ts'
+import { effectiveConfig, type EffectiveConfig } from './settings.ts'
+import { checkVersion, LATEST } from './validation.ts'
+
+export async function checkSchema(scope: RequestScope, request: CheckSchemaRequest): Promise<CheckSchemaResponse> {
+  const { state } = scope
+  const { subject, version } = request
+  if (version !== 0) checkVersion(version)
+  const live = state.versionsOf(subject).filter(isLive)
+  const versions = version === LATEST ? live.slice(-1) : live.filter((one) => version === 0 || one.version === version)
+  if (version > 0 && versions.length === 0) throw new Rejection('versionNotFound', `${versionText(request)} not found`)
+  const candidate = await parseCandidate(scope, request)
+  checkPinned(state, candidate.references, false)
+  const messages = await findIncompatibilities(scope, candidate, versions, effectiveConfig(state, subject))
+  return { error: null, compatible: messages.length === 0, messages }
+}
+
+/** Explains the newest of `versions` that the candidate conflicts with. The caller must hold the subject's lock. */
+export async function findIncompatibilities(
+  scope: RequestScope,
+  candidate: Candidate,
+  versions: readonly VersionRecord[],
+  { compatibility: level, compatibilityPolicy }: EffectiveConfig
+): Promise<readonly string[]> {
+  const { access, principal, state } = scope
+  if (level === 'NONE') return []
+  const directions = (['backward', 'forward'] as const).filter(
+    (direction) => level.startsWith('FULL') || level.startsWith(direction.toUpperCase())
+  )
+  const isLenient = compatibilityPolicy === 'LENIENT'
+  for (const old of level.endsWith('_TRANSITIVE') ? versions.toReversed() : versions.slice(-1)) {
+    if (findCandidate(state, [old], candidate, false) !== undefined) continue
+    const subjects = [old.subject]
+    const previous = storedSource(state, old.id, (subject) => subjects.push(subject))
+    const messages: string[] = []
+    for (const direction of directions) {
+      const found = await scope.parser().check({ schema: candidate.source, previous, direction, isLenient })
+      const verdict = `not ${direction} compatible with version ${old.version}`
+      for (const { path, problem, remedy } of found) {
+        messages.push(`${path === '' ? '' : `${path}: `}${problem} (${verdict}); ${remedy}`)
+      }
+    }
+    if (messages.length === 0) continue
+    // The messages name the fields of the old version and of its references.
+    return subjects.every((subject) => access.isAuthorized(principal, 'readSubject', subject))
+      ? messages
+      : [`not compatible with version ${old.version}; the details require READ on the subject and on its references`]
+  }
+  return []
+}

@@ -1,0 +1,118 @@
+// Lists the subjects and versions that the caller may see. A page token names the first item of the next page, which
+// is also one that the caller may see.
+
+import { yieldToEventLoop } from '../../src/base/async.ts'
+import { byNumber } from '../../src/base/compare.ts'
+import { throwIf, weirError } from '../../src/base/error-code.ts'
+import type {
+  ListSchemaReferrersRequest,
+  ListSchemaReferrersResponse,
+  ListSchemaVersionsRequest,
+  ListSchemaVersionsResponse,
+  ListSubjectsRequest,
+  ListSubjectsResponse,
+  SchemaVersion
+} from '../../src/rpc/messages.ts'
+import { quote } from '../../src/schema/errors.ts'
+import { describeVersion, requireSubject, requireUses, requireVersion, storedDefinition } from './lookups.ts'
+import { isLive, schemaBytes } from './registry-state.ts'
+import type { RequestScope } from './request-scope.ts'
+
+const PAGE_ITEMS = 1_000
+/** A page ends once its schemas have this size. */
+const PAGE_BYTES = 1024 * 1024
+/** The number of subjects that are scanned per event loop iteration. */
+const SLICE_SUBJECTS = 1_000
+
+export async function listSubjects(scope: RequestScope, request: ListSubjectsRequest): Promise<ListSubjectsResponse> {
+  const { access, principal, state } = scope
+  const subjects: string[] = []
+  for await (const subject of scanSubjects(scope, request.prefix, request.pageToken)) {
+    const versions = state.versionsOf(subject)
+    if (versions.length === 0 || !isSelected(request, !versions.some(isLive))) continue
+    if (!access.isAuthorized(principal, 'describeSubject', subject)) continue
+    if (subjects.length === PAGE_ITEMS) return { error: null, subjects, nextPageToken: subject }
+    subjects.push(subject)
+  }
+  return { error: null, subjects, nextPageToken: '' }
+}
+
+export async function listVersions(
+  scope: RequestScope,
+  request: ListSchemaVersionsRequest
+): Promise<ListSchemaVersionsResponse> {
+  const { access, principal, state } = scope
+  const { id, latestOnly, withSchemas } = request
+  const action = withSchemas ? 'readSubject' : 'describeSubject'
+  if (request.subject !== undefined) throwIf(access.authorize(principal, action, request.subject))
+  const start = parsePageToken(request.pageToken)
+  const versions: SchemaVersion[] = []
+  let bytes = 0
+  for await (const subject of selectSubjects(scope, request, start.subject)) {
+    if (!access.isAuthorized(principal, action, subject)) continue
+    const matching = state
+      .versionsOf(subject)
+      .filter((one) => (id === undefined || one.id === id) && isSelected(request, one.deleted))
+    for (const one of latestOnly ? matching.slice(-1) : matching) {
+      if (subject === start.subject && one.version < start.version) continue
+      if (versions.length === PAGE_ITEMS || bytes >= PAGE_BYTES) {
+        return { error: null, versions, nextPageToken: `${one.version} ${subject}` }
+      }
+      const { references, text, type } = state.schemas.get(one.id)!
+      if (withSchemas) bytes += schemaBytes(text!.length, references)
+      versions.push(
+        describeVersion(one, withSchemas ? storedDefinition(state, one.id) : { type, text: '', references: [] })
+      )
+    }
+  }
+  return { error: null, versions, nextPageToken: '' }
+}
+
+export function listReferrers(
+  { access, principal, state }: RequestScope,
+  request: ListSchemaReferrersRequest
+): ListSchemaReferrersResponse {
+  const referrers = state
+    .referrersOf(requireVersion(state, request, true))
+    .filter((one) => isLive(one) && access.isAuthorized(principal, 'describeSubject', one.subject))
+  return { error: null, ids: [...new Set(referrers.map(({ id }) => id))].sort(byNumber) }
+}
+
+function isSelected({ deleted, deletedOnly }: ListSubjectsRequest, isDeleted: boolean): boolean {
+  return deletedOnly ? isDeleted : deleted || !isDeleted
+}
+
+function selectSubjects(
+  scope: RequestScope,
+  { deleted, deletedOnly, id, prefix, subject }: ListSchemaVersionsRequest,
+  first: string
+): AsyncIterable<string> | readonly string[] {
+  const versions =
+    subject !== undefined
+      ? requireSubject(scope.state, subject, deleted || deletedOnly)
+      : id === undefined
+        ? undefined
+        : requireUses(scope.state, id)
+  if (versions === undefined) return scanSubjects(scope, prefix, first)
+  const names = new Set(Array.from(versions, (one) => one.subject))
+  return [...names].filter((name) => name >= first && name.startsWith(prefix)).sort()
+}
+
+/** Yields the subjects with a prefix in order, starting at `first`. One may have been deleted in the meantime. */
+async function* scanSubjects({ state, timers }: RequestScope, prefix: string, first: string): AsyncGenerator<string> {
+  let next = first > prefix ? first : prefix
+  for (;;) {
+    const slice = state.subjectsFrom(next, SLICE_SUBJECTS + 1).filter((subject) => subject.startsWith(prefix))
+    yield* slice.slice(0, SLICE_SUBJECTS)
+    if (slice.length <= SLICE_SUBJECTS) return
+    next = slice.at(-1)!
+    await yieldToEventLoop(timers)
+  }
+}
+
+function parsePageToken(token: string): { readonly subject: string; readonly version: number } {
+  if (token === '') return { subject: '', version: 0 }
+  const [, version, subject] = /^(\d{1,10}) (.+)$/s.exec(token) ?? []
+  if (subject === undefined) throw weirError('INVALID_REQUEST', `invalid page token ${quote(token)}`)
+  return { subject, version: Number(version) }
+}

@@ -1,0 +1,100 @@
+// Finds one schema: by id, by subject and version, or by its text.
+
+import { WeirError } from '../../src/base/error-code.ts'
+import type {
+  GetSchemaRequest,
+  GetSchemaResponse,
+  GetSchemaVersionRequest,
+  LookupSchemaRequest,
+  SchemaDefinition,
+  SchemaVersion,
+  SchemaVersionResponse
+} from '../../src/rpc/messages.ts'
+import { quote } from '../../src/schema/errors.ts'
+import { findCandidate, parseCandidate } from './candidate.ts'
+import { storedSource } from './references.ts'
+import { isLive, type RegistryState } from './registry-state.ts'
+import { Rejection, subjectNotFound, versionText } from './rejection.ts'
+import type { RequestScope } from './request-scope.ts'
+import type { VersionRecord } from './schema-records.ts'
+import { checkVersion, LATEST } from './validation.ts'
+
+export async function getSchema(scope: RequestScope, { id, serialized }: GetSchemaRequest): Promise<GetSchemaResponse> {
+  authorizeId(scope, id)
+  return { error: null, schema: await formatDefinition(scope, id, serialized) }
+}
+
+export async function getVersion(
+  scope: RequestScope,
+  request: GetSchemaVersionRequest
+): Promise<SchemaVersionResponse> {
+  const found = requireVersion(scope.state, request, request.deleted)
+  return { error: null, version: describeVersion(found, await formatDefinition(scope, found.id, request.serialized)) }
+}
+
+export async function lookupSchema(scope: RequestScope, request: LookupSchemaRequest): Promise<SchemaVersionResponse> {
+  const { state } = scope
+  const { deleted, serialized, subject } = request
+  requireSubject(state, subject, deleted)
+  const candidate = await parseCandidate(scope, request)
+  const versions = state.versionsOf(subject)
+  const found = findCandidate(state, deleted ? versions : versions.filter(isLive), candidate, true)
+  if (found === undefined) throw new Rejection('schemaNotFound', `schema not found in subject ${quote(subject)}`)
+  return { error: null, version: describeVersion(found, await formatDefinition(scope, found.id, serialized)) }
+}
+
+/** Returns all versions of a subject. Unless `mayBeDeleted`, one of them must be live. */
+export function requireSubject(state: RegistryState, subject: string, mayBeDeleted: boolean): readonly VersionRecord[] {
+  const versions = state.versionsOf(subject)
+  if (!versions.some((one) => mayBeDeleted || isLive(one))) throw subjectNotFound(subject)
+  return versions
+}
+
+/** "Latest" never selects a soft-deleted version. */
+export function requireVersion(
+  state: RegistryState,
+  key: Pick<VersionRecord, 'subject' | 'version'>,
+  mayBeDeleted: boolean
+): VersionRecord {
+  checkVersion(key.version)
+  const versions = requireSubject(state, key.subject, mayBeDeleted)
+  const found = key.version === LATEST ? versions.findLast(isLive) : state.version(key)
+  if (found !== undefined && (mayBeDeleted || isLive(found))) return found
+  throw new Rejection('versionNotFound', `${versionText(key)} not found`)
+}
+
+export function requireUses(state: RegistryState, id: number): ReadonlySet<VersionRecord> {
+  const uses = state.usesOf(id)
+  if (uses.size > 0) return uses
+  const reason = state.schemas.has(id) ? ': it was permanently deleted' : ''
+  throw new Rejection('schemaNotFound', `schema ${id} not found${reason}`)
+}
+
+/** Requires READ on any subject that has the id. Only the audit log names a subject. */
+function authorizeId({ access, principal, state }: RequestScope, id: number): void {
+  const uses = requireUses(state, id)
+  for (const { subject } of uses) if (access.isAuthorized(principal, 'readSubject', subject)) return
+  const [first] = uses
+  throw new WeirError({
+    ...access.authorize(principal, 'readSubject', first!.subject)!,
+    message: `user ${quote(principal.name)} is not authorized to READ any subject that has schema ${id}`
+  })
+}
+
+export function storedDefinition({ schemas }: RegistryState, id: number): SchemaDefinition {
+  const { references, text, type } = schemas.get(id)!
+  return { type, text: text!.toString(), references }
+}
+
+async function formatDefinition(scope: RequestScope, id: number, isSerialized: boolean): Promise<SchemaDefinition> {
+  const definition = storedDefinition(scope.state, id)
+  if (!isSerialized || definition.type !== 'PROTOBUF') return definition
+  return { ...definition, text: await scope.parser().serialize(storedSource(scope.state, id)) }
+}
+
+export function describeVersion(
+  { deleted, id, registeredMs, subject, version }: VersionRecord,
+  schema: SchemaDefinition
+): SchemaVersion {
+  return { subject, version, id, schema, deleted, registeredMs }
+}

@@ -1,0 +1,203 @@
+// The registry's contents in memory, with their indexes. Only `apply` changes them. The result depends on the last
+// record of each key alone, so a compacted log yields the same state.
+
+import { getOrCreate } from '../../src/base/maps.ts'
+import type { RegistryMode, SchemaReference } from '../../src/schema/types.ts'
+import type {
+  GapsRecord,
+  ReceiptRecord,
+  RegistryConfig,
+  RegistryRecord,
+  SchemaRecord,
+  VersionRecord
+} from './schema-records.ts'
+
+const RECEIPT_SLOTS = 1_024
+/** The approximate memory of a reference besides its names. */
+const REFERENCE_BYTES = 128
+
+type VersionKey = Pick<VersionRecord, 'subject' | 'version'>
+
+export class RegistryState {
+  readonly schemas = new Map<number, SchemaRecord>()
+  readonly configs = new Map<string, RegistryConfig>()
+  readonly modes = new Map<string, RegistryMode>()
+  gaps: GapsRecord = { kind: 'gaps', skips: 0, lossEpoch: -1 }
+  highestId = 0
+  versionCount = 0
+  /** The sum of `schemaBytes` over all schemas. */
+  bytes = 0
+  nextReceiptSlot = 0
+  /** The versions of each subject in ascending order. */
+  readonly #subjects = new Map<string, VersionRecord[]>()
+  /** Built by the first listing, so that a failover does not wait for the sort. */
+  #sortedSubjects: string[] | undefined
+  readonly #uses = new MultiMap<number, VersionRecord>()
+  /** An import can give one schema several ids. */
+  readonly #idsByFingerprint = new MultiMap<string, number>()
+  readonly #referrers = new MultiMap<string, number>()
+  readonly #receipts = new Map<number, ReceiptRecord>()
+
+  get subjectCount(): number {
+    return this.#subjects.size
+  }
+
+  /** Includes soft-deleted versions, as the other methods do. The result is valid until the next change. */
+  versionsOf(subject: string): readonly VersionRecord[] {
+    return this.#subjects.get(subject) ?? []
+  }
+
+  version({ subject, version }: VersionKey): VersionRecord | undefined {
+    const versions = this.versionsOf(subject)
+    const found = versions[partitionPoint(versions, (one) => one.version < version)]
+    return found?.version === version ? found : undefined
+  }
+
+  /** Returns the versions that have the id. */
+  usesOf(id: number): ReadonlySet<VersionRecord> {
+    return this.#uses.get(id)
+  }
+
+  /** Returns the lowest id of a schema that has not been permanently deleted. */
+  idOf(fingerprint: string): number | undefined {
+    const ids = [...this.#idsByFingerprint.get(fingerprint)]
+    return ids.length === 0 ? undefined : ids.reduce((a, b) => Math.min(a, b))
+  }
+
+  /** Returns the versions whose schemas directly reference `target`. */
+  referrersOf(target: VersionKey): readonly VersionRecord[] {
+    return [...this.#referrers.get(keyOf(target))].flatMap((id) => [...this.usesOf(id)])
+  }
+
+  /** Returns up to `count` subjects in order, starting at `first`. */
+  subjectsFrom(first: string, count: number): readonly string[] {
+    this.#sortedSubjects ??= [...this.#subjects.keys()].sort()
+    const start = this.#positionOf(first)
+    return this.#sortedSubjects.slice(start, start + count)
+  }
+
+  hasLiveVersions(): boolean {
+    for (const versions of this.#subjects.values()) if (versions.some(isLive)) return true
+    return false
+  }
+
+  receiptOf(request: string): ReceiptRecord | undefined {
+    return [...this.#receipts.values()].find((receipt) => receipt.request === request)
+  }
+
+  apply(record: Exclude<RegistryRecord, { kind: 'unreadable' }>): void {
+    switch (record.kind) {
+      case 'schema':
+        this.#putSchema(record)
+        break
+      case 'version':
+        this.#putVersion(record, record)
+        break
+      case 'removeVersion':
+        this.#putVersion(record, undefined)
+        break
+      case 'config':
+        if (record.config === undefined) this.configs.delete(record.subject)
+        else this.configs.set(record.subject, record.config)
+        break
+      case 'mode':
+        if (record.mode === undefined) this.modes.delete(record.subject)
+        else this.modes.set(record.subject, record.mode)
+        break
+      case 'gaps':
+        this.gaps = record
+        break
+      case 'receipt':
+        this.#receipts.set(record.slot, record)
+        this.nextReceiptSlot = (record.slot + 1) % RECEIPT_SLOTS
+    }
+  }
+
+  #putSchema(schema: SchemaRecord): void {
+    const { id } = schema
+    const previous = this.schemas.get(id)
+    if (previous?.text !== undefined) {
+      this.bytes -= schemaBytes(previous.text.length, previous.references)
+      this.#idsByFingerprint.delete(previous.fingerprint, id)
+      for (const reference of previous.references) this.#referrers.delete(keyOf(reference), id)
+    }
+    this.schemas.set(id, schema)
+    this.highestId = Math.max(this.highestId, id)
+    if (schema.text === undefined) return
+    this.bytes += schemaBytes(schema.text.length, schema.references)
+    this.#idsByFingerprint.add(schema.fingerprint, id)
+    for (const reference of schema.references) this.#referrers.add(keyOf(reference), id)
+  }
+
+  #putVersion({ subject, version }: VersionKey, record: VersionRecord | undefined): void {
+    const versions = getOrCreate(this.#subjects, subject, () => [])
+    if (versions.length === 0) this.#sortedSubjects?.splice(this.#positionOf(subject), 0, subject)
+    const at = partitionPoint(versions, (one) => one.version < version)
+    const previous = versions[at]
+    if (previous?.version === version) {
+      versions.splice(at, 1)
+      this.#uses.delete(previous.id, previous)
+      this.versionCount--
+    }
+    if (record !== undefined) {
+      versions.splice(at, 0, record)
+      this.#uses.add(record.id, record)
+      this.versionCount++
+    }
+    if (versions.length > 0) return
+    this.#subjects.delete(subject)
+    this.#sortedSubjects?.splice(this.#positionOf(subject), 1)
+  }
+
+  #positionOf(subject: string): number {
+    return partitionPoint(this.#sortedSubjects!, (other) => other < subject)
+  }
+}
+
+export function isLive({ deleted }: VersionRecord): boolean {
+  return !deleted
+}
+
+/** Returns the size of a schema as the limits count it. */
+export function schemaBytes(textBytes: number, references: readonly SchemaReference[]): number {
+  return references.reduce(
+    (sum, { name, subject }) => sum + Buffer.byteLength(name + subject) + REFERENCE_BYTES,
+    textBytes
+  )
+}
+
+function keyOf({ subject, version }: VersionKey): string {
+  return `${version} ${subject}`
+}
+
+/** Returns the index of the first item of a sorted list for which `isBefore` is false. */
+function partitionPoint<T>(items: readonly T[], isBefore: (item: T) => boolean): number {
+  let low = 0
+  for (let high = items.length; low < high; ) {
+    const middle = (low + high) >>> 1
+    if (isBefore(items[middle]!)) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+/** Maps keys to sets. Most keys have one value, which is stored without a Set to save memory and loading time. */
+class MultiMap<K, V> {
+  readonly #entries = new Map<K, V | Set<V>>()
+
+  get(key: K): ReadonlySet<V> {
+    const entry = this.#entries.get(key)
+    return entry instanceof Set ? entry : new Set(entry === undefined ? [] : [entry])
+  }
+
+  add(key: K, value: V): void {
+    const entry = this.#entries.get(key)
+    if (entry instanceof Set) entry.add(value)
+    else this.#entries.set(key, entry === undefined ? value : new Set([entry, value]))
+  }
+
+  delete(key: K, value: V): void {
+    const entry = this.#entries.get(key)
+    if (entry instanceof Set ? entry.delete(value) && entry.size === 0 : entry === value) this.#entries.delete(key)
+  }
+}

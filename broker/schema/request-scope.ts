@@ -1,0 +1,28 @@
+// What the registry's rules can see and do while they handle one request.
+
+import type { Access } from '../../src/access/authorizer.ts'
+import type { Principal } from '../../src/base/principal.ts'
+import type { BrokerConfig } from '../../src/config/keys.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { Clock, Timers } from '../../src/ports.ts'
+import type { SchemaParser } from '../../src/schema/parser/port.ts'
+import type { RegistryState } from './registry-state.ts'
+import type { RegistryRecord } from './schema-records.ts'
+
+export interface RegistryDependencies {
+  readonly access: Access
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly config: Pick<BrokerConfig, `schema.registry.${'listen' | `max.${'bytes' | 'schema.bytes' | 'versions'}`}`>
+  readonly image: () => MetadataImage
+  /** Throws if the request has been abandoned, so call it again for each use. */
+  readonly parser: () => SchemaParser
+}
+
+export interface RequestScope extends RegistryDependencies {
+  /** May contain uncommitted changes. The response is held back until they are committed. */
+  readonly state: RegistryState
+  readonly principal: Principal
+  /** Appends and applies the records, and returns `response`. Check their preconditions in the same tick. */
+  readonly write: <Res>(records: readonly RegistryRecord[], response: Res) => Res
+}

@@ -1,0 +1,63 @@
+// The records of `__weir_schemas`. Each one holds the whole state of its key, so compaction loses nothing.
+
+import type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '../../src/schema/types.ts'
+
+/** The subject under which the configuration and the mode of the whole registry are stored. */
+export const GLOBAL = ''
+
+export interface RegistryConfig {
+  readonly compatibility?: CompatibilityLevel
+  readonly normalize?: boolean
+  readonly compatibilityPolicy?: 'STRICT' | 'LENIENT'
+}
+
+/** What an id stands for. This record is never removed, so the id cannot be given to another schema. */
+export interface SchemaRecord {
+  readonly kind: 'schema'
+  readonly id: number
+  readonly type: SchemaType
+  /** Identifies the schema. See `fingerprintOf`. */
+  readonly fingerprint: string
+  /** The fingerprint of the normalized schema, which all of its spellings share. */
+  readonly equivalence: string
+  readonly references: readonly SchemaReference[]
+  /** UTF-8, which stays outside the JavaScript heap. Undefined after the last version was permanently deleted. */
+  readonly text: Buffer | undefined
+}
+
+export interface VersionRecord {
+  readonly kind: 'version'
+  readonly subject: string
+  readonly version: number
+  readonly id: number
+  readonly deleted: boolean
+  readonly registeredMs: number
+}
+
+/** The possible losses of ids that the assigned ids already account for. See `assignId`. */
+export interface GapsRecord {
+  readonly kind: 'gaps'
+  readonly skips: number
+  readonly lossEpoch: number
+}
+
+/** The response to a deletion, for a retry of the request. Receipts overwrite each other in a ring of slots. */
+export interface ReceiptRecord {
+  readonly kind: 'receipt'
+  readonly slot: number
+  /** A digest of the request and its caller. */
+  readonly request: string
+  /** JSON. */
+  readonly response: string
+}
+
+export type RegistryRecord =
+  | SchemaRecord
+  | VersionRecord
+  | GapsRecord
+  | ReceiptRecord
+  | { readonly kind: 'removeVersion'; readonly subject: string; readonly version: number }
+  | { readonly kind: 'config'; readonly subject: string; readonly config: RegistryConfig | undefined }
+  | { readonly kind: 'mode'; readonly subject: string; readonly mode: RegistryMode | undefined }
+  /** Stands for bytes that this release cannot decode. It is never written. */
+  | { readonly kind: 'unreadable' }

@@ -1,0 +1,88 @@
+// Creates the schema registry's coordinator runtime, its router, and the definition of its internal topic.
+
+import { assert } from '../../src/base/assert.ts'
+import type { BrokerConfig } from '../../src/config/keys.ts'
+import { MIB } from '../../src/config/key.ts'
+import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
+import { SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
+import type { Ports } from '../../src/ports.ts'
+import type { MissingTopic } from '../cluster/topic-creation.ts'
+import { CoordinatorRuntime } from '../coordinator/runtime.ts'
+import { RegistryRouter, type RegistryRouterDependencies } from '../schema/registry-router.ts'
+import { RegistryShard } from '../schema/registry-shard.ts'
+import { registryCodec } from '../schema/schema-record-codec.ts'
+import type { RegistryRecord } from '../schema/schema-records.ts'
+import type { ClusterMembership } from './membership.ts'
+
+export interface SchemaRegistryParts {
+  readonly runtime: CoordinatorRuntime<RegistryRecord, RegistryShard>
+  readonly router: RegistryRouter
+  /** Stops the parser process. */
+  close(): void
+}
+
+export function createSchemaRegistry(
+  config: BrokerConfig,
+  ports: Ports,
+  { brokerCalls, brokerId, image, metadata }: ClusterMembership,
+  parts: Pick<RegistryRouterDependencies, 'access' | 'catchUp' | 'createTopic'>
+): SchemaRegistryParts {
+  const { clock, logger, metrics, onInternalError, random, timers } = ports
+  const opened = ports.openSchemaParser?.(() => ({
+    timeoutMs: config['schema.registry.parse.timeout.ms'],
+    heapMb: config['schema.registry.parse.heap.mb']
+  }))
+  const parser = () => {
+    assert(opened !== undefined, 'the schema registry needs the port openSchemaParser')
+    return opened
+  }
+  const deps = { access: parts.access, clock, timers, config, image, parser }
+  const runtime: SchemaRegistryParts['runtime'] = new CoordinatorRuntime({
+    topic: SCHEMAS_TOPIC,
+    brokerId,
+    codec: registryCodec,
+    clock,
+    timers,
+    random,
+    logger,
+    metrics,
+    image,
+    onInternalError,
+    get writeTimeoutMs() {
+      return config['offsets.commit.timeout.ms']
+    },
+    newShard: (context) => new RegistryShard(context, deps)
+  })
+  const router = new RegistryRouter({ ...deps, ...parts, brokerId, random, brokerCalls, runtime })
+  metadata.subscribe(() => Promise.resolve(router.metadataChanged()))
+  metrics.onScrape((samples) => {
+    samples.add(
+      'weir_schema_subjects',
+      runtime.sum(({ state }) => state.subjectCount)
+    )
+    samples.add(
+      'weir_schema_versions',
+      runtime.sum(({ state }) => state.versionCount)
+    )
+    samples.add(
+      'weir_schema_bytes',
+      runtime.sum(({ state }) => state.bytes)
+    )
+  })
+  return { runtime, router, close: () => opened?.close() }
+}
+
+export function schemasTopic(config: BrokerConfig): MissingTopic {
+  return {
+    name: SCHEMAS_TOPIC,
+    partitions: 1,
+    replicationFactor: config['offsets.topic.replication.factor'],
+    configs: [
+      COORDINATOR_POLICY,
+      { key: 'compression.type', value: 'producer' },
+      // The active segment is never compacted, and a failover has to read it.
+      { key: 'segment.bytes', value: String(8 * MIB) },
+      { key: 'max.message.bytes', value: String(2 * MIB) }
+    ]
+  }
+}
