@@ -5,7 +5,7 @@ import type { EncodedRecord, RecordPart } from './decoder-types.ts'
 
 const [MAGIC_ID, MAGIC_GUID] = [0, 1]
 const [ID_PREFIX_BYTES, GUID_PREFIX_BYTES] = [5, 17]
-const HEADERS = { key: '__key_schema_id', value: '__value_schema_id' }
+export const HEADERS = { key: '__key_schema_id', value: '__value_schema_id' }
 
 /** A schema's id or GUID. */
 export type SchemaKey = number | string

@@ -2,8 +2,8 @@
 
 import { systemClock } from '../../os/system.ts'
 import { InvalidValueError } from '../../schema/errors.ts'
-import { printJson } from '../../schema/json-text.ts'
 import type { ClientPorts } from '../types.ts'
+import { printBoundedJson } from './bounded-json.ts'
 import type { DecodeResult, EncodedRecord, RecordDecoder, RecordPart } from './decoder-types.ts'
 import { FailedLookups, type Failure } from './failed-lookups.ts'
 import { readFrame, type Frame } from './framing.ts'
@@ -63,7 +63,7 @@ function decodeFrame(frame: Frame, { parsed, type }: LoadedSchema): DecodeResult
   const schemaId = idOf(frame)
   try {
     const value = parsed.decode(frame.payload)
-    return { status: 'decoded', schemaId, type, value, json: printJson(value) }
+    return { status: 'decoded', schemaId, type, value, json: printBoundedJson(value, frame.payload.length) }
   } catch (error) {
     if (!(error instanceof InvalidValueError || error instanceof RangeError)) throw error
     const reason = `cannot decode with schema ${frame.schemaKey}: ${error.message}`

@@ -45,7 +45,7 @@ export interface Serializer<T = unknown> {
   /** Like `serialize`, for JSON text. Its numbers are read exactly. */
   serializeJson(this: void, json: string): Uint8Array | null
   /** Like `serialize`, for a CSV row. Each cell is converted to the type of its field. */
-  serializeCells(this: void, cells: Readonly<Record<string, string>>): Uint8Array
+  serializeCells(this: void, cells: Readonly<Record<string, string | null>>): Uint8Array
 }
 
 export interface DeserializerOptions {

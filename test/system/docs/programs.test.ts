@@ -1,4 +1,4 @@
-// Runs each example program of the README and the queue guide against a test cluster, with only the addresses changed.
+// Runs each example program of the README and of two guides against a test cluster, with only the addresses changed.
 
 import { expect } from 'chai'
 import { spawn, type ChildProcessByStdio } from 'node:child_process'
@@ -87,12 +87,14 @@ describe('README examples @slow', () => {
     const [sdk, sdkGroup, testing, ...more] = programs('ts')
     const [kafka, kafkaGroup, ...others] = programs('js')
     expect([...more, ...others], 'README examples that this test does not cover').to.deep.equal([])
-    for (const [name, text] of Object.entries({ sdk, sdkGroup, testing })) {
+    const schemas = programs('ts', 'docs/sdk.md').find((text) => text.includes('weir/schemas'))
+    for (const [name, text] of Object.entries({ sdk, sdkGroup, testing, schemas })) {
       writeFileSync(join(scratch.path, `${name}.ts`), text!)
     }
     expect(compile(scratch.path)).to.deep.equal([])
     const node = (name: string, isDone?: (out: string) => boolean) =>
       run(process.execPath, [join(scratch.path, name)], isDone)
+    expect(await node('out/schemas.js')).to.equal('{ id: 9007199254740993n }\n')
     const hasRecord = (out: string) => out.includes(RECORD)
     for (const [name, text] of Object.entries({ kafka, kafkaGroup })) {
       writeFileSync(join(scratch.path, `${name}.js`), text!)

@@ -19,6 +19,7 @@ const FILLER = ' flight'.repeat(20_000)
 /** A program that writes a record with each codec, then prints the first word of every record in the topic. */
 const PROGRAM = `
   import { connect } from 'weir'
+  import { createSerializer } from 'weir/schemas'
 
   async function main([address, topic]) {
     const weir = await connect({ bootstrap: [address] })
@@ -31,6 +32,14 @@ const PROGRAM = `
     }
     // These calls load their code on demand.
     await Promise.all([weir.admin.describeTopic(topic), weir.search({ topic, maxRecords: 1 })])
+    const schemas = {
+      AVRO: { type: 'map', values: 'int' },
+      JSON: { type: 'object' },
+      PROTOBUF: 'syntax = "proto3"; import "google/type/date.proto"; message A { google.type.Date day = 1; }'
+    }
+    for (const [type, schema] of Object.entries(schemas)) {
+      (await createSerializer(weir.schemas, { subject: type, type, schema })).serialize({})
+    }
     await weir.close()
   }
   main(process.argv.slice(2))`

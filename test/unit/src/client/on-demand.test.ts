@@ -9,7 +9,7 @@ import { LAYERS } from '../../../../src/client/on-demand.ts'
 import { repoPath, repoRoot } from '../../../support/paths.ts'
 
 describe('loading the SDK on demand', () => {
-  it('imports only the argument checks and assessHealth from the upper layers', async () => {
+  it('imports only the argument checks and assessHealth from the upper layers, and no schema parser', async () => {
     const entry = 'dist/src/client/index.js'
     const { metafile } = await build({
       entryPoints: [entry],
@@ -21,6 +21,7 @@ describe('loading the SDK on demand', () => {
       metafile: true,
       write: false
     })
+    expect(Object.keys(metafile.inputs).filter((file) => /src\/schema\/\w+\//.test(file))).to.deep.equal([])
     const loaded = new Set([entry])
     for (const file of loaded) {
       for (const { kind, path } of metafile.inputs[file]?.imports ?? []) if (kind !== 'dynamic-import') loaded.add(path)
