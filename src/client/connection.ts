@@ -53,8 +53,9 @@ class WeirConnection implements Weir {
 
   get schemas(): SchemaRegistry {
     const cluster = this.#cluster
-    this.#schemas ??= builtinRegistry((method, request) =>
-      cluster.callBroker(method, request, cluster.nowMs + cluster.timeoutMs, SCHEMA_ATTEMPT_MS)
+    this.#schemas ??= builtinRegistry(
+      (method, request) => cluster.callBroker(method, request, cluster.nowMs + cluster.timeoutMs, SCHEMA_ATTEMPT_MS),
+      cluster.ports.random
     )
     return this.#schemas
   }

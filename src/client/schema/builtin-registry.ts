@@ -1,6 +1,6 @@
 // The client of the cluster's own schema registry, over the gRPC service `Schemas`.
 
-import type { Method } from '../../ports.ts'
+import type { Method, Random } from '../../ports.ts'
 import type * as wire from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { withoutNulls } from '../arguments/argument-rules.ts'
@@ -24,8 +24,10 @@ export type BrokerCall = <Req, Res>(method: Method<Req, Res>, request: Req) => P
 
 const ALL_VERSIONS = { prefix: '', deleted: false, deletedOnly: false, latestOnly: false, withSchemas: false }
 
-export function builtinRegistry(callBroker: BrokerCall): SchemaRegistry {
+/** With `random`, each deletion gets a request id, so that the registry applies it once however often it is retried. */
+export function builtinRegistry(callBroker: BrokerCall, random?: Random): SchemaRegistry {
   const { schemas } = methods
+  const once = <Req>(request: Req) => ({ ...request, ...(random && { requestId: random.id() }) })
 
   async function call<Req, Res extends Pick<wire.GetSchemaResponse, 'error'>>(
     method: Method<Req, Res>,
@@ -92,11 +94,11 @@ export function builtinRegistry(callBroker: BrokerCall): SchemaRegistry {
       return (await call(schemas.listSchemaReferrers, { subject, version: versionNumber(version) })).ids
     },
     async deleteSubject(subject, { permanent = false } = {}) {
-      return (await call(schemas.deleteSubject, { subject, permanent })).versions
+      return (await call(schemas.deleteSubject, once({ subject, permanent }))).versions
     },
     async deleteVersion(subject, version, { permanent = false } = {}) {
       const request = { subject, version: versionNumber(version), permanent }
-      return (await call(schemas.deleteSchemaVersion, request)).versions[0]!
+      return (await call(schemas.deleteSchemaVersion, once(request))).versions[0]!
     },
     async getConfig({ defaultToGlobal = false, subject } = {}) {
       return configOf(await call(schemas.getSchemaConfig, { ...withoutNulls({ subject }), defaultToGlobal }))
@@ -106,7 +108,7 @@ export function builtinRegistry(callBroker: BrokerCall): SchemaRegistry {
       await call(schemas.setSchemaConfig, { ...withoutNulls({ subject }), config })
     },
     async deleteConfig({ subject } = {}) {
-      return configOf(await call(schemas.deleteSchemaConfig, withoutNulls({ subject })))
+      return configOf(await call(schemas.deleteSchemaConfig, once(withoutNulls({ subject }))))
     },
     async getMode({ defaultToGlobal = false, subject } = {}) {
       return (await call(schemas.getSchemaMode, { ...withoutNulls({ subject }), defaultToGlobal })).mode as RegistryMode
@@ -115,7 +117,7 @@ export function builtinRegistry(callBroker: BrokerCall): SchemaRegistry {
       await call(schemas.setSchemaMode, { ...withoutNulls({ subject }), mode, force })
     },
     async deleteMode({ subject } = {}) {
-      return (await call(schemas.deleteSchemaMode, withoutNulls({ subject }))).mode as RegistryMode
+      return (await call(schemas.deleteSchemaMode, once(withoutNulls({ subject })))).mode as RegistryMode
     }
   })
   return { ...checked, url: undefined }

@@ -95,8 +95,8 @@ function bearerCredentials(token: unknown): Credentials {
 function decodeUserInfo(text: string): string {
   try {
     return decodeURIComponent(text)
-  } catch {
-    throw invalidUrl()
+  } catch (error) {
+    throw error instanceof URIError ? invalidUrl() : error
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { connect } from '../../../src/client/index.ts'
 import {
   createDecoder,
   createDeserializer,
@@ -12,6 +13,10 @@ import {
 } from '../../../src/client/schema/index.ts'
 import type { SearchOptions, SearchResult } from '../../../src/client/types.ts'
 import { SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { systemClock, systemRandom, systemTimers } from '../../../src/os/system.ts'
+import { NetworkError } from '../../../src/ports.ts'
+import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
+import { methods } from '../../../src/rpc/protos.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { failureOf, throwing } from '../../support/failures.ts'
 
@@ -146,7 +151,7 @@ describe('schemas in the SDK @slow', () => {
     const handled = new Promise((resolve) => {
       onJob = resolve
     })
-    const worker = fixture.weir.worker({ queue: topic, topics: [topic] }, (job) => onJob(deserializer.value(job)))
+    const worker = fixture.weir.worker({ group: topic, topics: [topic] }, (job) => onJob(deserializer.value(job)))
     expect(await handled).to.deep.equal({ id: BIG + 1n, n: 7 })
     await worker.close()
   })
@@ -196,6 +201,28 @@ describe('schemas in the SDK @slow', () => {
     }
   })
 
+  it('deletes one version if the response to deleting the latest is lost', async () => {
+    const network = grpcNetwork({})
+    const dial = network.dial.bind(network)
+    let deletions = 0
+    network.dial = (address) => {
+      const peer = dial(address)
+      const call = peer.call.bind(peer)
+      peer.call = async (method, ...rest) => {
+        const response = await call(method, ...rest)
+        if (Object.is(method, methods.schemas.deleteSchemaVersion) && ++deletions === 1)
+          throw new NetworkError('UNAVAILABLE', 'lost')
+        return response
+      }
+      return peer
+    }
+    const ports = { clock: systemClock(), timers: systemTimers(), random: systemRandom(), network }
+    await using weir = await connect({ bootstrap: fixture.cluster.bootstrap, ports })
+    for (const schema of ['"int"', '"long"']) await weir.schemas.register('lost', { schema })
+    expect(await weir.schemas.deleteVersion('lost', 'latest')).to.equal(2)
+    expect([deletions, await weir.schemas.listVersions('lost')]).to.deep.equal([2, [1]])
+  })
+
   it('continues when the broker that it uses, which is also the coordinator, is killed', async () => {
     const { cluster, weir } = fixture
     const { id } = await weir.schemas.register('kill', avro('Before'))
@@ -203,7 +230,7 @@ describe('schemas in the SDK @slow', () => {
     const rest = externalRegistry({
       url: [coordinator, ...cluster.brokers].map(({ schemaRegistry }) => schemaRegistry)
     })
-    await using client = await cluster.connect({ bootstrap: [coordinator.address] })
+    await using client = await connect({ bootstrap: [coordinator.address] })
     await coordinator.kill()
     const ids = await Promise.all(
       [client.schemas, rest].map(async (one) => (await one.register('killed', avro('After'))).id)

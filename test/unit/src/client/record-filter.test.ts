@@ -4,7 +4,8 @@ import { expect } from 'chai'
 import * as fc from 'fast-check'
 
 import { compareDecimals, parseDecimal } from '../../../../src/client/search/decimal.ts'
-import { compileFilter, type FilteredRecord } from '../../../../src/client/search/record-filter.ts'
+import type { FilteredRecord } from '../../../../src/client/search/decoded-forms.ts'
+import { compileFilter } from '../../../../src/client/search/record-filter.ts'
 import type { RecordFilter } from '../../../../src/client/types.ts'
 
 function matches(filter: RecordFilter, fields: Partial<FilteredRecord>): boolean {
