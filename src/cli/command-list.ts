@@ -10,6 +10,7 @@ const LOADERS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   topic: async () => (await import('./commands/topic.ts')).addTopic,
   produce: async () => (await import('./commands/produce.ts')).addProduce,
   consume: async () => (await import('./commands/consume.ts')).addConsume,
+  schema: async () => (await import('./commands/schema.ts')).addSchema,
   group: async () => (await import('./commands/group.ts')).addGroup,
   queue: async () => (await import('./commands/queue.ts')).addQueue,
   transaction: async () => (await import('./commands/transaction.ts')).addTransaction,

@@ -29,6 +29,7 @@ export async function runCli(
     writeErr: cli.io.note
   })
   try {
+    rejectSchemaVersion(program, args)
     await program.parseAsync(args, { from: 'user' })
   } catch (error) {
     await written
@@ -46,6 +47,17 @@ export async function runCli(
     return EXIT.usage
   }
   return cli.exitCode
+}
+
+/** `weir schema check … --version 2` would otherwise print Weir's version and succeed without checking anything. */
+function rejectSchemaVersion(program: Command, args: readonly string[]): void {
+  const at = args.indexOf('--version')
+  if (at <= 0 || !/^(-?\d+|latest)$/.test(args[at + 1] ?? '')) return
+  if (!args.some((arg) => /^(--(key-)?)?schema(=|$)/.test(arg))) return
+  program.error(
+    "error: --version prints Weir's version; select a schema version with `schema get SUBJECT VERSION`, " +
+      '`schema delete SUBJECT VERSION`, `schema check --against` or `produce --schema-version`'
+  )
 }
 
 interface CommanderOutput {

@@ -24,6 +24,14 @@ export interface ClientFile {
   readonly tls?: ClientTls
   readonly user?: string
   readonly password?: string
+  /** An external schema registry, which the command line uses instead of the cluster's own. */
+  readonly schemaRegistry?: {
+    readonly url: string
+    readonly user?: string
+    readonly password?: string
+    readonly token?: string
+    readonly tls?: ClientTls
+  }
 }
 
 /**
@@ -36,10 +44,15 @@ export function readClientFile(file: string): ClientFile {
   if (fault !== undefined) {
     throw weirError('INVALID_CONFIG', `${file}: ${fault}`, 'expected { "bootstrap": ["host:port"] }')
   }
-  const { tls, ...others } = found as ClientFile
-  if (tls === undefined) return others
-  const absolute = Object.entries(tls).map(([name, path]) => [name, resolve(dirname(file), path as string)])
-  return { ...others, tls: Object.fromEntries(absolute) as ClientTls }
+  const content = resolveTlsPaths(found as ClientFile, file)
+  const { schemaRegistry } = content
+  return schemaRegistry === undefined ? content : { ...content, schemaRegistry: resolveTlsPaths(schemaRegistry, file) }
+}
+
+function resolveTlsPaths<T extends { readonly tls?: ClientTls }>(settings: T, file: string): T {
+  if (settings.tls === undefined) return settings
+  const absolute = Object.entries(settings.tls).map(([name, path]) => [name, resolve(dirname(file), path as string)])
+  return { ...settings, tls: Object.fromEntries(absolute) as ClientTls }
 }
 
 function readJson(file: string): unknown {
@@ -56,13 +69,36 @@ function readJson(file: string): unknown {
 
 function validate(found: unknown): string | undefined {
   if (typeof found !== 'object' || found === null) return 'the content must be a JSON object'
-  const { bootstrap, password = '', tls = {}, user = '', ...unknown } = found as Readonly<Record<string, unknown>>
+  const {
+    bootstrap,
+    password = '',
+    schemaRegistry,
+    tls = {},
+    user = '',
+    ...unknown
+  } = found as Readonly<Record<string, unknown>>
   const [name] = Object.keys(unknown)
   if (name !== undefined) return `unknown field ${name}`
   if (!Array.isArray(bootstrap) || bootstrap.length === 0 || !bootstrap.every((one) => typeof one === 'string')) {
     return 'bootstrap must be a list of addresses'
   }
   if (typeof user !== 'string' || typeof password !== 'string') return 'user and password must be strings'
+  const registryFault = schemaRegistry === undefined ? undefined : validateRegistry(schemaRegistry)
+  return registryFault === undefined ? validateTls(tls) : `schemaRegistry: ${registryFault}`
+}
+
+function validateRegistry(found: unknown): string | undefined {
+  const { tls = {}, url, ...credentials } = (found ?? {}) as Readonly<Record<string, unknown>>
+  if (typeof url !== 'string') return 'expected an object with a url'
+  for (const [name, value] of Object.entries(credentials)) {
+    if (!['user', 'password', 'token'].includes(name))
+      return `unknown field ${name}: expected url, user, password, token or tls`
+    if (typeof value !== 'string') return `${name} must be a string`
+  }
+  return validateTls(tls)
+}
+
+function validateTls(tls: unknown): string | undefined {
   if (typeof tls !== 'object' || tls === null) return 'tls must be an object'
   const invalid = Object.entries(tls).find(
     ([field, path]) => !['ca', 'cert', 'key'].includes(field) || typeof path !== 'string' || path === ''

@@ -4,36 +4,31 @@ import type { Command } from 'commander'
 
 import { weirError, WeirError } from '../../base/error-code.ts'
 import type { WeirConsumer } from '../../client/consumer/consumer.ts'
-import { compileFilter, type CompiledFilter } from '../../client/search/record-filter.ts'
+import { compileFilter } from '../../client/search/record-filter.ts'
 import type { ConsumedRecord, Consumer, GroupConsumer } from '../../client/types.ts'
-import { collectText, integer, oneOf, parseEndPosition, parsePosition, expandEscapes, UsageError } from '../parse.ts'
+import { collectText, integer, oneOf, parseEndPosition, parsePosition, UsageError } from '../parse.ts'
 import { hiddenRecordNotes } from '../records/blocking-transactions.ts'
-import { OutputBuffer } from '../records/output-buffer.ts'
-import { parsePrintFormat, type PrintRecord } from '../records/print-format.ts'
-import { selectRecords, type RecordSelection, type SelectionOptions } from '../records/record-selection.ts'
-import { printJson } from '../records/record-json.ts'
+import { parsePrintFormat } from '../records/print-format.ts'
+import { selectRecords, type SelectionOptions } from '../records/record-selection.ts'
+import { DEFAULT_PRINT, RecordPrinter, type PrintOptions } from '../records/record-printer.ts'
 import { SearchReport } from '../records/search-report.ts'
-import { option, type CommandRun, type CommandLine } from '../command-run.ts'
+import { option, type CommandRun, type CommandLine, type ExitCode } from '../command-run.ts'
+import { DecodingPrinter } from '../schema/decoding-printer.ts'
+import { addRegistryOptions, openDecoder, type DecodeOptions } from '../schema/registry-options.ts'
 
 const POLL_MS = 200
-const DEFAULT_PRINT = '%p:%o\\t%k\\t%v'
-const DEFAULT_PRINT_WITH_TOPIC = `%t:${DEFAULT_PRINT}`
 const ISOLATIONS = ['read_committed', 'read_uncommitted'] as const
 
-interface ConsumeOptions extends SelectionOptions {
-  readonly max?: number
+interface ConsumeOptions extends SelectionOptions, PrintOptions, DecodeOptions {
   readonly key?: readonly string[]
   readonly grep?: readonly string[]
   readonly ignoreCase?: boolean
   readonly where?: readonly string[]
   readonly isolation: (typeof ISOLATIONS)[number]
-  readonly print?: PrintRecord
-  readonly nullMarker: string
-  readonly recordSeparator: string
 }
 
 export function addConsume(program: Command, cli: CommandLine): void {
-  program
+  const command = program
     .command('consume')
     .argument('<topic...>')
     .description('print records from topics; runs until interrupted, unless --until or --max is set')
@@ -86,11 +81,13 @@ export function addConsume(program: Command, cli: CommandLine): void {
     )
     .option('--null-marker <text>', 'text to print for a null key or value', 'null')
     .option('-D, --record-separator <text>', 'text to print after each record', '\\n')
-    .action(cli.action(consume))
+    .option('--decode', 'print and search keys and values that have an Avro, Protobuf or JSON schema as JSON')
+  addRegistryOptions(command).action(cli.action(consume))
 }
 
-async function consume(run: CommandRun, topics: readonly string[], options: ConsumeOptions): Promise<void> {
+async function consume(run: CommandRun, topics: readonly string[], options: ConsumeOptions): Promise<ExitCode | void> {
   const filter = filterOf(options)
+  const decoder = await openDecoder(run, options)
   const weir = await run.connect()
   const selection = await selectRecords(weir, topics, options, (text) => {
     run.note(text)
@@ -100,19 +97,10 @@ async function consume(run: CommandRun, topics: readonly string[], options: Cons
   // A consumer with an end offset waits for the transaction. Any other stops early, and says so after its records.
   const waits = typeof options.until === 'number'
   if (waits) for (const note of hidden) run.note(note)
-  const onCommitError = ({ message }: WeirError) => {
-    run.note(`failed to commit offsets: ${message}`)
-  }
-  // Fail if the first attempt to join the group times out. A member that has already joined keeps retrying during an
-  // outage.
-  const onCoordinatorTimeout = (error: WeirError, { hasJoined }: { readonly hasJoined: boolean }) => {
-    if (!hasJoined) throw error
-    run.note(`warning: ${error.message}; retrying`)
-  }
   const consumer = weir.consumer({
     ...selection.consumer,
     isolation: options.isolation,
-    ...(options.group === undefined ? {} : { onCommitError, onCoordinatorTimeout })
+    ...(options.group === undefined ? {} : groupCallbacks(run))
   })
   const stop = new AbortController()
   const removeHandler = run.io.onInterrupt(() => {
@@ -122,10 +110,11 @@ async function consume(run: CommandRun, topics: readonly string[], options: Cons
   })
   const printer = new RecordPrinter(run, options, selection, filter)
   const report = filter === undefined ? undefined : new SearchReport(run, options, filter)
+  const decoding = decoder && new DecodingPrinter(run, { decoder, printer, group: options.group, stop })
   // Without a group, the SDK consumer is a WeirConsumer, which has the internal `pollEach` method.
   const poll =
-    options.group !== undefined
-      ? () => pollAndPrint(consumer, printer)
+    options.group !== undefined || decoding !== undefined
+      ? () => pollAndPrint(consumer, printer, decoding)
       : () => (consumer as WeirConsumer).pollEach(POLL_MS, (record) => printer.print(record))
   try {
     let lastRecordMs = run.io.nowMs()
@@ -139,9 +128,24 @@ async function consume(run: CommandRun, topics: readonly string[], options: Cons
     report?.finish(printer.printed)
     if (!waits && printer.remaining > 0) for (const note of hidden) run.note(note)
     if (options.group !== undefined) await (consumer as GroupConsumer).commit()
+    return decoding?.report.finish()
   } finally {
     removeHandler()
     await consumer.close()
+  }
+}
+
+function groupCallbacks(run: CommandRun) {
+  return {
+    onCommitError: ({ message }: WeirError) => {
+      run.note(`failed to commit offsets: ${message}`)
+    },
+    // Fail if the first attempt to join the group times out. A member that has already joined keeps retrying during an
+    // outage.
+    onCoordinatorTimeout: (error: WeirError, { hasJoined }: { readonly hasJoined: boolean }) => {
+      if (!hasJoined) throw error
+      run.note(`warning: ${error.message}; retrying`)
+    }
   }
 }
 
@@ -156,12 +160,14 @@ function filterOf({ grep = [], ignoreCase = false, key: keys = [], where = [] }:
   }
 }
 
-/** Polls once as a group member, prints the records, and returns the number of records received. */
-async function pollAndPrint(consumer: Consumer, printer: RecordPrinter): Promise<number> {
+/** Polls once, prints the records, and returns the number of records received. */
+async function pollAndPrint(consumer: Consumer, printer: RecordPrinter, decoding?: DecodingPrinter): Promise<number> {
   const records = await consumer.poll(POLL_MS)
-  const printed = records.findIndex((record) => !printer.print(record)) + 1
+  let handled = 0
+  if (decoding !== undefined) handled = await decoding.print(records)
+  else while (handled < records.length && printer.remaining > 0) printer.print(records[handled++]!)
   await printer.write()
-  await rewindTo(consumer, records.slice(printed === 0 ? records.length : printed))
+  await rewindTo(consumer, records.slice(handled))
   return records.length
 }
 
@@ -186,51 +192,6 @@ async function pollUnlessAborted(poll: () => Promise<number>, stop: AbortSignal)
   } catch (error) {
     if (stop.aborted) return 0
     throw error
-  }
-}
-
-/** Formats records and buffers the output until `write` is called. */
-class RecordPrinter {
-  /** The number of records that can still be printed before --max is reached. */
-  remaining: number
-  printed = 0
-  readonly #filter: CompiledFilter | undefined
-  readonly #io: CommandRun['io']
-  readonly #out = new OutputBuffer()
-  readonly #includes: RecordSelection['includes']
-  readonly #print: PrintRecord
-  readonly #nullText: Uint8Array
-  readonly #separator: Uint8Array
-
-  constructor(
-    run: CommandRun,
-    options: ConsumeOptions,
-    { includes, topics }: RecordSelection,
-    filter?: CompiledFilter
-  ) {
-    this.#filter = filter
-    this.remaining = options.max ?? Infinity
-    this.#io = run.io
-    this.#includes = includes
-    this.#print = run.json
-      ? printJson
-      : (options.print ?? parsePrintFormat(topics.length > 1 ? DEFAULT_PRINT_WITH_TOPIC : DEFAULT_PRINT))
-    this.#nullText = Buffer.from(options.nullMarker)
-    this.#separator = Buffer.from(run.json ? '\n' : expandEscapes(options.recordSeparator))
-  }
-
-  /** Buffers one record. Returns false once --max is reached. */
-  print(record: ConsumedRecord): boolean {
-    if (this.#includes !== undefined && !this.#includes(record)) return true
-    if (this.#filter?.matches(record) === false) return true
-    this.printed++
-    this.#print(record, this.#out, this.#nullText)
-    this.#out.bytes(this.#separator)
-    return --this.remaining > 0
-  }
-
-  async write(): Promise<void> {
-    if (this.#out.length > 0) await this.#io.out(this.#out.take())
   }
 }
 

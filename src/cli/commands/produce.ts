@@ -28,13 +28,15 @@ import { RecordInput, type InputOptions, type RecordSink } from '../records/reco
 import { RecordSender } from '../records/record-sender.ts'
 import { BINARY, parseEncoding } from '../records/text-encoding.ts'
 import { RecordChecker, topicRules, type RecordAdditions } from '../records/topic-rules.ts'
+import { addSchemaOptions, hasSchema, validateSchemaOptions, type SchemaOptions } from '../schema/produce-options.ts'
+import type { RecordEncoder } from '../schema/record-encoder.ts'
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const satisfies readonly CodecName[]
 const REQUEST_TIMEOUT_MS_MAX = 300_000
 /** When the input pauses for this long, buffered records are sent without waiting for more. */
 const LINGER_MS = 5
 
-interface ProduceOptions {
+interface ProduceOptions extends SchemaOptions {
   readonly file?: string
   readonly key?: string
   readonly keySeparator?: string
@@ -60,7 +62,7 @@ interface ProduceOptions {
 }
 
 export function addProduce(program: Command, cli: CommandLine): void {
-  program
+  const command = program
     .command('produce')
     .argument('<topic>')
     .description('write records to a topic; the input can be lines of text, JSON, CSV, or a whole file')
@@ -135,20 +137,28 @@ export function addProduce(program: Command, cli: CommandLine): void {
     )
     .option('--idempotent', 'prevent duplicates caused by retries (always enabled with --acks all)')
     .action(cli.action(produce))
+  addSchemaOptions(command)
 }
 
 async function produce(run: CommandRun, topic: string, options: ProduceOptions): Promise<ExitCode> {
   validateOptions(options)
   validateFieldOptions(options)
+  validateSchemaOptions(options)
   const source = sourceOf(run, options)
   const startedMs = run.io.nowMs()
   const weir = await run.connect()
   const rules = await topicRules(weir, topic, options.partition)
-  const input = new RecordInput(inputOptions(run, options))
-  const additions = additionsOf(options)
-  const withValidation = (sink: RecordSink) => new RecordChecker(rules, additions, options.compression !== 'none', sink)
+  const plainInput = inputOptions(run, options)
+  const encoder = hasSchema(options)
+    ? await (await import('../schema/record-encoder.ts')).openEncoder(run, options, plainInput)
+    : undefined
+  const input = new RecordInput(encoder?.inputOptions ?? plainInput)
+  const additions = additionsOf(options, encoder)
+  const checkerOf = (sink: RecordSink) => new RecordChecker(rules, additions, options.compression !== 'none', sink)
+  const withValidation = (sink: RecordSink) => encoder?.before(checkerOf(sink)) ?? checkerOf(sink)
+  const alwaysValidBytes = encoder === undefined ? checkerOf(DISCARD_SINK).alwaysValidBytes : 0
   const checkedBytes = source.isRereadable
-    ? await validateInput(input, source, withValidation(DISCARD_SINK))
+    ? await validateInput(input, source, withValidation(DISCARD_SINK), alwaysValidBytes)
     : undefined
   const producer = weir.producer(producerOptions(run, options)) as WeirProducer
   const partitions = await producer.partitionsOf(topic)
@@ -194,7 +204,7 @@ function validateOptions(options: ProduceOptions): void {
       'remove one of these options'
     )
   }
-  if (wholeFile === true && encoding !== undefined && encoding !== BINARY) {
+  if (wholeFile === true && encoding !== undefined && encoding !== BINARY && options.schema === undefined) {
     throw new UsageError(
       '--encoding cannot be used with --whole-file',
       '--whole-file sends the input unmodified; remove --encoding'
@@ -202,6 +212,8 @@ function validateOptions(options: ProduceOptions): void {
   }
   if (jsonl === true && nullMarker !== undefined)
     throw new UsageError('--null-marker cannot be used with --jsonl', 'use null in the JSON input instead')
+  if (options.keySchema !== undefined && (options.key ?? keySeparator ?? options.keyField ?? jsonl) === undefined)
+    throw new UsageError('--key-schema requires a key', 'add --key-field, --key-separator, --key or --jsonl')
   if (idempotent === true && acks !== 'all') {
     throw new UsageError(`--idempotent cannot be used with --acks ${acks}`, 'idempotence requires --acks all')
   }
@@ -248,11 +260,11 @@ function validateFieldOptions(options: ProduceOptions): void {
     throw new UsageError(`invalid --delimiter ${quoted(delimiter)}`, 'expected text without a quote or a line break')
 }
 
-function additionsOf({ delay, header = [], key, partition }: ProduceOptions): RecordAdditions {
+function additionsOf({ delay, header = [], key, partition }: ProduceOptions, encoder?: RecordEncoder): RecordAdditions {
   return {
     headers: header.map(([name, value]) => ({ key: name, value: Buffer.from(value) })),
     ...(delay === undefined ? {} : { dueMs: () => Date.now() + delay }),
-    ...(key === undefined ? {} : { key: Buffer.from(key) }),
+    ...(key === undefined ? {} : { key: encoder?.encodeDefaultKey(key) ?? Buffer.from(key) }),
     ...(partition === undefined ? {} : { partition })
   }
 }
@@ -316,11 +328,16 @@ function sourceOf(run: CommandRun, { file }: ProduceOptions): InputSource {
 const DISCARD_SINK: RecordSink = { parts: noop, record: noop }
 
 /** Validates the whole input and resolves with its size in bytes. Rejects with UsageError if a record is invalid. */
-async function validateInput(input: RecordInput, source: InputSource, checker: RecordChecker): Promise<number> {
+async function validateInput(
+  input: RecordInput,
+  source: InputSource,
+  checker: RecordSink,
+  alwaysValidBytes: number
+): Promise<number> {
   const scanned = new CountedChunks(source.read())
   const counted = new CountedChunks(source.read())
   try {
-    if (await input.hasShortLines(scanned, checker.alwaysValidBytes)) return scanned.bytes
+    if (await input.hasShortLines(scanned, alwaysValidBytes)) return scanned.bytes
     for await (const _ of input.read(counted, checker)) {
       /* `checker` validates each record as it is read. */
     }

@@ -3,16 +3,22 @@
 import type { Command } from 'commander'
 
 import { JOB_STATES, jobName, JOBS_PER_PAGE_MAX, parseJobName } from '../../base/job-state.ts'
-import type { Admin, JobPage, JobPosition, JobState, QueueJob } from '../../client/types.ts'
+import { decodeJob } from '../../client/admin/job-decoding.ts'
+import type { RecordDecoder } from '../../client/schema/decoder-types.ts'
+import { foundParts } from '../../client/search/decoded-forms.ts'
+import type { JobPage, JobPosition, JobState, QueueJob } from '../../client/types.ts'
 import { option, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
-import { jobDocument, jobListText, jobText } from '../output/job-text.ts'
+import { jobDocument, jobListText, jobText, type ShownJob } from '../output/job-text.ts'
 import { integer, oneOf, quoted, UsageError } from '../parse.ts'
+import { DecodeReport } from '../schema/decode-report.ts'
+import { addRegistryOptions, openDecoder, type DecodeOptions } from '../schema/registry-options.ts'
 import { withError } from './group.ts'
 
 const LIMIT = 20
 const LIMIT_MAX = 10_000
+const LISTED_JSON_BYTES = 1024
 
-interface JobsOptions {
+interface JobsOptions extends DecodeOptions {
   readonly state?: JobState
   readonly limit?: number
   readonly from?: JobPosition
@@ -22,8 +28,13 @@ interface JobsOptions {
   readonly yes?: boolean
 }
 
+interface Decoding {
+  readonly decoder: RecordDecoder | undefined
+  readonly report: DecodeReport
+}
+
 export function addJobs(queue: Command, cli: CommandLine): void {
-  queue
+  const command = queue
     .command('jobs')
     .argument('<queue>')
     .description('list the jobs of a queue, or show, retry or cancel one, named as TOPIC:PARTITION:OFFSET')
@@ -38,7 +49,8 @@ export function addJobs(queue: Command, cli: CommandLine): void {
     .option('--retry <job>', 'run a scheduled, retrying or dead job now', option(parseJob))
     .option('--cancel <job>', 'remove a job from the queue, and abort it if it is running', option(parseJob))
     .option('-y, --yes', 'skip the confirmation prompt')
-    .action(cli.action(runJobs))
+    .option('--decode', 'show keys and values that have an Avro, Protobuf or JSON schema as JSON')
+  addRegistryOptions(command).action(cli.action(runJobs))
 }
 
 function parseJob(text: string, previous?: JobPosition): JobPosition {
@@ -52,13 +64,17 @@ async function runJobs(run: CommandRun, group: string, options: JobsOptions): Pr
   const { cancel, from, limit, retry, show, state, yes } = options
   if ([show, retry, cancel, state ?? limit ?? from].filter((one) => one !== undefined).length > 1)
     throw new UsageError('--show, --retry and --cancel cannot be combined with each other, --state, --limit or --from')
+  const job = retry ?? cancel
+  if (job !== undefined && options.decode === true)
+    throw new UsageError('--decode cannot be used with --retry or --cancel')
+  const decoding = { decoder: await openDecoder(run, options), report: new DecodeReport(run) }
   const { admin } = await run.connect()
   if (show !== undefined) {
-    const job = await admin.describeJob(group, show)
-    return run.print({ group, ...jobDocument(job) }, () => jobText(job))
+    const shown = await withDecoded(await admin.describeJob(group, show), decoding, Infinity)
+    await run.print({ group, ...jobDocument(shown) }, () => jobText(shown))
+    return decoding.report.finish()
   }
-  const job = retry ?? cancel
-  if (job === undefined) return list(run, admin, group, options)
+  if (job === undefined) return list(run, group, options, decoding)
   const id = jobName(job)
   if (cancel && !(await run.confirm(`this permanently removes job ${id} from queue ${group}`, yes))) return
   const { previousState } = await (cancel ? admin.cancelJob(group, job) : admin.retryJob(group, job))
@@ -68,15 +84,29 @@ async function runJobs(run: CommandRun, group: string, options: JobsOptions): Pr
   )
 }
 
-async function list(run: CommandRun, admin: Admin, group: string, options: JobsOptions): Promise<ExitCode | void> {
-  const jobs: QueueJob[] = []
+async function withDecoded(
+  job: QueueJob,
+  { decoder, report }: Decoding,
+  maxBytes: number,
+  describeJob?: () => Promise<QueueJob>
+): Promise<ShownJob> {
+  if (decoder === undefined || job.content === undefined) return job
+  const decoded = await decodeJob(decoder, job.content, describeJob)
+  report.add(job, decoded)
+  return { ...job, ...foundParts(decoded, maxBytes) }
+}
+
+async function list(run: CommandRun, group: string, options: JobsOptions, decoding: Decoding): Promise<ExitCode> {
+  const { admin } = await run.connect()
+  const jobs: ShownJob[] = []
   const next: Partial<Record<JobState, string>> = {}
   const unavailable = new Map<string, JobPage['unavailable'][number]>()
   for (const state of options.state === undefined ? JOB_STATES : [options.state]) {
     let { from, limit: left = LIMIT } = options
     do {
       const page = await admin.listJobs(group, { state, from, limit: Math.min(left, JOBS_PER_PAGE_MAX) })
-      jobs.push(...page.jobs)
+      for (const job of page.jobs)
+        jobs.push(await withDecoded(job, decoding, LISTED_JSON_BYTES, () => admin.describeJob(group, job)))
       for (const one of page.unavailable) unavailable.set(`${one.topic}:${one.partition}`, one)
       left -= page.jobs.length
       from = page.next
@@ -88,7 +118,7 @@ async function list(run: CommandRun, admin: Admin, group: string, options: JobsO
   if (missing.length === 0 || !run.json) await run.print(document, () => jobListText(jobs))
   for (const [state, from] of Object.entries(next))
     run.note(`for more ${state} jobs, use --state ${state} --from ${from}`)
-  if (missing[0] === undefined) return
+  if (missing[0] === undefined) return decoding.report.finish()
   run.note(`the list omits the jobs of ${[...unavailable.keys()].join(', ')}`)
   return run.fail(missing[0].error, document)
 }

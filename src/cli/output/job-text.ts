@@ -2,14 +2,16 @@
 
 import { jobName } from '../../base/job-state.ts'
 import { printableLines } from '../../base/printable.ts'
-import type { QueueJob } from '../../client/types.ts'
+import type { FoundRecord, QueueJob } from '../../client/types.ts'
 import { timeText } from '../parse.ts'
-import { bytesToJson } from '../records/record-json.ts'
+import { bytesToJson, headersToJson } from '../records/record-json.ts'
 import { keyValueTable, table } from './table.ts'
 
 const CELL_CHARACTERS = 40
 
-export function jobDocument({ content, contentError, ...job }: QueueJob) {
+export type ShownJob = QueueJob & Pick<FoundRecord, 'decodedKey' | 'decodedValue'>
+
+export function jobDocument({ content, contentError, ...job }: ShownJob) {
   return {
     id: jobName(job),
     ...job,
@@ -17,13 +19,13 @@ export function jobDocument({ content, contentError, ...job }: QueueJob) {
       ...content,
       key: bytesToJson(content.key),
       value: bytesToJson(content.value),
-      headers: content.headers.map(({ key, value }) => ({ key, value: bytesToJson(value) }))
+      headers: headersToJson(content.headers)
     },
     contentError: contentError && { name: contentError.name, message: contentError.message }
   }
 }
 
-export function jobListText(jobs: readonly QueueJob[]): string {
+export function jobListText(jobs: readonly ShownJob[]): string {
   return table(
     ['job', 'state', 'attempts', 'due', 'worker', 'key', 'value', 'last error'],
     jobs.map((job) => [
@@ -32,14 +34,14 @@ export function jobListText(jobs: readonly QueueJob[]): string {
       job.attempts,
       timeOf(job.dueAt),
       shorten(job.worker ?? job.memberId),
-      shorten(textOf(job.content?.key)),
-      job.contentError ? `(${job.contentError.name})` : shorten(textOf(job.content?.value)),
+      shorten(jsonOf(job.decodedKey) ?? textOf(job.content?.key)),
+      job.contentError ? `(${job.contentError.name})` : shorten(jsonOf(job.decodedValue) ?? textOf(job.content?.value)),
       shorten(job.lastError?.split('\n')[0])
     ])
   )
 }
 
-export function jobText(job: QueueJob): string {
+export function jobText(job: ShownJob): string {
   const { content, contentError, lastError } = job
   const facts = keyValueTable([
     ['job', jobName(job)],
@@ -49,10 +51,15 @@ export function jobText(job: QueueJob): string {
     ['added', timeOf(content?.timestamp)],
     ['due', timeOf(job.dueAt)],
     ['worker', job.worker ?? job.memberId],
-    ['key', textOf(content?.key, content?.keyBytes)],
+    ['key', jsonOf(job.decodedKey) ?? textOf(content?.key, content?.keyBytes)],
     ...(content?.headers ?? []).map(({ key, value }) => ['header', `${key}=${textOf(value) ?? ''}`] as const),
     ...(content?.headersTruncated ? [['header', '(more are omitted)'] as const] : []),
-    ['value', contentError ? `(${contentError.message})` : textOf(content?.value, content?.valueBytes)]
+    [
+      'value',
+      contentError
+        ? `(${contentError.message})`
+        : (jsonOf(job.decodedValue) ?? textOf(content?.value, content?.valueBytes))
+    ]
   ])
   return lastError === undefined
     ? facts
@@ -65,6 +72,10 @@ function stateOf({ canceled, state }: QueueJob): string {
 
 function timeOf(ms: number | undefined): string | undefined {
   return ms === undefined || ms < 0 ? undefined : timeText(ms)
+}
+
+function jsonOf(part: ShownJob['decodedValue']): string | undefined {
+  return part?.status === 'decoded' ? part.json : undefined
 }
 
 function textOf(bytes: Uint8Array | null | undefined, size = 0): string | undefined {

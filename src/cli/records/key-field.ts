@@ -15,8 +15,15 @@ export interface KeyField {
   readonly hasDefault: boolean
 }
 
-/** Returns the field as UTF-8, with a number exactly as it is written. Throws UsageError if it cannot be a key. */
-export function keyFromJson(text: string, { hasDefault, name }: KeyField): Uint8Array | null {
+/**
+ * Returns the field as UTF-8, with a number exactly as it is written, or as `convert` converts the field at a path.
+ * Throws UsageError if it cannot be a key.
+ */
+export function keyFromJson(
+  text: string,
+  { hasDefault, name }: KeyField,
+  convert?: (path: readonly string[]) => Uint8Array
+): Uint8Array | null {
   const json = parseJson(
     text,
     '--key-field expects one JSON object per line, which `jq -c .` produces; for CSV input, add --csv'
@@ -24,6 +31,7 @@ export function keyFromJson(text: string, { hasDefault, name }: KeyField): Uint8
   if (!isObject(json)) throw new UsageError(`expected an object, found ${quoted(text)}`)
   const value = fieldOf(json, name)
   if (value === null || (value === undefined && hasDefault)) return null
+  if (value !== undefined && convert !== undefined) return convert(pathOf(json, name))
   if (typeof value === 'string') return bytesFromJson(value, `field ${quoted(name)}`)
   if (typeof value === 'boolean') return Buffer.from(String(value))
   if (typeof value === 'number') return Buffer.from(numberText(text, name))
@@ -44,10 +52,13 @@ export function keyFromJson(text: string, { hasDefault, name }: KeyField): Uint8
 }
 
 /** A field whose name contains dots takes precedence over a nested field. */
+function pathOf(json: Readonly<Record<string, unknown>>, name: string): readonly string[] {
+  return Object.hasOwn(json, name) ? [name] : name.split('.')
+}
+
 function fieldOf(json: Readonly<Record<string, unknown>>, name: string): unknown {
-  if (Object.hasOwn(json, name)) return json[name]
   let value: unknown = json
-  for (const part of name.split('.')) value = isObject(value) && Object.hasOwn(value, part) ? value[part] : undefined
+  for (const part of pathOf(json, name)) value = isObject(value) && Object.hasOwn(value, part) ? value[part] : undefined
   return value
 }
 

@@ -32,6 +32,10 @@ export interface InputOptions {
   readonly keySeparator?: Uint8Array
   /** A key or value that equals these bytes is sent as null. */
   readonly nullMarker?: Uint8Array
+  /** True if the values are JSON that will be encoded with a schema. Empty lines are then skipped. */
+  readonly hasValueSchema?: boolean
+  /** If set, the input consists of JSON Lines or arrays, and this function converts each element. */
+  readonly parseJson?: ((text: string, onMissingValue: () => void) => RecordLine) | undefined
   /** The number of lines to skip at the start of the input. */
   readonly skipLines: number
   readonly warn: (text: string) => void
@@ -48,7 +52,7 @@ export class RecordInput {
   readonly #options: InputOptions
   /** The unit in which input positions are reported. */
   #noun: 'line' | 'record'
-  #warned = false
+  #warned: boolean
   #notes = 0
   #shownNotes = 0
   /** The object passed to `sink.parts`, reused to avoid an allocation per record. */
@@ -56,6 +60,8 @@ export class RecordInput {
 
   constructor(options: InputOptions) {
     this.#options = options
+    // The warnings about lines of text describe input that an encoder rejects or skips.
+    this.#warned = options.hasValueSchema === true
     this.#noun = options.form === 'lines' && options.recordSeparator !== undefined ? 'record' : 'line'
   }
 
@@ -65,18 +71,18 @@ export class RecordInput {
 
   /** Passes each record to `sink`, and yields after each input chunk. Throws UsageError at the first invalid record. */
   async *read(chunks: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
-    const { encoding, form, keyField } = this.#options
+    const { encoding, form, hasValueSchema, keyField, parseJson } = this.#options
     this.#notes = 0
+    const text = encoding === BINARY ? chunks : decodeToUtf8(chunks, encoding)
     if (form === 'whole') {
-      const value = await readAll(chunks)
+      const value = await readAll(hasValueSchema === true ? text : chunks)
       this.#convert(1, () => {
         sink.parts(this.#split(value, 0, value.length), 1)
       })
       return
     }
-    const text = encoding === BINARY ? chunks : decodeToUtf8(chunks, encoding)
     if (form === 'csv') yield* this.#readCsv(text, sink)
-    else if (form === 'lines' && keyField === undefined) yield* this.#readText(text, sink)
+    else if (form === 'lines' && (keyField ?? parseJson) === undefined) yield* this.#readText(text, sink)
     else yield* this.#readJson(text, sink)
   }
 
@@ -117,7 +123,8 @@ export class RecordInput {
   // ---- lines of text ----------------------------------------------------------------------------------------
 
   async *#readText(text: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
-    const { encoding, recordSeparator: separator, skipLines } = this.#options
+    const { encoding, hasValueSchema, nullMarker, recordSeparator: separator, skipLines } = this.#options
+    const skipsEmpty = hasValueSchema === true && nullMarker?.length !== 0
     let line = 0
     let emptyLines = 0
     /** True if the current or the previous chunk may contain invalid UTF-8. */
@@ -129,7 +136,7 @@ export class RecordInput {
         const start = isText ? skipByteOrderMarks(bytes, lineStart) : lineStart
         line++
         emptyLines = start === end ? emptyLines + 1 : 0
-        if (line <= skipLines) return
+        if (line <= skipLines || (skipsEmpty && bytes.subarray(start, end).every(isSpace))) return
         if (mayBeInvalid && !this.#warned) this.#warnUnlessUtf8(bytes.subarray(start, end), line)
         if (line === 1) hasCr = bytes.subarray(start, end - 1).includes(CR)
         // The logic of `#convert` is repeated here to avoid allocating a closure per line.
@@ -228,7 +235,7 @@ export class RecordInput {
   // ---- JSON -------------------------------------------------------------------------------------------------
 
   async *#readJson(text: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
-    const { keyField } = this.#options
+    const { keyField, parseJson } = this.#options
     let number = 0
     let hasTombstone = false
     const onMissingValue = () => {
@@ -244,6 +251,7 @@ export class RecordInput {
       if (content.trim() === '') return []
       const objects = ADJACENT_OBJECTS.test(content) ? splitObjects(json) : []
       if (objects.length > 1) return objects.flatMap(parse)
+      if (parseJson !== undefined) return [parseJson(content, onMissingValue)]
       if (keyField !== undefined) return [{ key: keyFromJson(content, keyField), value: json, headers: [] }]
       return [parseRecordLine(content, onMissingValue)]
     }
@@ -310,7 +318,7 @@ function withPosition(error: unknown, name: string): unknown {
 
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
-function decodeUtf8(bytes: Uint8Array): string {
+export function decodeUtf8(bytes: Uint8Array): string {
   try {
     return decoder.decode(bytes)
   } catch (error) {

@@ -1,6 +1,7 @@
 // Converts records to and from JSON Lines without loss: bytes become a string when they are valid UTF-8, otherwise
 // `{"base64": "…"}`. `produce --jsonl` reads what `consume --format json` prints.
 
+import type { DecodedRecord, DecodeResult, RecordPart } from '../../client/schema/decoder-types.ts'
 import type { ConsumedRecord, OutgoingRecord } from '../../client/types.ts'
 import { nearest } from '../../base/spelling.ts'
 import type { OutputBuffer } from './output-buffer.ts'
@@ -12,6 +13,8 @@ export type JsonBytes = string | { readonly base64: string } | null
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const encoder = new TextEncoder()
 const FIELDS = ['topic', 'partition', 'offset', 'timestamp', 'key', 'value', 'headers'] as const
+/** Includes the fields that `consume --decode` adds. */
+const KNOWN_FIELDS = new Set<string>([...FIELDS, 'keySchema', 'valueSchema', 'keyError', 'valueError'])
 /** With the `u` flag, this matches only unpaired surrogates, which UTF-8 cannot represent. */
 const LONE_SURROGATE = /\p{Surrogate}/u
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
@@ -69,8 +72,45 @@ export function formatRecordLine(record: ConsumedRecord): string {
     timestamp: record.timestamp,
     key: bytesToJson(record.key),
     value: bytesToJson(record.value),
-    headers: record.headers.map(({ key, value }) => ({ key, value: bytesToJson(value) }))
+    headers: headersToJson(record.headers)
   })
+}
+
+/** Like `formatRecordLine`, but embeds the JSON of a decoded key or value as text, so that its numbers stay exact. */
+export function formatDecodedLine(record: ConsumedRecord, decoded: DecodedRecord): string {
+  const { headers, key, offset, partition, timestamp, topic, value } = record
+  const members = [
+    membersOf({ topic, partition, offset, timestamp }),
+    partMembers('key', key, decoded.key),
+    partMembers('value', value, decoded.value),
+    membersOf({ headers: headersToJson(headers) })
+  ]
+  return `{${members.join(',')}}`
+}
+
+function partMembers(name: RecordPart, bytes: Uint8Array | null, part: DecodeResult): string {
+  if (part.status === 'decoded')
+    return `"${name}":${part.json},${membersOf({ [`${name}Schema`]: { id: part.schemaId, type: part.type } })}`
+  const error =
+    part.status === 'failed' ? { code: part.problem, schemaId: part.schemaId, message: part.reason } : undefined
+  return membersOf({ [name]: bytesToJson(bytes), [`${name}Error`]: error })
+}
+
+function membersOf(object: object): string {
+  return JSON.stringify(object).slice(1, -1)
+}
+
+export function headersToJson(headers: ConsumedRecord['headers']): { key: string; value: JsonBytes }[] {
+  return headers.map(({ key, value }) => ({ key, value: bytesToJson(value) }))
+}
+
+/** Returns the key or the value of a JSON record. Throws UsageError if it is decoded, since it would lose its schema. */
+export function readRawPart(json: Readonly<Record<string, unknown>>, name: RecordPart): Uint8Array | null {
+  if (json[name === 'key' ? 'keySchema' : 'valueSchema'] === undefined) return bytesFromJson(json[name], `the ${name}`)
+  throw new UsageError(
+    `the ${name} was decoded by \`consume --decode\``,
+    `add ${name === 'key' ? '--key-schema' : '--schema'} SUBJECT to encode it, or remove --decode to copy its bytes`
+  )
 }
 
 /**
@@ -79,7 +119,7 @@ export function formatRecordLine(record: ConsumedRecord): string {
  * document printed by a failed `weir consume`. Calls `onMissingValue` if a tombstone is implied instead of written as
  * null.
  */
-export function parseRecordLine(line: string, onMissingValue?: () => void): RecordLine {
+export function parseRecordLine(line: string, onMissingValue?: () => void, readPart = readRawPart): RecordLine {
   const json = parseJson(
     line,
     'expected one record per line, such as {"key":"k","value":"v"}; `jq -c .` produces this format'
@@ -89,7 +129,7 @@ export function parseRecordLine(line: string, onMissingValue?: () => void): Reco
   if (isObject(failure) && typeof failure['code'] === 'string') {
     throw new SourceError(`${failure['code']}: ${String(failure['message'])}`)
   }
-  const [name, ...otherNames] = Object.keys(json).filter((key) => !(FIELDS as readonly string[]).includes(key))
+  const [name, ...otherNames] = Object.keys(json).filter((key) => !KNOWN_FIELDS.has(key))
   if (name !== undefined) {
     // A single unknown field may be a typo. Several suggest that the input is not in the record format at all.
     const near = otherNames.length === 0 && name.length > 2 ? nearest(FIELDS, name) : undefined
@@ -104,8 +144,8 @@ export function parseRecordLine(line: string, onMissingValue?: () => void): Reco
   const partition = integerOf(json, 'partition')
   if (json['value'] === undefined) onMissingValue?.()
   return {
-    key: bytesFromJson(json['key'], 'the key'),
-    value: bytesFromJson(json['value'], 'the value'),
+    key: readPart(json, 'key'),
+    value: readPart(json, 'value'),
     headers: headersOf(json['headers']),
     ...(timestamp === undefined ? {} : { timestamp }),
     ...(partition === undefined ? {} : { partition })

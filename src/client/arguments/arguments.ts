@@ -68,6 +68,8 @@ const CONNECT = required(
       ports: TUNING
     },
     {
+      // A client file may have this field, which is meant for `externalRegistry`.
+      ignored: ['schemaRegistry'],
       aliases: {
         brokers: 'bootstrap',
         bootstrapServers: 'bootstrap',

@@ -218,6 +218,15 @@ broker:
   - sasl.oauthbearer.sub.claim.name
   - sasl.revoke.connections.enable
   - sasl.server.max.receive.size
+  - schema.registry.ca.file
+  - schema.registry.credentials.file
+  - schema.registry.listen
+  - schema.registry.max.bytes
+  - schema.registry.max.schema.bytes
+  - schema.registry.max.versions
+  - schema.registry.parse.heap.mb
+  - schema.registry.parse.timeout.ms
+  - schema.registry.url
   - socket.receive.buffer.bytes
   - ssl.principal.mapping.rules
   - super.users
