@@ -31,12 +31,13 @@ const EVERYWHERE: readonly (readonly [string, RegExp])[] = [
   ['a machine-specific path', /(^|['"`\s(])\/(home|root|Users|work|mnt)\//],
   ['a relative import without .ts', /\bfrom '\.{1,2}\/[^']*(?<!\.tsx?|\.json)'/]
 ]
-const IN_PRODUCTION: readonly (readonly [string, RegExp])[] = [
+const IN_PRODUCTION: readonly (readonly [what: string, pattern: RegExp, exemptFiles?: RegExp])[] = [
   ['a catch clause without an error variable', /\bcatch\s*\{/],
   // The spaces distinguish a shift operator from the `>>` that closes nested type arguments.
   ['a 32-bit shift of an offset', /[oO]ffset\)? (>>>?|<<)=?( |$)/],
   ['markup from a string', /dangerouslySetInnerHTML/],
-  ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/]
+  // Offsets and timestamps are numbers. Only the values in users' records need all 64 bits.
+  ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/, /^src\/schema\//]
 ]
 
 /** The server files that may start a promise without an error handler. If such a promise rejects, the process exits. */
@@ -116,9 +117,10 @@ describe('tidy', () => {
       expect(findMatches(unquoted, what, pattern)).to.deep.equal([])
     })
   }
-  for (const [what, pattern] of IN_PRODUCTION) {
+  for (const [what, pattern, exemptFiles] of IN_PRODUCTION) {
     it(`forbids ${what} in production code`, () => {
-      expect(findMatches(production, what, pattern)).to.deep.equal([])
+      const checked = production.filter((file) => !exemptFiles?.test(file))
+      expect(findMatches(checked, what, pattern)).to.deep.equal([])
     })
   }
 

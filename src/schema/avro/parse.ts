@@ -3,7 +3,7 @@
 import { toFloat } from '../convert.ts'
 import { InvalidSchemaError, quote } from '../errors.ts'
 import { type JsonMap, type JsonNode, readSchemaJson } from '../json-text.ts'
-import { MAX_REFERENCES } from '../limits.ts'
+import { MAX_REFERENCES, MAX_SCHEMA_DEPTH } from '../limits.ts'
 import type { ResolvedReference } from '../types.ts'
 import {
   type AvroType,
@@ -20,6 +20,7 @@ import { doubleNode } from './java-json.ts'
 import { printDefinition } from './print.ts'
 import {
   findNamespaceDefect,
+  nestingError,
   optionalString,
   readAliases,
   readOrder,
@@ -66,7 +67,7 @@ class TypeBuilder {
   add(text: string): Omit<ParsedTypes, 'referenced'> {
     const node = readSchemaJson(text, { allowComments: true })
     this.#defined = []
-    const root = this.#build(node, this.#parser.parse(node))
+    const root = this.#build(node, this.#parser.parse(node), 0)
     const defects = this.#defined.flatMap((type) => this.#complete(type))
     return { root, defect: defects.find((defect) => defect !== undefined) }
   }
@@ -86,19 +87,24 @@ class TypeBuilder {
     ]
   }
 
-  #build(node: JsonNode | undefined, structure: Structure): AvroType {
+  #build(node: JsonNode | undefined, structure: Structure, depth: number): AvroType {
+    if (depth > MAX_SCHEMA_DEPTH) throw nestingError()
     const known = this.#byStructure.get(structure)
     if (known) return known
     if (Array.isArray(node)) {
-      return { kind: 'union', branches: node.map((branch, index) => this.#build(branch, structure.types[index]!)) }
+      return {
+        kind: 'union',
+        branches: node.map((branch, index) => this.#build(branch, structure.types[index]!, depth + 1))
+      }
     }
-    const attributes: JsonMap = node instanceof Map ? node : new Map<string, JsonNode>()
+    const attributes =
+      this.#parser.definitionOf(structure) ?? (node instanceof Map ? node : new Map<string, JsonNode>())
     const kind = attributes.get('type') ?? node
     const properties = omit(attributes, kind === 'enum' ? ENUM_KEYS : TYPE_KEYS)
     if (isPrimitiveName(kind)) return { kind, properties }
     if (kind === 'array' || kind === 'map') {
       const element = kind === 'array' ? structure.itemsType : structure.valuesType
-      return { kind, properties, element: this.#build(attributes.get(ELEMENT_KEY[kind]), element) }
+      return { kind, properties, element: this.#build(attributes.get(ELEMENT_KEY[kind]), element, depth + 1) }
     }
     const named = {
       name: this.#parser.unmask(structure.name),
@@ -122,16 +128,16 @@ class TypeBuilder {
     const record: RecordType = { ...named, kind: 'record', isError: kind === 'error', fields: new Map() }
     this.#define(structure, record)
     for (const [index, fieldNode] of (attributes.get('fields') as JsonMap[]).entries()) {
-      const field = this.#buildField(fieldNode, structure.fields[index]!.type)
+      const field = this.#buildField(fieldNode, structure.fields[index]!.type, depth + 1)
       record.fields.set(field.name, field)
     }
     return record
   }
 
-  #buildField(node: JsonMap, structure: Structure): Field {
+  #buildField(node: JsonMap, structure: Structure, depth: number): Field {
     const name = node.get('name') as string
     const where = `field ${quote(name)}`
-    const type = this.#build(node.get('type'), structure)
+    const type = this.#build(node.get('type'), structure, depth)
     const given = node.get('default')
     // Java reads a quoted default of a floating-point field as a number.
     const quoted = typeof given === 'string' && ['float', 'double'].includes(type.kind) ? toFloat(given) : undefined

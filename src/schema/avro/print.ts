@@ -17,6 +17,7 @@ import {
 import { shortestFloat } from './binary.ts'
 import { doubleNode, printJavaJson } from './java-json.ts'
 import { logicalTypeOf } from './logical-types.ts'
+import { nestingError } from './structure.ts'
 
 /** The `bare` form is the normalized one without documentation and aliases. */
 type Form = 'canonical' | 'normalized' | 'bare'
@@ -44,11 +45,7 @@ class Printer {
 
   /** `depth` is the nesting of the output, which can exceed that of the input if references contribute nested types. */
   print(type: AvroType, namespace: string, depth: number): JsonNode {
-    if (depth > MAX_SCHEMA_DEPTH) {
-      throw new InvalidSchemaError(
-        `the nesting of the schema and its references exceeds the limit of ${MAX_SCHEMA_DEPTH} levels`
-      )
-    }
+    if (depth > MAX_SCHEMA_DEPTH) throw nestingError()
     if (type.kind === 'union') return type.branches.map((branch) => this.print(branch, namespace, depth + 1))
     if ('name' in type) return this.#printNamed(type, namespace, depth)
     const properties = this.#orderProperties(type.properties, type)
@@ -85,7 +82,7 @@ class Printer {
       name: field.name,
       type: this.print(field.type, namespace, depth + 1),
       doc: this.#printDoc(field.doc),
-      default: isVerbatim ? field.default : normalizeDefault(field.default, field.type),
+      default: isVerbatim ? field.default : normalizeValue(field.default, field.type),
       order: field.order === 'ascending' ? undefined : field.order,
       aliases: this.#orderAliases(field.aliases)
     }
@@ -118,7 +115,9 @@ class Printer {
     if (this.#form === 'canonical' || properties.size === 0) return properties
     const logical = type && logicalTypeOf(type)
     const leading = logical ? ['logicalType', ...(logical.parameters ?? [])] : []
-    return new Map([...leading, ...[...properties.keys()].sort(byText)].map((key) => [key, properties.get(key)!]))
+    return new Map(
+      [...leading, ...[...properties.keys()].sort(byText)].map((key) => [key, normalizeValue(properties.get(key)!)])
+    )
   }
 }
 
@@ -126,17 +125,16 @@ function isTypeKeyword(name: string): boolean {
   return isPrimitiveName(name) || ['record', 'enum', 'fixed', 'array', 'map', 'union'].includes(name)
 }
 
-/** Spells the numbers of floating-point types in one way, so that `1` and `1.0` are the same default. */
-function normalizeDefault(node: JsonNode, type: AvroType | undefined): JsonNode {
-  if (type === undefined) return node
-  if (type.kind === 'union') return normalizeDefault(node, type.branches[0])
-  if (node instanceof Decimal && type.kind === 'double') return doubleNode(node.toNumber())
-  if (node instanceof Decimal && type.kind === 'float') return doubleNode(shortestFloat(node.toNumber()))
-  const element = 'element' in type ? type.element : undefined
-  if (Array.isArray(node)) return node.map((item) => normalizeDefault(item, element))
+/** Sorts the keys of a default or a property, and spells `1` and `1.0` alike where the type is floating-point. */
+function normalizeValue(node: JsonNode, type?: AvroType): JsonNode {
+  if (type?.kind === 'union') return normalizeValue(node, type.branches[0])
+  if (node instanceof Decimal && type?.kind === 'double') return doubleNode(node.toNumber())
+  if (node instanceof Decimal && type?.kind === 'float') return doubleNode(shortestFloat(node.toNumber()))
+  const element = type && 'element' in type ? type.element : undefined
+  if (Array.isArray(node)) return node.map((item) => normalizeValue(item, element))
   if (!(node instanceof Map)) return node
-  const typeOf = (key: string): AvroType | undefined => (type.kind === 'record' ? type.fields.get(key)?.type : element)
-  return new Map([...node].map(([key, value]) => [key, normalizeDefault(value, typeOf(key))]))
+  const typeOf = (key: string): AvroType | undefined => (type?.kind === 'record' ? type.fields.get(key)?.type : element)
+  return new Map([...node.keys()].sort(byText).map((key) => [key, normalizeValue(node.get(key)!, typeOf(key))]))
 }
 
 function merge(...parts: (Attributes | JsonMap)[]): JsonMap {

@@ -6,7 +6,8 @@ import avsc from 'avsc'
 import { getOrCreate } from '../../base/maps.ts'
 import { describeValue } from '../convert.ts'
 import { InvalidSchemaError, quote } from '../errors.ts'
-import type { JsonMap, JsonNode } from '../json-text.ts'
+import { type JsonMap, type JsonNode, printJson } from '../json-text.ts'
+import { MAX_SCHEMA_DEPTH } from '../limits.ts'
 import { Decimal } from '../value.ts'
 import { ELEMENT_KEY, isPrimitiveName, namespaceOf, shortName } from './avro-type.ts'
 
@@ -34,27 +35,29 @@ export class StructureParser {
   readonly #placeholders = new Map<string, string>()
   readonly #names: string[] = []
   readonly #earlierTypes: Record<string, avsc.Type> = {}
+  /** The definitions in the current text, by their masked full names. */
+  readonly #definitions = new Map<string, { readonly node: JsonMap; readonly masked: object }>()
   #namedTypes = 0
   #types = 0
 
   parse(node: JsonNode): Structure {
-    const masked = this.#maskType(node, 'the schema')
+    this.#definitions.clear()
+    const masked = this.#maskType(node, '', 'the schema')
     const registry: Record<string, avsc.Type> = {}
-    const find = (name: string): avsc.Type | undefined => registry[name] ?? this.#earlierTypes[name]
     try {
       const type = avsc.Type.forSchema(masked as avsc.Schema, {
         registry,
         wrapUnions: true,
         omitRecordMethods: true,
-        // As in Java, a short name may also refer to a type that has no namespace.
-        typeHook: (schema, { namespace }) =>
-          typeof schema === 'string' ? (find(`${namespace}.${schema}`) ?? find(schema)) : undefined
+        typeHook: (schema, options) => this.#lookUp(schema, options)
       })
       Object.assign(this.#earlierTypes, registry)
       return type as unknown as Structure
     } catch (error) {
+      // A long chain of names that are used before their definitions exhausts the stack.
+      if (error instanceof RangeError) throw nestingError()
       const message = this.unmask((error as Error).message.slice(0, MAX_MESSAGE_LENGTH)).slice(0, MAX_MESSAGE_LENGTH)
-      const remedy = message.startsWith('undefined type') ? '; define it before its first use, or add a reference' : ''
+      const remedy = message.startsWith('undefined type') ? '; define it, or add a reference' : ''
       throw new InvalidSchemaError(message + remedy)
     }
   }
@@ -64,11 +67,26 @@ export class StructureParser {
     return text.replace(/N(\d+)_/g, (_, index: string) => this.#names[Number(index)]!)
   }
 
-  #maskType(node: JsonNode | undefined, where: string): unknown {
+  /** Returns the source of a named type that the latest text defines. */
+  definitionOf(structure: Structure): JsonMap | undefined {
+    return this.#definitions.get(structure.name)?.node
+  }
+
+  /** Adds Java's rules: a name may precede its definition, and a short name may refer to a type without a namespace. */
+  #lookUp(schema: unknown, options: avsc.ForSchemaOptions): avsc.Type | undefined {
+    if (typeof schema !== 'string') return options.registry[(schema as { name?: string }).name ?? '']
+    const names = [`${options.namespace}.${schema}`, schema.replace(/^\./, '')]
+    const known = names.map((name) => options.registry[name] ?? this.#earlierTypes[name]).find(Boolean)
+    const later = names.map((name) => this.#definitions.get(name)).find(Boolean)
+    return known ?? (later && avsc.Type.forSchema(later.masked as avsc.Schema, options))
+  }
+
+  #maskType(node: JsonNode | undefined, namespace: string, where: string): unknown {
     checkLimit(++this.#types, MAX_TYPES, 'the schema', 'types')
     if (typeof node === 'string') return isPrimitiveName(node) ? node : this.#maskFullName(node)
     // Empty unions and enums are valid, but avsc rejects them.
-    if (Array.isArray(node)) return node.length === 0 ? ['null'] : node.map((branch) => this.#maskType(branch, where))
+    if (Array.isArray(node))
+      return node.length === 0 ? ['null'] : node.map((branch) => this.#maskType(branch, namespace, where))
     if (!(node instanceof Map)) throw unexpected(`the type of ${where}`, 'a string, an object or an array', node)
     const type = readString(node, 'type', where)
     switch (type) {
@@ -76,34 +94,44 @@ export class StructureParser {
       case 'map': {
         const key = ELEMENT_KEY[type]
         if (!node.has(key)) throw new InvalidSchemaError(`the ${type} of ${where} has no "${key}"`)
-        return { type, [key]: this.#maskType(node.get(key), where) }
+        return { type, [key]: this.#maskType(node.get(key), namespace, where) }
       }
       case 'record':
       case 'error':
       case 'enum':
       case 'fixed':
-        return this.#maskDefinition(node, type, readString(node, 'name', `the ${type} of ${where}`))
+        return this.#maskDefinition(node, type, readString(node, 'name', `the ${type} of ${where}`), namespace)
       default:
-        return this.#maskType(type, where)
+        return this.#maskType(type, namespace, where)
     }
   }
 
-  #maskDefinition(node: JsonMap, type: string, name: string): unknown {
-    checkLimit(++this.#namedTypes, MAX_NAMED_TYPES, 'the schema', 'named types')
+  #maskDefinition(node: JsonMap, type: string, name: string, enclosing: string): unknown {
     const where = `${type} ${quote(name)}`
-    const namespace = name.includes('.') ? namespaceOf(name) : optionalString(node, 'namespace')
-    const named = {
-      type,
-      name: this.#maskName(shortName(name), `${type} name`),
-      namespace: namespace && this.#mask(namespace),
-      aliases: readAliases(node, where).map((alias) => this.#maskFullName(alias))
+    const namespace = name.includes('.') ? namespaceOf(name) : (optionalString(node, 'namespace') ?? enclosing)
+    const maskedNamespace = namespace && this.#mask(namespace)
+    const fullName = (namespace && `${maskedNamespace}.`) + this.#maskName(shortName(name), `${type} name`)
+    const first = this.#definitions.get(fullName)
+    if (first) {
+      if (printJson(first.node) !== printJson(node))
+        throw new InvalidSchemaError(`${where} has two different definitions`)
+      return first.masked
     }
+    const aliases = readAliases(node, where).map((alias) => this.#maskFullName(alias))
+    this.#namedTypes += aliases.length
+    checkLimit(++this.#namedTypes, MAX_NAMED_TYPES, 'the schema', 'named types and their aliases')
+    const masked = { type, name: fullName, namespace: maskedNamespace, aliases }
+    this.#definitions.set(fullName, { node, masked })
+    return Object.assign(masked, this.#maskBody(node, type, namespace, where))
+  }
+
+  #maskBody(node: JsonMap, type: string, namespace: string, where: string): object {
     if (type === 'fixed') {
       const size = node.get('size')
       if (!(size instanceof Decimal && /^\d+$/.test(size.text))) throw unexpected(`"size" of ${where}`, 'a count', size)
-      return { ...named, size: size.toNumber() }
+      return { size: size.toNumber() }
     }
-    if (type !== 'enum') return { ...named, fields: this.#maskFields(node.get('fields'), where) }
+    if (type !== 'enum') return { fields: this.#maskFields(node.get('fields'), namespace, where) }
     const symbols = readStrings(node, 'symbols', where)
     checkUnique(symbols, 'symbol', where)
     const fallback = optionalString(node, 'default')
@@ -111,12 +139,11 @@ export class StructureParser {
       throw unexpected(`the default of ${where}`, 'one of its symbols', fallback)
     }
     return {
-      ...named,
       symbols: symbols.length === 0 ? ['_'] : symbols.map((symbol) => this.#maskName(symbol, 'symbol'))
     }
   }
 
-  #maskFields(fields: JsonNode | undefined, record: string): unknown[] {
+  #maskFields(fields: JsonNode | undefined, namespace: string, record: string): unknown[] {
     if (!Array.isArray(fields) || !fields.every((field) => field instanceof Map)) {
       throw unexpected(`"fields" of ${record}`, 'an array of objects', fields)
     }
@@ -125,7 +152,7 @@ export class StructureParser {
     checkUnique(names, 'field', record)
     return names.map((name, index) => ({
       name: this.#maskName(name, 'field name'),
-      type: this.#maskType(fields[index]!.get('type'), `field ${quote(name)} of ${record}`)
+      type: this.#maskType(fields[index]!.get('type'), namespace, `field ${quote(name)} of ${record}`)
     }))
   }
 
@@ -146,6 +173,10 @@ export class StructureParser {
       return `N${this.#names.push(name) - 1}_`
     })
   }
+}
+
+export function nestingError(): InvalidSchemaError {
+  return new InvalidSchemaError(`the nesting of the types exceeds the limit of ${MAX_SCHEMA_DEPTH} levels`)
 }
 
 /** Returns what is wrong with a namespace, if anything. */

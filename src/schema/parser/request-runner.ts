@@ -21,7 +21,12 @@ export class RequestRunner {
       if (request.kind === 'check') return this.#check(format, request)
       const parsed = this.#parse(format, request.schema)
       if (request.kind === 'serialize') return parsed.serialized ?? parsed.canonical
-      return { canonical: parsed.canonical, normalized: parsed.normalized, recordName: parsed.recordName }
+      return {
+        canonical: parsed.canonical,
+        normalized: parsed.normalized,
+        recordName: parsed.recordName,
+        ...(parsed.defect && { defect: parsed.defect })
+      }
     } catch (error) {
       // V8 reports a stack overflow and an oversized string or collection as a RangeError.
       throw error instanceof RangeError ? new InvalidSchemaError(`the schema is too complex: ${error.message}`) : error
