@@ -38,10 +38,10 @@ export function pinReferences(
 }
 
 /** Checks that the references still name the same schemas, which may have been deleted during parsing. */
-export function checkPinned(state: RegistryState, references: readonly PinnedReference[], mayBeDeleted: boolean): void {
+export function checkPinned(state: RegistryState, references: readonly PinnedReference[]): void {
   for (const reference of references) {
-    const { deleted, id } = targetOf(state, reference)
-    if (id !== reference.id || (deleted && !mayBeDeleted)) throw invalidReference(reference, 'was deleted')
+    if (targetOf(state, reference).id !== reference.id)
+      throw invalidReference(reference, 'was replaced during the request')
   }
 }
 

@@ -35,7 +35,8 @@ export async function registerSchema(
   const eligible = (version === LATEST ? live.slice(-1) : live).filter(
     (one) => (id === undefined || one.id === id) && (version <= 0 || one.version === version)
   )
-  const existing = findCandidate(state, eligible, candidate, candidate.isNormalized)
+  // Like Confluent's registry, compare Avro schemas by their structure even without normalization.
+  const existing = findCandidate(state, eligible, candidate, candidate.isNormalized || candidate.type === 'AVRO')
   if (existing !== undefined)
     return { error: null, version: describeVersion(existing, storedDefinition(state, existing.id)) }
   return id === undefined ? addVersion(scope, request, candidate) : importVersion(scope, request, candidate, id)
@@ -56,7 +57,7 @@ async function addVersion(
         `subject ${quote(subject)} is in IMPORT mode; give an id, or set the mode to READWRITE`
       )
     }
-    checkPinned(state, candidate.references, false)
+    checkPinned(state, candidate.references)
   }
   checkPreconditions()
   const versions = state.versionsOf(subject)
@@ -98,7 +99,7 @@ function importVersion(
   if (!isImporting(scope, subject)) {
     throw new Rejection('notPermitted', `cannot choose the id ${id}: subject ${quote(subject)} is not in IMPORT mode`)
   }
-  checkPinned(state, candidate.references, true)
+  checkPinned(state, candidate.references)
   if ((state.schemas.get(id) ?? candidate).fingerprint !== candidate.fingerprint) {
     throw new Rejection('notPermitted', `id ${id} was given to a different schema, and ids are never reused`)
   }
@@ -147,7 +148,8 @@ function writeVersion(
   if (state.schemas.get(id)?.text === undefined) {
     // The stored text can be longer than the given one, and clients must be able to send it back.
     checkSchemaSize(scope, text, references)
-    const bytes = Buffer.from(text)
+    // `Buffer.from` would keep a whole slab of Node's shared pool alive for each small schema.
+    const bytes = Buffer.alloc(Buffer.byteLength(text), text)
     checkCapacity(scope, 'schema.registry.max.bytes', state.bytes + schemaBytes(bytes.length, references), 'bytes')
     records.push({ kind: 'schema', id, type, fingerprint, equivalence, references, text: bytes })
   }

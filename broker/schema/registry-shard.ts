@@ -68,6 +68,9 @@ export class RegistryShard implements Shard<RegistryRecord> {
 
   start(): void {
     this.#phase = 'serving'
+    const lost = this.state.dropOrphans()
+    if (lost.length === 0) return
+    this.#deps.logger.error('ignoring schema versions whose text was lost', { schemas: lost.length, firstId: lost[0]! })
   }
 
   stop(): void {

@@ -1,5 +1,5 @@
-// The registry's contents in memory, with their indexes. Only `apply` changes them. The result depends on the last
-// record of each key alone, so a compacted log yields the same state.
+// The registry's contents in memory, with their indexes. They depend only on the last record of each key,
+// so a compacted log yields the same state.
 
 import { getOrCreate } from '../../src/base/maps.ts'
 import type { RegistryMode, SchemaReference } from '../../src/schema/types.ts'
@@ -113,6 +113,16 @@ export class RegistryState {
     }
   }
 
+  /** Removes the versions whose schema was lost with a corrupt part of the log, and returns their ids. */
+  dropOrphans(): readonly number[] {
+    const lost = [...this.#uses.keys()].filter((id) => this.schemas.get(id)?.text === undefined)
+    for (const id of lost) {
+      this.highestId = Math.max(this.highestId, id)
+      for (const version of this.usesOf(id)) this.#putVersion(version, undefined)
+    }
+    return lost
+  }
+
   #putSchema(schema: SchemaRecord): void {
     const { id } = schema
     const previous = this.schemas.get(id)
@@ -184,6 +194,10 @@ function partitionPoint<T>(items: readonly T[], isBefore: (item: T) => boolean):
 /** Maps keys to sets. Most keys have one value, which is stored without a Set to save memory and loading time. */
 class MultiMap<K, V> {
   readonly #entries = new Map<K, V | Set<V>>()
+
+  keys(): Iterable<K> {
+    return this.#entries.keys()
+  }
 
   get(key: K): ReadonlySet<V> {
     const entry = this.#entries.get(key)

@@ -328,7 +328,24 @@ const CLUSTER_STEPS: readonly Step[] = [
   ['Admin/ResumeBroker', { id: 1, ...id }, 'changed ResumeBroker BROKER:1']
 ]
 
-const STEPS = [...TOPIC_STEPS, ...GROUP_STEPS, ...QUEUE_STEPS, ...TRANSACTION_STEPS, ...CLUSTER_STEPS]
+const subject = { subject: 's' }
+const SCHEMA_STEPS: readonly Step[] = [
+  ['Schemas/RegisterSchema', { ...subject, schema: { text: '"int"' } }, 'changed RegisterSchema SUBJECT:s'],
+  ['Schemas/RegisterSchema', { ...subject, schema: { text: '"int"' } }],
+  [
+    'Schemas/RegisterSchema',
+    { ...subject, schema: { text: '"null"' } },
+    'failed RegisterSchema SUBJECT:s INVALID_REQUEST'
+  ],
+  ['Schemas/SetSchemaConfig', { config: { compatibility: 'NONE' } }, 'changed SetSchemaConfig CLUSTER'],
+  ['Schemas/DeleteSchemaConfig', {}, 'changed DeleteSchemaConfig CLUSTER'],
+  ['Schemas/SetSchemaMode', { ...subject, mode: 'READONLY' }, 'changed SetSchemaMode SUBJECT:s'],
+  ['Schemas/DeleteSchemaMode', subject, 'changed DeleteSchemaMode SUBJECT:s'],
+  ['Schemas/DeleteSchemaVersion', { ...subject, version: 1 }, 'changed DeleteSchemaVersion SUBJECT:s'],
+  ['Schemas/DeleteSubject', { ...subject, permanent: true }, 'changed DeleteSubject SUBJECT:s']
+]
+
+const STEPS = [...TOPIC_STEPS, ...GROUP_STEPS, ...QUEUE_STEPS, ...TRANSACTION_STEPS, ...SCHEMA_STEPS, ...CLUSTER_STEPS]
 
 describe('the audit log of a cluster', () => {
   const newDir = scratch('audit')
@@ -345,6 +362,7 @@ describe('the audit log of a cluster', () => {
       port: 'free',
       data: newDir(),
       secure: true,
+      schemaRegistry: true,
       logLevel: 'info',
       controllerConfig: SETTINGS,
       brokerConfig: {
@@ -358,7 +376,7 @@ describe('the audit log of a cluster', () => {
     await weir.admin.setUser('alice', PASSWORD)
     const all = { principal: 'User:alice', operation: 'ALL', resourceName: '*' }
     await weir.admin.addAcls([
-      ...['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'].map((resourceType) => ({ ...all, resourceType })),
+      ...['TOPIC', 'GROUP', 'TRANSACTIONAL_ID', 'SUBJECT'].map((resourceType) => ({ ...all, resourceType })),
       ...['ALTER', 'ALTER_CONFIGS', 'ALL'].map((operation) => ({
         ...all,
         operation,

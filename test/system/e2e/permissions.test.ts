@@ -50,6 +50,7 @@ describe('permissions', () => {
       port: 'free',
       data: newDir(),
       secure: true,
+      schemaRegistry: true,
       logLevel: 'error',
       brokerConfig: SETTINGS,
       controllerConfig: SETTINGS
@@ -61,6 +62,7 @@ describe('permissions', () => {
     await admin.admin.createTopic({ name: 'secret', partitions: 1, replicationFactor: 1 })
     await admin.admin.createTopic({ name: 'secret-deleted', partitions: 1, replicationFactor: 1 })
     await admin.admin.deleteTopic('secret-deleted')
+    await admin.schemas.register('secret-value', { schema: '"string"' })
     await admin.admin.resetGroup('hidden', 'start', { partitions: [{ topic: 'secret', partition: 0 }], execute: true })
     await useTransactionalId('covert', readFileSync(file.tls!.cert!))
     // Create one user per action, with permission for that action only.
@@ -95,6 +97,7 @@ describe('permissions', () => {
   function ruleFor(user: string, { operation, resource }: Action): NewAcl {
     const names: Readonly<Record<string, string>> = {
       TOPIC: 'secret',
+      SUBJECT: 'secret',
       GROUP: 'hidden',
       TRANSACTIONAL_ID: 'covert'
     }

@@ -38,11 +38,12 @@ const ACLS = [
     ...['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER'].map((operation) => allow(user, operation, 'TOPIC', 'secret')),
     allow(user, 'CREATE', 'TOPIC', 'classified.'),
     allow(user, 'ALL', 'GROUP', 'hidden'),
+    allow(user, 'ALL', 'SUBJECT', 'secret'),
     allow(user, 'ALL', 'TRANSACTIONAL_ID', 'covert')
   ]),
   allow('operator', 'ALTER', 'CLUSTER', 'kafka-cluster', 'LITERAL'),
   allow(PLANTED.user, 'READ', 'TOPIC', PLANTED.topic),
-  ...['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'].map((type) => allow('root', 'ALL', type, '*', 'LITERAL')),
+  ...['TOPIC', 'GROUP', 'TRANSACTIONAL_ID', 'SUBJECT'].map((type) => allow('root', 'ALL', type, '*', 'LITERAL')),
   allow('root', 'ALL', 'CLUSTER', 'kafka-cluster', 'LITERAL')
 ]
 
@@ -62,6 +63,7 @@ describe('response contents', () => {
       port: 'free',
       data: newDir(),
       secure: true,
+      schemaRegistry: true,
       logLevel: 'error',
       controllerConfig: SETTINGS,
       brokerConfig: {
@@ -100,6 +102,7 @@ describe('response contents', () => {
       ]
     })
     root = await callers.connectKafka('root')
+    await weir.schemas.register(PLANTED.topic, { schema: `{"type":"fixed","name":"${PLANTED.topic}","size":1}` })
     await plantGroups()
     await plantTransactions()
   })

@@ -26,6 +26,8 @@ const produceInTransaction = {
   partitions: [{ ...partition, baseSequence: 0, records: { records: [record], compression: '' } }]
 }
 const commit = { group: 'hidden', memberId: '', partitions: [{ ...partition, offset: 0, metadata: '' }] }
+const subject = { subject: 'secret-value' }
+const subjectSchema = { ...subject, schema: { type: '', text: '"string"', references: [] } }
 const topicConfig = { scope: 0, name: 'secret' }
 const groupConfig = { scope: 2, name: 'hidden' }
 const clusterConfig = { scope: 1, name: '' }
@@ -114,6 +116,28 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Transactions/ListTransactions': list({}),
   'Transactions/AbortHangingTransaction': of({ topic: 'secret', partition: 0, producerId: 0 }),
   'Transactions/DescribeTransactions': of({ transactionalIds: ['covert'] }),
+  'Schemas/RegisterSchema': of(subjectSchema),
+  'Schemas/LookupSchema': of(subjectSchema),
+  'Schemas/CheckSchema': of(subjectSchema),
+  'Schemas/GetSchema': of({ id: 1 }),
+  'Schemas/GetSchemaVersion': of({ ...subject, version: 1 }),
+  'Schemas/ListSubjects': list({}),
+  'Schemas/ListSchemaVersions': list({}),
+  'Schemas/ListSchemaReferrers': of({ ...subject, version: 1 }),
+  'Schemas/DeleteSubject': of({ subject: 'secret-gone' }),
+  'Schemas/DeleteSchemaVersion': of({ ...subject, version: 9 }),
+  'Schemas/GetSchemaConfig': of(subject),
+  'Schemas/SetSchemaConfig': of({ ...subject, config: { compatibility: 'invalid' } }),
+  'Schemas/DeleteSchemaConfig': of(subject),
+  'Schemas/GetSchemaMode': of(subject),
+  'Schemas/SetSchemaMode': of({ ...subject, mode: 'invalid' }),
+  'Schemas/DeleteSchemaMode': of(subject),
+  'describeRegistry Schemas/GetSchemaConfig': of({}),
+  'describeRegistry Schemas/GetSchemaMode': of({}),
+  'alterRegistry Schemas/SetSchemaConfig': of({ config: { compatibility: 'invalid' } }),
+  'alterRegistry Schemas/DeleteSchemaConfig': of({}),
+  'alterRegistry Schemas/SetSchemaMode': of({ mode: 'invalid' }),
+  'alterRegistry Schemas/DeleteSchemaMode': of({}),
   'Backups/DescribeBackup': of({}),
   'Backups/ProbeBucket': of({}),
   'Backups/RestoreCluster': of({ url: '', archiveId: '', topics: [], dryRun: true }),

@@ -207,6 +207,19 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Transactions/EndTransaction',
   'Transactions/AbortTransaction',
   'Transactions/AbortHangingTransaction',
+  'Schemas/RegisterSchema',
+  'Schemas/LookupSchema',
+  'Schemas/CheckSchema',
+  'Schemas/GetSchemaVersion',
+  'Schemas/ListSchemaReferrers',
+  'Schemas/DeleteSubject',
+  'Schemas/DeleteSchemaVersion',
+  'Schemas/GetSchemaConfig',
+  'Schemas/SetSchemaConfig',
+  'Schemas/DeleteSchemaConfig',
+  'Schemas/GetSchemaMode',
+  'Schemas/SetSchemaMode',
+  'Schemas/DeleteSchemaMode',
   // This cluster has no bucket. The unit tests of the Backups service check what a status reveals.
   'Backups/DescribeBackup',
   'Backups/ProbeBucket',
@@ -304,6 +317,10 @@ export function grpcContents(topicId: string): Readonly<Record<string, ExpectedC
   const reset = { offset: 0, execute: false }
   return {
     ...nothingIn(GRPC_METHODS_WITHOUT_SECRETS),
+    // The schema with id 1 and its subject are both named after the planted topic.
+    'Schemas/GetSchema': { filtered: ['topic'] },
+    'Schemas/ListSubjects': { filtered: ['topic'] },
+    'Schemas/ListSchemaVersions': { filtered: ['topic'], probes: [of({ id: 1 }), of({ withSchemas: true })] },
     'Data/Fetch': { probes: [of({ maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0, partitions: [byId] })] },
     'Data/FetchStream': {
       probes: [
