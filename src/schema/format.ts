@@ -16,6 +16,8 @@ export interface ParsedSchema {
   readonly canonical: string
   /** The text that the registry stores and compares with `normalize=true`. */
   readonly normalized: string
+  /** Avro with references: the normalized text with the referenced types expanded, as Java's serializers send it. */
+  readonly inlined?: string | undefined
   /** The full name of the Avro type or of the first Protobuf message, or the title of a JSON schema. */
   readonly recordName: string | undefined
   /**

@@ -16,6 +16,7 @@ export class AvroSchema implements ParsedSchema {
   readonly root: AvroType
   readonly canonical: string
   readonly normalized: string
+  readonly inlined: string | undefined
   readonly recordName: string | undefined
   readonly defect: string | undefined
   readonly #resolutions = new WeakMap<AvroSchema, Pair>()
@@ -25,6 +26,7 @@ export class AvroSchema implements ParsedSchema {
     this.root = root
     this.canonical = printSchema(root, referenced, 'canonical')
     this.normalized = printSchema(root, referenced, 'normalized')
+    this.inlined = references.length === 0 ? undefined : printSchema(root, new Set(), 'normalized')
     this.recordName = 'name' in root ? root.name : undefined
     this.defect = defect
   }

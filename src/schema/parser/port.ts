@@ -13,6 +13,8 @@ export interface SchemaParserLimits {
 export interface SchemaSummary {
   readonly canonical: string
   readonly normalized: string
+  /** Avro with references: the normalized text with the referenced types expanded, as Java's serializers send it. */
+  readonly inlined?: string | undefined
   /** Why the schema may be imported, but not registered as a new one. */
   readonly defect?: string | undefined
   readonly recordName: string | undefined

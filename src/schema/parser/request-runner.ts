@@ -25,6 +25,7 @@ export class RequestRunner {
         canonical: parsed.canonical,
         normalized: parsed.normalized,
         recordName: parsed.recordName,
+        ...(parsed.inlined && { inlined: parsed.inlined }),
         ...(parsed.defect && { defect: parsed.defect })
       }
     } catch (error) {

@@ -50,6 +50,7 @@ describe('Avro parsing', () => {
     expect(canonical).to.include('"type":"geo.Place"').and.to.include('"symbols":["CITY"]')
     const stored = parse(JSON.parse(canonical), place)
     expect(stored.canonical).to.equal(canonical)
+    expect(stored.inlined).to.equal(parse(record('R', field('a', place), field('b', 'geo.Kind'))).normalized)
     expect(stored.decode(Uint8Array.of(0, 0))).to.deep.equal({ a: { kind: 'CITY' }, b: 'CITY' })
     expect(() => parse(enumOf('geo.Kind', 'TOWN'), place)).to.throw(InvalidSchemaError, 'different definition')
     expect(() => parse('int', 'Unknown')).to.throw(InvalidSchemaError, 'in the reference "ref0"')
