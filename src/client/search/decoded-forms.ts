@@ -42,3 +42,12 @@ function truncate(text: string, maxBytes: number): string {
   const bytes = Buffer.allocUnsafe(maxBytes)
   return bytes.toString('utf8', 0, bytes.write(text))
 }
+
+/** Tests the byte fields of a decoded key or value, which its JSON form has only as base64. */
+export function hasByteField(part: DecodeResult | undefined, test: (bytes: Uint8Array) => boolean): boolean {
+  const visit = (value: unknown): boolean => {
+    if (ArrayBuffer.isView(value)) return test(value as Uint8Array)
+    return typeof value === 'object' && value !== null && Object.values(value).some(visit)
+  }
+  return part?.status === 'decoded' && visit(part.value)
+}

@@ -9,7 +9,7 @@ import { weirError } from '../../base/error-code.ts'
 import { printable } from '../../base/printable.ts'
 import type { DecodedRecord, EncodedRecord, RecordPart } from '../schema/decoder-types.ts'
 import { readIdPrefix } from '../schema/framing.ts'
-import { filteredForm, type FilteredRecord } from './decoded-forms.ts'
+import { filteredForm, hasByteField, type FilteredRecord } from './decoded-forms.ts'
 import { parseCondition, splitConditions, type ConditionOptions } from './field-condition.ts'
 import { hasField } from './json-fields.ts'
 import type { RecordFilter, SearchWarning } from './search-types.ts'
@@ -154,7 +154,11 @@ function textTerm(text: string, ignoreCase: boolean): FilterTerm {
     parts: ['key', 'value'],
     // The headers come last, because reading them decodes them.
     test: (record) =>
-      isIn(record.value) || isIn(record.key) || record.headers.some(({ key, value }) => isInText(key) || isIn(value)),
+      isIn(record.value) ||
+      isIn(record.key) ||
+      hasByteField(record.decoded?.value, isIn) ||
+      hasByteField(record.decoded?.key, isIn) ||
+      record.headers.some(({ key, value }) => isInText(key) || isIn(value)),
     mayMatch: (bytes) => ignoreCase || isInBytes(bytes) || bytes.includes(escape)
   }
 }

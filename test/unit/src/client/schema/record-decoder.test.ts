@@ -165,6 +165,13 @@ describe('the record decoder', () => {
     expect(matches).to.deep.equal([true, true, true, false])
   })
 
+  it('finds text in a byte field, but not in the bytes of the schema id', async () => {
+    const record = recordOf(framed(0x7a7a, '0204616200'))
+    const decoded = await setUp(() => ({ schema: '{"type":"array","items":"bytes"}' })).decoder.decode(record)
+    const matches = ['ab', 'YWI=', 'zz'].map((text) => compileFilter({ text: [text] })!.matches(record, decoded))
+    expect(matches).to.deep.equal([true, true, false])
+  })
+
   it('warns once, and only about a part that the filter reads', async () => {
     const record = recordOf(Buffer.from('{}'), { key: framed(1) })
     const decoded = await setUp(() => undefined).decoder.decode(record)
