@@ -62,8 +62,8 @@ export function mirrorCalls(deps: MirrorCallsDependencies): MirrorCalls {
   }
   return {
     create: (name, create, options) => once(name, { create }, options),
-    update: (name, { connection = null, settings = null }, options) =>
-      once(name, { update: { connection, settings } }, options),
+    update: (name, { connection = null, registry, settings = null }, options) =>
+      once(name, { update: { connection, settings, registry } }, options),
     setPaused: (name, setPaused, options) => once(name, { setPaused }, options),
     remove: (name, remove, options) => once(name, { remove }, options),
     resumeTopics: (name, resumeTopics, options) => once(name, { resumeTopics }, options),

@@ -5,13 +5,17 @@ import type { MirrorDefinition } from '../../src/metadata/mirror.ts'
 import type { MirrorRecord, TopicMirrorRecord } from '../../src/metadata/records.ts'
 import type { Change } from './events.ts'
 
+const URL_CHARS_MAX = 300
+
 export function mirrorChange(before: MetadataImage, record: MirrorRecord): Change {
   return { type: 'mirror-changed', mirror: record.name, outcome: outcomeOf(before.mirrors.get(record.name), record) }
 }
 
-function outcomeOf(old: MirrorDefinition | undefined, { source, sourceVersion, state }: MirrorDefinition): string {
-  if (old === undefined) return `created with the source ${source.addresses[0]}`
+function outcomeOf(old: MirrorDefinition | undefined, { registry, source, sourceVersion, state }: MirrorDefinition): string {
+  const followed = registry && `the schema registry ${registry.url.slice(0, URL_CHARS_MAX)}`
+  if (old === undefined) return `created with the source ${source.addresses[0]}${followed ? ` and ${followed}` : ''}`
   if (old.state !== state) return state === 'active' ? 'resumed' : state
+  if (old.registry?.url !== registry?.url) return `set to follow ${followed ?? 'no schema registry'}`
   return old.sourceVersion === sourceVersion
     ? 'reconfigured'
     : `given new settings for the source ${source.addresses[0]}`

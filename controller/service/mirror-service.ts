@@ -3,9 +3,9 @@
 import { weirError } from '../../src/base/error-code.ts'
 import { checkItemCount } from '../../src/metadata/item-limit.ts'
 import type { MirrorChanges, MirrorConnection } from '../../src/metadata/mirror-changes.ts'
-import type { MirrorSettings } from '../../src/metadata/mirror.ts'
+import type { MirrorRegistry, MirrorSettings } from '../../src/metadata/mirror.ts'
 import { unary, type Handler } from '../../src/ports.ts'
-import type { AlterMirrorRequest, StoredMirrorConnection, StoredMirrorSettings } from '../../src/rpc/messages.ts'
+import type { AlterMirrorRequest, StoredMirrorConnection, StoredMirrorRegistry, StoredMirrorSettings } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
 import type { CommandOf } from '../state/commands.ts'
@@ -46,13 +46,15 @@ function changeOf(request: AlterMirrorRequest): CommandOf<'alterMirror'>['change
   for (const items of [syncTopics?.topics, stopTopics?.topics, syncAcls?.add, syncAcls?.remove])
     checkItemCount(items ?? [])
   if (create) {
-    return { action: 'create', ...create, ...connectionOf(create), settings: settingsOf(required(create.settings)) }
+    const { registry, settings, sourceClusterId } = create
+return { action: 'create', sourceClusterId, ...connectionOf(create), settings: settingsOf(required(settings)), ...(registry && { registry: registryOf(registry) }) }
   }
   if (update) {
     return {
       action: 'update',
       ...(update.connection && { connection: connectionOf(update.connection) }),
-      ...(update.settings && { settings: settingsOf(update.settings) })
+      ...(update.settings && { settings: settingsOf(update.settings) }),
+...(update.registry && { registry: registryOf(update.registry) })
     }
   }
   // The command validates each ACL.
@@ -67,6 +69,10 @@ function changeOf(request: AlterMirrorRequest): CommandOf<'alterMirror'>['change
 
 function connectionOf({ secrets, source }: StoredMirrorConnection): MirrorConnection {
   return { source: required(source), secrets: required(secrets) }
+}
+
+function registryOf(registry: StoredMirrorRegistry): MirrorRegistry {
+  return { ...registry, secrets: required(registry.secrets) }
 }
 
 function settingsOf(settings: StoredMirrorSettings): MirrorSettings {

@@ -1,7 +1,7 @@
 // The changes to a mirror that a broker can request from the controller. Each is one Raft entry.
 
 import type { Acl } from './acl.ts'
-import type { MirrorSecrets, MirrorSettings, MirrorSource, MirrorStop } from './mirror.ts'
+import type { MirrorRegistry, MirrorSecrets, MirrorSettings, MirrorSource, MirrorStop } from './mirror.ts'
 
 /** The two are only replaced together, so that stored secrets cannot be redirected to another address. */
 export interface MirrorConnection {
@@ -36,9 +36,9 @@ export interface TopicResumption {
 
 /** The arguments of each kind of change. A change with an outdated `managerEpoch` fails with NOT_COORDINATOR. */
 export interface MirrorChanges {
-  readonly create: MirrorConnection & { readonly sourceClusterId: string; readonly settings: MirrorSettings }
-  /** Absent fields are left unchanged. */
-  readonly update: { readonly connection?: MirrorConnection; readonly settings?: MirrorSettings }
+  readonly create: MirrorConnection & { readonly sourceClusterId: string; readonly settings: MirrorSettings; readonly registry?: MirrorRegistry }
+  /** Absent fields are left unchanged. A registry with an empty URL stops following. */
+  readonly update: { readonly connection?: MirrorConnection; readonly settings?: MirrorSettings; readonly registry?: MirrorRegistry }
   readonly setPaused: { readonly paused: boolean }
   readonly remove: { readonly deleteTopics: boolean }
   /** Creates the copies that do not exist, and adds partitions and settings to those that do. Has per-topic errors. */

@@ -3,7 +3,7 @@
 import { parseAddress } from '../base/address.ts'
 import { fault, type Fault } from '../base/error-code.ts'
 import type { MirrorConnection } from './mirror-changes.ts'
-import { SOURCE_MECHANISMS, type MirrorSettings, type MirrorSource } from './mirror.ts'
+import { SOURCE_MECHANISMS, type MirrorRegistry, type MirrorSettings, type MirrorSource } from './mirror.ts'
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/
 const ADDRESSES_MAX = 100
@@ -27,18 +27,39 @@ export function checkMirrorName(name: string): Fault | undefined {
   )
 }
 
-export function checkMirrorConnection({ secrets, source }: MirrorConnection): Fault | undefined {
-  for (const [field, value] of Object.entries({ ...source, ...secrets })) {
+function checkFields(owner: string, fields: Pick<MirrorSource, 'ca' | 'cert'>): Fault | undefined {
+  for (const [field, value] of Object.entries<unknown>(fields)) {
     const limit = field === 'ca' ? CA_CHARS_MAX : FIELD_CHARS_MAX
     if (typeof value === 'string' && value.length > limit) {
-      return invalid(`the source's ${field} has ${value.length} characters, the limit is ${limit}`)
+      return invalid(`${owner}'s ${field} has ${value.length} characters, the limit is ${limit}`)
     }
   }
+  if (![fields.ca, fields.cert].some((pem) => pem.includes('PRIVATE KEY-----'))) return undefined
+  return invalid(`the certificates for ${owner} contain a private key`, 'pass the key separately')
+}
+
+export function checkMirrorRegistry({ secrets, ...registry }: MirrorRegistry): Fault | undefined {
+  const { ca, cert, url, username } = registry
+  const error = checkFields('the schema registry', { ...registry, ...secrets })
+  if (error !== undefined) return error
+  if (!url.split(',').every((one) => /^https?:\/\/[!-~]+$/i.test(one) && !/[@?#]/.test(one))) {
+    return invalid('invalid URL of the schema registry: expected http(s)://HOST[:PORT][/PATH] without credentials')
+  }
+  // The registry's client would take any other text for a path on the broker.
+  if ([ca, cert, secrets.key].some((pem) => pem !== '' && !pem.includes('-----BEGIN '))) {
+    return invalid('the certificates and the key for the schema registry must be PEM text')
+  }
+  const hint = 'pass --schema-registry and --schema-registry-config to `weir mirror create` or `weir mirror update`'
+  if (cert !== '' && secrets.key === '') return invalid('the certificate for the schema registry has no key', hint)
+  if ((username === '') === (secrets.password === '')) return undefined
+  return invalid('the schema registry needs both a user and a password, or neither', hint)
+}
+
+export function checkMirrorConnection({ secrets, source }: MirrorConnection): Fault | undefined {
+  const error = checkFields('the source', { ...source, ...secrets })
+  if (error !== undefined) return error
   if (!(SOURCE_MECHANISMS as readonly string[]).includes(source.mechanism)) {
     return invalid(`unsupported SASL mechanism: expected one of ${SOURCE_MECHANISMS.slice(1).join(', ')}`)
-  }
-  if ([source.ca, source.cert].some((pem) => pem.includes('PRIVATE KEY-----'))) {
-    return invalid('the certificates for the source contain a private key', 'pass the key separately')
   }
   if (/^[^/]*\/\/[^/]*@/.test(source.tokenEndpoint)) {
     return invalid('the URL of the token endpoint contains credentials', 'pass the client id and secret separately')

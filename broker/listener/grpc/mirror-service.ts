@@ -3,6 +3,7 @@
 import { NO_METADATA, type Access } from '../../../src/access/authorizer.ts'
 import { fault, isRetriable, throwIf, valueOf, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
+import { WILDCARD } from '../../../src/metadata/acl.ts'
 import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
 import { topicByName } from '../../../src/metadata/image.ts'
 import { MIRROR_LEVEL, mirroredTopics } from '../../../src/metadata/mirror.ts'
@@ -45,7 +46,7 @@ export interface MirrorServiceDependencies extends MirrorDependencies {
 }
 
 type Handle<Req, Res> = (request: Req, caller: RoutedCaller) => Promise<Res>
-type Change = { readonly name: string } & Partial<Pick<CreateMirrorRequest, 'dryRun' | 'secrets' | 'source'>>
+type Change = { readonly name: string } & Partial<Pick<CreateMirrorRequest, 'dryRun' | 'registry' | 'secrets' | 'source'>>
 
 export function mirrorService(deps: MirrorServiceDependencies): readonly Handler[] {
   const { access, calls, image } = deps
@@ -71,13 +72,13 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
       await barrier.catchUp(NODE)
       throwIf(checkFeatureLevel(image(), MIRROR_LEVEL, 'a mirror'))
       const result = await resultOf(handle(request, caller))
-      const { dryRun, name, secrets: _secrets, source, ...rest } = request
+      const { dryRun, name, registry, secrets: _secrets, source, ...rest } = request
       if (dryRun === true) return valueOf(result)
       access.audit(caller.principal, {
         method: path.slice(path.lastIndexOf('/') + 1),
         resource: `MIRROR:${name.slice(0, 100)}`,
         // An invalid address could be a URL with a password.
-        request: { ...rest, ...(source && result.ok && { addresses: source.addresses }) },
+        request: { ...rest, ...(source && result.ok && { addresses: source.addresses }), ...(registry && result.ok && { schemaRegistry: registry.url || 'none' }) },
         fault: result.ok ? refusalOf?.(result.value) : result.fault
       })
       return valueOf(result)
@@ -101,13 +102,16 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
     serve('describeCluster', mirrors.describeMirror, describe),
     serve('alterCluster', mirrors.verifyMirror, verify),
     serve('alterCluster', mirrors.promoteMirror, atManager(deps, mirrors.promoteMirror, promoteHere)),
-    change(mirrors.createMirror, (request, caller) => createMirror(deps, request, caller)),
+    change(mirrors.createMirror, async (request, caller) => {
+authorizeFollowing(access, request, caller)
+return await createMirror(deps, request, caller)}),
     change(mirrors.resumeMirror, async (request, caller) => {
       for (const topic of request.acceptGap ? request.topics : [])
         throwIf(access.authorize(caller.principal, 'deleteRecords', topic))
       return await resumeMirror(deps, request, caller)
     }),
     change(mirrors.updateMirror, async (request, caller) => {
+      authorizeFollowing(access, request, caller)
       await updateMirror(deps, request, caller)
       return {}
     }),
@@ -122,6 +126,12 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
       return {}
     })
   ]
+}
+
+/** The mirror acts as a node, so its operator needs what an import of any subject would need. */
+function authorizeFollowing(access: Access, { registry }: Change, { principal }: RoutedCaller): void {
+  if (!registry) return
+  for (const action of IMPORT_ACTIONS) throwIf(access.authorize(principal, action, WILDCARD))
 }
 
 async function describeMirror(

@@ -7,10 +7,12 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { MirrorConnection, TopicResumption } from '../../../src/metadata/mirror-changes.ts'
 import { checkMirrorConnection, checkMirrorName, checkMirrorSettings } from '../../../src/metadata/mirror-checks.ts'
 import {
+  hasSecrets,
   mirroredTopics,
   NO_SECRETS,
   unknownMirror,
   type MirrorImage,
+  type MirrorRegistry,
   type MirrorSettings
 } from '../../../src/metadata/mirror.ts'
 import type {
@@ -24,9 +26,10 @@ import type {
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
-import { problem } from '../manager/problems.ts'
+import { mergeFindings, NO_FINDINGS, problem } from '../manager/problems.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
 import { selectTopics, type Copy } from '../manager/topic-selection.ts'
+import { previewSchemas } from '../schemas/preview-schemas.ts'
 import { preview } from './preview.ts'
 import { unknownCopy } from './promotion.ts'
 
@@ -60,19 +63,22 @@ export async function createMirror(
   throwIf(checkMirrorName(name))
   const connection = connectionOf(request)
   const settings = settingsOf(DEFAULT_SETTINGS, request.settings ?? DEFAULT_SETTINGS)
-  const plan = await withSource(deps, { name, ...connection }, caller, (source) =>
-    preview(deps, source, name, settings)
-  )
-  const change = { ...connection, settings, sourceClusterId: plan.sourceClusterId }
+  const registry = registryOf(request)
+  const [plan, schemas] = await Promise.all([
+    withSource(deps, { name, ...connection }, caller, (source) => preview(deps, source, name, settings)),
+    registry ? previewSchemas(deps, name, registry, sourceWaitMs(caller)) : Promise.resolve(NO_FINDINGS)
+  ])
+  const change = { ...connection, settings, sourceClusterId: plan.sourceClusterId, ...(registry && { registry }) }
   await deps.calls.create(name, change, { ...caller, requestId, validateOnly: dryRun })
-  return { ...plan, warnings: [...secretWarnings(deps, connection), ...plan.warnings] }
+  const { problems, warnings } = mergeFindings([plan, schemas])
+  return { ...plan, ...schemas, problems, warnings: [...secretWarnings(deps, change), ...warnings] }
 }
 
 export function secretWarnings(
   { protectsSecrets }: MirrorDependencies,
-  { secrets }: MirrorConnection
+  mirror: Pick<MirrorImage, 'registry' | 'secrets'>
 ): MirrorProblem[] {
-  if (protectsSecrets || Object.values(secrets).every((secret) => secret === '')) return []
+  if (protectsSecrets || !hasSecrets(mirror)) return []
   const text =
     "anyone who can reach a controller of this cluster can read the source's credentials; set tls.mode=required"
   return [problem('secrets', text)]
@@ -87,8 +93,10 @@ export async function updateMirror(
   const connection = (request.source ?? request.secrets) ? connectionOf(request) : undefined
   if (connection)
     await withSource(deps, { name, sourceClusterId, ...connection }, caller, (source) => source.metadata([]))
+  const registry = registryOf(request)
+  if (registry && registry.url !== '') await previewSchemas(deps, name, registry, sourceWaitMs(caller))
   const settings = settingsOf(mirrorOf(deps.image(), name).settings, request)
-  await deps.calls.update(name, { ...(connection && { connection }), settings }, caller)
+  await deps.calls.update(name, { ...(connection && { connection }), ...(registry && { registry }), settings }, caller)
 }
 
 export async function resumeMirror(
@@ -142,6 +150,10 @@ function connectionOf({ secrets, source }: Pick<CreateMirrorRequest, 'secrets' |
   const connection = { source, secrets: secrets ?? NO_SECRETS }
   throwIf(checkMirrorConnection(connection))
   return connection
+}
+
+function registryOf({ registry }: Pick<CreateMirrorRequest, 'registry'>): MirrorRegistry | undefined {
+  return registry ? { ...registry, secrets: registry.secrets ?? NO_SECRETS } : undefined
 }
 
 function settingsOf(old: MirrorSettings, given: Pick<UpdateMirrorRequest, keyof MirrorSettings>): MirrorSettings {

@@ -11,10 +11,11 @@ import { resultOf } from '../../cluster/admin-calls.ts'
 import type { GroupReport } from '../groups/group-report.ts'
 import type { ManagedMirror } from '../manager/managed-mirror.ts'
 import type { MirrorManager } from '../manager/mirror-manager.ts'
-import { problem, problemOf, type Findings } from '../manager/problems.ts'
+import { NO_FINDINGS, problem, problemOf, type Findings } from '../manager/problems.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
 import { selectTopics, unusedPatterns, type SelectedTopic } from '../manager/topic-selection.ts'
 import type { TopicRound } from '../manager/topic-sync.ts'
+import { schemaProblem, type SchemaFindings } from '../schemas/source-registry.ts'
 
 const LEADER_TIMEOUT_MS = 2_000
 const HIDDEN_WAIT_MS = 2_000
@@ -103,6 +104,16 @@ export async function syncTopics(inquiry: Inquiry): Promise<TopicRound> {
 export async function copyGroups(inquiry: Inquiry): Promise<GroupReport> {
   const report = await inTime(inquiry, inquiry.manager.copyGroups(inquiry.names))
   return report.ok ? report.value : { groups: [], fault: report.fault }
+}
+
+export async function syncSchemas(inquiry: Inquiry): Promise<SchemaFindings> {
+  const { manager } = inquiry
+  if (manager.mirror().registry === undefined) return NO_FINDINGS
+  if (manager.schemas === undefined) return { problems: [schemaProblem('not copied while the mirror is paused')], warnings: [] }
+  const round = await inTime(inquiry, manager.schemas.sync())
+  if (round.ok) return round.value
+  const late = schemaProblem("copying has not finished; the source's registry is large, slow or unreachable")
+  return { problems: [late, ...manager.schemas.findings.problems], warnings: [] }
 }
 
 /** A broker of the source that hangs delays this only briefly. */

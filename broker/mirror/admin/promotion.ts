@@ -12,8 +12,9 @@ import { resultOf } from '../../cluster/admin-calls.ts'
 import type { GroupReport } from '../groups/group-report.ts'
 import { CONTROLLER_CALL } from '../manager/managed-mirror.ts'
 import type { MirrorManager } from '../manager/mirror-manager.ts'
-import { distinct, problem, problemOf } from '../manager/problems.ts'
+import { distinct, mergeFindings, problem, problemOf } from '../manager/problems.ts'
 import { readOffsets, type TopicOffsets } from '../manager/source-offsets.ts'
+import { schemaProblem } from '../schemas/source-registry.ts'
 import {
   copyGroups,
   groupProblems,
@@ -23,6 +24,7 @@ import {
   isHalted,
   lagOf,
   measure,
+  syncSchemas,
   type Inquiry,
   type MeasuredTopic,
   type Measurement
@@ -128,12 +130,15 @@ async function checkComplete(inquiry: Inquiry): Promise<Measurement> {
   const early = [...first.problems, ...first.topics.flatMap(checkLag)]
   if (early.length > 0) return { ...first, problems: early }
   const originals = first.topics.flatMap(({ original }) => original ?? [])
-  const [starts, hidden] = await Promise.all([
+  const [starts, hidden, schemas] = await Promise.all([
     inTime(inquiry, readOffsets(manager.source, originals, 'start')),
     hiddenWarnings(inquiry),
+    // A schema is registered before its records are written, so this finds those of all records up to the ends.
+    syncSchemas(inquiry),
     quietMsOf(inquiry, originals).then((quietMs) => sleep(manager.deps.timers, quietMs))
   ])
   if (!starts.ok) return { ...first, problems: [problemOf('source', starts.fault)] }
+  if (schemas.problems.length > 0) return { ...first, problems: schemas.problems }
   const groups = await copyFinalGroups(inquiry, first)
   const last = await measure(inquiry)
   const earlier = new Map(first.topics.map((topic) => [topic.copy?.id, topic]))
@@ -145,7 +150,7 @@ async function checkComplete(inquiry: Inquiry): Promise<Measurement> {
   return {
     ...last,
     problems: [...unsettled, ...checkGroups(groups)],
-    warnings: [...hidden, ...last.warnings, ...groupWarnings(groups)]
+    warnings: [...hidden, ...last.warnings, ...schemas.warnings, ...groupWarnings(groups)]
   }
 }
 
@@ -192,6 +197,13 @@ function checkGroups(report: GroupReport): MirrorProblem[] {
 
 /** Takes what the source still provides. The problems of the result describe what may be missing. */
 async function assessLoss(inquiry: Inquiry): Promise<Measurement> {
+  const [copies, schemas] = await Promise.all([assessCopies(inquiry), syncSchemas(inquiry)])
+  const { problems, warnings } = mergeFindings([copies, schemas])
+  const text = 'some may be missing, so that their records cannot be decoded; `weir schema import` can add them later'
+  return { ...copies, problems: schemas.problems.length > 0 ? [...problems, schemaProblem(text)] : problems, warnings }
+}
+
+async function assessCopies(inquiry: Inquiry): Promise<Measurement> {
   const { manager } = inquiry
   const measured = await measure(inquiry)
   const problems = [...measured.problems, ...measured.topics.flatMap(lossesOf)]

@@ -14,8 +14,9 @@ import type {
   MirrorTopicStatus
 } from '../../../src/rpc/messages.ts'
 import type { GroupProgress } from '../groups/group-report.ts'
-import { distinct, problem } from '../manager/problems.ts'
+import { distinct, mergeFindings, problem } from '../manager/problems.ts'
 import { selectTopics } from '../manager/topic-selection.ts'
+import type { SchemaFindings } from '../schemas/source-registry.ts'
 import {
   copyGroups,
   groupProblems,
@@ -24,13 +25,14 @@ import {
   isHalted,
   lagOf,
   measure,
+  syncSchemas,
   syncTopics,
   type Inquiry,
   type MeasuredTopic,
   type Measurement
 } from './measurement.ts'
 
-export interface Observation extends Measurement {
+export interface Observation extends Measurement, SchemaFindings {
   readonly groups: readonly GroupProgress[]
 }
 
@@ -47,7 +49,7 @@ export function promotedTopics(image: MetadataImage, { name, promotedNames }: Mi
 }
 
 export function listingOf(image: MetadataImage, mirror: MirrorImage): MirrorListing {
-  const { manager, name, settings, source, sourceClusterId, state } = mirror
+  const { manager, name, registry, settings, source, sourceClusterId, state } = mirror
   const copies = mirroredTopics(image, name)
   const stoppedTopics = copies.filter((copy) => copy.mirror.state === 'stopped').length
   return {
@@ -56,6 +58,7 @@ export function listingOf(image: MetadataImage, mirror: MirrorImage): MirrorList
     sourceClusterId,
     source,
     settings,
+    ...(registry && { schemaRegistryUrl: registry.url }),
     managerId: manager.brokerId,
     copyingTopics: copies.length - stoppedTopics,
     stoppedTopics,
@@ -64,6 +67,11 @@ export function listingOf(image: MetadataImage, mirror: MirrorImage): MirrorList
 }
 
 export async function observe(inquiry: Inquiry): Promise<Observation> {
+  const [copies, schemas] = await Promise.all([observeCopies(inquiry), syncSchemas(inquiry)])
+  return { ...copies, ...schemas, ...mergeFindings([copies, schemas]) }
+}
+
+async function observeCopies(inquiry: Inquiry): Promise<Observation> {
   const { manager } = inquiry
   const measured = await measure(inquiry)
   if (isHalted(measured)) return { ...measured, groups: manager.lastGroups?.report.groups ?? [] }
@@ -86,7 +94,7 @@ export async function observe(inquiry: Inquiry): Promise<Observation> {
 export function statusOf(
   image: MetadataImage,
   mirror: MirrorImage,
-  { groups, problems, topics, warnings }: Observation,
+  { groups, problems, schemaVersions, topics, warnings }: Observation,
   { access, partitionsOf, principal }: Viewer
 ): DescribeMirrorResponse {
   // Whoever may create a mirror gets the same names from a dry run.
@@ -97,9 +105,9 @@ export function statusOf(
     (one) => sees('describeGroup', one.group) && one.topics.every((topic) => sees('describeTopic', topic))
   )
   const groupNames = new Set(['', ...visibleGroups.map(({ group }) => group)])
-  // The source's ACLs can name any topic or group.
+  // The source's ACLs can name any topic or group, and the problems of schemas any subject.
   const isVisible = ({ code, group, topic }: MirrorProblem) =>
-    (seesAll || code !== 'acls') &&
+    (seesAll || (code !== 'acls' && code !== 'schemas')) &&
     groupNames.has(group) &&
     sees(code === 'setting' ? 'describeTopicConfigs' : 'describeTopic', topic)
 
@@ -122,6 +130,7 @@ export function statusOf(
     progress,
     topics: statuses.filter(({ name }) => sees('describeTopic', name)).sort((a, b) => (a.name < b.name ? -1 : 1)),
     groups: visibleGroups.map(({ topics: _topics, ...group }) => group),
+    schemaVersions,
     problems: shown,
     warnings: [...warnings, ...groupWarnings({ groups })].filter(isVisible)
   }

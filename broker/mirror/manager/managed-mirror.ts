@@ -1,8 +1,9 @@
 // What the parts of a mirror's manager have in common.
 
+import type { ExternalRegistry, SchemaRegistry } from '../../../src/client/schema/registry-types.ts'
 import type { KafkaSource, SourceConfig } from '../../../src/kafka-client/kafka-source.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { MirrorImage } from '../../../src/metadata/mirror.ts'
+import type { MirrorImage, MirrorRegistry } from '../../../src/metadata/mirror.ts'
 import type { Ports } from '../../../src/ports.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
@@ -24,6 +25,10 @@ export interface MirrorDependencies extends Pick<Ports, 'clock' | 'timers' | 'ra
   readonly image: () => MetadataImage
   /** Returns a new client, which the caller closes. */
   readonly openSource: (config: SourceConfig) => KafkaSource
+  /** Returns a new client, which the caller closes. Throws a WeirError if the settings are unusable. */
+  readonly openRegistry: (registry: MirrorRegistry) => ExternalRegistry
+  /** This cluster's registry, called as a node. */
+  readonly schemas: SchemaRegistry
 }
 
 export interface ManagedMirror {

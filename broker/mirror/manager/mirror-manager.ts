@@ -8,6 +8,7 @@ import type { MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { GroupCopier } from '../groups/group-copier.ts'
 import type { GroupReport } from '../groups/group-report.ts'
+import { SchemaFollower } from '../schemas/schema-follower.ts'
 import { findHidden, readReplicaSizes } from './hidden-names.ts'
 import type { ManagedMirror, MirrorDependencies } from './managed-mirror.ts'
 import { Rounds } from './rounds.ts'
@@ -23,6 +24,8 @@ export class MirrorManager implements ManagedMirror {
   readonly deps: MirrorDependencies
   readonly source: KafkaSource
   readonly topics: TopicSync
+  /** Undefined if the mirror is paused, or follows no registry. */
+  readonly schemas: SchemaFollower | undefined
   /** The latest round that found all groups, and its start on the monotonic clock. */
   lastGroups: { readonly report: GroupReport; readonly atMs: number } | undefined
   /** When a promotion last found that the source receives records, on the monotonic clock. */
@@ -51,6 +54,7 @@ export class MirrorManager implements ManagedMirror {
     if (mirror.state !== 'active') return
     this.#topicRounds.start()
     this.#groupRounds.start()
+    this.schemas = mirror.registry && new SchemaFollower(this, boundary)
   }
 
   get isCurrent(): boolean {
@@ -97,6 +101,7 @@ export class MirrorManager implements ManagedMirror {
     this.#closing.abort()
     this.#topicRounds.stop()
     this.#groupRounds.stop()
+    this.schemas?.close()
     this.source.close()
   }
 

@@ -18,6 +18,7 @@ import { createAcls } from '../acl-commands.ts'
 import { checkBrokerEpoch } from '../broker-epoch.ts'
 import { accept } from '../command-result.ts'
 import { deleteTopics } from '../deleted-topic-commands.ts'
+import { checkCanFollow, stopFollowing } from './followed-registry.ts'
 import type { AlterMirror, MirrorContext, MirrorResult } from './mirror-request.ts'
 import { syncTopics } from './sync-topics.ts'
 import { promote, resumeTopics, stopTopics } from './topic-states.ts'
@@ -78,7 +79,7 @@ function checkManager({ command: { brokerId, change }, mirror: { manager, name }
 }
 
 function create(image: MetadataImage, name: string, change: MirrorChanges['create']): MirrorResult {
-  const invalid = checkMirrorName(name) ?? checkMirrorConnection(change) ?? checkMirrorSettings(change.settings)
+  const invalid = checkMirrorName(name) ?? checkMirrorConnection(change) ?? checkMirrorSettings(change.settings) ?? (change.registry && checkCanFollow(image, name, change.registry))
   if (invalid !== undefined) return errFrom(invalid)
   const { length } = change.sourceClusterId
   if (length > CLUSTER_ID_CHARS_MAX) {
@@ -96,13 +97,16 @@ function create(image: MetadataImage, name: string, change: MirrorChanges['creat
   return accept([], [mirrorRecord({ ...change, name, id: image.offset + 1, state: 'active', sourceVersion: 0 })])
 }
 
-function update({ mirror }: MirrorContext, change: MirrorChanges['update']): MirrorResult {
+function update(context: MirrorContext, change: MirrorChanges['update']): MirrorResult {
+  const { image, mirror } = context
   const { connection, settings = mirror.settings } = change
-  const invalid = (connection && checkMirrorConnection(connection)) ?? checkMirrorSettings(settings)
+  const registry = change.registry?.url === '' ? undefined : (change.registry ?? mirror.registry)
+  const invalid = (connection && checkMirrorConnection(connection)) ?? checkMirrorSettings(settings) ?? (change.registry && registry && checkCanFollow(image, mirror.name, registry))
   if (invalid !== undefined) return errFrom(invalid)
   const { secrets, source } = connection ?? mirror
-  const sourceVersion = mirror.sourceVersion + Number(connection !== undefined)
-  return accept([], [mirrorRecord({ ...mirror, source, secrets, sourceVersion, settings })])
+  const sourceVersion = mirror.sourceVersion + Number((connection ?? change.registry) !== undefined)
+  const skips = registry === undefined ? stopFollowing(context) : []
+  return accept([], [...skips, mirrorRecord({ ...mirror, source, secrets, sourceVersion, settings, registry })])
 }
 
 function setPaused({ mirror }: MirrorContext, { paused }: MirrorChanges['setPaused']): MirrorResult {
@@ -113,9 +117,11 @@ function setPaused({ mirror }: MirrorContext, { paused }: MirrorChanges['setPaus
 }
 
 function remove(
-  { command: { grace }, image, mirror: { name } }: MirrorContext,
+  context: MirrorContext,
   change: MirrorChanges['remove']
 ): MirrorResult {
+  const { command, image } = context
+  const { grace, name } = command
   const names = mirroredTopics(image, name).map((topic) => topic.name)
   if (names.length > 0 && !change.deleteTopics) {
     return err(
@@ -125,7 +131,7 @@ function remove(
     )
   }
   const { records } = valueOf(deleteTopics(image, { kind: 'deleteTopics', names, grace }))
-  return accept([], [...records, { kind: 'removeMirror', name }])
+  return accept([], [...records, ...stopFollowing(context), { kind: 'removeMirror', name }])
 }
 
 function syncAcls({ image, mirror }: MirrorContext, change: MirrorChanges['syncAcls']): MirrorResult {

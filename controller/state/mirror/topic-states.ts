@@ -9,6 +9,7 @@ import { mirroredTopics, NO_SECRETS, type TopicMirror } from '../../../src/metad
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { accept } from '../command-result.ts'
 import { partitionChange } from '../partition-change.ts'
+import { stopFollowing } from './followed-registry.ts'
 import type { MirrorContext, MirrorResult } from './mirror-request.ts'
 
 const CODE_CHARS_MAX = 40
@@ -123,6 +124,6 @@ export function promote(
       ...renewEpochs(topic, () => true)
     )
   }
-  if (finish) records.push(mirrorRecord({ ...mirror, state: 'promoted', secrets: NO_SECRETS }))
+  if (finish) {records.push(...stopFollowing(context), mirrorRecord({ ...mirror, state: 'promoted', secrets: NO_SECRETS, registry: undefined }))}
   return accept([], records)
 }

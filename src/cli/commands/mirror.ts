@@ -37,6 +37,7 @@ export function addMirror(program: Command, cli: CommandLine): void {
   addMirrorOptions(mirror.command('update <name>'))
     .description('change the address, credentials or settings of a mirror, or add patterns to its filters')
     .option('--no-acls', 'stop copying ACLs')
+    .option('--no-schema-registry', "stop following the schema registry, and make this cluster's writable")
     .option('--reset-filters', 'remove all earlier topic and group patterns')
     .action(cli.action(update))
   mirror.command('list').description('list the mirrors').action(cli.action(list))

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 
 import { nearest } from '../../base/spelling.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
-import type { MirrorSasl, MirrorSource, MirrorTls } from '../../client/types.ts'
+import type { MirrorSasl, MirrorSchemaRegistry, MirrorSource, MirrorTls } from '../../client/types.ts'
 import { parseAddresses, UsageError } from '../parse.ts'
 import { parseJaasOptions } from './jaas.ts'
 import { clientIdentity, readKeyStore, toPem, type KeyStore } from './key-store.ts'
@@ -18,6 +18,7 @@ const JAAS = 'sasl.jaas.config'
 const TOKEN_ENDPOINT = 'sasl.oauthbearer.token.endpoint.url'
 const HOSTNAME_CHECK = 'ssl.endpoint.identification.algorithm'
 const KEY_PASSWORD = 'ssl.key.password'
+const REGISTRY_PREFIX = 'schema.registry.'
 const TRUST_KEYS = ['ssl.truststore.certificates', 'ssl.truststore.location', 'ssl.ca.pem', 'ssl.ca.location']
 const IDENTITY_KEYS = [
   'ssl.keystore.key',
@@ -48,7 +49,7 @@ export function readClientProperties(path: string, warn: (message: string) => vo
   const bootstrap = readBootstrap(file)
   const protocol = file.choice(PROTOCOL, PROTOCOLS)
   const expectsSecurity = (key: string) =>
-    /(?:^|[._])(?:ssl|sasl|security)[._]/i.test(key) || nearest([PROTOCOL], key, 2) !== undefined
+(!key.startsWith(REGISTRY_PREFIX) && /(?:^|[._])(?:ssl|sasl|security)[._]/i.test(key)) || nearest([PROTOCOL], key, 2) !== undefined
   if (protocol === undefined && (bootstrap.length === 0 || file.keys.some(expectsSecurity))) {
     throw file.error(PROTOCOL, 'missing', `set it to one of ${PROTOCOLS.join(', ')}; keys must not have a prefix`)
   }
@@ -60,6 +61,19 @@ export function readClientProperties(path: string, warn: (message: string) => vo
     ...(protocol?.endsWith('SSL') && { tls: readTls(file) }),
     ...(protocol?.startsWith('SASL') && { sasl: readSasl(file) })
   }
+}
+
+/** Reads the credentials that Confluent's serializers use for their registry. Throws UsageError. */
+export function readRegistryProperties(path: string): Omit<MirrorSchemaRegistry, 'url'> {
+  const file = new PropertiesFile(path, LIBRDKAFKA_KEYS)
+  const keyOf = (name: string) => (file.keys.includes(REGISTRY_PREFIX + name) ? REGISTRY_PREFIX + name : name)
+  file.choice(keyOf('bearer.auth.credentials.source'), ['STATIC_TOKEN'])
+  file.choice(keyOf('basic.auth.credentials.source'), ['USER_INFO'])
+  const key = keyOf('basic.auth.user.info')
+  const [, user, password] = /^([^:]+):(.+)$/s.exec(file.get(key) ?? '') ?? []
+  if (file.get(key) !== undefined && user === undefined) throw file.error(key, 'expected USER:PASSWORD')
+  const tls = { ca: readTrustedCertificates(file, REGISTRY_PREFIX), ...readIdentity(file, REGISTRY_PREFIX) }
+  return { user, password, token: file.get(keyOf('bearer.auth.token')), tls }
 }
 
 /** Ignores a prefix such as `SASL_SSL://`, like Kafka's clients. The error omits `text`, which may hold a password. */
@@ -87,21 +101,21 @@ function readTls(file: PropertiesFile): MirrorTls {
   return { ...(ca !== undefined && { ca }), ...readIdentity(file), ...(skipsCheck && { skipHostnameCheck: true }) }
 }
 
-function readTrustedCertificates(file: PropertiesFile): string | undefined {
+function readTrustedCertificates(file: PropertiesFile, prefix = ''): string | undefined {
   // With `probe`, librdkafka looks for the system's certificates.
-  const key = TRUST_KEYS.find((one) => (file.get(one) ?? 'probe') !== 'probe')
+  const key = TRUST_KEYS.map((one) => prefix + one).find((one) => (file.get(one) ?? 'probe') !== 'probe')
   if (key === undefined) return undefined
-  const { certificates } = readStore(file, key, file.get('ssl.truststore.password'))
+  const { certificates } = readStore(file, key, file.get(`${prefix}ssl.truststore.password`))
   if (certificates.length === 0) throw file.error(key, 'found no certificate')
   return toPem(certificates)
 }
 
-function readIdentity(file: PropertiesFile): MirrorTls {
-  const keys = IDENTITY_KEYS.filter((key) => file.get(key) !== undefined)
+function readIdentity(file: PropertiesFile, prefix = ''): MirrorTls {
+  const keys = IDENTITY_KEYS.map((key) => prefix + key).filter((key) => file.get(key) !== undefined)
   if (keys.length === 0) return {}
   const isLiteral = file.keys.some((key) => LIBRDKAFKA_KEYS.test(key) || key === 'ssl.key.pem')
-  const password = file.get('ssl.keystore.password', isLiteral)
-  const stores = keys.map((key) => readStore(file, key, password, file.get(KEY_PASSWORD, isLiteral) ?? password ?? ''))
+  const password = file.get(`${prefix}ssl.keystore.password`, isLiteral)
+  const stores = keys.map((key) => readStore(file, key, password, file.get(prefix + KEY_PASSWORD, isLiteral) ?? password ?? ''))
   const certificates = stores.flatMap((store) => store.certificates)
   return file.inContext(keys[0]!, () => clientIdentity({ keys: stores[0]!.keys, certificates }))
 }

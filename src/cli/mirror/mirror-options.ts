@@ -6,7 +6,7 @@ import type { MirrorChange, MirrorListing, MirrorSource } from '../../client/typ
 import { parseSize } from '../../config/units.ts'
 import { option, type CommandRun } from '../command-run.ts'
 import { collectText, integer, quoted, UsageError } from '../parse.ts'
-import { parseSourceAddresses, readClientProperties } from './client-properties.ts'
+import { parseSourceAddresses, readClientProperties, readRegistryProperties } from './client-properties.ts'
 
 type Filter = MirrorListing['settings']['topics']
 
@@ -19,6 +19,8 @@ export interface MirrorOptions {
   readonly excludeGroup?: readonly string[]
   readonly resetFilters?: boolean
   readonly acls?: boolean
+  readonly schemaRegistry?: string | false
+  readonly schemaRegistryConfig?: string
   readonly rate?: number
   readonly replicationFactor?: number
 }
@@ -32,6 +34,8 @@ export function addMirrorOptions(command: Command): Command {
     .option('--group <pattern>', 'copy only these groups and queues (repeatable)', option(collectText))
     .option('--exclude-group <pattern>', 'do not copy these groups and queues (repeatable)', option(collectText))
     .option('--acls', 'also copy ACLs')
+    .option('--schema-registry <url>', "also follow the source's schema registry, keeping its ids")
+    .option('--schema-registry-config <file>', 'properties file with its credentials (default: --source-config)')
     .option('--rate <bytes>', 'throttle in bytes per second, such as 50MB, or 0 for none', option(parseRate))
     .option('--replication-factor <n>', 'replicas of each new copy', option(integer(1, 32_767)))
 }
@@ -75,9 +79,17 @@ export function settingsOf(options: MirrorOptions, current?: MirrorListing['sett
     topics: extend(current?.topics, options.topic, options.excludeTopic),
     groups: extend(current?.groups, options.group, options.excludeGroup),
     copyAcls: options.acls,
+    schemaRegistry: registryOf(options),
     bytesPerSecond: options.rate,
     replicationFactor: options.replicationFactor
   }
+}
+
+function registryOf({ schemaRegistry: url, schemaRegistryConfig, sourceConfig }: MirrorOptions): MirrorChange['schemaRegistry'] {
+  const path = schemaRegistryConfig ?? sourceConfig
+  if (typeof url === 'string') return { url, ...(path !== undefined && readRegistryProperties(path)) }
+  if (schemaRegistryConfig !== undefined) throw new UsageError('--schema-registry-config requires --schema-registry')
+  return url
 }
 
 /** Including a pattern takes back its exclusion, and never deselects other names. */

@@ -16,13 +16,14 @@ import type {
 import { keyValueTable, table, type Cell } from './table.ts'
 
 export function planText(name: string, plan: MirrorPlan, dryRun: boolean): string {
-  const { acls, groups, problems, sourceClusterId, topics } = plan
+  const { acls, groups, problems, schemaVersions, sourceClusterId, topics } = plan
   const sum = (field: 'partitions' | 'sizeBytes') => topics.reduce((total, topic) => total + topic[field], 0)
   const size = topics.some(({ sizeBytes }) => sizeBytes < 0)
     ? 'size unknown'
     : `${bytesText(sum('sizeBytes'))} per replica`
   const selection =
     `${count(topics.length, 'topic')} (${count(sum('partitions'), 'partition')}, ${size}), ` +
+(schemaVersions === undefined ? '' : `${count(schemaVersions, 'schema version')}, `) +
     `${count(groups.length, 'group')} and ${count(acls, 'ACL')} of cluster ${printable(sourceClusterId)}`
   if (!dryRun) {
     const next = `to follow it, run \`weir mirror status ${name} --wait\``
@@ -57,7 +58,9 @@ export function listText(mirrors: readonly MirrorListing[]): string {
   )
 }
 
-export function definitionText({ name, settings, source, sourceClusterId, state }: MirrorListing): string {
+export function definitionText(mirror: MirrorListing & Pick<MirrorStatus, 'schemaVersions'>): string {
+const { name, schemaRegistryUrl, schemaVersions, settings, source, sourceClusterId, state } = mirror
+const copied = schemaVersions === undefined ? '' : ` (${count(schemaVersions, 'version')} copied)`
   const details = [`cluster ${sourceClusterId}`, source.tls && 'TLS', source.sasl?.mechanism].filter(Boolean)
   return keyValueTable([
     ['mirror', `${name} (${state})`],
@@ -65,6 +68,7 @@ export function definitionText({ name, settings, source, sourceClusterId, state 
     ['topics', filterText(settings.topics)],
     ['groups', filterText(settings.groups)],
     ['ACLs', settings.copyAcls ? 'copied' : 'not copied'],
+...(schemaRegistryUrl === undefined ? [] : [['schemas', schemaRegistryUrl + copied] as const]),
     ['throttle', settings.bytesPerSecond === 0 ? 'none' : `${bytesText(settings.bytesPerSecond)}/s`]
   ])
 }
@@ -140,10 +144,11 @@ export function waitText({ problems, progress, reason }: MirrorStatus): string {
 }
 
 export function verificationText(result: MirrorVerification): string {
-  const { compacted, differences, identical, lagOffsets, missingTopics, partitions, records } = result
+  const { compacted, differences, identical, lagOffsets, missingTopics, partitions, records, schemas } = result
   const lines = [
     ...differences.map((one) => `${one.topic}:${one.partition} differs at offset ${one.offset}: ${one.reason}`),
     ...missingTopics.map((topic) => `${topic} has no copy`),
+...(schemas ? [...schemas.problems.map(({ message }) => message), count(schemas.versions, 'equal schema version')] : []),
     ...(compacted > 0 ? [`not compared: ${count(compacted, 'record')} that compaction has removed on one side`] : []),
     ...(lagOffsets === 0
       ? []

@@ -6,7 +6,7 @@ import { methods } from '../../rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { isRetriableError } from '../errors.ts'
 import { callBroker, deadlineOf } from './admin-caller.ts'
-import { toConnection, toFilter, toMirrorListing, toMirrorStatus } from './mirror-messages.ts'
+import { toConnection, toFilter, toMirrorListing, toMirrorStatus, toRegistry } from './mirror-messages.ts'
 import type {
   DescribeMirrorOptions,
   MirrorAdmin,
@@ -28,6 +28,7 @@ export function mirrorAdmin(cluster: ClusterClient): MirrorAdmin {
       callWithSource(cluster, mirrors.createMirror, {
         name: mirror.name,
         ...toConnection(mirror.source),
+...(mirror.schemaRegistry && { registry: toRegistry(mirror.schemaRegistry) }),
         settings: {
           topics: toFilter(mirror.topics),
           groups: toFilter(mirror.groups),
@@ -38,10 +39,12 @@ export function mirrorAdmin(cluster: ClusterClient): MirrorAdmin {
         dryRun: mirror.validateOnly ?? false,
         requestId: cluster.ports.random.id()
       }),
-    updateMirror: async (name, { bytesPerSecond, copyAcls, groups, replicationFactor, source, topics }) => {
+    updateMirror: async (name, { bytesPerSecond, copyAcls, groups, replicationFactor, schemaRegistry, source, topics }) => {
       await callWithSource(cluster, mirrors.updateMirror, {
         name,
         ...(source ? toConnection(source) : { source: null, secrets: null }),
+...(schemaRegistry && { registry: toRegistry(schemaRegistry) }),
+...(schemaRegistry === false && { registry: toRegistry({ url: '' }) }),
         topics: topics ? toFilter(topics) : null,
         groups: groups ? toFilter(groups) : null,
         copyAcls,

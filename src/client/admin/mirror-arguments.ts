@@ -56,11 +56,24 @@ const SOURCE = strict<types.MirrorSource>({
     token: SECRET
   })
 })
+const REGISTRY = strict<types.MirrorSchemaRegistry>({
+  url: required(expecting('a URL', (value) => typeof value === 'string' && value !== '')),
+  user: STRING,
+  password: SECRET,
+  token: SECRET,
+  tls: strict<NonNullable<types.MirrorSchemaRegistry['tls']>>({ ca: PEM, cert: PEM, key: PEM })
+})
+const OBJECT = expecting('an object or false', (value) => typeof value === 'object')
 const CHANGE: FieldRules<types.MirrorChange> = {
   source: SOURCE,
   topics: FILTER,
   groups: FILTER,
   copyAcls: BOOLEAN,
+  schemaRegistry: {
+    check: (value, call, path) => {
+      if (value !== false) for (const rule of [OBJECT, REGISTRY]) applyRule(rule, value, call, path)
+    }
+  },
   bytesPerSecond: INTEGER,
   replicationFactor: INTEGER
 }

@@ -63,6 +63,18 @@ export interface MirrorSasl {
   readonly token?: string | undefined
 }
 
+/** How the brokers connect to the source's schema registry. Results only contain its URL. */
+export interface MirrorSchemaRegistry {
+  /** One or more URLs without credentials, separated by commas. */
+  readonly url: string
+  /** The user for Basic authentication. */
+  readonly user?: string | undefined
+  readonly password?: string | undefined
+  /** A bearer token, instead of `user`. */
+  readonly token?: string | undefined
+  readonly tls?: Omit<MirrorTls, 'skipHostnameCheck'> | undefined
+}
+
 /** Patterns in which `*` matches any text and `?` one character. A missing or empty `include` selects every name. */
 export interface MirrorFilter {
   readonly include?: readonly string[] | undefined
@@ -77,6 +89,8 @@ export interface MirrorChange {
   readonly topics?: MirrorFilter | undefined
   readonly groups?: MirrorFilter | undefined
   readonly copyAcls?: boolean | undefined
+  /** The registry to follow, or false for none. This cluster's registry is read-only while a mirror follows one. */
+  readonly schemaRegistry?: MirrorSchemaRegistry | false | undefined
   /** The throttle for the whole mirror, or 0 for none. */
   readonly bytesPerSecond?: number | undefined
   /** The replication factor of new copies, or 0 for this cluster's default. */
@@ -109,6 +123,8 @@ export interface MirrorPlan {
   readonly groups: readonly string[]
   /** The number of ACLs to create. */
   readonly acls: number
+  /** The number of schema versions at the source, if the mirror follows its registry. */
+  readonly schemaVersions?: number | undefined
   /** What cannot be copied. The mirror is created anyway, but does not catch up until these are resolved. */
   readonly problems: readonly MirrorProblem[]
   /** What will be different here, such as unsupported settings. */
@@ -139,6 +155,8 @@ export interface MirrorListing {
   readonly sourceClusterId: string
   readonly source: MirrorSource
   readonly settings: MirrorSettings
+  /** Set while the mirror follows a schema registry. */
+  readonly schemaRegistryUrl?: string | undefined
   /** The broker that follows the source's topics and groups, or -1. */
   readonly managerId: number
   readonly copyingTopics: number
@@ -169,6 +187,8 @@ export interface MirrorStatus extends MirrorListing {
   /** The lists omit the topics and groups that the caller may not describe. */
   readonly topics: readonly MirrorTopicStatus[]
   readonly groups: readonly MirrorGroupStatus[]
+  /** The number of schema versions that are the same on both sides. Absent if they were not compared. */
+  readonly schemaVersions?: number | undefined
   /** Everything other than lag that keeps the mirror from catching up. */
   readonly problems: readonly MirrorProblem[]
   readonly warnings: readonly MirrorProblem[]
@@ -231,7 +251,7 @@ export interface VerifyMirrorOptions {
 }
 
 export interface MirrorVerification {
-  /** True if `differences` and `missingTopics` are empty. The source may have newer records; see `lagOffsets`. */
+  /** True if no difference, missing topic or schema problem was found. The source may have newer records; see `lagOffsets`. */
   readonly identical: boolean
   readonly partitions: number
   /** The number of records that are equal on both sides. */
@@ -245,6 +265,8 @@ export interface MirrorVerification {
   readonly differences: readonly (TopicPartition & { readonly offset: number; readonly reason: string })[]
   /** The selected topics that have no copy. */
   readonly missingTopics: readonly string[]
+  /** The number of equal schema versions and the problems of the others, if the mirror follows a registry. */
+  readonly schemas?: { readonly versions: number; readonly problems: readonly MirrorProblem[] }
 }
 
 export interface ResumeMirrorOptions {

@@ -48,12 +48,14 @@ export async function verifyMirror(
   })
   const missingTopics = topics.filter((topic) => !hasCopy(topic)).map(({ name }) => name)
   const lags = topics.map(({ progress }) => progress.lagOffsets)
+  const problems = status.problems.filter(({ code }) => code === 'schemas')
   return {
-    identical: found.size === 0 && missingTopics.length === 0,
+    identical: found.size === 0 && missingTopics.length === 0 && problems.length === 0,
     ...totals,
     lagOffsets: lags.includes(-1) ? -1 : lags.reduce((sum, lag) => sum + lag, 0),
     differences: partitions.filter((one) => found.has(one)).map((one) => ({ ...one, ...found.get(one)! })),
-    missingTopics
+    missingTopics,
+...(status.schemaRegistryUrl !== undefined && { schemas: { versions: status.schemaVersions ?? 0, problems } })
   }
 }
 

@@ -242,6 +242,7 @@ import type { StopTopicsChange as _weir_v1_StopTopicsChange, StopTopicsChange__O
 import type { StoreMissedMarkerRequest as _weir_v1_StoreMissedMarkerRequest, StoreMissedMarkerRequest__Output as _weir_v1_StoreMissedMarkerRequest__Output } from './weir/v1/StoreMissedMarkerRequest.ts';
 import type { StoreMissedMarkerResponse as _weir_v1_StoreMissedMarkerResponse, StoreMissedMarkerResponse__Output as _weir_v1_StoreMissedMarkerResponse__Output } from './weir/v1/StoreMissedMarkerResponse.ts';
 import type { StoredMirrorConnection as _weir_v1_StoredMirrorConnection, StoredMirrorConnection__Output as _weir_v1_StoredMirrorConnection__Output } from './weir/v1/StoredMirrorConnection.ts';
+import type { StoredMirrorRegistry as _weir_v1_StoredMirrorRegistry, StoredMirrorRegistry__Output as _weir_v1_StoredMirrorRegistry__Output } from './weir/v1/StoredMirrorRegistry.ts';
 import type { StoredMirrorSecrets as _weir_v1_StoredMirrorSecrets, StoredMirrorSecrets__Output as _weir_v1_StoredMirrorSecrets__Output } from './weir/v1/StoredMirrorSecrets.ts';
 import type { StoredMirrorSettings as _weir_v1_StoredMirrorSettings, StoredMirrorSettings__Output as _weir_v1_StoredMirrorSettings__Output } from './weir/v1/StoredMirrorSettings.ts';
 import type { StoredMirrorSource as _weir_v1_StoredMirrorSource, StoredMirrorSource__Output as _weir_v1_StoredMirrorSource__Output } from './weir/v1/StoredMirrorSource.ts';
@@ -527,6 +528,7 @@ export interface ProtoGrpcType {
       StoreMissedMarkerRequest: MessageTypeDefinition<_weir_v1_StoreMissedMarkerRequest, _weir_v1_StoreMissedMarkerRequest__Output>
       StoreMissedMarkerResponse: MessageTypeDefinition<_weir_v1_StoreMissedMarkerResponse, _weir_v1_StoreMissedMarkerResponse__Output>
       StoredMirrorConnection: MessageTypeDefinition<_weir_v1_StoredMirrorConnection, _weir_v1_StoredMirrorConnection__Output>
+      StoredMirrorRegistry: MessageTypeDefinition<_weir_v1_StoredMirrorRegistry, _weir_v1_StoredMirrorRegistry__Output>
       StoredMirrorSecrets: MessageTypeDefinition<_weir_v1_StoredMirrorSecrets, _weir_v1_StoredMirrorSecrets__Output>
       StoredMirrorSettings: MessageTypeDefinition<_weir_v1_StoredMirrorSettings, _weir_v1_StoredMirrorSettings__Output>
       StoredMirrorSource: MessageTypeDefinition<_weir_v1_StoredMirrorSource, _weir_v1_StoredMirrorSource__Output>

@@ -17,6 +17,7 @@ import type { MirrorPartitionStatus as _weir_v1_MirrorPartitionStatus, MirrorPar
 import type { MirrorPlannedTopic as _weir_v1_MirrorPlannedTopic, MirrorPlannedTopic__Output as _weir_v1_MirrorPlannedTopic__Output } from './weir/v1/MirrorPlannedTopic.ts';
 import type { MirrorProblem as _weir_v1_MirrorProblem, MirrorProblem__Output as _weir_v1_MirrorProblem__Output } from './weir/v1/MirrorProblem.ts';
 import type { MirrorProgress as _weir_v1_MirrorProgress, MirrorProgress__Output as _weir_v1_MirrorProgress__Output } from './weir/v1/MirrorProgress.ts';
+import type { MirrorRegistry as _weir_v1_MirrorRegistry, MirrorRegistry__Output as _weir_v1_MirrorRegistry__Output } from './weir/v1/MirrorRegistry.ts';
 import type { MirrorSecrets as _weir_v1_MirrorSecrets, MirrorSecrets__Output as _weir_v1_MirrorSecrets__Output } from './weir/v1/MirrorSecrets.ts';
 import type { MirrorSettings as _weir_v1_MirrorSettings, MirrorSettings__Output as _weir_v1_MirrorSettings__Output } from './weir/v1/MirrorSettings.ts';
 import type { MirrorSource as _weir_v1_MirrorSource, MirrorSource__Output as _weir_v1_MirrorSource__Output } from './weir/v1/MirrorSource.ts';
@@ -56,6 +57,7 @@ export interface ProtoGrpcType {
       MirrorPlannedTopic: MessageTypeDefinition<_weir_v1_MirrorPlannedTopic, _weir_v1_MirrorPlannedTopic__Output>
       MirrorProblem: MessageTypeDefinition<_weir_v1_MirrorProblem, _weir_v1_MirrorProblem__Output>
       MirrorProgress: MessageTypeDefinition<_weir_v1_MirrorProgress, _weir_v1_MirrorProgress__Output>
+      MirrorRegistry: MessageTypeDefinition<_weir_v1_MirrorRegistry, _weir_v1_MirrorRegistry__Output>
       MirrorSecrets: MessageTypeDefinition<_weir_v1_MirrorSecrets, _weir_v1_MirrorSecrets__Output>
       MirrorSettings: MessageTypeDefinition<_weir_v1_MirrorSettings, _weir_v1_MirrorSettings__Output>
       MirrorSource: MessageTypeDefinition<_weir_v1_MirrorSource, _weir_v1_MirrorSource__Output>

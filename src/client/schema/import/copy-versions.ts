@@ -62,8 +62,13 @@ class VersionCopier {
 
   async copy(original: ListedVersion): Promise<void> {
     const run = this.#run
-    const { id, isDeleted, key, unsupported } = original
+    const { id, isDeleted, key, references, unsupported } = original
     const existing = this.#copies.get(key)
+    // A soft-deleted version can outlive what it references.
+    const missing = isDeleted && existing?.id === id ? undefined : references.find((one) => !this.copied.has(one))
+    if (missing !== undefined) {
+      return run.fail('reference', original, `it references version ${missing.replace(' ', ' of ')}, which was not copied`)
+    }
     const conflict = await this.#findConflict(original, existing)
     if (conflict !== undefined) return run.fail('conflict', original, conflict)
     const isHidden = existing?.isDeleted === true && !isDeleted
@@ -96,13 +101,10 @@ class VersionCopier {
   }
 
   async #findConflict(original: ListedVersion, existing: ListedVersion | undefined): Promise<string | undefined> {
-    const { id, isDeleted, references } = original
+    const { id } = original
     if (existing !== undefined && existing.id !== id && !this.#run.options.isReplica) {
       return `it has id ${id} at the source, but id ${existing.id} in the target`
     }
-    // A soft-deleted version can outlive what it references.
-    const missing = isDeleted && existing?.id === id ? undefined : references.find((key) => !this.copied.has(key))
-    if (missing !== undefined) return `it references version ${missing.replace(' ', ' of ')}, which was not copied`
     const holder = existing?.id === id ? existing : this.#holders.get(id)
     if (holder === undefined || (await this.#isSameSchema(original, holder))) return undefined
     return `id ${id} is a different schema in the target, under subject ${JSON.stringify(holder.subject)}`

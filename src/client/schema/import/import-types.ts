@@ -10,7 +10,7 @@ export interface ImportOptions {
 }
 
 export interface ImportProblem {
-  readonly code: 'conflict' | 'unsupported' | 'unreadable' | 'rejected' | 'local' | 'mode'
+  readonly code: 'conflict' | 'reference' | 'unsupported' | 'unreadable' | 'rejected' | 'local' | 'mode'
   /** Empty if the problem concerns the whole registry. */
   readonly subject: string
   /** Names the subject. It may quote a registry, so escape it before display. */

@@ -3,6 +3,7 @@
 import type { MirrorSource as _weir_v1_MirrorSource, MirrorSource__Output as _weir_v1_MirrorSource__Output } from '../../weir/v1/MirrorSource.ts';
 import type { MirrorSecrets as _weir_v1_MirrorSecrets, MirrorSecrets__Output as _weir_v1_MirrorSecrets__Output } from '../../weir/v1/MirrorSecrets.ts';
 import type { MirrorSettings as _weir_v1_MirrorSettings, MirrorSettings__Output as _weir_v1_MirrorSettings__Output } from '../../weir/v1/MirrorSettings.ts';
+import type { MirrorRegistry as _weir_v1_MirrorRegistry, MirrorRegistry__Output as _weir_v1_MirrorRegistry__Output } from '../../weir/v1/MirrorRegistry.ts';
 
 export interface CreateMirrorRequest {
   'name'?: (string);
@@ -11,6 +12,8 @@ export interface CreateMirrorRequest {
   'settings'?: (_weir_v1_MirrorSettings | null);
   'dryRun'?: (boolean);
   'requestId'?: (string);
+  'registry'?: (_weir_v1_MirrorRegistry | null);
+  '_registry'?: "registry";
 }
 
 export interface CreateMirrorRequest__Output {
@@ -20,4 +23,6 @@ export interface CreateMirrorRequest__Output {
   'settings': (_weir_v1_MirrorSettings__Output | null);
   'dryRun': (boolean);
   'requestId': (string);
+  'registry'?: (_weir_v1_MirrorRegistry__Output | null);
+  '_registry'?: "registry";
 }

@@ -10,6 +10,8 @@ export interface CreateMirrorResponse {
   'acls'?: (number);
   'problems'?: (_weir_v1_MirrorProblem)[];
   'warnings'?: (_weir_v1_MirrorProblem)[];
+  'schemaVersions'?: (number);
+  '_schemaVersions'?: "schemaVersions";
 }
 
 export interface CreateMirrorResponse__Output {
@@ -19,4 +21,6 @@ export interface CreateMirrorResponse__Output {
   'acls': (number);
   'problems': (_weir_v1_MirrorProblem__Output)[];
   'warnings': (_weir_v1_MirrorProblem__Output)[];
+  'schemaVersions'?: (number);
+  '_schemaVersions'?: "schemaVersions";
 }

@@ -15,6 +15,8 @@ export interface DescribeMirrorResponse {
   'groups'?: (_weir_v1_MirrorGroupStatus)[];
   'problems'?: (_weir_v1_MirrorProblem)[];
   'warnings'?: (_weir_v1_MirrorProblem)[];
+  'schemaVersions'?: (number);
+  '_schemaVersions'?: "schemaVersions";
 }
 
 export interface DescribeMirrorResponse__Output {
@@ -26,4 +28,6 @@ export interface DescribeMirrorResponse__Output {
   'groups': (_weir_v1_MirrorGroupStatus__Output)[];
   'problems': (_weir_v1_MirrorProblem__Output)[];
   'warnings': (_weir_v1_MirrorProblem__Output)[];
+  'schemaVersions'?: (number);
+  '_schemaVersions'?: "schemaVersions";
 }

@@ -13,6 +13,8 @@ export interface MirrorListing {
   'copyingTopics'?: (number);
   'stoppedTopics'?: (number);
   'promotedTopics'?: (number);
+  'schemaRegistryUrl'?: (string);
+  '_schemaRegistryUrl'?: "schemaRegistryUrl";
 }
 
 export interface MirrorListing__Output {
@@ -25,4 +27,6 @@ export interface MirrorListing__Output {
   'copyingTopics': (number);
   'stoppedTopics': (number);
   'promotedTopics': (number);
+  'schemaRegistryUrl'?: (string);
+  '_schemaRegistryUrl'?: "schemaRegistryUrl";
 }

@@ -3,6 +3,7 @@
 import type { MirrorSource as _weir_v1_MirrorSource, MirrorSource__Output as _weir_v1_MirrorSource__Output } from '../../weir/v1/MirrorSource.ts';
 import type { MirrorSecrets as _weir_v1_MirrorSecrets, MirrorSecrets__Output as _weir_v1_MirrorSecrets__Output } from '../../weir/v1/MirrorSecrets.ts';
 import type { MirrorFilter as _weir_v1_MirrorFilter, MirrorFilter__Output as _weir_v1_MirrorFilter__Output } from '../../weir/v1/MirrorFilter.ts';
+import type { MirrorRegistry as _weir_v1_MirrorRegistry, MirrorRegistry__Output as _weir_v1_MirrorRegistry__Output } from '../../weir/v1/MirrorRegistry.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface UpdateMirrorRequest {
@@ -14,9 +15,11 @@ export interface UpdateMirrorRequest {
   'copyAcls'?: (boolean);
   'bytesPerSecond'?: (number | string | Long);
   'replicationFactor'?: (number);
+  'registry'?: (_weir_v1_MirrorRegistry | null);
   '_copyAcls'?: "copyAcls";
   '_bytesPerSecond'?: "bytesPerSecond";
   '_replicationFactor'?: "replicationFactor";
+  '_registry'?: "registry";
 }
 
 export interface UpdateMirrorRequest__Output {
@@ -28,7 +31,9 @@ export interface UpdateMirrorRequest__Output {
   'copyAcls'?: (boolean);
   'bytesPerSecond'?: (number);
   'replicationFactor'?: (number);
+  'registry'?: (_weir_v1_MirrorRegistry__Output | null);
   '_copyAcls'?: "copyAcls";
   '_bytesPerSecond'?: "bytesPerSecond";
   '_replicationFactor'?: "replicationFactor";
+  '_registry'?: "registry";
 }

@@ -1,0 +1,20 @@
+// The rules for starting and ceasing to follow a source's schema registry.
+
+import { fault, type Fault } from '../../../src/base/error-code.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { checkMirrorRegistry } from '../../../src/metadata/mirror-checks.ts'
+import type { MirrorRegistry } from '../../../src/metadata/mirror.ts'
+import type { MetadataRecord } from '../../../src/metadata/records.ts'
+import { schemaMirrorOf, skipSchemaIds } from '../../../src/metadata/schema-registry.ts'
+import type { MirrorContext } from './mirror-request.ts'
+
+export function checkCanFollow(image: MetadataImage, name: string, registry: MirrorRegistry): Fault | undefined {
+  const follower = schemaMirrorOf(image)?.name ?? name
+  if (follower === name) return checkMirrorRegistry(registry)
+  return fault('POLICY_VIOLATION', `mirror ${follower} already follows a schema registry, and ids can have only one source`)
+}
+
+/** Even after an orderly promotion, nothing keeps the source's registry from issuing more ids. */
+export function stopFollowing({ image, mirror }: MirrorContext): MetadataRecord[] {
+  return mirror.registry === undefined ? [] : [skipSchemaIds(image)]
+}
