@@ -251,6 +251,7 @@ module.exports = {
     only(
       'broker/',
       'src/registry/gateway/',
+      'src/client/schema/(import/|(builtin-registry|external-registry|registry-(error|types))[.]ts$)',
       'src/console/gateway/',
       ports,
       'src/(access|archive|base|storage|records|metadata|authentication|rpc|kafka|kafka-client|config|observe|os|node)/'

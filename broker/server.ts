@@ -201,8 +201,8 @@ async function createComponents(
   const coordinators = createCoordinators(config, ports, membership, replicas, security.access)
   const logEndReports = new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch })
   const loadReporter = createLoadReporter(config, ports, membership, logs, replicas)
-  const { groups, internalTopics, shares } = coordinators
-  const mirrors = createMirrors(ports, membership, { access: security.access, internalTopics, memory, replicas })
+  const { groups, shares } = coordinators
+  const mirrors = createMirrors(ports, membership, { access: security.access, coordinators, memory, replicas })
   const remote = createRemote(ports, membership, {
     search: options.search,
     access: security.access,

@@ -90,6 +90,7 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['broker/log/p32.ts', 'fs/promises', 'node:fs|fs/promises is restricted to listed importers'],
   ['src/client/p33.ts', 'node:net', 'node:net|tls is restricted to listed importers'],
   ['src/client/p34.ts', 'node:http', 'node:https? is restricted to listed importers'],
+  ['src/client/p35a.ts', 'node:crypto', 'node:crypto is restricted to listed importers'],
   ['src/records/p35.ts', 'node:zlib', 'node:zlib is restricted to listed importers'],
   ['controller/p36.ts', 'node:process', 'other-builtins-only-in-platform-code'],
   ['broker/replica/p37.ts', 'node:timers/promises', 'other-builtins-only-in-platform-code'],

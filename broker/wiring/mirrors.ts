@@ -2,17 +2,20 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
+import { NODE } from '../../src/base/principal.ts'
+import { builtinRegistry } from '../../src/client/schema/builtin-registry.ts'
 import { ErrorBoundary } from '../../src/error-boundary.ts'
 import { openKafkaSource } from '../../src/kafka-client/source-client.ts'
 import { unary, type Handler, type Ports } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
-import type { InternalTopics } from '../cluster/internal-topic-creator.ts'
 import { mirrorCalls } from '../cluster/mirror-calls.ts'
 import { mirrorService } from '../listener/grpc/mirror-service.ts'
 import { MirrorFetchers } from '../mirror/fetch/mirror-fetchers.ts'
 import type { MirrorDependencies } from '../mirror/manager/managed-mirror.ts'
 import { MirrorManagers } from '../mirror/manager/mirror-managers.ts'
+import { openSourceRegistry, REGISTRY_TIMEOUT_MS } from '../mirror/schemas/source-registry.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
 
 export interface Mirrors {
@@ -23,7 +26,7 @@ export interface Mirrors {
 
 interface MirrorBackends {
   readonly access: Access
-  readonly internalTopics: InternalTopics
+  readonly coordinators: Coordinators
   readonly memory: MemoryBudget
   readonly replicas: ReplicaManager
 }
@@ -31,11 +34,13 @@ interface MirrorBackends {
 export function createMirrors(
   ports: Ports,
   { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link, live, metadata }: ClusterMembership,
-  { access, internalTopics, memory, replicas }: MirrorBackends
+  { access, coordinators: { internalTopics, schemas }, memory, replicas }: MirrorBackends
 ): Mirrors {
   const { clock, logger, metrics, onInternalError, random, timers } = ports
   const calls = mirrorCalls({ link, brokerId, brokerEpoch, random, clock, timers, image })
   const enforcedDefault = live.values['allow.everyone.if.no.acl.found'] ? 'open' : 'denied'
+  const closing = new AbortController()
+  const asNode = { principal: NODE, forwarded: undefined, signal: closing.signal, timeoutMs: REGISTRY_TIMEOUT_MS }
   const deps: MirrorDependencies = {
     clock,
     timers,
@@ -50,7 +55,9 @@ export function createMirrors(
     image,
     aclDefault: access.isEnforced ? enforcedDefault : 'unenforced',
     protectsSecrets: live.values['tls.mode'] === 'required',
-    openSource: (config) => openKafkaSource(ports, config)
+    openSource: (config) => openKafkaSource(ports, config),
+    openRegistry: openSourceRegistry,
+    schemas: builtinRegistry((method, request) => schemas.router.call(method, request, asNode))
   }
   const fetchers = new MirrorFetchers({ brokerId, ports, replicas, memory, calls, openSource: deps.openSource })
   const managers = new MirrorManagers(deps)
@@ -68,6 +75,7 @@ export function createMirrors(
     ],
     close: () => {
       managers.close()
+      closing.abort()
       fetchers.close()
     }
   }

@@ -11,7 +11,10 @@ export function mirrorChange(before: MetadataImage, record: MirrorRecord): Chang
   return { type: 'mirror-changed', mirror: record.name, outcome: outcomeOf(before.mirrors.get(record.name), record) }
 }
 
-function outcomeOf(old: MirrorDefinition | undefined, { registry, source, sourceVersion, state }: MirrorDefinition): string {
+function outcomeOf(
+  old: MirrorDefinition | undefined,
+  { registry, source, sourceVersion, state }: MirrorDefinition
+): string {
   const followed = registry && `the schema registry ${registry.url.slice(0, URL_CHARS_MAX)}`
   if (old === undefined) return `created with the source ${source.addresses[0]}${followed ? ` and ${followed}` : ''}`
   if (old.state !== state) return state === 'active' ? 'resumed' : state

@@ -5,7 +5,12 @@ import { checkItemCount } from '../../src/metadata/item-limit.ts'
 import type { MirrorChanges, MirrorConnection } from '../../src/metadata/mirror-changes.ts'
 import type { MirrorRegistry, MirrorSettings } from '../../src/metadata/mirror.ts'
 import { unary, type Handler } from '../../src/ports.ts'
-import type { AlterMirrorRequest, StoredMirrorConnection, StoredMirrorRegistry, StoredMirrorSettings } from '../../src/rpc/messages.ts'
+import type {
+  AlterMirrorRequest,
+  StoredMirrorConnection,
+  StoredMirrorRegistry,
+  StoredMirrorSettings
+} from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
 import type { CommandOf } from '../state/commands.ts'
@@ -47,14 +52,20 @@ function changeOf(request: AlterMirrorRequest): CommandOf<'alterMirror'>['change
     checkItemCount(items ?? [])
   if (create) {
     const { registry, settings, sourceClusterId } = create
-return { action: 'create', sourceClusterId, ...connectionOf(create), settings: settingsOf(required(settings)), ...(registry && { registry: registryOf(registry) }) }
+    return {
+      action: 'create',
+      sourceClusterId,
+      ...connectionOf(create),
+      settings: settingsOf(required(settings)),
+      ...(registry && { registry: registryOf(registry) })
+    }
   }
   if (update) {
     return {
       action: 'update',
       ...(update.connection && { connection: connectionOf(update.connection) }),
       ...(update.settings && { settings: settingsOf(update.settings) }),
-...(update.registry && { registry: registryOf(update.registry) })
+      ...(update.registry && { registry: registryOf(update.registry) })
     }
   }
   // The command validates each ACL.

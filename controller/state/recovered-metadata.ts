@@ -12,7 +12,6 @@ import type {
 } from '../../src/metadata/image.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { REMOTE_LEVEL } from '../../src/metadata/remote.ts'
-import { SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { rolledBackRemote } from './remote/archive-commands.ts'
 import { withPausedMirrors, withStoppedCopy } from './mirror/recovered-mirrors.ts'
@@ -59,9 +58,8 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     remote: rolledBackRemote(image, epoch),
     ...(image.restore && { restore: { ...image.restore, epochBase: 0 } }),
     nextProducerId: epoch * PRODUCER_ID_BLOCK,
-    // The lost metadata may have included a skip.
-    ...(image.topicIdByName.has(SCHEMAS_TOPIC) &&
-      image.featureLevel >= REMOTE_LEVEL && { schemaIdSkips: (image.schemaIdSkips ?? 0) + 1 }),
+    // The lost metadata may have included a skip, or the registry's topic.
+    ...(image.featureLevel >= REMOTE_LEVEL && { schemaIdSkips: (image.schemaIdSkips ?? 0) + 1 }),
     // Treat every topic name as previously used, because the surviving controller may have missed topic creations.
     deletedTopicNames: withDeletedNames(image.deletedTopicNames, [ANY_NAME]),
     deletedTopics: new Map([...image.deletedTopics].map(([id, deleted]) => [id, recoveredDeletion(deleted)])),

@@ -36,9 +36,17 @@ export interface TopicResumption {
 
 /** The arguments of each kind of change. A change with an outdated `managerEpoch` fails with NOT_COORDINATOR. */
 export interface MirrorChanges {
-  readonly create: MirrorConnection & { readonly sourceClusterId: string; readonly settings: MirrorSettings; readonly registry?: MirrorRegistry }
+  readonly create: MirrorConnection & {
+    readonly sourceClusterId: string
+    readonly settings: MirrorSettings
+    readonly registry?: MirrorRegistry
+  }
   /** Absent fields are left unchanged. A registry with an empty URL stops following. */
-  readonly update: { readonly connection?: MirrorConnection; readonly settings?: MirrorSettings; readonly registry?: MirrorRegistry }
+  readonly update: {
+    readonly connection?: MirrorConnection
+    readonly settings?: MirrorSettings
+    readonly registry?: MirrorRegistry
+  }
   readonly setPaused: { readonly paused: boolean }
   readonly remove: { readonly deleteTopics: boolean }
   /** Creates the copies that do not exist, and adds partitions and settings to those that do. Has per-topic errors. */

@@ -38,6 +38,7 @@ import type { MirrorManagers } from '../../mirror/manager/mirror-managers.ts'
 import { problem } from '../../mirror/manager/problems.ts'
 import { verifyPartition } from '../../mirror/verify/verify-partition.ts'
 
+const SUBJECT_ACTIONS = ['readSubject', 'writeSubject', 'deleteSubject', 'alterSubjectConfigs'] as const
 const NO_CONTROLLER = problem('controller', 'no active controller responds, so this status may be outdated')
 
 export interface MirrorServiceDependencies extends MirrorDependencies {
@@ -46,7 +47,9 @@ export interface MirrorServiceDependencies extends MirrorDependencies {
 }
 
 type Handle<Req, Res> = (request: Req, caller: RoutedCaller) => Promise<Res>
-type Change = { readonly name: string } & Partial<Pick<CreateMirrorRequest, 'dryRun' | 'registry' | 'secrets' | 'source'>>
+type Change = { readonly name: string } & Partial<
+  Pick<CreateMirrorRequest, 'dryRun' | 'registry' | 'secrets' | 'source'>
+>
 
 export function mirrorService(deps: MirrorServiceDependencies): readonly Handler[] {
   const { access, calls, image } = deps
@@ -78,7 +81,11 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
         method: path.slice(path.lastIndexOf('/') + 1),
         resource: `MIRROR:${name.slice(0, 100)}`,
         // An invalid address could be a URL with a password.
-        request: { ...rest, ...(source && result.ok && { addresses: source.addresses }), ...(registry && result.ok && { schemaRegistry: registry.url || 'none' }) },
+        request: {
+          ...rest,
+          ...(source && result.ok && { addresses: source.addresses }),
+          ...(registry && result.ok && { schemaRegistry: registry.url || 'none' })
+        },
         fault: result.ok ? refusalOf?.(result.value) : result.fault
       })
       return valueOf(result)
@@ -103,8 +110,9 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
     serve('alterCluster', mirrors.verifyMirror, verify),
     serve('alterCluster', mirrors.promoteMirror, atManager(deps, mirrors.promoteMirror, promoteHere)),
     change(mirrors.createMirror, async (request, caller) => {
-authorizeFollowing(access, request, caller)
-return await createMirror(deps, request, caller)}),
+      authorizeFollowing(access, request, caller)
+      return await createMirror(deps, request, caller)
+    }),
     change(mirrors.resumeMirror, async (request, caller) => {
       for (const topic of request.acceptGap ? request.topics : [])
         throwIf(access.authorize(caller.principal, 'deleteRecords', topic))
@@ -131,7 +139,8 @@ return await createMirror(deps, request, caller)}),
 /** The mirror acts as a node, so its operator needs what an import of any subject would need. */
 function authorizeFollowing(access: Access, { registry }: Change, { principal }: RoutedCaller): void {
   if (!registry) return
-  for (const action of IMPORT_ACTIONS) throwIf(access.authorize(principal, action, WILDCARD))
+  throwIf(access.authorize(principal, 'alterRegistry'))
+  for (const action of SUBJECT_ACTIONS) throwIf(access.authorize(principal, action, WILDCARD))
 }
 
 async function describeMirror(

@@ -109,7 +109,8 @@ export async function copyGroups(inquiry: Inquiry): Promise<GroupReport> {
 export async function syncSchemas(inquiry: Inquiry): Promise<SchemaFindings> {
   const { manager } = inquiry
   if (manager.mirror().registry === undefined) return NO_FINDINGS
-  if (manager.schemas === undefined) return { problems: [schemaProblem('not copied while the mirror is paused')], warnings: [] }
+  if (manager.schemas === undefined)
+    return { problems: [schemaProblem('not copied while the mirror is paused')], warnings: [] }
   const round = await inTime(inquiry, manager.schemas.sync())
   if (round.ok) return round.value
   const late = schemaProblem("copying has not finished; the source's registry is large, slow or unreachable")

@@ -37,8 +37,9 @@ export class MirrorManagers {
 
   sample(samples: MetricSamples): void {
     for (const [mirror, { problemCounts, schemas }] of this.#managers) {
-const count = problemCounts.topics + problemCounts.groups + (schemas?.findings.problems.length ?? 0)
-      samples.add('weir_mirror_problems', count, { mirror })}
+      const count = problemCounts.topics + problemCounts.groups + (schemas?.findings.problems.length ?? 0)
+      samples.add('weir_mirror_problems', count, { mirror })
+    }
   }
 
   close(): void {

@@ -33,7 +33,8 @@ export async function previewSchemas(
   const clash =
     run.result.problems.find(({ code }) => code === 'conflict')?.message ??
     (local && `the source lacks version ${local.version} of subject ${JSON.stringify(local.subject)}`)
-  if (clash === undefined || deps.image().mirrors.get(name)?.registry?.url === registry.url) return findingsOf(run.result)
+  if (clash === undefined || deps.image().mirrors.get(name)?.registry?.url === registry.url)
+    return findingsOf(run.result)
   throw weirError(
     'POLICY_VIOLATION',
     `cannot follow the schema registry at ${source.url}, because this cluster has other schemas: ${printable(clash)}`,

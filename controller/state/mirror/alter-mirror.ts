@@ -79,7 +79,11 @@ function checkManager({ command: { brokerId, change }, mirror: { manager, name }
 }
 
 function create(image: MetadataImage, name: string, change: MirrorChanges['create']): MirrorResult {
-  const invalid = checkMirrorName(name) ?? checkMirrorConnection(change) ?? checkMirrorSettings(change.settings) ?? (change.registry && checkCanFollow(image, name, change.registry))
+  const invalid =
+    checkMirrorName(name) ??
+    checkMirrorConnection(change) ??
+    checkMirrorSettings(change.settings) ??
+    (change.registry && checkCanFollow(image, name, change.registry))
   if (invalid !== undefined) return errFrom(invalid)
   const { length } = change.sourceClusterId
   if (length > CLUSTER_ID_CHARS_MAX) {
@@ -101,7 +105,10 @@ function update(context: MirrorContext, change: MirrorChanges['update']): Mirror
   const { image, mirror } = context
   const { connection, settings = mirror.settings } = change
   const registry = change.registry?.url === '' ? undefined : (change.registry ?? mirror.registry)
-  const invalid = (connection && checkMirrorConnection(connection)) ?? checkMirrorSettings(settings) ?? (change.registry && registry && checkCanFollow(image, mirror.name, registry))
+  const invalid =
+    (connection && checkMirrorConnection(connection)) ??
+    checkMirrorSettings(settings) ??
+    (change.registry && registry && checkCanFollow(image, mirror.name, registry))
   if (invalid !== undefined) return errFrom(invalid)
   const { secrets, source } = connection ?? mirror
   const sourceVersion = mirror.sourceVersion + Number((connection ?? change.registry) !== undefined)
@@ -116,10 +123,7 @@ function setPaused({ mirror }: MirrorContext, { paused }: MirrorChanges['setPaus
   return accept([], state === mirror.state ? [] : [mirrorRecord({ ...mirror, state })])
 }
 
-function remove(
-  context: MirrorContext,
-  change: MirrorChanges['remove']
-): MirrorResult {
+function remove(context: MirrorContext, change: MirrorChanges['remove']): MirrorResult {
   const { command, image } = context
   const { grace, name } = command
   const names = mirroredTopics(image, name).map((topic) => topic.name)

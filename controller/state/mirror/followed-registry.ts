@@ -11,7 +11,10 @@ import type { MirrorContext } from './mirror-request.ts'
 export function checkCanFollow(image: MetadataImage, name: string, registry: MirrorRegistry): Fault | undefined {
   const follower = schemaMirrorOf(image)?.name ?? name
   if (follower === name) return checkMirrorRegistry(registry)
-  return fault('POLICY_VIOLATION', `mirror ${follower} already follows a schema registry, and ids can have only one source`)
+  return fault(
+    'POLICY_VIOLATION',
+    `mirror ${follower} already follows a schema registry, and ids can have only one source`
+  )
 }
 
 /** Even after an orderly promotion, nothing keeps the source's registry from issuing more ids. */

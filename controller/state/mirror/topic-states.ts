@@ -124,6 +124,11 @@ export function promote(
       ...renewEpochs(topic, () => true)
     )
   }
-  if (finish) {records.push(...stopFollowing(context), mirrorRecord({ ...mirror, state: 'promoted', secrets: NO_SECRETS, registry: undefined }))}
+  if (finish) {
+    records.push(
+      ...stopFollowing(context),
+      mirrorRecord({ ...mirror, state: 'promoted', secrets: NO_SECRETS, registry: undefined })
+    )
+  }
   return accept([], records)
 }

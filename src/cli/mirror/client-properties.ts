@@ -49,7 +49,8 @@ export function readClientProperties(path: string, warn: (message: string) => vo
   const bootstrap = readBootstrap(file)
   const protocol = file.choice(PROTOCOL, PROTOCOLS)
   const expectsSecurity = (key: string) =>
-(!key.startsWith(REGISTRY_PREFIX) && /(?:^|[._])(?:ssl|sasl|security)[._]/i.test(key)) || nearest([PROTOCOL], key, 2) !== undefined
+    (!key.startsWith(REGISTRY_PREFIX) && /(?:^|[._])(?:ssl|sasl|security)[._]/i.test(key)) ||
+    nearest([PROTOCOL], key, 2) !== undefined
   if (protocol === undefined && (bootstrap.length === 0 || file.keys.some(expectsSecurity))) {
     throw file.error(PROTOCOL, 'missing', `set it to one of ${PROTOCOLS.join(', ')}; keys must not have a prefix`)
   }
@@ -115,7 +116,9 @@ function readIdentity(file: PropertiesFile, prefix = ''): MirrorTls {
   if (keys.length === 0) return {}
   const isLiteral = file.keys.some((key) => LIBRDKAFKA_KEYS.test(key) || key === 'ssl.key.pem')
   const password = file.get(`${prefix}ssl.keystore.password`, isLiteral)
-  const stores = keys.map((key) => readStore(file, key, password, file.get(prefix + KEY_PASSWORD, isLiteral) ?? password ?? ''))
+  const stores = keys.map((key) =>
+    readStore(file, key, password, file.get(prefix + KEY_PASSWORD, isLiteral) ?? password ?? '')
+  )
   const certificates = stores.flatMap((store) => store.certificates)
   return file.inContext(keys[0]!, () => clientIdentity({ keys: stores[0]!.keys, certificates }))
 }

@@ -85,7 +85,11 @@ export function settingsOf(options: MirrorOptions, current?: MirrorListing['sett
   }
 }
 
-function registryOf({ schemaRegistry: url, schemaRegistryConfig, sourceConfig }: MirrorOptions): MirrorChange['schemaRegistry'] {
+function registryOf({
+  schemaRegistry: url,
+  schemaRegistryConfig,
+  sourceConfig
+}: MirrorOptions): MirrorChange['schemaRegistry'] {
   const path = schemaRegistryConfig ?? sourceConfig
   if (typeof url === 'string') return { url, ...(path !== undefined && readRegistryProperties(path)) }
   if (schemaRegistryConfig !== undefined) throw new UsageError('--schema-registry-config requires --schema-registry')

@@ -23,7 +23,7 @@ export function planText(name: string, plan: MirrorPlan, dryRun: boolean): strin
     : `${bytesText(sum('sizeBytes'))} per replica`
   const selection =
     `${count(topics.length, 'topic')} (${count(sum('partitions'), 'partition')}, ${size}), ` +
-(schemaVersions === undefined ? '' : `${count(schemaVersions, 'schema version')}, `) +
+    (schemaVersions === undefined ? '' : `${count(schemaVersions, 'schema version')}, `) +
     `${count(groups.length, 'group')} and ${count(acls, 'ACL')} of cluster ${printable(sourceClusterId)}`
   if (!dryRun) {
     const next = `to follow it, run \`weir mirror status ${name} --wait\``
@@ -59,8 +59,8 @@ export function listText(mirrors: readonly MirrorListing[]): string {
 }
 
 export function definitionText(mirror: MirrorListing & Pick<MirrorStatus, 'schemaVersions'>): string {
-const { name, schemaRegistryUrl, schemaVersions, settings, source, sourceClusterId, state } = mirror
-const copied = schemaVersions === undefined ? '' : ` (${count(schemaVersions, 'version')} copied)`
+  const { name, schemaRegistryUrl, schemaVersions, settings, source, sourceClusterId, state } = mirror
+  const copied = schemaVersions === undefined ? '' : ` (${count(schemaVersions, 'version')} copied)`
   const details = [`cluster ${sourceClusterId}`, source.tls && 'TLS', source.sasl?.mechanism].filter(Boolean)
   return keyValueTable([
     ['mirror', `${name} (${state})`],
@@ -68,7 +68,7 @@ const copied = schemaVersions === undefined ? '' : ` (${count(schemaVersions, 'v
     ['topics', filterText(settings.topics)],
     ['groups', filterText(settings.groups)],
     ['ACLs', settings.copyAcls ? 'copied' : 'not copied'],
-...(schemaRegistryUrl === undefined ? [] : [['schemas', schemaRegistryUrl + copied] as const]),
+    ...(schemaRegistryUrl === undefined ? [] : [['schemas', schemaRegistryUrl + copied] as const]),
     ['throttle', settings.bytesPerSecond === 0 ? 'none' : `${bytesText(settings.bytesPerSecond)}/s`]
   ])
 }
@@ -148,7 +148,9 @@ export function verificationText(result: MirrorVerification): string {
   const lines = [
     ...differences.map((one) => `${one.topic}:${one.partition} differs at offset ${one.offset}: ${one.reason}`),
     ...missingTopics.map((topic) => `${topic} has no copy`),
-...(schemas ? [...schemas.problems.map(({ message }) => message), count(schemas.versions, 'equal schema version')] : []),
+    ...(schemas
+      ? [...schemas.problems.map(({ message }) => message), count(schemas.versions, 'equal schema version')]
+      : []),
     ...(compacted > 0 ? [`not compared: ${count(compacted, 'record')} that compaction has removed on one side`] : []),
     ...(lagOffsets === 0
       ? []

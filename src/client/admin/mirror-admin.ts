@@ -28,7 +28,7 @@ export function mirrorAdmin(cluster: ClusterClient): MirrorAdmin {
       callWithSource(cluster, mirrors.createMirror, {
         name: mirror.name,
         ...toConnection(mirror.source),
-...(mirror.schemaRegistry && { registry: toRegistry(mirror.schemaRegistry) }),
+        ...(mirror.schemaRegistry && { registry: toRegistry(mirror.schemaRegistry) }),
         settings: {
           topics: toFilter(mirror.topics),
           groups: toFilter(mirror.groups),
@@ -39,12 +39,15 @@ export function mirrorAdmin(cluster: ClusterClient): MirrorAdmin {
         dryRun: mirror.validateOnly ?? false,
         requestId: cluster.ports.random.id()
       }),
-    updateMirror: async (name, { bytesPerSecond, copyAcls, groups, replicationFactor, schemaRegistry, source, topics }) => {
+    updateMirror: async (
+      name,
+      { bytesPerSecond, copyAcls, groups, replicationFactor, schemaRegistry, source, topics }
+    ) => {
       await callWithSource(cluster, mirrors.updateMirror, {
         name,
         ...(source ? toConnection(source) : { source: null, secrets: null }),
-...(schemaRegistry && { registry: toRegistry(schemaRegistry) }),
-...(schemaRegistry === false && { registry: toRegistry({ url: '' }) }),
+        ...(schemaRegistry && { registry: toRegistry(schemaRegistry) }),
+        ...(schemaRegistry === false && { registry: toRegistry({ url: '' }) }),
         topics: topics ? toFilter(topics) : null,
         groups: groups ? toFilter(groups) : null,
         copyAcls,

@@ -1,7 +1,14 @@
 // Converts between the SDK's types for mirrors and the messages of the Mirrors service.
 
 import type * as wire from '../../rpc/messages.ts'
-import type { MirrorFilter, MirrorListing, MirrorSasl, MirrorSchemaRegistry, MirrorSource, MirrorStatus } from './mirror-types.ts'
+import type {
+  MirrorFilter,
+  MirrorListing,
+  MirrorSasl,
+  MirrorSchemaRegistry,
+  MirrorSource,
+  MirrorStatus
+} from './mirror-types.ts'
 
 const NO_PROGRESS = { copiedOffsets: 0, lagOffsets: -1, lagMs: 0, sizeBytes: 0, bytesPerSecond: 0, etaMs: -1 }
 
@@ -23,7 +30,13 @@ export function toConnection({ bootstrap, sasl, tls }: MirrorSource) {
 }
 
 export function toRegistry({ password = '', tls, token = '', url, user = '' }: MirrorSchemaRegistry) {
-  return { url, username: user, ca: tls?.ca ?? '', cert: tls?.cert ?? '', secrets: { password, token, key: tls?.key ?? '' } }
+  return {
+    url,
+    username: user,
+    ca: tls?.ca ?? '',
+    cert: tls?.cert ?? '',
+    secrets: { password, token, key: tls?.key ?? '' }
+  }
 }
 
 export function toFilter(filter: MirrorFilter | null | undefined): Record<keyof MirrorFilter, string[]> {

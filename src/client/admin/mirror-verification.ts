@@ -55,7 +55,7 @@ export async function verifyMirror(
     lagOffsets: lags.includes(-1) ? -1 : lags.reduce((sum, lag) => sum + lag, 0),
     differences: partitions.filter((one) => found.has(one)).map((one) => ({ ...one, ...found.get(one)! })),
     missingTopics,
-...(status.schemaRegistryUrl !== undefined && { schemas: { versions: status.schemaVersions ?? 0, problems } })
+    ...(status.schemaRegistryUrl !== undefined && { schemas: { versions: status.schemaVersions ?? 0, problems } })
   }
 }
 

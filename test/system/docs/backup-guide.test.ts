@@ -5,6 +5,7 @@ import { lstatSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { decodeBackup } from '../../../controller/quorum/quorum-restore.ts'
+import { SCHEMA_ID_GAP } from '../../../src/metadata/schema-registry.ts'
 import { testGuide, type Step } from './guide.ts'
 import type { OperatedCluster } from './operated-cluster.ts'
 
@@ -69,39 +70,47 @@ describe('the manual: the backup guide', () => {
     }
   })
 
-  procedure(['Restoring a backup'], { controllers: 3, brokers: 2, secure: true }, async (cluster, step) => {
-    await cluster.createTopic('flights', [1, 2])
-    await cluster.succeed('weir user set alice --files users && weir acl add alice describe cluster')
-    await step(/backup \/var/)
-    await step(/backup - /)
-    await cluster.createTopic('newer', [2])
-    await loseControllers(cluster)
+  procedure(
+    ['Restoring a backup'],
+    { controllers: 3, brokers: 2, secure: true, schemaRegistry: true },
+    async (cluster, step) => {
+      await cluster.createTopic('flights', [1, 2])
+      await cluster.succeed('weir user set alice --files users && weir acl add alice describe cluster')
+      await step(/backup \/var/)
+      await step(/backup - /)
+      await cluster.createTopic('newer', [2])
+      const register = (type: string) => cluster.use(({ schemas }) => schemas.register(type, { schema: `"${type}"` }))
+      const { id } = await register('string')
+      await loseControllers(cluster)
 
-    await takeInventories(cluster, step)
-    expect(await step(/--from \/var.* --dry-run/)).to.match(/newer +created/)
-    await step(/--from \/var.* --yes/)
-    cluster.replaceDisk(cluster.controller(1))
-    expect(await step(/--from - /)).to.contain('created a new quorum from stdin')
-    await cluster.start(...cluster.controllers)
+      await takeInventories(cluster, step)
+      expect(await step(/--from \/var.* --dry-run/)).to.match(/newer +created/)
+      await step(/--from \/var.* --yes/)
+      cluster.replaceDisk(cluster.controller(1))
+      expect(await step(/--from - /)).to.contain('created a new quorum from stdin')
+      await cluster.start(...cluster.controllers)
 
-    expect(await step(/acl list/)).to.contain('alice')
-    for (const [command, output] of WITHOUT_BROKERS) {
-      // A command that waits for a broker until its timeout fails the test.
-      const out = await cluster.succeed(`weir ${command} --timeout 3m --bootstrap ${cluster.controller(2).grpc}`)
-      expect(out, command).to.contain(output)
+      expect(await step(/acl list/)).to.contain('alice')
+      for (const [command, output] of WITHOUT_BROKERS) {
+        // A command that waits for a broker until its timeout fails the test.
+        const out = await cluster.succeed(`weir ${command} --timeout 3m --bootstrap ${cluster.controller(2).grpc}`)
+        expect(out, command).to.contain(output)
+      }
+      const asAlice = (command: string) =>
+        cluster.shell(`weir ${command} --client users/alice.json --bootstrap controller-1:7101`)
+      expect(await asAlice('quorum status')).to.include({ code: 0 })
+      expect((await asAlice('user remove bob --format json')).out).to.contain('CLUSTER_AUTHORIZATION_FAILED')
+      await step(/user remove/)
+
+      await cluster.start(...cluster.brokers)
+      expect((await asAlice('quorum status --format json')).out).to.contain('SASL_AUTHENTICATION_FAILED')
+      await step(/log.cleanup.paused/)
+      for (const topic of ['flights', 'newer']) await cluster.expectValues(topic, ['first'])
+      expect(await cluster.use(({ schemas }) => schemas.getSchema(id))).to.include({ schema: '"string"' })
+      expect((await register('int')).id).to.be.above(SCHEMA_ID_GAP)
+      expect((await cluster.use(({ admin }) => admin.describeCluster())).health.cleanupPaused).to.not.equal(true)
     }
-    const asAlice = (command: string) =>
-      cluster.shell(`weir ${command} --client users/alice.json --bootstrap controller-1:7101`)
-    expect(await asAlice('quorum status')).to.include({ code: 0 })
-    expect((await asAlice('user remove bob --format json')).out).to.contain('CLUSTER_AUTHORIZATION_FAILED')
-    await step(/user remove/)
-
-    await cluster.start(...cluster.brokers)
-    expect((await asAlice('quorum status --format json')).out).to.contain('SASL_AUTHENTICATION_FAILED')
-    await step(/log.cleanup.paused/)
-    for (const topic of ['flights', 'newer']) await cluster.expectValues(topic, ['first'])
-    expect((await cluster.use(({ admin }) => admin.describeCluster())).health.cleanupPaused).to.not.equal(true)
-  })
+  )
 
   procedure(['Changes made after the backup'], { controllers: 1, brokers: 1 }, async (cluster, step) => {
     await cluster.createTopic('flights', [1])

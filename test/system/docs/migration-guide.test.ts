@@ -53,7 +53,7 @@ describe('the manual: the migration guide', function () {
     await old.admin.trimPartition({ topic: 'orders', partition: 0 }, 1)
     const [file, from] = [join(newDir(), 'client.properties'), source.kafkaBootstrap.join()]
     writeFileSync(file, `bootstrap.servers=${from}\n`)
-    replacements = { 'client.properties': file, 'weir-1:9092': from }
+    replacements = { 'client.properties': file, 'weir-1:9092': from, 'http://registry-1:8081': source.schemaRegistry }
   })
 
   afterEach(async () => {
@@ -66,7 +66,11 @@ describe('the manual: the migration guide', function () {
     expect(await here.admin.listMirrors()).to.deep.equal([])
     expect(await follow('Copying')).to.contain('\nidentical: 2 equal records in 2 partitions')
     expect(codesOf(await here.admin.explain({ topic: 'orders' }))).to.include('topic-mirrored')
+    const { id } = await old.schemas.register('orders-value', { schema: '"string"' })
+    await follow('Schemas')
+    expect(await weir('weir mirror status old --wait')).to.contain('(1 version copied)')
     await follow('Cutting over')
+    expect(await here.schemas.getSchema(id)).to.include({ schema: '"string"' })
     expect(await nextOffset()).to.equal(3)
     expect(codesOf(await here.admin.explain({ topic: 'orders' }))).not.to.include('topic-mirrored')
   })

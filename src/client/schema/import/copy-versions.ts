@@ -67,7 +67,11 @@ class VersionCopier {
     // A soft-deleted version can outlive what it references.
     const missing = isDeleted && existing?.id === id ? undefined : references.find((one) => !this.copied.has(one))
     if (missing !== undefined) {
-      return run.fail('reference', original, `it references version ${missing.replace(' ', ' of ')}, which was not copied`)
+      return run.fail(
+        'reference',
+        original,
+        `it references version ${missing.replace(' ', ' of ')}, which was not copied`
+      )
     }
     const conflict = await this.#findConflict(original, existing)
     if (conflict !== undefined) return run.fail('conflict', original, conflict)
@@ -111,12 +115,17 @@ class VersionCopier {
   }
 
   /** Two registries may print a schema differently, and then only the target can tell. */
-  async #isSameSchema(original: ListedVersion, { digest, subject }: ListedVersion): Promise<boolean> {
+  async #isSameSchema(original: ListedVersion, { digest, subject, version }: ListedVersion): Promise<boolean> {
     if (original.digest === digest || this.#equivalents.get(original.digest) === digest) return true
-    const { references, schema, type } = await this.#read(original)
-    const lookup = this.#run.options.target.lookup(subject, { type, schema, references }, { deleted: true })
-    const found = await unlessMissing(lookup)
-    if (found === undefined || digestOf(found) !== digest) return false
+    const { target } = this.#run.options
+    const find = ({ references, schema, type }: SchemaVersion) =>
+      unlessMissing(target.lookup(subject, { type, schema, references }, { deleted: true }))
+    const found = await find(await this.#read(original))
+    if (found === undefined) return false
+    // If the target normalizes, a lookup can lead to another version that is equivalent.
+    const held =
+      digestOf(found) === digest ? found : await find(await target.getVersion(subject, version, { deleted: true }))
+    if (held?.id !== found.id) return false
     this.#equivalents.set(original.digest, digest)
     return true
   }
@@ -129,16 +138,29 @@ class VersionCopier {
     if (currentId !== id) return 'it was replaced at the source during the import'
     await prepareTarget?.()
     // The source has deleted the version permanently, and used its number again.
-    if (existing !== undefined && existing.id !== id) {
-      await target.deleteVersion(subject, version, { permanent: true })
-      if (this.#holders.get(existing.id)?.key === existing.key) this.#holders.delete(existing.id)
-    }
+    if (existing !== undefined && existing.id !== id) await this.#purge(existing)
     const copy = await target.register(subject, { type, schema, references }, { id, version })
     if (copy.id !== id || copy.version !== version) {
       return `the target has this schema as version ${copy.version} with id ${copy.id}`
     }
     this.#equivalents.set(original.digest, digestOf(copy))
     return undefined
+  }
+
+  /** Permanently deletes a soft-deleted version of the target, after those that depend on it. */
+  async #purge(replaced: ListedVersion): Promise<void> {
+    const purged = new Map([[replaced.key, replaced]])
+    const referrers = [...this.#copies.values()].filter(
+      ({ isDeleted, references }) => isDeleted && references.length > 0
+    )
+    for (const one of inReferenceOrder(referrers))
+      if (one.references.some((key) => purged.has(key))) purged.set(one.key, one)
+    for (const { id, key, subject, version } of [...purged.values()].reverse()) {
+      await this.#run.options.target.deleteVersion(subject, version, { permanent: true })
+      this.#copies.delete(key)
+      this.copied.delete(key)
+      if (this.#holders.get(id)?.key === key) this.#holders.delete(id)
+    }
   }
 
   #read({ subject, version }: ListedVersion): Promise<SchemaVersion> {

@@ -6,7 +6,6 @@ import { weirError } from '../../../base/error-code.ts'
 import type { RegisteredSchema, SchemaRegistry, SchemaVersion, SubjectVersion } from '../registry-types.ts'
 import { unlessMissing, visitAll, type CopyRun } from './copy-run.ts'
 
-const PAGE_VERSIONS = 500
 const VERSIONS_MAX = 500_000
 /** Limits the memory for names and references. */
 const KEY_CHARS_MAX = 64 * 1024 * 1024
@@ -53,9 +52,18 @@ export async function readInventory(run: CopyRun, registry: SchemaRegistry): Pro
     if (obstacleOf(subject) !== undefined) return
     inventory.set(key, { key, subject, version, id, digest: digestOf(found), references, unsupported, isDeleted })
   }
-  for (const deleted of [true, false]) {
-    for await (const found of listAll(run, registry, deleted)) add(found, deleted)
+  const scan = async () => {
+    // An external registry may not mark its soft-deleted versions, so they are those that a second listing lacks.
+    const isExternal = registry.url !== undefined
+    for (const deleted of isExternal ? [true, false] : [true]) {
+      for await (const found of registry.scanSchemas({ deleted })) {
+        run.options.signal?.throwIfAborted()
+        add(found, isExternal ? deleted : found.deleted === true)
+      }
+    }
+    return true
   }
+  if ((await unlessMissing(scan(), NO_LISTING)) === undefined) inventory.clear()
   const listed = subjectsOf(inventory)
   await visitAll(
     subjects.filter((subject) => !listed.has(subject)),
@@ -84,21 +92,6 @@ function obstacleOf(subject: string): string | undefined {
 
 function tooLarge(limit: string): Error {
   return weirError('POLICY_VIOLATION', `the registry exceeds an import's limit of ${limit}`)
-}
-
-/** A registry may return shorter pages than requested, or ignore the paging and return everything each time. */
-async function* listAll(run: CopyRun, registry: SchemaRegistry, deleted: boolean): AsyncGenerator<SchemaVersion> {
-  let previousEnd: string | undefined
-  for (let offset = 0; offset <= VERSIONS_MAX; ) {
-    run.options.signal?.throwIfAborted()
-    const request = registry.listSchemas({ deleted, offset, limit: PAGE_VERSIONS })
-    const page = (await unlessMissing(request, offset === 0 ? NO_LISTING : [])) ?? []
-    if (page.length === 0 || keyOf(page.at(-1)!) === previousEnd) return
-    yield* page
-    previousEnd = keyOf(page.at(-1)!)
-    offset += page.length
-  }
-  throw tooLarge(`${VERSIONS_MAX} versions`)
 }
 
 /** Orders `versions` so that each follows those that it references. It tolerates long chains and cycles. */

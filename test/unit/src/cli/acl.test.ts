@@ -52,6 +52,11 @@ describe('weir acl', () => {
     ;[added, requests] = [[], []]
   })
 
+  it('accepts subjects, whose names may contain colons', async () => {
+    await acl('add', 'alice', 'read', 'subject:a:b/*')
+    expect(added[0]).to.include({ resourceType: 'SUBJECT', resourceName: 'a:b/', patternType: 'PREFIXED' })
+  })
+
   it('adds a rule for each operation and resource', async () => {
     await acl('add', 'alice', 'read,describe-configs', 'topic:ord*', 'group:*', 'cluster')
     expect(

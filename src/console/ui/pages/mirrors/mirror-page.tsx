@@ -106,6 +106,9 @@ function Progress({ mirror }: { readonly mirror: MirrorOverview }) {
         <Stat label="Lag" value={formatNumber(known(progress.lagOffsets))} detail={lagDetail} />
         <Stat label="Rate" value={`${formatBytes(progress.bytesPerSecond)}/s`} detail={limit} />
         <Stat label="Time left" value={formatDuration(progress.etaMs > 0 ? progress.etaMs : undefined)} />
+        {mirror.schemaRegistryUrl !== undefined && (
+          <Stat label="Schemas" value={formatNumber(mirror.schemaVersions)} detail="versions copied" />
+        )}
       </Stats>
       {[...problems, ...warnings].map(({ message }, index) => (
         <Notice key={message} tone={index < problems.length ? 'warn' : 'info'}>

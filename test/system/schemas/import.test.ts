@@ -1,0 +1,120 @@
+// Imports one cluster's registry into another's, through its REST API.
+
+import { expect } from 'chai'
+
+import { externalRegistry } from '../../../src/client/schema/external-registry.ts'
+import { importSchemas } from '../../../src/client/schema/import/import-schemas.ts'
+import { registryError } from '../../../src/client/schema/registry-error.ts'
+import type { ExternalRegistry, SchemaRegistry, SchemaVersion } from '../../../src/client/schema/registry-types.ts'
+import { startCluster } from '../../../src/testing/cluster.ts'
+import { avro, contentsOf, fillRegistry } from './sample-registry.ts'
+
+const COMPLETE = { subjects: 6, imported: 7, unchanged: 0, deleted: 3, levels: 2, problems: [], warnings: [] }
+const UNCHANGED = { ...COMPLETE, imported: 0, unchanged: 7, deleted: 0, levels: 0 }
+
+describe('importing a schema registry @slow', function () {
+  this.timeout(120_000)
+  const clusters: Awaited<ReturnType<typeof startCluster>>[] = []
+  let source: ExternalRegistry
+  let target: SchemaRegistry
+  let expected: unknown
+
+  async function start(): Promise<SchemaRegistry> {
+    clusters.push(await startCluster({ controllers: 1, brokers: 1 }))
+    return (await clusters.at(-1)!.connect()).schemas
+  }
+  before(async () => {
+    const original = await start()
+    await fillRegistry(original)
+    expected = await contentsOf(original)
+    source = externalRegistry({ url: clusters[0]!.schemaRegistry })
+  })
+  beforeEach(async () => {
+    target = await start()
+  })
+  afterEach(() => clusters.pop()!.close())
+  after(async () => {
+    await clusters.pop()!.close()
+    source.close()
+  })
+
+  /** Returns the source with every version changed by `change`. */
+  const changed = (change: (version: SchemaVersion) => SchemaVersion): SchemaRegistry => ({
+    ...source,
+    getVersion: async (...args) => change(await source.getVersion(...args)),
+    async *scanSchemas(options) {
+      for await (const version of source.scanSchemas(options)) yield change(version)
+    }
+  })
+
+  it('keeps ids, versions, deletions and levels, as its dry run predicts', async () => {
+    expect(await importSchemas(source, target, { dryRun: true })).to.deep.equal(COMPLETE)
+    expect(await target.listSubjects({ deleted: true })).to.deep.equal([])
+    expect(await importSchemas(source, target)).to.deep.equal(COMPLETE)
+    expect(await contentsOf(target)).to.deep.equal(expected)
+    const reprinted = changed((one) => ({ ...one, schema: ` ${one.schema}` }))
+    expect(await importSchemas(reprinted, target)).to.deep.equal(UNCHANGED)
+    expect(await target.register('new', avro('New'))).to.include({ id: 7 })
+  })
+
+  it('restores the mode after an interruption, reserves the remaining ids, and continues', async () => {
+    const abort = new AbortController()
+    const onProgress = (done: number) => {
+      if (done === 2) abort.abort(new Error('interrupted'))
+    }
+    expect(await importSchemas(source, target, { signal: abort.signal, onProgress }).catch(String)).to.include(
+      'interrupted'
+    )
+    expect(await target.register('new', avro('New'))).to.include({ id: 7 })
+    const result = await importSchemas(source, target)
+    expect(result).to.deep.include({ imported: 5, unchanged: 2, deleted: 3, problems: [] })
+    expect(result.warnings.map(({ code }) => code)).to.deep.equal(['local'])
+    expect(await target.getConfig()).to.include({ compatibility: 'BACKWARD' })
+  })
+
+  it('reports an id or a version that is another schema, and leaves the target its own', async () => {
+    await target.register('orders', avro('Own'))
+    await target.register('part', avro('Own'))
+    for (const dryRun of [true, false]) {
+      const { problems } = await importSchemas(source, target, { dryRun })
+      expect(problems.map(({ code, subject }) => `${code} ${subject}`)).to.have.members([
+        'conflict orders',
+        'conflict __proto__',
+        'conflict part',
+        'reference machine'
+      ])
+    }
+    for (const subject of ['orders', 'part']) expect((await target.getVersion(subject, 1)).schema).to.include('Own')
+  })
+
+  it('reports contexts, rules and invalid schemas, and copies the rest', async () => {
+    const unusual: SchemaRegistry = {
+      ...changed((one) => ({
+        ...one,
+        ...(one.id === 4 && { schema: '{' }),
+        ...(one.id === 2 && { unsupported: ['ruleSet'] })
+      })),
+      listSubjects: async (options) => [...(await source.listSubjects(options)), ':.other:orders']
+    }
+    const { imported, problems, warnings } = await importSchemas(unusual, target)
+    expect(problems.map(({ code, subject }) => `${code} ${subject}`)).to.deep.equal([
+      'unsupported :.other:orders',
+      'rejected json'
+    ])
+    expect(warnings.map(({ message }) => message)).to.deep.equal([
+      'version 2 of subject "orders": the copy has no ruleSet'
+    ])
+    expect(imported).to.equal(6)
+  })
+
+  it('reads a source that has no listing, and deletes no version that a listing merely omits', async () => {
+    const withoutListing = () => {
+      throw registryError(404, 'not found')
+    }
+    expect(await importSchemas({ ...source, scanSchemas: withoutListing }, target)).to.deep.equal(COMPLETE)
+    const scanSchemas: SchemaRegistry['scanSchemas'] = (options) =>
+      source.scanSchemas(options?.deleted === true ? options : { limit: 1 })
+    expect(await importSchemas({ ...source, scanSchemas }, target)).to.deep.equal(UNCHANGED)
+    expect(await contentsOf(target)).to.deep.equal(expected)
+  })
+})
