@@ -25,7 +25,8 @@ export class DefaultEncoder {
     field.encodedDefault = this.#encode(field.type, field.default, 0)
     this.#acceptsAnyString = true
     if (field.encodedDefault ?? this.#encode(field.type, field.default, 0)) return undefined
-    return `invalid default of ${this.#path}: expected ${describeType(field.type)}, found ${describeValue(field.default)}`
+    const found = describeValue(field.default)
+    return `invalid default of ${this.#path}: expected ${describeType(field.type)}, found ${found}`
   }
 
   #encode(type: AvroType, node: JsonNode | undefined, depth: number): Uint8Array | undefined {

@@ -1,4 +1,4 @@
-// Prints the canonical and the normalized text of a schema. Both must stay stable, because they identify stored schemas.
+// Prints the canonical and the normalized text of a schema. They identify stored schemas, so they must not change.
 
 import { byText } from '../../base/compare.ts'
 import { InvalidSchemaError } from '../errors.ts'

@@ -41,7 +41,7 @@ export interface Pair {
 export interface RecordPlan {
   /** The reader's fields, in the order of `parts`. */
   readonly fields: readonly Field[]
-  /** The writer's fields, each with the indexes of the reader's fields that receive it, or else a pair that skips it. */
+  /** The writer's fields, each with the indexes of the reader's fields that receive it, or a pair to skip it. */
   readonly sources: readonly {
     readonly name: string
     readonly targets: readonly number[]

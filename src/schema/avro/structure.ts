@@ -75,6 +75,7 @@ export class StructureParser {
   /** Adds Java's rules: a name may precede its definition, and a short name may refer to a type without a namespace. */
   #lookUp(schema: unknown, options: avsc.ForSchemaOptions): avsc.Type | undefined {
     if (typeof schema !== 'string') return options.registry[(schema as { name?: string }).name ?? '']
+    if (isPrimitiveName(schema)) return undefined
     const names = [`${options.namespace}.${schema}`, schema.replace(/^\./, '')]
     const known = names.map((name) => options.registry[name] ?? this.#earlierTypes[name]).find(Boolean)
     const later = names.map((name) => this.#definitions.get(name)).find(Boolean)
@@ -226,7 +227,7 @@ function checkLimit(count: number, limit: number, what: string, unit: string): v
 }
 
 function describeInvalidName(what: string, name: string): string {
-  return `invalid ${what} ${quote(name)}: a name consists of ASCII letters, digits and "_", and does not start with a digit`
+  return `invalid ${what} ${quote(name)}: use only ASCII letters, digits and "_", and do not start with a digit`
 }
 
 function unexpected(what: string, expected: string, found: JsonNode | undefined): InvalidSchemaError {

@@ -1,7 +1,7 @@
 // Tests the value model of the schema formats and its JSON form.
 
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { InvalidSchemaError, InvalidValueError } from '../../../../src/schema/errors.ts'
 import { printJson, readJson, readSchemaJson } from '../../../../src/schema/json-text.ts'

@@ -2,7 +2,7 @@
 
 import avsc from 'avsc'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { avroFormat } from '../../../../../src/schema/avro/avro-format.ts'
 import { InvalidSchemaError, InvalidValueError } from '../../../../../src/schema/errors.ts'
@@ -12,7 +12,7 @@ import { evolutions, type Schema } from './generated-schemas.ts'
 
 const avscType = (schema: Schema): avsc.Type => avsc.Type.forSchema(schema as avsc.Schema, { wrapUnions: true })
 
-/** Drops the branch of numbers and texts: avsc takes the first branch that fits, while we and Java prefer an exact one. */
+/** Drops the branch of numbers and texts: avsc takes the first branch that fits, while we prefer an exact one. */
 function comparable(value: unknown): unknown {
   if (Buffer.isBuffer(value)) return value.toString()
   if (typeof value !== 'object' || value === null) return value

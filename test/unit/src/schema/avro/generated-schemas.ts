@@ -1,6 +1,6 @@
 // Generates Avro schemas, compatible and incompatible changes to them, and values in the form that avsc writes.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 export type Schema = string | Schema[] | Definition
 
