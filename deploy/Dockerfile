@@ -24,6 +24,6 @@ RUN ln -s /opt/weir/dist/src/cli/main.js /usr/local/bin/weir && install -d -o 10
 USER 1000:1000
 WORKDIR /var/lib/weir
 VOLUME /var/lib/weir
-EXPOSE 7201-7203 7301-7303 9092-9094
+EXPOSE 7201-7203 7301-7303 8081-8083 9092-9094
 ENTRYPOINT ["weir"]
 CMD ["up", "--bind", "0.0.0.0", "--data", "/var/lib/weir/cluster"]

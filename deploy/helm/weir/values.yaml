@@ -117,6 +117,10 @@ bucket:
   # An existing ServiceAccount for the brokers, whose IAM role replaces the Secret.
   serviceAccountName: ''
 
+schemaRegistry:
+  # Serves the schema registry's REST API on port 8081 of the bootstrap Service.
+  enabled: false
+
 # Scheduled backups of the metadata.
 backup:
   # An existing PersistentVolumeClaim for the files. An empty value disables backups.

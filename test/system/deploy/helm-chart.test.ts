@@ -31,6 +31,16 @@ describe('the Helm chart', () => {
     }
   })
 
+  it('serves the schema registry only on request', async () => {
+    expect(JSON.stringify(await render())).to.not.match(/SCHEMA_REGISTRY|schema-registry/)
+    const resources = await render('schemaRegistry.enabled=true')
+    const [controllers, brokers] = ofKind(resources, 'StatefulSet').map((set) => JSON.stringify(set))
+    expect(controllers).to.not.match(/SCHEMA_REGISTRY|schema-registry/)
+    expect(brokers).to.include('{"name":"WEIR_SCHEMA_REGISTRY_LISTEN","value":"0.0.0.0:8081"}')
+    expect(brokers).to.include('{"name":"schema-registry","containerPort":8081}')
+    expect(JSON.stringify(ofKind(resources, 'Service'))).to.include('"port":8081,"targetPort":"schema-registry"')
+  })
+
   it('uses the image of this release, as the compose file does', () => {
     expect(read('deploy/helm/weir/Chart.yaml')).to.include(`appVersion: ${RELEASE_VERSION}\n`)
     expect(read('deploy/compose.yaml')).to.include(`:-weir:${RELEASE_VERSION}}`)

@@ -26,6 +26,7 @@
   {{- range $key, $value := pick ($values.bucket | default dict) "url" "endpoint" "region" -}}
     {{- if $value }}{{ $_ := set $fixed (print "remote.storage." $key) $value }}{{ end -}}
   {{- end -}}
+  {{- if ($values.schemaRegistry).enabled }}{{ $_ := set $fixed "schema.registry.listen" "0.0.0.0:8081" }}{{ end -}}
   {{- with ($values.external).host -}}
     {{- $_ := set $fixed "kafka.listen" "INTERNAL://0.0.0.0:9092,EXTERNAL://0.0.0.0:9094" -}}
     {{- $_ := set $fixed "kafka.advertised" (printf "INTERNAL://%s:9092,EXTERNAL://%s:%v" $host . ($values.external.port | default 9094)) -}}

@@ -33,3 +33,6 @@ spec:
   ports:
     - { name: grpc, port: 7201 }
     - { name: kafka, port: 9092 }
+    {{- if ($.Values.schemaRegistry).enabled }}
+    - { name: schema-registry, port: 8081, targetPort: schema-registry }
+    {{- end }}

@@ -102,6 +102,9 @@ spec:
             - { name: http, containerPort: 7301 }
             {{- if eq $role "broker" }}
             - { name: kafka, containerPort: 9092 }
+            {{- if ($.Values.schemaRegistry).enabled }}
+            - { name: schema-registry, containerPort: 8081 }
+            {{- end }}
             {{- if ($.Values.external).host }}
             - { name: external, containerPort: 9094 }
             {{- end }}
