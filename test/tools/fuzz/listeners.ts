@@ -6,12 +6,13 @@ import { directProtocol } from './protocols/direct.ts'
 import { grpcProtocol } from './protocols/grpc.ts'
 import { HTTP } from './protocols/http.ts'
 import { KAFKA } from './protocols/kafka.ts'
+import { REGISTRY } from './protocols/registry.ts'
 import { SASL } from './protocols/sasl.ts'
 
 export interface FuzzListener {
   readonly name: string
   readonly node: 'broker' | 'controller'
-  readonly port: 'kafka' | 'grpc' | 'http'
+  readonly port: 'kafka' | 'grpc' | 'http' | 'registry'
   readonly protocol: Protocol
   /** The client identities to use. Entries are drawn uniformly, so repeating an identity makes it more likely. */
   readonly identities: readonly ClientIdentity[]
@@ -39,5 +40,6 @@ export const LISTENERS: readonly FuzzListener[] = [
       identities: ['open', 'user', 'user', 'admin', 'anonymous']
     }
   ]),
-  { name: 'console', node: 'broker', port: 'http', protocol: CONSOLE, identities: CLIENTS }
+  { name: 'console', node: 'broker', port: 'http', protocol: CONSOLE, identities: CLIENTS },
+  { name: 'registry', node: 'broker', port: 'registry', protocol: REGISTRY, identities: CLIENTS }
 ]

@@ -18,7 +18,7 @@ const LIST_BYTES_MAX = 15 * 1024 * 1024
 const SPARE_ELEMENTS = 10
 /** Matches the list fields that are usually empty in a valid request, because they conflict with other fields. */
 const USUALLY_EMPTY =
-  /(topics\.assignments?|join\.partitions|topicPartitions|forgottenTopicsData|Fetch:.*Batches|unset|remove|deletions)$/
+  /(topics\.assignments?|join\.partitions|topicPartitions|forgottenTopicsData|Fetch:.*Batches|unset|remove|deletions|references)$/
 
 export interface BuildContext {
   readonly subject: ConversationResources

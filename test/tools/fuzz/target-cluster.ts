@@ -70,6 +70,7 @@ export class TargetCluster {
         port: 'free',
         logLevel: 'info',
         secure,
+        schemaRegistry: true,
         temporaryRoot: directory.path,
         brokerConfig: { ...saslConfig, ...BROKER_CONFIG },
         controllerConfig: { ...saslConfig, ...CONTROLLER_CONFIG }
@@ -206,11 +207,12 @@ export class TargetCluster {
       // The session of an earlier conversation's worker may not have expired yet.
       if (!(error instanceof WeirError) || error.code !== ErrorCode.NON_EMPTY_GROUP) throw error
     })
+    await weir.schemas.setMode('READWRITE')
     if (this.#cluster.clientFile === undefined) return
     if (!(await admin.listUsers()).some(({ name }) => name === USER)) await admin.setUser(USER, PASSWORD)
     const allowed = { principal: `User:${USER}`, patternType: 'PREFIXED', resourceName: 't', operation: 'ALL' } as const
     await admin.addAcls(
-      (['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'] as const).map((resourceType) => ({ ...allowed, resourceType }))
+      (['TOPIC', 'GROUP', 'TRANSACTIONAL_ID', 'SUBJECT'] as const).map((resourceType) => ({ ...allowed, resourceType }))
     )
   }
 

@@ -26,6 +26,7 @@ const OTHER_SEQUENCES: Record<string, string[][]> = {
     [...OPEN_TRANSACTION, 'Replica/JoinTransaction'],
     ['Admin/ListHistory'],
     ['Admin/BackupQuorum', 'Admin/BackupQuorum'],
+    ['Schemas/RegisterSchema', 'Schemas/GetSchemaVersion', 'Schemas/CheckSchema', 'Schemas/SetSchemaConfig'],
     ['Queues/ListJobs'],
     ['Queues/RedriveQueue']
   ],

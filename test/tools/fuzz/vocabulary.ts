@@ -7,6 +7,7 @@ import { GROUP_KEYS, TOPIC_KEYS } from '../../../src/config/keys.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../src/metadata/acl.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { IP_QUOTA_KEY, QUOTA_KEYS } from '../../../src/metadata/quota.ts'
+import { COMPATIBILITY_LEVELS, REGISTRY_MODES, SCHEMA_TYPES } from '../../../src/schema/types.ts'
 import type { FuzzField, Sample } from './message.ts'
 
 /**
@@ -110,6 +111,24 @@ export const SHARED_QUEUE = 't-queue'
 /** The id of a group and of a transactional producer that exist before the first request sequence. */
 export const EXISTING_ID = 't-first'
 
+export const SCHEMA_TEXTS = {
+  AVRO: [
+    '{"type":"record","name":"a.R","fields":[{"name":"next","type":["null","R"],"default":null}]}',
+    '{"type":"record","name":"a.R","fields":[{"name":"e","type":{"type":"enum","name":"E","symbols":["A"]}}]}',
+    '{"type":"map","values":{"type":"bytes","logicalType":"decimal","precision":4,"scale":2}}'
+  ],
+  JSON: [
+    '{"type":"object","properties":{"a":{"type":"string","pattern":"^a+$"},"next":{"$ref":"#"}}}',
+    '{"oneOf":[{"type":"array","items":{"enum":[1,"a"]}},{"type":"number","minimum":0.5}]}'
+  ],
+  PROTOBUF: [
+    'syntax = "proto3"; package a; message M { map<string, M> m = 1; oneof o { int64 n = 2; } }',
+    'syntax = "proto2"; message M { enum E { A = 0; } optional E e = 1 [default = A]; reserved 2 to 4; }',
+    // The descriptor of `message M {}`.
+    'IgMKAU1iBnByb3RvMw=='
+  ]
+} as const
+
 type SampleRule = readonly [
   path: RegExp,
   samples: readonly Sample[] | ((subject: ConversationResources) => readonly Sample[])
@@ -121,6 +140,13 @@ const STRINGS: readonly SampleRule[] = [
   [/address(es)?$/i, ({ brokerAddress }) => [brokerAddress]],
   [/\/console\/api\/queue.*\.id$/, [SHARED_QUEUE]],
   [/\/console\/api\/(group|transaction).*\.id$/, ({ fresh }) => [EXISTING_ID, fresh]],
+  [/[:.]subject$/, ({ fresh }) => [fresh, fresh, 't-shared']],
+  [/schema\.type$/, SCHEMA_TYPES],
+  [/schema\.text$/, Object.values(SCHEMA_TEXTS).flat()],
+  [/\.compatibility$/, COMPATIBILITY_LEVELS],
+  [/\.compatibilityPolicy$/, ['STRICT', 'LENIENT']],
+  [/^(Schemas\/|PUT \/mode).*mode$/, REGISTRY_MODES],
+  [/^Schemas\/.*(prefix|pageToken)$/, ['', 't']],
   [/votersHash$/, ['1']],
   [/Raft.*\.kind$/, [...MESSAGE_KINDS, 'census', 'snapshot', 'snapshot']],
   [/topicIds?$/, ({ topicId }) => [topicId]],
@@ -176,6 +202,7 @@ const STRINGS: readonly SampleRule[] = [
 
 const NUMBERS: readonly SampleRule[] = [
   [/maxVersionLevel$|FinalizeUpgrade:level$/, [2]],
+  [/^Schemas\/(?!RegisterSchema:version).*version$/, [1, -1, 2, 0]],
   [/upgradeType$/, [1]],
   [/featureLevel$/, [NEWEST_FEATURE_LEVEL]],
   // The only voter is the controller itself.

@@ -79,7 +79,7 @@ export class WatchedNode {
     const measured = await this.#measure(command)
     if (measured === undefined) return [await this.#diagnoseUnresponsive()]
     const violations = this.#newLogLines()
-      .filter((line) => line.includes('"internal error"') || line.includes('"console process exited"'))
+      .filter((line) => /"(internal error|(console|schema registry) process exited)"/.test(line))
       .map(
         (line): PropertyViolation => ({ property: 'internal error', cause: causeIn(line), detail: `${name}: ${line}` })
       )

@@ -7,21 +7,8 @@ import { sessionRoutes } from '../../../../src/console/server/routes/session.ts'
 import type { Field, Fields } from '../../../../src/http/server/fields.ts'
 import { text, type FuzzField } from '../message.ts'
 import { PASSWORD, USER } from './credentials.ts'
+import { ENTRIES, type JsonRoute } from './json-session.ts'
 
-export interface ConsoleRoute {
-  readonly method: string
-  /** May contain parameters, such as `:id`. */
-  readonly path: string
-  readonly query: readonly FuzzField[]
-  /** Undefined if the route reads no body. */
-  readonly body: readonly FuzzField[] | undefined
-}
-
-/**
- * The name of the only field of a struct that stands for a dictionary. Its items have a `key` and a `value`, for which
- * the name selects the vocabulary of settings.
- */
-export const ENTRIES = '*configs'
 const PAGING: readonly FuzzField[] = [
   text('q', '', 't'),
   text('sort', '', '', '-name'),
@@ -30,8 +17,8 @@ const PAGING: readonly FuzzField[] = [
 ]
 const LOGIN = [text('user', USER), text('password', PASSWORD), text('token', null, null, 'a.b.c')]
 
-export function consoleRoutes(): readonly ConsoleRoute[] {
-  const routes = new Map<string, ConsoleRoute>()
+export function consoleRoutes(): readonly JsonRoute[] {
+  const routes = new Map<string, JsonRoute>()
   // A route with middleware is listed once for each function, and its handler comes last.
   for (const { handler, method, path } of [sessionRoutes, ...AREAS].flatMap((area) => area.routes)) {
     const inputs: { query?: FuzzField[]; body?: FuzzField[] } = {}

@@ -182,6 +182,8 @@ const OPENINGS = [
   ['Data/FetchStream'],
   ['Replica/FetchStream'],
   ['Admin/CreateTopics'],
+  ['Schemas/RegisterSchema'],
+  ['Schemas/RegisterSchema', 'Schemas/DeleteSubject'],
   ['BrokerLink/Register'],
   ['BrokerLink/Register', 'BrokerLink/Watch'],
   ['Raft/Exchange'],
