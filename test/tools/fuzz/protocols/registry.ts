@@ -34,7 +34,12 @@ function bodyOf(method: string, path: string, type: keyof typeof SCHEMA_TEXTS): 
   if (method !== 'POST' && method !== 'PUT') return undefined
   if (path.startsWith('/mode')) return [word('mode')]
   if (path.startsWith('/config')) {
-    return [word('compatibility'), word('compatibilityPolicy'), { name: 'normalize', kind: 'bool' }, text('alias', null)]
+    return [
+      word('compatibility'),
+      word('compatibilityPolicy'),
+      { name: 'normalize', kind: 'bool' },
+      text('alias', null)
+    ]
   }
   return [
     text('schemaType', type),
@@ -56,7 +61,10 @@ function fieldsOf(path: string, body: JsonRoute['body']): FuzzField[] {
 }
 
 const BY_NAME = new Map<string, JsonRoute>(
-  ROUTES.map(({ method, path }) => [`${method} ${path}`, { method, path, query: QUERY, body: bodyOf(method, path, 'AVRO') }])
+  ROUTES.map(({ method, path }) => [
+    `${method} ${path}`,
+    { method, path, query: QUERY, body: bodyOf(method, path, 'AVRO') }
+  ])
 )
 const REGISTER = 'POST /subjects/:subject/versions'
 
@@ -66,7 +74,11 @@ export const REGISTRY: Protocol = {
     name,
     versions: (['PROTOBUF', 'JSON', 'AVRO'] as const).map((type) => fieldsOf(path, bodyOf(method, path, type)))
   })),
-  openings: [[REGISTER], [REGISTER, 'PUT /config/:subject', 'PUT /mode/:subject'], [REGISTER, 'DELETE /subjects/:subject']],
+  openings: [
+    [REGISTER],
+    [REGISTER, 'PUT /config/:subject', 'PUT /mode/:subject'],
+    [REGISTER, 'DELETE /subjects/:subject']
+  ],
   elementsMax: 1_000,
   connect: (endpoint) => new JsonSession(endpoint, BY_NAME)
 }
