@@ -1,4 +1,4 @@
-// The Avro format.
+// Implements the schema format interface for Avro.
 
 import { getOrCreate } from '../../base/maps.ts'
 import type { EncodeOptions, ParsedSchema, SchemaFormat } from '../format.ts'

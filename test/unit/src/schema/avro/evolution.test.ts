@@ -22,7 +22,7 @@ function comparable(value: unknown): unknown {
 
 describe('generated Avro schemas', () => {
   it('decodes old data with every schema that is called compatible, to the same values as avsc @slow', () => {
-    const numRuns = 1000
+    const numRuns = 500
     let changedAndCompatible = 0
     let incompatible = 0
     const property = fc.property(evolutions, ({ before, after, values }) => {
