@@ -89,7 +89,7 @@ async function listVersions(
 ): Promise<void> {
   const numbers = await registry.listVersions(subject, { deleted })
   const live = new Set(deleted ? await unlessStatus(registry.listVersions(subject), NOT_FOUND) : numbers)
-  const versions: (Omit<SchemaVersion, 'subject' | 'schema'> & { readonly deleted: boolean })[] = []
+  const versions: (Omit<SchemaVersion, 'subject' | 'schema' | 'deleted'> & { readonly deleted: boolean })[] = []
   for (let at = 0; at < numbers.length; at += CONCURRENT_REQUESTS) {
     const found = await Promise.all(
       numbers

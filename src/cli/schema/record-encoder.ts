@@ -7,6 +7,7 @@ import { createSerializer } from '../../client/schema/serializer.ts'
 import type { CommandRun } from '../command-run.ts'
 import { quoted, UsageError } from '../parse.ts'
 import { decodeUtf8, type InputOptions, type RecordSink } from '../records/record-input.ts'
+import { parseJson } from '../records/record-json.ts'
 import { parseRecordRow, parseValueRow, type EncodedParts } from './json-rows.ts'
 import type { SchemaOptions } from './produce-options.ts'
 import { openRegistry } from './registry-options.ts'
@@ -89,12 +90,13 @@ export class RecordEncoder {
     const text = decodeUtf8(value)
     try {
       return this.inputOptions.form === 'csv'
-        ? this.#values.serializeCells(JSON.parse(text) as Record<string, string>)
+        ? this.#values.serializeCells(JSON.parse(text) as Record<string, string | null>)
         : this.#values.serializeJson(text)
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
-      const hint = 'expected one JSON value per line, which `jq -c .` produces; for CSV input, add --csv'
-      throw new UsageError(error.message, parseIfJson(text) === undefined ? hint : error.hint)
+      // A syntax error has the same causes and remedies as without a schema.
+      parseJson(text, 'expected one JSON value per line, which `jq -c .` produces; for CSV input, add --csv')
+      throw new UsageError(error.message, error.hint)
     }
   }
 }
