@@ -13,6 +13,7 @@ const ROOTS = [
   'src/cli/main.ts',
   'src/cli/drill-member/main.ts',
   'src/client/index.ts',
+  'src/client/schema/index.ts',
   'src/console/server/main.ts',
   'src/registry/server/main.ts',
   'src/testing/cluster.ts',

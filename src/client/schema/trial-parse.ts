@@ -1,6 +1,8 @@
 // Parses an untrusted schema in a child process, to prove that this process can parse it in bounded time and memory.
 
 import { weirError } from '../../base/error-code.ts'
+import { systemTimers } from '../../os/system.ts'
+import type { Timer } from '../../ports.ts'
 import { InvalidSchemaError } from '../../schema/errors.ts'
 import { openSchemaParser } from '../../schema/parser/parser-process.ts'
 import { ParserUnavailableError, type SchemaParser } from '../../schema/parser/port.ts'
@@ -10,13 +12,14 @@ const LIMITS = { timeoutMs: 3_000, heapMb: 128 }
 /** Schemas are often loaded in quick succession. The child waits this long for another, which delays our own exit. */
 const LINGER_MS = 200
 
+const timers = systemTimers()
 let parser: SchemaParser | undefined
 let pending = 0
-let lingerTimer: NodeJS.Timeout | undefined
+let lingerTimer: Timer | undefined
 
 /** Rejects with `InvalidSchemaError` if the schema is invalid or too expensive. */
 export async function trialParse(source: SchemaSource): Promise<void> {
-  clearTimeout(lingerTimer)
+  if (lingerTimer !== undefined) timers.cancel(lingerTimer)
   parser ??= openSchemaParser(() => LIMITS)
   pending++
   try {
@@ -26,7 +29,7 @@ export async function trialParse(source: SchemaSource): Promise<void> {
     // A broker's settings do not apply to this parser.
     throw new InvalidSchemaError((error as Error).message.replace(/, or raise schema\.registry\.\S+$/, ''))
   } finally {
-    if (--pending === 0) lingerTimer = setTimeout(closeParser, LINGER_MS)
+    if (--pending === 0) lingerTimer = timers.after(LINGER_MS, closeParser)
   }
 }
 

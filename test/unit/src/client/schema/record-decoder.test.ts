@@ -145,10 +145,10 @@ describe('the record decoder', () => {
     for (const [find, expected] of cases) expect(await setUp(find).show(framed(1))).to.match(expected)
   })
 
-  it('does not print a few bytes as many megabytes', async () => {
-    const items = { type: 'record', name: 'R', fields: [{ name: 'n'.repeat(900), type: 'null' }] }
+  it('does not print a few kilobytes as many megabytes', async () => {
+    const items = { type: 'record', name: 'R', fields: [{ name: 'n'.repeat(900), type: 'int' }] }
     const { show } = setUp(() => ({ schema: JSON.stringify({ type: 'array', items }) }))
-    expect(await show(framed(1, '80800400'))).to.match(/^invalid-payload.*JSON form exceeds/)
+    expect(await show(framed(1, `808004${'00'.repeat(2 ** 15 + 1)}`))).to.match(/^invalid-payload.*JSON form exceeds/)
   })
 
   it('survives an external schema that exhausts the parser @slow', async () => {
