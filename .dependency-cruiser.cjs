@@ -41,7 +41,7 @@ const BUILTIN_IMPORTERS = {
   ],
   'net|tls': ['src/rpc/dial[.]ts$'],
   'https?': ['src/observe/(endpoint|console-connections)[.]ts$', 'src/registry/server/', 'src/console/gateway/'],
-  crypto: ['src/client/schema/import/inventory[.]ts$'],
+  crypto: ['broker/schema/fingerprint[.]ts$', 'src/client/schema/import/inventory[.]ts$'],
   zlib: ['src/records/(compression|scratch/gzip)[.]ts$'],
   // Used to load large, rarely needed packages lazily.
   module: [

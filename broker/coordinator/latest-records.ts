@@ -46,12 +46,14 @@ export class LatestRecords {
   }
 
   *[Symbol.iterator](): Generator<KeyedRecord, void, undefined> {
-    for (const { bytes, keyEnd, keyStart, offset, valueEnd, valueStart } of this.#spans.values()) {
-      yield {
-        offset,
-        key: keyStart < 0 ? null : bytes.subarray(keyStart, keyEnd),
-        value: valueStart < 0 ? null : bytes.subarray(valueStart, valueEnd)
-      }
-    }
+    for (const span of this.#spans.values()) yield recordAt(span)
+  }
+}
+
+export function recordAt({ bytes, keyEnd, keyStart, offset, valueEnd, valueStart }: RecordSpan): KeyedRecord {
+  return {
+    offset,
+    key: keyStart < 0 ? null : bytes.subarray(keyStart, keyEnd),
+    value: valueStart < 0 ? null : bytes.subarray(valueStart, valueEnd)
   }
 }

@@ -15,8 +15,8 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger, Metrics, Random } from '../../src/ports.ts'
 import { baseOffset, isControl, isTransactional, producerEpoch, producerId } from '../../src/records/batch.ts'
 import { BatchBuilder } from '../../src/records/builder.ts'
-import { batchesIn, markerAt, recordsOf } from '../../src/records/record.ts'
-import { LatestRecords, type KeyedRecord } from './latest-records.ts'
+import { batchesIn, markerAt, recordsOf, RecordWalker } from '../../src/records/record.ts'
+import { LatestRecords, recordAt, type KeyedRecord } from './latest-records.ts'
 import type { CoordinatorLog, RecordCodec, Shard, ShardContext, ShardWrite } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'
 import { ShardTimers } from './shard-timers.ts'
@@ -26,6 +26,8 @@ export interface CoordinatorRuntimeDependencies<R, S extends Shard<R>> extends B
   readonly topic: string
   readonly brokerId: number
   readonly codec: RecordCodec<R>
+  /** Set if records are rarely overwritten, so that replaying all of them is faster than finding the latest ones. */
+  readonly hasFewOverwrites?: true
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -155,7 +157,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     while (this.#state === 'loading' && offset < this.#partition.logEndOffset) {
       const { bytes, nextOffset } = await this.#partition.read(offset)
       if (nextOffset > offset) {
-        records += await this.#replayAll(bytes)
+        records += await (this.#deps.hasFewOverwrites ? this.#replayEach(bytes) : this.#replayAll(bytes))
         offset = nextOffset
         continue
       }
@@ -203,6 +205,22 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       }
     }
     await this.#replayLatest(latest)
+    return count
+  }
+
+  /** Like `#replayAll`, but skips nothing. The topic must not have transactions. A malformed batch fails the shard. */
+  async #replayEach(read: Uint8Array): Promise<number> {
+    const bytes = new Uint8Array(read.buffer, read.byteOffset, read.length)
+    let count = 0
+    for (const at of batchesIn(bytes)) {
+      if (isControl(bytes, at)) continue
+      for (const walker = new RecordWalker(bytes, at); walker.next(); ) {
+        if (count++ % SLICE_RECORDS === 0) await this.#nextSlice()
+        if (this.#state !== 'loading') return count
+        const decoded = this.#decode(recordAt(walker))
+        if (decoded !== undefined) this.#shard.replay(decoded, walker.offset)
+      }
+    }
     return count
   }
 

@@ -1,5 +1,5 @@
 // The interfaces of a coordinator. A coordinator runs one state machine (shard) for each partition of an internal topic
-// and stores its durable state as records in that partition. Groups and transactions each have a coordinator.
+// and stores its durable state as records in that partition. Groups, transactions and schemas each have one.
 
 import type { Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'

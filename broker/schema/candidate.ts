@@ -3,23 +3,22 @@
 import { byText } from '../../src/base/compare.ts'
 import { throwIf } from '../../src/base/error-code.ts'
 import type { RegisterSchemaRequest } from '../../src/rpc/messages.ts'
-import { SCHEMA_TYPES, type SchemaSource, type SchemaType } from '../../src/schema/types.ts'
+import { SCHEMA_TYPES, type SchemaReference, type SchemaSource, type SchemaType } from '../../src/schema/types.ts'
 import { fingerprintOf, type PinnedReference } from './fingerprint.ts'
 import { pinReferences, resolveReferences } from './references.ts'
 import type { RegistryState } from './registry-state.ts'
 import { Rejection } from './rejection.ts'
 import type { RequestScope } from './request-scope.ts'
+import type { SchemaContent } from './schema-body.ts'
 import type { VersionRecord } from './schema-records.ts'
 import { effectiveConfig } from './settings.ts'
 import { checkSchemaSize, parseChoice } from './validation.ts'
 
 /** A valid schema in the form in which it would be stored. */
-export interface Candidate {
+export interface Candidate extends SchemaContent {
   readonly type: SchemaType
-  readonly text: string
   readonly references: readonly PinnedReference[]
-  readonly fingerprint: string
-  readonly equivalence: string
+  readonly defect: string | undefined
   readonly isNormalized: boolean
   readonly source: SchemaSource
 }
@@ -43,11 +42,17 @@ export async function parseCandidate(
     throwIf(access.authorize(principal, 'readSubject', name))
   )
   const source = { schemaType: type, schema: schema.text, references: resolved }
-  const { canonical, normalized } = await scope.parser().parse(source)
+  const { canonical, defect, inlined, normalized } = await scope.parser().parse(source)
   const text = isNormalized ? normalized : canonical
   const fingerprint = fingerprintOf(type, text, references)
-  const equivalence = fingerprintOf(type, normalized, sorted)
-  return { type, text, references, fingerprint, equivalence, isNormalized, source }
+  // Java's serializers send an Avro schema with the referenced types expanded.
+  const equivalence = inlined === undefined ? fingerprintOf(type, normalized, sorted) : fingerprintOf(type, inlined, [])
+  return { type, text, references, fingerprint, equivalence, defect, isNormalized, source }
+}
+
+/** Rejects a schema that old registries accepted, and that can therefore be imported and looked up, but not added. */
+export function checkDefect({ defect }: Candidate): void {
+  if (defect !== undefined) throw new Rejection('invalidSchema', defect)
 }
 
 /** Returns the last of `versions` that has the same schema or, if `allowsEquivalent`, another spelling of it. */
@@ -57,7 +62,17 @@ export function findCandidate(
   candidate: Candidate,
   allowsEquivalent: boolean
 ): VersionRecord | undefined {
-  const findBy = (field: 'fingerprint' | 'equivalence') =>
-    versions.findLast(({ id }) => schemas.get(id)![field] === candidate[field])
-  return findBy('fingerprint') ?? (allowsEquivalent ? findBy('equivalence') : undefined)
+  const same = versions.findLast(({ id }) => schemas.get(id)!.body.fingerprint === candidate.fingerprint)
+  if (same !== undefined || !allowsEquivalent) return same
+  const wanted = referenceSet(candidate.references)
+  return versions.findLast(({ id }) => {
+    const { body, references } = schemas.get(id)!
+    return body.equivalence === candidate.equivalence && (wanted === '' || wanted === referenceSet(references))
+  })
+}
+
+function referenceSet(references: readonly SchemaReference[]): string {
+  return [...new Set(references.map(({ name, subject, version }) => `${name}\t${subject}\t${version}`))]
+    .sort()
+    .join('\n')
 }

@@ -1,7 +1,7 @@
 // Applies a subject's compatibility level to a new schema.
 
 import type { CheckSchemaRequest, CheckSchemaResponse } from '../../src/rpc/messages.ts'
-import { findCandidate, parseCandidate, type Candidate } from './candidate.ts'
+import { checkDefect, findCandidate, parseCandidate, type Candidate } from './candidate.ts'
 import { storedSource } from './references.ts'
 import { isLive } from './registry-state.ts'
 import { Rejection, versionText } from './rejection.ts'
@@ -18,6 +18,7 @@ export async function checkSchema(scope: RequestScope, request: CheckSchemaReque
   const versions = version === LATEST ? live.slice(-1) : live.filter((one) => version === 0 || one.version === version)
   if (version > 0 && versions.length === 0) throw new Rejection('versionNotFound', `${versionText(request)} not found`)
   const candidate = await parseCandidate(scope, request)
+  if (findCandidate(state, live, candidate, false) === undefined) checkDefect(candidate)
   const messages = await findIncompatibilities(scope, candidate, versions, effectiveConfig(state, subject))
   return { error: null, compatible: messages.length === 0, messages }
 }

@@ -76,8 +76,9 @@ function removalRecords(state: RegistryState, versions: readonly VersionRecord[]
   const records: RegistryRecord[] = []
   for (const [id, uses] of groupByKey(versions, (one) => one.id)) {
     for (const { version } of uses) records.push({ kind: 'removeVersion', subject, version })
+    const schema = state.schemas.get(id)!
     if (uses.length === state.usesOf(id).size)
-      records.push({ ...state.schemas.get(id)!, references: [], text: undefined })
+      records.push({ ...schema, references: [], body: schema.body.withoutText() })
   }
   if (versions.length < state.versionsOf(subject).length) return records
   return [...records, ...configRemoval(state, subject), ...modeRemoval(state, subject)]

@@ -58,8 +58,8 @@ export async function listVersions(
       if (versions.length === PAGE_ITEMS || bytes >= PAGE_BYTES) {
         return { error: null, versions, nextPageToken: `${one.version} ${subject}` }
       }
-      const { references, text, type } = state.schemas.get(one.id)!
-      if (withSchemas) bytes += schemaBytes(text!.length, references)
+      const { body, references, type } = state.schemas.get(one.id)!
+      if (withSchemas) bytes += schemaBytes(body.textBytes, references)
       versions.push(
         describeVersion(one, withSchemas ? storedDefinition(state, one.id) : { type, text: '', references: [] })
       )

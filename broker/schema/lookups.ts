@@ -82,8 +82,8 @@ function authorizeId({ access, principal, state }: RequestScope, id: number): vo
 }
 
 export function storedDefinition({ schemas }: RegistryState, id: number): SchemaDefinition {
-  const { references, text, type } = schemas.get(id)!
-  return { type, text: text!.toString(), references }
+  const { body, references, type } = schemas.get(id)!
+  return { type, text: body.text, references }
 }
 
 async function formatDefinition(scope: RequestScope, id: number, isSerialized: boolean): Promise<SchemaDefinition> {

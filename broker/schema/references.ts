@@ -58,8 +58,8 @@ export function resolveReferences(
     if (names.has(reference.name)) return
     checkCount(names.add(reference.name).size)
     onSubject?.(reference.subject)
-    const { references, text } = state.schemas.get(targetOf(state, reference).id)!
-    bytes += text!.length
+    const { body, references } = state.schemas.get(targetOf(state, reference).id)!
+    bytes += body.textBytes
     if (bytes > REFERENCED_BYTES_MAX) {
       throw new Rejection(
         'tooLarge',
@@ -67,7 +67,7 @@ export function resolveReferences(
       )
     }
     for (const next of references) visit(next)
-    resolved.push({ name: reference.name, schema: text!.toString() })
+    resolved.push({ name: reference.name, schema: body.text })
   }
   for (const reference of direct) visit(reference)
   return resolved
@@ -75,8 +75,8 @@ export function resolveReferences(
 
 /** A version must currently have the id. */
 export function storedSource(state: RegistryState, id: number, onSubject?: (subject: string) => void): SchemaSource {
-  const { references, text, type } = state.schemas.get(id)!
-  return { schemaType: type, schema: text!.toString(), references: resolveReferences(state, references, onSubject) }
+  const { body, references, type } = state.schemas.get(id)!
+  return { schemaType: type, schema: body.text, references: resolveReferences(state, references, onSubject) }
 }
 
 function targetOf(state: RegistryState, reference: SchemaReference): VersionRecord {

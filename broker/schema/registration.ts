@@ -6,7 +6,7 @@
 import { throwIf, weirError } from '../../src/base/error-code.ts'
 import type { RegisterSchemaRequest, SchemaVersionResponse } from '../../src/rpc/messages.ts'
 import { quote } from '../../src/schema/errors.ts'
-import { findCandidate, parseCandidate, type Candidate } from './candidate.ts'
+import { checkDefect, findCandidate, parseCandidate, type Candidate } from './candidate.ts'
 import { findIncompatibilities } from './compatibility.ts'
 import { assignId } from './id-assignment.ts'
 import { describeVersion, storedDefinition } from './lookups.ts'
@@ -14,6 +14,7 @@ import { checkPinned } from './references.ts'
 import { isLive, schemaBytes } from './registry-state.ts'
 import { Rejection, versionText } from './rejection.ts'
 import type { RequestScope } from './request-scope.ts'
+import { SchemaBody } from './schema-body.ts'
 import { GLOBAL, type RegistryRecord, type VersionRecord } from './schema-records.ts'
 import { checkWritable, effectiveConfig, effectiveMode, isFromMirror } from './settings.ts'
 import { checkCapacity, checkSchemaSize, checkVersion, INT32_MAX, LATEST } from './validation.ts'
@@ -60,6 +61,7 @@ async function addVersion(
     checkPinned(state, candidate.references)
   }
   checkPreconditions()
+  checkDefect(candidate)
   const versions = state.versionsOf(subject)
   const [globalConfig, config] = [state.configs.get(GLOBAL), effectiveConfig(state, subject)]
   const messages = await findIncompatibilities(scope, candidate, versions.filter(isLive), config)
@@ -100,7 +102,7 @@ function importVersion(
     throw new Rejection('notPermitted', `cannot choose the id ${id}: subject ${quote(subject)} is not in IMPORT mode`)
   }
   checkPinned(state, candidate.references)
-  if ((state.schemas.get(id) ?? candidate).fingerprint !== candidate.fingerprint) {
+  if ((state.schemas.get(id)?.body ?? candidate).fingerprint !== candidate.fingerprint) {
     throw new Rejection('notPermitted', `id ${id} was given to a different schema, and ids are never reused`)
   }
   const version = request.version > 0 ? request.version : nextVersion(scope, subject)
@@ -132,7 +134,7 @@ function writeVersion(
 ): SchemaVersionResponse {
   const { clock, state } = scope
   const { id, subject } = target
-  const { equivalence, fingerprint, text, type } = candidate
+  const { text, type } = candidate
   const references = candidate.references.map(({ id: _id, ...reference }) => reference)
   const records = [...others]
   if (state.version(target) === undefined) {
@@ -145,13 +147,12 @@ function writeVersion(
     }
   }
   if (!state.schemas.has(id)) checkCapacity(scope, 'schema.registry.max.versions', state.schemas.size + 1, 'ids', 2)
-  if (state.schemas.get(id)?.text === undefined) {
+  if (!state.hasText(id)) {
     // The stored text can be longer than the given one, and clients must be able to send it back.
     checkSchemaSize(scope, text, references)
-    // `Buffer.from` would keep a whole slab of Node's shared pool alive for each small schema.
-    const bytes = Buffer.alloc(Buffer.byteLength(text), text)
-    checkCapacity(scope, 'schema.registry.max.bytes', state.bytes + schemaBytes(bytes.length, references), 'bytes')
-    records.push({ kind: 'schema', id, type, fingerprint, equivalence, references, text: bytes })
+    const body = SchemaBody.of(candidate)
+    checkCapacity(scope, 'schema.registry.max.bytes', state.bytes + schemaBytes(body.textBytes, references), 'bytes')
+    records.push({ kind: 'schema', id, type, references, body })
   }
   const record: VersionRecord = { kind: 'version', ...target, deleted: false, registeredMs: Math.floor(clock.wallMs()) }
   return scope.write([...records, record], {

@@ -135,7 +135,7 @@ export class RegistryRouter {
     if (image().restore?.state === 'metadata') throw unavailable('the cluster is being restored')
     // A check against a registry that is off would call every schema compatible.
     if (operation.kind !== 'put' && operation.kind !== 'check') return
-    if (config['schema.registry.listen'] === '' && !isFromMirror({ image, principal })) {
+    if (config['schema.registry.listen'] === '' && !isFromMirror({ principal })) {
       throw new Rejection(
         'notPermitted',
         `the schema registry is not enabled on broker ${brokerId}; set schema.registry.listen`

@@ -3,6 +3,7 @@
 
 import { getOrCreate } from '../../src/base/maps.ts'
 import type { RegistryMode, SchemaReference } from '../../src/schema/types.ts'
+import { hashCodeOf } from './schema-body.ts'
 import type {
   GapsRecord,
   ReceiptRecord,
@@ -33,8 +34,7 @@ export class RegistryState {
   /** Built by the first listing, so that a failover does not wait for the sort. */
   #sortedSubjects: string[] | undefined
   readonly #uses = new MultiMap<number, VersionRecord>()
-  /** An import can give one schema several ids. */
-  readonly #idsByFingerprint = new MultiMap<string, number>()
+  readonly #idsByHashCode = new MultiMap<number, number>()
   readonly #referrers = new MultiMap<string, number>()
   readonly #receipts = new Map<number, ReceiptRecord>()
 
@@ -58,9 +58,11 @@ export class RegistryState {
     return this.#uses.get(id)
   }
 
-  /** Returns the lowest id of a schema that has not been permanently deleted. */
+  /** Returns the lowest id of a schema that has not been permanently deleted. An import can give it several. */
   idOf(fingerprint: string): number | undefined {
-    const ids = [...this.#idsByFingerprint.get(fingerprint)]
+    const ids = [...this.#idsByHashCode.get(hashCodeOf(fingerprint))].filter(
+      (id) => this.schemas.get(id)!.body.fingerprint === fingerprint
+    )
     return ids.length === 0 ? undefined : ids.reduce((a, b) => Math.min(a, b))
   }
 
@@ -74,6 +76,10 @@ export class RegistryState {
     this.#sortedSubjects ??= [...this.#subjects.keys()].sort()
     const start = this.#positionOf(first)
     return this.#sortedSubjects.slice(start, start + count)
+  }
+
+  hasText(id: number): boolean {
+    return (this.schemas.get(id)?.body.textBytes ?? 0) > 0
   }
 
   hasLiveVersions(): boolean {
@@ -115,7 +121,7 @@ export class RegistryState {
 
   /** Removes the versions whose schema was lost with a corrupt part of the log, and returns their ids. */
   dropOrphans(): readonly number[] {
-    const lost = [...this.#uses.keys()].filter((id) => this.schemas.get(id)?.text === undefined)
+    const lost = [...this.#uses.keys()].filter((id) => !this.hasText(id))
     for (const id of lost) {
       this.highestId = Math.max(this.highestId, id)
       for (const version of this.usesOf(id)) this.#putVersion(version, undefined)
@@ -126,23 +132,24 @@ export class RegistryState {
   #putSchema(schema: SchemaRecord): void {
     const { id } = schema
     const previous = this.schemas.get(id)
-    if (previous?.text !== undefined) {
-      this.bytes -= schemaBytes(previous.text.length, previous.references)
-      this.#idsByFingerprint.delete(previous.fingerprint, id)
+    if (previous !== undefined) {
+      this.bytes -= schemaBytes(previous.body.textBytes, previous.references)
+      this.#idsByHashCode.delete(previous.body.hashCode, id)
       for (const reference of previous.references) this.#referrers.delete(keyOf(reference), id)
     }
     this.schemas.set(id, schema)
     this.highestId = Math.max(this.highestId, id)
-    if (schema.text === undefined) return
-    this.bytes += schemaBytes(schema.text.length, schema.references)
-    this.#idsByFingerprint.add(schema.fingerprint, id)
+    if (schema.body.textBytes === 0) return
+    this.bytes += schemaBytes(schema.body.textBytes, schema.references)
+    this.#idsByHashCode.add(schema.body.hashCode, id)
     for (const reference of schema.references) this.#referrers.add(keyOf(reference), id)
   }
 
   #putVersion({ subject, version }: VersionKey, record: VersionRecord | undefined): void {
     const versions = getOrCreate(this.#subjects, subject, () => [])
     if (versions.length === 0) this.#sortedSubjects?.splice(this.#positionOf(subject), 0, subject)
-    const at = partitionPoint(versions, (one) => one.version < version)
+    const isNewest = version > (versions.at(-1)?.version ?? 0)
+    const at = isNewest ? versions.length : partitionPoint(versions, (one) => one.version < version)
     const previous = versions[at]
     if (previous?.version === version) {
       versions.splice(at, 1)
@@ -150,7 +157,8 @@ export class RegistryState {
       this.versionCount--
     }
     if (record !== undefined) {
-      versions.splice(at, 0, record)
+      if (isNewest) versions.push(record)
+      else versions.splice(at, 0, record)
       this.#uses.add(record.id, record)
       this.versionCount++
     }

@@ -3,11 +3,12 @@
 // Only values have a format version. A key has exactly one spelling, or compaction could bring back what was deleted.
 
 import { assert } from '../../src/base/assert.ts'
-import { ByteReader, ByteWriter } from '../../src/base/bytes.ts'
+import { bufferOf, ByteReader, ByteWriter } from '../../src/base/bytes.ts'
 import { ok } from '../../src/base/error-code.ts'
 import type { SchemaReference } from '../../src/schema/types.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
 import { DIGEST_BYTES } from './fingerprint.ts'
+import { BODY_HEADER_BYTES, SchemaBody } from './schema-body.ts'
 import type { RegistryConfig, RegistryRecord, SchemaRecord } from './schema-records.ts'
 
 const FORMAT = 0
@@ -76,7 +77,7 @@ function encode(record: RegistryRecord): { key: Uint8Array; value: Uint8Array | 
   return { key: key.finish(), value: value.length === 1 ? null : value.finish() }
 }
 
-function writeSchema(to: ByteWriter, { equivalence, fingerprint, references, text, type }: SchemaRecord): void {
+function writeSchema(to: ByteWriter, { body, references, type }: SchemaRecord): void {
   to.int8(TYPES.indexOf(type))
   to.int32(references.length)
   for (const { name, subject, version } of references) {
@@ -84,9 +85,7 @@ function writeSchema(to: ByteWriter, { equivalence, fingerprint, references, tex
     to.string(subject)
     to.int32(version)
   }
-  to.int8(Number(text !== undefined))
-  to.bytes(Buffer.from(fingerprint + equivalence, 'latin1'))
-  if (text !== undefined) to.bytes(text)
+  to.bytes(body.bytes)
 }
 
 function decode(keyBytes: Uint8Array, valueBytes: Uint8Array | null): RegistryRecord {
@@ -134,7 +133,12 @@ function readRecord(key: ByteReader, value: ByteReader): RegistryRecord {
     case KEY.gaps:
       return { kind: 'gaps', skips: value.int32(), lossEpoch: value.int32() }
     case KEY.receipt:
-      return { kind: 'receipt', slot: key.int32(), request: readDigest(value), response: value.utf8(value.remaining) }
+      return {
+        kind: 'receipt',
+        slot: key.int32(),
+        request: bufferOf(value.bytes(DIGEST_BYTES)).toString('latin1'),
+        response: value.utf8(value.remaining)
+      }
     default:
       return UNREADABLE
   }
@@ -147,19 +151,8 @@ function readSchema(id: number, from: ByteReader): SchemaRecord {
     length === 0
       ? NO_REFERENCES
       : Array.from({ length }, () => ({ name: from.string(), subject: from.string(), version: from.int32() }))
-  const hasText = from.int8() !== 0
-  const fingerprint = readDigest(from)
-  const equivalence = readDigest(from)
-  // The text is copied, because a view would keep a whole read of the log in memory.
-  const text = hasText ? Buffer.from(from.bytes(from.remaining)) : undefined
-  return { kind: 'schema', id, type, fingerprint, equivalence, references, text }
-}
-
-const digestBuffer = Buffer.alloc(DIGEST_BYTES)
-
-function readDigest(from: ByteReader): string {
-  digestBuffer.set(from.bytes(DIGEST_BYTES))
-  return digestBuffer.toString('latin1')
+  if (from.remaining < BODY_HEADER_BYTES) from.fail('the fingerprints are missing')
+  return { kind: 'schema', id, type, references, body: new SchemaBody(from.bytes(from.remaining)) }
 }
 
 function readConfig(from: ByteReader): RegistryConfig {

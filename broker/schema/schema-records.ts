@@ -1,6 +1,7 @@
 // The records of `__weir_schemas`. Each one holds the whole state of its key, so compaction loses nothing.
 
 import type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '../../src/schema/types.ts'
+import type { SchemaBody } from './schema-body.ts'
 
 /** The subject under which the configuration and the mode of the whole registry are stored. */
 export const GLOBAL = ''
@@ -16,13 +17,8 @@ export interface SchemaRecord {
   readonly kind: 'schema'
   readonly id: number
   readonly type: SchemaType
-  /** Identifies the schema. See `fingerprintOf`. */
-  readonly fingerprint: string
-  /** The fingerprint of the normalized schema, which all of its spellings share. */
-  readonly equivalence: string
   readonly references: readonly SchemaReference[]
-  /** UTF-8, which stays outside the JavaScript heap. Undefined after the last version was permanently deleted. */
-  readonly text: Buffer | undefined
+  readonly body: SchemaBody
 }
 
 export interface VersionRecord {

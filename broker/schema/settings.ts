@@ -1,6 +1,7 @@
 // Reads and changes the configuration and the mode of a subject, or of the whole registry.
 
-import { throwIf } from '../../src/base/error-code.ts'
+import { throwIf, weirError } from '../../src/base/error-code.ts'
+import { NODE, principalText } from '../../src/base/principal.ts'
 import { schemaMirrorOf } from '../../src/metadata/schema-registry.ts'
 import type {
   DeleteSchemaSettingRequest,
@@ -36,8 +37,8 @@ export function effectiveMode({ modes }: RegistryState, subject: string): Regist
 }
 
 /** True if the request comes from the mirror that follows another registry. Modes do not apply to it. */
-export function isFromMirror({ image, principal }: Pick<RequestScope, 'image' | 'principal'>): boolean {
-  return principal.type === 'Node' && schemaMirrorOf(image()) !== undefined
+export function isFromMirror({ principal }: Pick<RequestScope, 'principal'>): boolean {
+  return principalText(principal) === principalText(NODE)
 }
 
 export function checkWritable(scope: RequestScope, subject: string): void {
@@ -49,6 +50,10 @@ export function checkWritable(scope: RequestScope, subject: string): void {
 
 function checkNotMirrored(scope: RequestScope): void {
   const mirror = schemaMirrorOf(scope.image())
+  if (mirror === undefined && isFromMirror(scope)) {
+    // The metadata of one of the two brokers is behind. After a promotion, the mirror must not change anything.
+    throw weirError('COORDINATOR_NOT_AVAILABLE', 'no mirror copies a schema registry', 'retry')
+  }
   if (mirror === undefined || isFromMirror(scope)) return
   throw new Rejection(
     'notPermitted',

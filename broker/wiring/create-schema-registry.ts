@@ -41,6 +41,7 @@ export function createSchemaRegistry(
     topic: SCHEMAS_TOPIC,
     brokerId,
     codec: registryCodec,
+    hasFewOverwrites: true,
     clock,
     timers,
     random,

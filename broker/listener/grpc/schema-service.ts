@@ -17,6 +17,8 @@ export function schemaService(router: RegistryRouter, image: () => MetadataImage
 
 /** If nodes have no certificates, a registered broker is trusted to name the original caller, as on a controller. */
 function principalOf({ forwarded, node, principal }: Caller, { brokers }: MetadataImage): Principal {
+  // A client with a node's certificate must not pass for the mirror, which calls as `NODE`.
+  if (forwarded === undefined && principal.type === 'Node') return { ...principal, name: node ?? '' }
   if (node !== undefined || forwarded === undefined) return principal
   return brokers.get(forwarded.brokerId)?.epoch === forwarded.brokerEpoch ? forwarded.principal : principal
 }
