@@ -1,7 +1,12 @@
 // Compiles a schema and its references into the descriptors of @bufbuild/protobuf, which generates no code.
 
 import { create, createFileRegistry, type DescFile, type FileRegistry } from '@bufbuild/protobuf'
-import { type FileDescriptorProto, FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt'
+import {
+  type DescriptorProto,
+  type FileDescriptorProto,
+  FileDescriptorProtoSchema,
+  FileDescriptorSetSchema
+} from '@bufbuild/protobuf/wkt'
 
 import { InvalidSchemaError } from '../errors.ts'
 import { MAX_REFERENCES } from '../limits.ts'
@@ -14,6 +19,8 @@ export interface CompiledSchema {
   readonly source: LinkedFile
   readonly file: DescFile
   readonly registry: FileRegistry
+  /** The map entries that count in message indexes, including those of imports. */
+  readonly declaredEntries: ReadonlySet<DescriptorProto>
 }
 
 export function compile(text: string, references: readonly ResolvedReference[]): CompiledSchema {
@@ -30,7 +37,7 @@ export function compile(text: string, references: readonly ResolvedReference[]):
   for (const file of files) applyCustomOptions(file, registry)
   const file = registry.getFile(source.proto.name) as DescFile
   if (source.proto.options) file.proto.options = source.proto.options
-  return { source, file, registry }
+  return { source, file, registry, declaredEntries: new Set(files.flatMap((each) => [...each.declaredEntries])) }
 }
 
 /** Returns a shallow copy. No Protobuf runtime loads a descriptor with an import that it cannot find. */

@@ -5,10 +5,11 @@ import { Buffer, isUtf8 } from 'node:buffer'
 import type { DescMessage, DescOneof, Registry } from '@bufbuild/protobuf'
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
 
+import { shortestFloat } from '../binary-numbers.ts'
 import { InvalidValueError } from '../errors.ts'
 import { type SchemaObject, type SchemaValue, setField } from '../value.ts'
 import { type Field, fieldsOf, isGroup, keyOf } from './fields.ts'
-import { type Scalar, scalarOf, SCALARS, type ScalarValue, shortestFloat } from './scalars.ts'
+import { type Scalar, scalarOf, SCALARS, type ScalarValue } from './scalars.ts'
 import { Traversal } from './traversal.ts'
 import { conversionOf } from './well-known.ts'
 
@@ -51,7 +52,7 @@ class Decoder {
     const object: SchemaObject = {}
     for (const [field, items] of [...found].sort(([a], [b]) => a.number - b.number)) {
       this.#traversal.enter(field.name)
-      setField(object, keyOf(field), this.#field(field, items))
+      setField(object, this.#traversal.countName(keyOf(field)), this.#field(field, items))
       this.#traversal.leave()
     }
     const conversion = conversionOf(type)
@@ -180,7 +181,8 @@ class Decoder {
   #single(field: Field, items: readonly SchemaValue[]): SchemaValue {
     if (field.message) return this.#message(field.message, items as Uint8Array[])
     const value = items.at(-1) ?? scalarOf(field).zero
-    return field.enum?.value[value as number]?.name ?? value
+    const name = field.enum?.value[value as number]?.name
+    return name === undefined ? value : this.#traversal.countName(name)
   }
 }
 

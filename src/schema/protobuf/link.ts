@@ -11,7 +11,16 @@ import { applyStandardOptions } from './options.ts'
 import { isDescriptor, readDescriptor } from './read-descriptor.ts'
 import { readText } from './read-text.ts'
 import { Scope } from './scope.ts'
-import { defaultJsonName, type Element, hasDefault, messagesOf, type SourceFile, Type, within } from './source-file.ts'
+import {
+  defaultJsonName,
+  type Element,
+  hasDefault,
+  messagesOf,
+  type SourceFile,
+  type TextOption,
+  Type,
+  within
+} from './source-file.ts'
 import { checkEnum, checkField, checkMessage, normalizeDefault } from './validate.ts'
 
 export interface LinkedFile extends SourceFile {
@@ -20,6 +29,8 @@ export interface LinkedFile extends SourceFile {
   /** The files whose declarations this one may use. */
   readonly visible: Set<FileDescriptorProto>
 }
+
+const STRING_OR_EXTENSION = /"[^"\\]*(?:\\.[^"\\]*)*"|\[([\w.]+)\]:/g
 
 type Predicate = (found: Scope) => boolean
 const isMessage: Predicate = ({ element }) => element?.$typeName === 'google.protobuf.DescriptorProto'
@@ -119,12 +130,16 @@ export class Linker {
       element.inputType = `.${this.#findType(file, scope, element.inputType, isMessage).fullName}`
       element.outputType = `.${this.#findType(file, scope, element.outputType, isMessage).fullName}`
     }
-    const qualify = (part: string): string => {
-      const extension = part.startsWith('(') && this.#find(file, scope, part.slice(1, -1), isExtension)
-      return extension ? `(${extension.fullName})` : part
-    }
-    const options = file.textOptions.get(element)?.map(({ path, value }) => ({ path: path.map(qualify), value }))
+    const options = file.textOptions.get(element)?.map((option) => this.#linkOption(file, option, scope))
     if (options) file.textOptions.set(element, options)
+  }
+
+  #linkOption(file: LinkedFile, { path, value }: TextOption, scope: Scope): TextOption {
+    const qualify = (name: string): string => this.#find(file, scope, name, isExtension)?.fullName ?? name
+    return {
+      path: path.map((part) => (part.startsWith('(') ? `(${qualify(part.slice(1, -1))})` : part)),
+      value: value.replace(STRING_OR_EXTENSION, (match, name?: string) => (name ? `[${qualify(name)}]:` : match))
+    }
   }
 
   #linkField(file: LinkedFile, field: FieldDescriptorProto, scope: Scope): void {

@@ -1,15 +1,34 @@
-// Map entries are nested messages, so they shift the message indexes of the nested messages after them.
+// How map entries, which are nested messages in a descriptor, count in message indexes.
 //
-// Confluent's Java deserializer counts only the messages that a schema's text declares. If a writer registered its
-// entries as messages, and therefore counts them, printing `map<K, V>` alone would make Java read another type, and
-// protoc rejects declared entries. The canonical text therefore keeps their positions with empty placeholder messages.
+// As in Confluent's registry, an entry counts if the schema was registered with it as a message, and not if `map<K, V>`
+// implies it. Confluent's Java deserializer counts the messages in the text, but protoc rejects text that declares an
+// entry. The canonical text therefore has `map<K, V>`, and an empty placeholder message where an entry shifts an index.
 
-import type { DescriptorProto } from '@bufbuild/protobuf/wkt'
+import { create } from '@bufbuild/protobuf'
+import { type DescriptorProto, DescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 
-import { isMapEntry, type SourceFile } from './source-file.ts'
+import { type Container, isMapEntry, messagesOf, type SourceFile } from './source-file.ts'
 
-export function placeholderName(entry: DescriptorProto): string {
-  return `${entry.name}_IndexPlaceholder`
+export function messagesInIndexOrder(
+  container: Container,
+  declaredEntries: ReadonlySet<DescriptorProto>
+): DescriptorProto[] {
+  const isImplied = (message: DescriptorProto): boolean => isMapEntry(message) && !declaredEntries.has(message)
+  return messagesOf(container).toSorted((a, b) => Number(isImplied(a)) - Number(isImplied(b)))
+}
+
+/** Copies the messages of a container for clients that look indexes up in the descriptor. */
+export function copyInIndexOrder(
+  container: Container,
+  declaredEntries: ReadonlySet<DescriptorProto>
+): DescriptorProto[] {
+  return messagesInIndexOrder(container, declaredEntries).map((message) =>
+    Object.assign(create(DescriptorProtoSchema), message, { nestedType: copyInIndexOrder(message, declaredEntries) })
+  )
+}
+
+export function placeholderName(entryName: string): string {
+  return `${entryName}_IndexPlaceholder`
 }
 
 /** Returns the entries among the messages of one container that need a placeholder. */
@@ -21,7 +40,7 @@ export function entriesWithPlaceholders(messages: readonly DescriptorProto[], fi
 
 /** Moves each entry that has a placeholder to the placeholder's position. */
 export function replacePlaceholders(message: DescriptorProto, file: SourceFile): void {
-  const entries = new Map(message.nestedType.filter(isMapEntry).map((entry) => [placeholderName(entry), entry]))
+  const entries = new Map(message.nestedType.filter(isMapEntry).map((entry) => [placeholderName(entry.name), entry]))
   const replaced = message.nestedType.map((nested) => {
     const entry = nested.field.length === 0 ? entries.get(nested.name) : undefined
     if (entry) file.declaredEntries.add(entry)

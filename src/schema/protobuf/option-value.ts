@@ -8,9 +8,9 @@ export function readOptionValue(scanner: Scanner, depth = 0): string {
   if (scanner.isAtString()) return printBytes(scanner.readBytes())
   if (scanner.accept('[')) return `[${readList(scanner, depth + 1).join(', ')}]`
   if (!scanner.isAt('{', '<')) return scanner.readConstant()
-  const fields = [...readOptionFields(scanner, scanner.next() === '{' ? '}' : '>', depth + 1)].map(
-    ([name, values]) => `${name}: ${values.length === 1 ? values.join() : `[${values.join(', ')}]`}`
-  )
+  const fields = [...readOptionFields(scanner, scanner.next() === '{' ? '}' : '>', depth + 1)]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, values]) => `${name}: ${values.length === 1 ? values.join() : `[${values.join(', ')}]`}`)
   return fields.length === 0 ? '{}' : `{ ${fields.join(', ')} }`
 }
 

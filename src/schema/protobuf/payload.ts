@@ -1,6 +1,6 @@
 // A payload: the message indexes, which are the path to the message's type in its file, and then the message.
 
-import type { DescFile, DescMessage, Registry } from '@bufbuild/protobuf'
+import type { DescFile, DescMessage } from '@bufbuild/protobuf'
 import { nestedTypes } from '@bufbuild/protobuf/reflect'
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
 
@@ -8,9 +8,10 @@ import { InvalidValueError, quote } from '../errors.ts'
 import type { EncodeOptions } from '../format.ts'
 import { MAX_SCHEMA_DEPTH } from '../limits.ts'
 import type { SchemaValue } from '../value.ts'
+import type { CompiledSchema } from './compile.ts'
 import { decodeMessage } from './decode.ts'
 import { Encoder } from './encode.ts'
-import { messagesOf } from './source-file.ts'
+import { messagesInIndexOrder } from './map-entries.ts'
 
 /** A smaller first byte would be the tag of field 0, so it can only be the number of indexes. */
 const MIN_TAG = 8
@@ -21,22 +22,27 @@ interface Reading {
   readonly start: number
 }
 
-export function encodePayload(file: DescFile, registry: Registry, value: unknown, options: EncodeOptions): Uint8Array {
-  const type = options.messageName === undefined ? firstMessage(file) : findByName(file, registry, options.messageName)
-  const indexes = indexesOf(type)
+export function encodePayload(
+  file: DescFile,
+  schema: CompiledSchema,
+  value: unknown,
+  options: EncodeOptions
+): Uint8Array {
+  const type = options.messageName === undefined ? firstMessage(file) : findByName(file, schema, options.messageName)
+  const indexes = indexesOf(type, schema)
   const writer = new BinaryWriter()
   for (const number of type === file.messages[0] ? [0] : [indexes.length, ...indexes]) writer.sint32(number)
-  new Encoder(writer, registry).encode(type, value, options.fromText ?? false)
+  new Encoder(writer, schema.registry).encode(type, value, options.fromText ?? false)
   return writer.finish()
 }
 
 /** Prefers the reading that explains every field. Nearly all payloads have only one. */
-export function decodePayload(file: DescFile, registry: Registry, payload: Uint8Array): SchemaValue {
+export function decodePayload(file: DescFile, schema: CompiledSchema, payload: Uint8Array): SchemaValue {
   let partial: SchemaValue | undefined
   let failure: Error | undefined
-  for (const { type, start } of listReadings(file, registry, payload)) {
+  for (const { type, start } of listReadings(file, schema, payload)) {
     try {
-      const { value, hasUnknownFields } = decodeMessage(type, payload.subarray(start), registry)
+      const { value, hasUnknownFields } = decodeMessage(type, payload.subarray(start), schema.registry)
       if (!hasUnknownFields) return value
       if (start > 0) partial ??= value
     } catch (error) {
@@ -52,21 +58,23 @@ export function decodePayload(file: DescFile, registry: Registry, payload: Uint8
   )
 }
 
-function listReadings(file: DescFile, registry: Registry, payload: Uint8Array): Reading[] {
+function listReadings(file: DescFile, schema: CompiledSchema, payload: Uint8Array): Reading[] {
   if (payload[0] === 0) return [{ type: firstMessage(file), start: 1 }]
   const reader = new BinaryReader(payload)
   const indexes = readIndexes(reader)
-  // Map entries count as nested messages in protoc and most serializers, but not in Confluent's JavaScript client.
   const [first = -1, ...rest] = indexes
-  let withEntries = file.messages[first]
-  let withoutEntries = withEntries
-  for (const index of rest) {
-    withEntries &&= registry.getMessage(`${withEntries.typeName}.${withEntries.proto.nestedType[index]?.name ?? ''}`)
-    withoutEntries = withoutEntries?.nestedMessages[index]
-  }
-  const readings = [...new Set([withEntries, withoutEntries])].flatMap((type) =>
-    type ? [{ type, start: reader.pos }] : []
-  )
+  const follow = (nestedOf: (type: DescMessage) => readonly { name: string }[]): DescMessage | undefined =>
+    rest.reduce(
+      (type, index) => type && schema.registry.getMessage(`${type.typeName}.${nestedOf(type)[index]?.name ?? ''}`),
+      file.messages[first]
+    )
+  const types = new Set([
+    follow((type) => messagesInIndexOrder(type.proto, schema.declaredEntries)),
+    // Regardless of the schema, Confluent's Python client counts map entries, and its JavaScript client does not.
+    follow((type) => type.proto.nestedType),
+    follow((type) => type.nestedMessages)
+  ])
+  const readings = [...types].flatMap((type) => (type ? [{ type, start: reader.pos }] : []))
   // @kafkajs/confluent-schema-registry writes no indexes.
   if ((payload[0] ?? MIN_TAG) >= MIN_TAG) readings.push({ type: firstMessage(file), start: 0 })
   if (readings.length > 0) return readings
@@ -87,9 +95,9 @@ function readIndexes(reader: BinaryReader): number[] {
   }
 }
 
-function indexesOf(type: DescMessage): number[] {
-  const index = messagesOf((type.parent ?? type.file).proto).indexOf(type.proto)
-  return type.parent ? [...indexesOf(type.parent), index] : [index]
+function indexesOf(type: DescMessage, schema: CompiledSchema): number[] {
+  const index = messagesInIndexOrder((type.parent ?? type.file).proto, schema.declaredEntries).indexOf(type.proto)
+  return type.parent ? [...indexesOf(type.parent, schema), index] : [index]
 }
 
 function firstMessage(file: DescFile): DescMessage {
@@ -99,9 +107,9 @@ function firstMessage(file: DescFile): DescMessage {
 }
 
 /** The package may be omitted. */
-function findByName(file: DescFile, registry: Registry, name: string): DescMessage {
+function findByName(file: DescFile, schema: CompiledSchema, name: string): DescMessage {
   const type = [name.replace(/^\./, ''), `${file.proto.package}.${name}`]
-    .map((each) => registry.getMessage(each))
+    .map((each) => schema.registry.getMessage(each))
     .find((each) => each?.file === file)
   if (type) return type
   const names = [...nestedTypes(file)]

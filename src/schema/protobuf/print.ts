@@ -24,6 +24,7 @@ import {
   hasDefault,
   isMapEntry,
   Label,
+  mapEntryName,
   MAX_ENUM_NUMBER,
   MAX_FIELD_NUMBER,
   messagesOf,
@@ -47,7 +48,7 @@ const MODIFIERS = new Map([
   [SymbolVisibility.VISIBILITY_LOCAL, 'local ']
 ])
 
-/** Normalization also sorts imports, fields, enum values and reservations. Messages always keep their positions. */
+/** Normalization also sorts imports, fields, enum values and reservations. Messages always keep their order. */
 export function print(schema: CompiledSchema, { normalize }: { normalize: boolean }): string {
   return render(new Printer(schema, normalize).printFile(), '')
 }
@@ -99,12 +100,12 @@ class Printer {
     const fields = 'field' in container ? this.#sorted(container.field, ({ number }) => number) : []
     const placeholders = entriesWithPlaceholders(this.#normalize ? [] : messages, this.#schema.source)
     const positions = new Map<DescriptorProto | undefined, number>(messages.map((message, index) => [message, index]))
-    // No record is a map entry, so the maps may take the entries' positions in any order.
-    const mapPositions = messages.flatMap((message, index) => (isMapEntry(message) ? [index] : [])).reverse()
+
     const statementOf = (kind: string, members: readonly FieldDescriptorProto[], lines: Lines): Statement => {
       const type = members.map((field) => this.#inlineType(field)).find(Boolean)
       if (!type || !isMapEntry(type)) return { kind, lines, position: positions.get(type) }
-      return { kind, lines, position: placeholders.size > 0 ? messages.length : mapPositions.pop() }
+      // protoc must put the real entries after the placeholders and the other messages.
+      return { kind, lines, position: placeholders.size > 0 ? messages.length : undefined }
     }
     const printFields = (members: readonly FieldDescriptorProto[]): Lines =>
       arrange(members.map((field) => statementOf('field', [field], this.#field(field))))
@@ -119,13 +120,18 @@ class Printer {
           statementOf('oneof', members, block(`oneof ${oneof.name}`, this.#optionLines(oneof), printFields(members)))
         )
     }
-    const inlineTypes = new Set([...fields, ...container.extension].map((field) => this.#inlineType(field)))
+    const inlineTypes = new Map([...fields, ...container.extension].map((field) => [this.#inlineType(field), field]))
     for (const [position, message] of messages.entries()) {
       const header = `${MODIFIERS.get(message.visibility) ?? ''}message ${message.name}`
-      if (placeholders.has(message))
-        statements.push({ kind: 'type', position, lines: block(`message ${placeholderName(message)}`) })
-      else if (!inlineTypes.has(message))
-        statements.push({ kind: 'type', position, lines: this.#message(header, message) })
+      const field = inlineTypes.get(message)
+      if (!field) statements.push({ kind: 'type', position, lines: this.#message(header, message) })
+      else if (placeholders.has(message)) {
+        statements.push({
+          kind: 'type',
+          position,
+          lines: block(`message ${placeholderName(mapEntryName(field.name))}`)
+        })
+      }
     }
     for (const type of container.enumType) statements.push({ kind: 'type', lines: this.#enum(type) })
     const extensions = this.#sorted(

@@ -2,7 +2,7 @@
 
 import { Buffer } from 'node:buffer'
 
-import { type DescFile, toBinary } from '@bufbuild/protobuf'
+import { create, type DescFile, toBinary } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 
 import type { EncodeOptions, ParsedSchema, SchemaFormat } from '../format.ts'
@@ -10,6 +10,7 @@ import type { ResolvedReference } from '../types.ts'
 import type { SchemaValue } from '../value.ts'
 import { findIncompatibilities } from './compatibility.ts'
 import { compile, type CompiledSchema } from './compile.ts'
+import { copyInIndexOrder } from './map-entries.ts'
 import { decodePayload, encodePayload } from './payload.ts'
 import { print } from './print.ts'
 
@@ -38,15 +39,18 @@ export class ProtobufSchema implements ParsedSchema {
   }
 
   get serialized(): string {
-    return Buffer.from(toBinary(FileDescriptorProtoSchema, this.#compiled.file.proto)).toString('base64')
+    const { file, declaredEntries } = this.#compiled
+    const messageType = copyInIndexOrder(file.proto, declaredEntries)
+    const proto = Object.assign(create(FileDescriptorProtoSchema), file.proto, { messageType })
+    return Buffer.from(toBinary(FileDescriptorProtoSchema, proto)).toString('base64')
   }
 
   decode(payload: Uint8Array): SchemaValue {
-    return decodePayload(this.file, this.#compiled.registry, payload)
+    return decodePayload(this.file, this.#compiled, payload)
   }
 
   encode(value: unknown, options: EncodeOptions = {}): Uint8Array {
-    return encodePayload(this.file, this.#compiled.registry, value, options)
+    return encodePayload(this.file, this.#compiled, value, options)
   }
 }
 

@@ -1,7 +1,7 @@
 // Reads the declarations of .proto text into a descriptor whose names are not resolved yet.
 //
 // The parser of protobufjs loses what a registry must keep: it rounds 64-bit defaults, corrupts Unicode escapes, and
-// forgets `import public` and the position of a map among nested messages, on which message indexes depend.
+// forgets `import public`. A file and the descriptor that protoc generates from it would then be different schemas.
 
 import { create } from '@bufbuild/protobuf'
 import * as wkt from '@bufbuild/protobuf/wkt'

@@ -70,12 +70,3 @@ export const SCALARS: Readonly<Record<ScalarType, Scalar>> = {
 export function scalarOf(field: { readonly scalar: ScalarType | undefined }): Scalar {
   return SCALARS[field.scalar ?? ScalarType.INT32]
 }
-
-/** Returns the number with the fewest digits that rounds to a 32-bit float. */
-export function shortestFloat(value: number): number {
-  for (let digits = 6; digits <= 9 && value !== 0; digits++) {
-    const candidate = Number(value.toPrecision(digits))
-    if (Math.fround(candidate) === value) return candidate
-  }
-  return value
-}

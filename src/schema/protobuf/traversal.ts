@@ -4,14 +4,22 @@ import { InvalidValueError } from '../errors.ts'
 import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
 
 const MAX_PRINTED_STEPS = 12
+const CHARACTERS_PER_VALUE = 32
 
 export class Traversal {
   readonly #path: (string | number)[] = []
   #items = 0
 
-  count(): void {
-    if (++this.#items > MAX_VALUE_ITEMS)
+  count(items = 1): void {
+    this.#items += items
+    if (this.#items > MAX_VALUE_ITEMS)
       throw new InvalidValueError(`the data exceeds the limit of ${MAX_VALUE_ITEMS} values`)
+  }
+
+  /** A long name counts as several values, since a few bytes of a payload can repeat it in the output. */
+  countName(name: string): string {
+    this.count(Math.floor(name.length / CHARACTERS_PER_VALUE))
+    return name
   }
 
   /** Enters a field, or an item of a list or a map. */

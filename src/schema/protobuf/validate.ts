@@ -4,11 +4,12 @@
 import { ScalarType } from '@bufbuild/protobuf'
 import type { DescriptorProto, EnumDescriptorProto, FieldDescriptorProto } from '@bufbuild/protobuf/wkt'
 
+import { shortestFloat } from '../binary-numbers.ts'
 import { InvalidSchemaError, quote } from '../errors.ts'
 import { escapeBytes, parseInteger, unescapeBytes } from './literals.ts'
-import { SCALARS, shortestFloat } from './scalars.ts'
-import { checkName, type Scope } from './scope.ts'
-import { isMapEntry, Label, mapEntryName, MAX_FIELD_NUMBER, Type } from './source-file.ts'
+import { SCALARS } from './scalars.ts'
+import type { Scope } from './scope.ts'
+import { isMapEntry, Label, MAX_FIELD_NUMBER, Type } from './source-file.ts'
 
 const INVALID_KEY_TYPES = new Set([Type.FLOAT, Type.DOUBLE, Type.BYTES])
 
@@ -47,7 +48,7 @@ export function checkField(field: FieldDescriptorProto, scope: Scope, type: Scop
   if (type?.element?.$typeName !== 'google.protobuf.DescriptorProto') return
   const { name } = type.element
   const isSibling = type.parent === scope.parent
-  if (isMapEntry(type.element) && !(isSibling && field.label === Label.REPEATED && name === mapEntryName(field.name))) {
+  if (isMapEntry(type.element) && !(isSibling && field.label === Label.REPEATED && field.extendee === '')) {
     throw new InvalidSchemaError(`${type.fullName} is not the map entry of this field: use map<K, V>`)
   }
   if (field.type === Type.GROUP && !(isSibling && name.toLowerCase() === field.name)) {
@@ -58,12 +59,10 @@ export function checkField(field: FieldDescriptorProto, scope: Scope, type: Scop
 /** Checks a field's default value, and returns its standard spelling. */
 export function normalizeDefault(field: FieldDescriptorProto, type: Scope | undefined): string {
   const text = field.defaultValue
-  if (field.type === Type.ENUM) checkName(text)
-  const value = type
-    ? field.type === Type.ENUM && type.find(text, (found) => found.parent === type)
-      ? text
-      : undefined
-    : normalizeScalar(text, field.type as number)
+  const isEnumValue =
+    field.type === Type.ENUM && type?.find(text, (found) => found.fullName === `${type.fullName}.${text}`)
+  if (isEnumValue) return text
+  const value = type ? undefined : normalizeScalar(text, field.type as number)
   if (value === undefined)
     throw new InvalidSchemaError(`the default ${quote(text)} does not match the type of the field`)
   return value

@@ -1,12 +1,10 @@
 // The message types that stand for a single value, such as a time or a decimal.
 
-import { Buffer } from 'node:buffer'
-
 import { type DescMessage, getExtension, type Registry } from '@bufbuild/protobuf'
 
+import { fromTwosComplement, toTwosComplement } from '../binary-numbers.ts'
 import { toDecimal, toTimestamp } from '../convert.ts'
 import { InvalidValueError } from '../errors.ts'
-import { MAX_NUMBER_DIGITS } from '../limits.ts'
 import { Decimal, isObject, type SchemaObject, type SchemaValue, Timestamp } from '../value.ts'
 import type { Field } from './fields.ts'
 import { scalarOf } from './scalars.ts'
@@ -74,22 +72,6 @@ const decimal: Conversion = {
     if (unscaled === undefined) throw new InvalidValueError(`${number.text} does not fit the field's scale of ${scale}`)
     return { value: toTwosComplement(unscaled), precision: `${unscaled}`.replace('-', '').length, scale }
   }
-}
-
-function fromTwosComplement(bytes: Uint8Array): bigint {
-  if (bytes.length > MAX_NUMBER_DIGITS)
-    throw new InvalidValueError(`a decimal of ${bytes.length} bytes exceeds the limit of ${MAX_NUMBER_DIGITS} digits`)
-  return BigInt.asIntN(bytes.length * 8, BigInt(`0x0${Buffer.from(bytes).toString('hex')}`))
-}
-
-function toTwosComplement(value: bigint): Uint8Array {
-  const length = ((value < 0n ? ~value : value).toString(2).length >> 3) + 1
-  return Buffer.from(
-    BigInt.asUintN(length * 8, value)
-      .toString(16)
-      .padStart(length * 2, '0'),
-    'hex'
-  )
 }
 
 const jsonValue: Conversion = {

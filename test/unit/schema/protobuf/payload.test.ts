@@ -1,0 +1,192 @@
+// Decoding and encoding Protobuf payloads.
+
+import assert from 'node:assert/strict'
+
+import { BinaryWriter } from '@bufbuild/protobuf/wire'
+import fc from 'fast-check'
+
+import { InvalidValueError } from '../../../../src/schema/errors.ts'
+import { printJson, readJson } from '../../../../src/schema/json-text.ts'
+import type { ProtobufSchema } from '../../../../src/schema/protobuf/protobuf-format.ts'
+import { Decimal, Timestamp } from '../../../../src/schema/value.ts'
+import { fixtureDescriptor, fixtureText, parse, PROTO3, toBase64 } from './protobuf-fixture.ts'
+
+const message = (fields: string): ProtobufSchema => parse(`${PROTO3} message M { ${fields} }`)
+const toHex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
+const decode = (schema: ProtobufSchema, hex: string): string =>
+  printJson(schema.decode(Buffer.from(hex.replaceAll(' ', ''), 'hex')))
+
+function assertInvalid(action: () => unknown, problem: RegExp): void {
+  assert.throws(action, { name: 'InvalidValueError', message: problem })
+}
+
+/** The bytes after the indexes are the output of `protoc --encode`. */
+const SAMPLES = [
+  {
+    file: 'orders',
+    messageName: 'depot.Order',
+    hex:
+      '000880808080808080808001121008ffffffffffffffffff0110959aef3a1a0021ffffffffffffffff320b088180808080808020' +
+      '10013a0c0a02c3a9120608ffffffff0f41000000000000008041000000000000f07f',
+    json:
+      '{"order_id":-9223372036854775808,"created":"1969-12-31T23:59:59.123456789Z","note":"",' +
+      '"account":18446744073709551615,"history":{"-9007199254740993":"PAID"},' +
+      '"lines_by_sku":{"é":{"quantity":4294967295}},"weights":[-0,"Infinity"]}'
+  },
+  {
+    file: 'legacy',
+    messageName: 'Crate',
+    hex: '020210002201ff2dcdcccc3d40ffffffffffffffffff014a0b01ffffffffffffffffff015308005453545b08025ca00607',
+    json:
+      '{"id":0,"seal":"/w==","ratio":0.1,"state":"LOST","sizes":[1,-1],"slot":[{"empty":false},{}],' +
+      '"bundle":{"count":2},"[depot.legacy.priority]":7}'
+  },
+  {
+    file: 'edition',
+    messageName: undefined,
+    hex: '0010001801180223100124',
+    json: '{"weight":0,"id":0,"sizes":[1,2],"inner":{"weight":0,"id":1,"sizes":[],"labels":{}},"labels":{}}'
+  }
+]
+
+describe('Protobuf payloads', () => {
+  for (const { file, messageName, hex, json } of SAMPLES) {
+    it(`reads and writes the same bytes as protoc for ${file}.proto`, () => {
+      const schema = parse(fixtureText(file))
+      assert.equal(decode(schema, hex), json)
+      assert.equal(toHex(schema.encode(readJson(json), { messageName })), hex)
+    })
+
+    it(`rejects a corrupt payload of ${file}.proto or decodes it to JSON`, () => {
+      const schema = parse(fixtureText(file))
+      fc.assert(
+        fc.property(fc.nat(hex.length / 2 - 1), fc.nat(255), (position, byte) => {
+          try {
+            JSON.parse(printJson(schema.decode(Buffer.from(hex, 'hex').fill(byte, position, position + 1))))
+          } catch (error) {
+            assert.ok(error instanceof InvalidValueError && !(error.cause instanceof TypeError), error as Error)
+          }
+        })
+      )
+    })
+  }
+
+  it('counts map entries in indexes if the schema declared them, and reads both numberings', () => {
+    const fromText = parse(fixtureText('orders'))
+    const fromDescriptor = parse(toBase64(fixtureDescriptor('orders')))
+    assert.equal(toHex(fromText.encode({}, { messageName: 'Order.Refund' })), '040002')
+    assert.equal(toHex(fromDescriptor.encode({}, { messageName: 'Order.Refund' })), '040006')
+    assert.equal(decode(fromDescriptor, '040002 0801'), '{"quantity":1}')
+    for (const schema of [fromText, fromDescriptor]) {
+      for (const indexes of ['040002', '040006']) assert.equal(decode(schema, `${indexes} 120178`), '{"reason":"x"}')
+    }
+    assertInvalid(() => fromText.encode({}, { messageName: 'Nope' }), /include depot.Order, depot.Order.Line/)
+  })
+
+  it('reads a payload without indexes only if it fits the first message', () => {
+    const schema = message('int32 a = 1; message B { message C { message D { bool d = 1; } } }')
+    assert.equal(decode(schema, ''), '{"a":0}')
+    assert.equal(decode(schema, '0805'), '{"a":5}')
+    assert.equal(decode(schema, '0800000000 0801'), '{"d":true}')
+    assert.equal(decode(schema, '00 0805 1001'), '{"a":5}')
+    assertInvalid(() => decode(schema, '0805 1001'), /no message indexes/)
+  })
+
+  it('merges messages, keeps the last field of a oneof, and reads both forms of a list', () => {
+    const schema = message('M m = 1; repeated int32 n = 2; oneof o { bool a = 3; bool b = 4; }')
+    assert.equal(decode(schema, '00 0a0410011801 0a06120202032001'), '{"m":{"n":[1,2,3],"b":true},"n":[]}')
+  })
+
+  it('converts well-known types to plain values', () => {
+    const cases = {
+      'google.protobuf.Timestamp': [new Timestamp(-1n), { seconds: 1n, nanos: -1 }],
+      'google.protobuf.Duration': ['0s', '10s', '-0.000000001s', '1.5s'],
+      'google.protobuf.UInt64Value': [0n, 2n ** 64n - 1n],
+      'google.protobuf.StringValue': ['', '\ufeffx'],
+      'google.protobuf.Value': [null, { a: [1, null, false, { b: '' }] }],
+      'confluent.type.Decimal': ['0.00', '1.28', '-1.29', '1e3', '12345678901234567890.1'].map((n) => new Decimal(n))
+    }
+    for (const [type, values] of Object.entries(cases)) {
+      const schema = message(`${type} v = 1;`)
+      for (const v of values) assert.deepEqual(schema.decode(schema.encode({ v })), { v })
+    }
+    assert.equal(
+      decode(parse(`${PROTO3} package google.protobuf; message Timestamp { bool seconds = 1; }`), '00'),
+      '{"seconds":false}'
+    )
+  })
+
+  it('writes a decimal with the scale of its field', () => {
+    const schema = message(
+      'confluent.type.Decimal d = 1 [(confluent.field_meta).params = { key: "scale" value: "2" }];'
+    )
+    assert.equal(toHex(schema.encode({ d: 1.5 })), '000a080a02009610031802')
+    assertInvalid(() => schema.encode({ d: 1.555 }), /M.d: 1.555 does not fit the field's scale of 2/)
+  })
+
+  it('converts CSV cells', () => {
+    const schema = parse(fixtureText('orders'))
+    const cells = { orderId: '7', created: '1970-01-01T01:00:00+01:00', voucher: '', account: '1', weights: '[2]' }
+    assert.deepEqual(
+      schema.encode(cells, { fromText: true }),
+      schema.encode({ weights: [2], order_id: 7n, created: new Date(0), account: 1, note: null })
+    )
+  })
+
+  it('treats the names of JavaScript properties as text', () => {
+    const schema = message('map<string, M> __proto__ = 1; optional string constructor = 2;')
+    const json = '{"__proto__":{"__proto__":{"__proto__":{},"constructor":"x"}}}'
+    assert.equal(printJson(schema.decode(schema.encode(readJson(json)))), json)
+  })
+
+  it('names the field of an invalid value', () => {
+    const schema = parse(fixtureText('orders'))
+    const cases: [unknown, RegExp][] = [
+      [[], /Order: expected an object, found an array/],
+      [{ nope: 1 }, /unknown field "nope"/],
+      [{ order_id: 2n ** 63n }, /Order.order_id: expected int64/],
+      [{ note: '\ud800' }, /Order.note: expected string/],
+      [{ weights: [1, null] }, /Order.weights\[1\]: expected double, found null/],
+      [{ history: new Map([[1, 'GONE']]) }, /one of OPEN, SHIPPED, PAID, found "GONE"/],
+      [{ created: 'today' }, /expected an ISO 8601 time/],
+      [{ voucher: 'a', account: 1 }, /both set the oneof payment/]
+    ]
+    for (const [value, problem] of cases) assertInvalid(() => schema.encode(value), problem)
+    assertInvalid(() => parse(fixtureText('edition')).encode({}), /required field id is missing/)
+  })
+
+  it('rejects malformed payloads', () => {
+    const schema = message('string s = 1; double d = 2;')
+    const cases = {
+      '00 0a8080808010': /M.s: the value claims 4294967296 bytes, but only 0 remain/,
+      '00 0a01ff': /M.s: the string is not valid UTF-8/,
+      '00 0801': /M.s: expected wire type 2, found 0/,
+      '00 1100': /M.d: the data ends/,
+      '00 1c': /unexpected end of group 3/,
+      '0202': /no message at the indexes \[1\]/,
+      '01': /indexes are malformed/,
+      feffffff0f: /illegal tag/
+    }
+    for (const [hex, problem] of Object.entries(cases)) assertInvalid(() => decode(schema, hex), problem)
+    assertInvalid(() => decode(parse(fixtureText('edition')), '00'), /required field id is missing/)
+  })
+
+  it('limits nesting', () => {
+    const schema = message('M m = 1;')
+    let bytes: Uint8Array = new Uint8Array()
+    for (let level = 0; level < 201; level++) bytes = new BinaryWriter().uint32(10).bytes(bytes).finish()
+    const cycle: { m?: unknown } = {}
+    cycle.m = cycle
+    assertInvalid(() => schema.decode(bytes), /limit of 200 levels/)
+    assertInvalid(() => decode(schema, '13'.repeat(100_000)), /limit of 200 levels/)
+    assertInvalid(() => schema.encode(cycle), /limit of 200 levels/)
+  })
+
+  it('limits the values that a small payload expands to', () => {
+    const fields = Array.from({ length: 100 }, (_, index) => `bool ${'f'.repeat(500)}${index} = ${index + 2};`)
+    assertInvalid(
+      () => decode(message(`repeated M m = 1; ${fields.join('')}`), '0a00'.repeat(1000)),
+      /limit of 1000000 values/
+    )
+  })
+})
