@@ -25,6 +25,8 @@ export interface JsonRoute {
  */
 export const ENTRIES = '*configs'
 export const PATH_PARAMETER = /:(\w+)(?:\{[^}]*\})?/g
+/** Far above any limit on headers. Encoding megabytes would take the fuzzer many seconds. */
+const URL_PART_BYTES_MAX = 256 * 1024
 
 export class JsonSession implements Session {
   readonly #endpoint: FuzzEndpoint
@@ -105,7 +107,7 @@ export class JsonSession implements Session {
 
 function percentEncoded(value: Value | undefined): string {
   return bytesOf(value)
-    .toString('latin1')
+    .toString('latin1', 0, URL_PART_BYTES_MAX)
     .replaceAll(/[^\w.-]/g, (char) => `%${char.charCodeAt(0).toString(16).padStart(2, '0')}`)
 }
 

@@ -31,6 +31,7 @@ interface Process {
   readonly pid: number
 }
 interface Up {
+  readonly schemaRegistry: string
   readonly readyMs: number
   readonly data: string
   readonly controllers: readonly Process[]
@@ -285,6 +286,7 @@ describe('a local cluster @slow', () => {
           grpc: '127.0.0.1:23801',
           kafka: '127.0.0.1:25692',
           http: '127.0.0.1:23901',
+          schemaRegistry: up.schemaRegistry,
           pid: up.brokers[0]!.pid,
           dir: `${up.data}/broker-1`
         }
@@ -294,6 +296,7 @@ describe('a local cluster @slow', () => {
       const pids = [...up.controllers, ...up.brokers].map(({ pid }) => pid)
       expect(pids.filter(isAlive)).to.deep.equal(pids)
       if (end === 'SIGTERM') {
+        expect(await (await fetch(`${up.schemaRegistry}/subjects`)).json()).to.deep.equal([])
         const second = await weir('up', '--port', '23700')
         expect(second).to.include({ code: 2 }).and.have.property('err').contain('port 23701')
       }
@@ -311,6 +314,7 @@ describe('a local cluster @slow', () => {
     const closed = once(child, 'close')
     try {
       const text = String(await once(child.stdout!, 'data'))
+      expect(text).to.match(/schema registry +https:/)
       expect(text).to.match(/console login.* as admin.*`weir user set admin`/)
       expect(existsSync(/\S+ca\.pem/.exec(text)![0])).to.equal(true)
       const client = /WEIR_CLIENT=(.*)/.exec(text)![1]!
