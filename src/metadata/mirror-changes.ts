@@ -39,7 +39,7 @@ export interface MirrorChanges {
   readonly create: MirrorConnection & {
     readonly sourceClusterId: string
     readonly settings: MirrorSettings
-    readonly registry?: MirrorRegistry
+    readonly registry?: MirrorRegistry | undefined
   }
   /** Absent fields are left unchanged. A registry with an empty URL stops following. */
   readonly update: {

@@ -107,6 +107,16 @@ describe('importing a schema registry @slow', function () {
     expect(imported).to.equal(6)
   })
 
+  it('keeps a deleted version that a live one references', async () => {
+    const revived: SchemaRegistry = {
+      ...source,
+      getVersion: (subject, version, options) =>
+        source.getVersion(subject, version, subject === 'machine' ? { deleted: true } : options)
+    }
+    const { problems, warnings } = await importSchemas(revived, target)
+    expect([problems, warnings.map(({ subject }) => subject)]).to.deep.equal([[], ['part']])
+  })
+
   it('reads a source that has no listing, and deletes no version that a listing merely omits', async () => {
     const withoutListing = () => {
       throw registryError(404, 'not found')

@@ -1,6 +1,7 @@
 // Gives the target the source's versions under the same ids and numbers. Every pass compares the two registries, so it
 // continues wherever an earlier one stopped.
 
+import { SchemaRegistryError } from '../registry-error.ts'
 import type { SchemaVersion } from '../registry-types.ts'
 import { unlessMissing, type CopyRun } from './copy-run.ts'
 import {
@@ -11,6 +12,8 @@ import {
   type Inventory,
   type ListedVersion
 } from './inventory.ts'
+
+const STILL_REFERENCED = 42206
 
 export interface CopiedVersions {
   /** The source's subjects that have no problem. */
@@ -97,7 +100,17 @@ class VersionCopier {
       if (this.#copies.get(key)!.isDeleted) continue
       await this.#run.attempt('rejected', listed, async () => {
         if ((await unlessMissing(source.getVersion(subject, version)))?.id === id) return
-        if (!dryRun) await target.deleteVersion(subject, version)
+        try {
+          if (!dryRun) await target.deleteVersion(subject, version)
+        } catch (error) {
+          if (!(error instanceof SchemaRegistryError && error.errorCode === STILL_REFERENCED)) throw error
+          // In other registries, a live version can reference a soft-deleted one.
+          return this.#run.warn(
+            'reference',
+            listed,
+            'it is deleted at the source, but stays because a live version references it'
+          )
+        }
         this.#copies.set(key, { ...listed, isDeleted: true })
         this.#run.result.deleted++
       })
