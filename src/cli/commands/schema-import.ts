@@ -62,9 +62,9 @@ async function withProgress<T>(
   })
   let display: Promise<ProgressDisplay> | undefined
   try {
-    return await work(stop.signal, (done, total) => {
+    return await work(stop.signal, (handled, total) => {
       display ??= startProgress({ total, what: 'schema versions', show: String, terminal, nowMs, write })
-      void display.then((shown) => shown.update(done))
+      void display.then((shown) => shown.update(handled))
     })
   } finally {
     removeHandler()

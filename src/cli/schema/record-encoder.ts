@@ -51,10 +51,10 @@ export class RecordEncoder {
   /** Returns a sink that encodes each record and passes it to `next`. Null keys and values stay null. */
   before(next: RecordSink): RecordSink {
     // Readers prefer a header to the prefix, so a copied header would make them use the old schema.
-    const staleHeaders = [this.#keys && HEADERS.key, this.#values && HEADERS.value]
+    const staleHeaders = new Set([this.#keys && HEADERS.key, this.#values && HEADERS.value])
     return {
       record: (record, line) => {
-        const headers = record.headers.filter(({ key }) => !staleHeaders.includes(key))
+        const headers = record.headers.filter(({ key }) => !staleHeaders.has(key))
         next.record(
           { ...record, headers, key: this.#encodeKey(record.key), value: this.#encodeValue(record.value) },
           line

@@ -42,6 +42,10 @@ async function useExternalRegistry(cluster: OperatedCluster, step: Step): Promis
   expect(await step(/import.*dry-run/, { replace })).to.include('would import 1 version')
   expect(await step(/import --from \S+$/, { replace })).to.include('imported 1 version')
   expect(await cluster.use((weir) => weir.schemas.getVersion('legacy-value'))).to.include({ id: 700, version: 3 })
+  await schemas.register('clash-value', { schema: '"int"' }, { id: 1, version: 1 })
+  const { code, out } = await cluster.shell(`weir schema import --from ${source.schemaRegistry}`)
+  expect(code).to.equal(4)
+  expect(out).to.match(/problem: .*clash-value/)
 }
 
 describe('the manual: the schemas guide', function () {

@@ -226,6 +226,7 @@ describe('schemas on the command line @slow', function () {
     await weir('schema check avro - --version 1', breaking, 2)
     await weir(`schema check avro - --registry ${denyingUrl}`, breaking, 1)
     for (const subject of ['avro', 'typo']) await weir(`schema check ${subject} -`, '{"type":"record"}', 1)
+    await weir(`schema check avro - --timeout 200ms --registry http://127.0.0.1:${await ports.reserve()}`, breaking, 3)
     await weir('schema register avro -', breaking, 1)
     expect(await client.schemas.listVersions('avro')).to.deep.equal([1])
   })
