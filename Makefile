@@ -48,7 +48,7 @@ WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
-	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering
+	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering schema-verdicts
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -212,6 +212,11 @@ drill-disk-fault: build
 drill-upgrade: build
 	@from=$$(node dist/test/system/compat/earlier-release/main.js $(RELEASE)) \
 		&& $(WEIR) drill rolling-upgrade --from "$$from" --trials $(TRIALS)
+
+# Replays files of compatibility cases through a schema registry's REST API, and prints how many verdicts agree. Options:
+# CASES="a.json b.json" and REGISTRY=URL (default: a temporary cluster).
+schema-verdicts: build
+	@node --enable-source-maps dist/test/tools/schema-verdicts/main.js $(if $(REGISTRY),--registry $(REGISTRY)) $(CASES)
 
 # Fuzzes every listener of a cluster. Options: LISTENER=kafka,sasl and DURATION=seconds per listener (default 60).
 fuzz: build

@@ -1,5 +1,4 @@
-// Checks a value against the keywords that have no subschemas. Ajv's versions of them round numbers to doubles, and
-// their work cannot be limited.
+// Checks a value against the keywords that have no subschemas.
 
 import { describeValue } from '../convert.ts'
 import { quote } from '../errors.ts'

@@ -10,10 +10,10 @@ import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
 import { isObject } from '../value.ts'
 import { commonKinds, possibleParts, withParts, type SchemaNode } from './schema-node.ts'
 import type { Validator } from './validator.ts'
-import { propertyStep, ROOT_PATH } from './value-path.ts'
+import { formatPath, type PathStep } from './value-path.ts'
 
 const BASE_STEPS = 2_000_000
-const STEPS_PER_CHARACTER = 100
+const STEPS_PER_CHARACTER = 500
 const MAX_STEPS = 50_000_000
 
 export function encodeJson(schema: SchemaNode, validator: Validator, input: unknown, fromText: boolean): Uint8Array {
@@ -25,16 +25,16 @@ export function encodeJson(schema: SchemaNode, validator: Validator, input: unkn
     value = toJsonNode(convertRow(schema, validator, value))
     text = printJson(value)
   }
-  const problem = validator.validate(schema, value)
-  if (problem !== undefined) throw new InvalidValueError(problem)
+const violation = validator.validate(schema, value)
+if (violation !== undefined) throw new InvalidValueError(`${formatPath(violation.path)}: ${violation.reason}`)
   return Buffer.from(text)
 }
 
 /** Omits undefined properties, and rejects everything else that `JSON.stringify` would drop or turn into null. */
 function toJsonNode(input: unknown): JsonNode {
   let items = 0
-  const steps: (string | number)[] = []
-  const convertAt = (step: string | number, value: unknown): JsonNode => {
+  const steps: PathStep[] = []
+  const convertAt = (step: PathStep, value: unknown): JsonNode => {
     if (steps.push(step) > MAX_VALUE_DEPTH)
       throw new InvalidValueError(`the value exceeds the limit of ${MAX_VALUE_DEPTH} levels of nesting`)
     const node = convert(value)
@@ -56,8 +56,7 @@ function toJsonNode(input: unknown): JsonNode {
     }
     const scalar = toDecimal(Object.is(value, -0) ? '-0' : value) ?? toTimestamp(value)?.toString()
     if (scalar !== undefined) return scalar
-    const path = steps.map((step) => (typeof step === 'string' ? propertyStep(step) : `[${step}]`)).join('')
-    throw new InvalidValueError(`${ROOT_PATH}${path}: JSON cannot represent ${describeValue(value)}`)
+    throw new InvalidValueError(`${formatPath(steps)}: JSON cannot represent ${describeValue(value)}`)
   }
   return convert(input)
 }

@@ -13,6 +13,8 @@ const TIMEOUT_MS = 1000
 const STEPS_PER_MS = 1000
 /** RE2 expands repetitions, so its program can be a hundred times as long as the pattern. */
 const MAX_LINEAR_PATTERN_LENGTH = 1000
+/** The white space that `\s` matches in ECMAScript but not in RE2. */
+const NON_RE2_SPACE = /[^\S\t\n\f\r ]/
 
 type Matcher = (text: string) => boolean
 
@@ -44,7 +46,8 @@ export class Patterns {
 
   /** Returns what `properties`, `patternProperties` and `additionalProperties` of `node` demand of a property. */
   schemasOfProperty(node: SchemaNode, name: string): SchemaNode[] {
-    const matching = [...node.patternProperties].flatMap(([pattern, schema]) =>
+    this.#budget.spend(1)
+ const matching = [...node.patternProperties].flatMap(([pattern, schema]) =>
       this.test(pattern, name) ? schema : []
     )
     const own = node.properties.get(name) ?? (matching.length === 0 ? node.additionalProperties : undefined)
@@ -56,8 +59,10 @@ export class Patterns {
     try {
       const compiled = RE2JS.compile(RE2JS.translateRegExp(pattern))
       this.#budget.spend(10 * compiled.programSize())
-      return (text) => {
-        this.#budget.spend(1 + (text.length * compiled.programSize()) / 20)
+      const hasSpaceClass = /\\s/i.test(pattern)
+return (text) => {
+if (hasSpaceClass && NON_RE2_SPACE.test(text)) return this.#backtracking(pattern)(text)
+ this.#budget.spend(1 + (text.length * compiled.programSize()) / 20)
         return compiled.test(text)
       }
     } catch (error) {

@@ -5,17 +5,14 @@
 import { describeValue } from '../../convert.ts'
 import { InvalidValueError } from '../../errors.ts'
 import type { NewSchema } from '../../format.ts'
-import type { JsonNode } from '../../json-text.ts'
 import { MAX_INCOMPATIBILITIES, MAX_SCHEMA_DEPTH } from '../../limits.ts'
 import type { Incompatibility } from '../../types.ts'
-import { findViolation } from '../assertions.ts'
 import {
   ANYTHING,
   commonKinds,
   describeKinds,
   KINDS,
-  mandatoryParts,
-  possibleParts,
+  mandatoryParts, NOTHING, possibleParts,
   withParts,
   type Kind,
   type SchemaNode
@@ -24,13 +21,13 @@ import { Validator } from '../validator.ts'
 import { ROOT_PATH } from '../value-path.ts'
 import { compareArrays } from './array-rules.ts'
 import type { Comparison, Policy, Writer } from './comparison.ts'
-import { areEqual } from './equality.ts'
+import { Equality } from './equality.ts'
 import { under, Wording, type Findings } from './findings.ts'
 import { ObjectRules } from './object-rules.ts'
 import { unmetConstraints } from './scalar-rules.ts'
 
 const MAX_STEPS = 10_000_000
-const STEPS_PER_PAIR = 40
+const STEPS_PER_PAIR = 100
 const MAX_DEPTH = 2 * MAX_SCHEMA_DEPTH
 const KIND_NODES = new Map(KINDS.map((kind): [Kind, SchemaNode] => [kind, { ...ANYTHING, kinds: [kind] }]))
 
@@ -54,7 +51,10 @@ class Inclusion implements Comparison {
   policy: Policy
   readonly wording: Wording
   readonly validator = new Validator()
-  readonly #ids = new Map<SchemaNode, number>()
+  readonly #equality = new Equality(this.validator.budget)
+readonly #ownKeywords = new Map<SchemaNode, SchemaNode>()
+/** The index of the branch that matched last, for each union of the reader. */
+readonly #lastMatches = new Map<readonly SchemaNode[], number>()
   readonly #results = new Map<string, Findings>()
   /** The keys of the results without findings, in the order in which their comparisons began. */
   readonly #successes: string[] = []
@@ -66,11 +66,12 @@ class Inclusion implements Comparison {
     this.validator.budget.reset(MAX_STEPS)
   }
 
-  compare(reader: SchemaNode, given: Writer): Findings {
-    const writer = this.#withParts(given, mandatoryParts)
+  compare(needed: SchemaNode, given: Writer): Findings {
+const reader = this.#unwrap(needed)
+    const writer = this.#withParts(given.map((node) => this.#unwrap(node)), mandatoryParts)
     this.validator.budget.spend(STEPS_PER_PAIR)
-    const ids = writer.map((node) => this.#idOf(node)).sort((a, b) => a - b)
-    const key = `${this.policy} ${this.#idOf(reader)} ${ids.join()}`
+    const ids = writer.map((node) => this.#equality.idOf(node)).sort((a, b) => a - b)
+    const key = `${this.policy} ${this.#equality.idOf(reader)} ${ids.join()}`
     const known = this.#results.get(key)
     if (known !== undefined) return known
     if (++this.#depth > MAX_DEPTH) throw new InvalidValueError(`nesting exceeds the limit of ${MAX_DEPTH} levels`)
@@ -101,33 +102,49 @@ class Inclusion implements Comparison {
   possibleParts(node: SchemaNode, writer: Writer): SchemaNode[] {
     return this.#withParts([node], (part) =>
       part.union?.keyword === 'oneOf' && writer.includes(part)
-        ? part.union.branches.filter((branch) => writer.includes(branch))
+        ? this.#chosenBranches(part, writer)
         : possibleParts(part)
     )
   }
 
   #compareCases(reader: SchemaNode, writer: Writer): Findings {
     const kinds = commonKinds(writer)
-    if (reader === ANYTHING || kinds.length === 0 || writer.some((node) => this.#areEqual(reader, node))) return []
+    if (reader === ANYTHING || kinds.length === 0 || writer.some((node) => this.#equality.areEqual(reader, node))) return []
+    const parts = mandatoryParts(reader)
+    // Each part splits the writer's unions only if it has to. `unevaluated` keywords depend on the parts, though.
+    if (parts.length > 0 && !hasUnevaluated(reader)) {
+      return [this.#withoutParts(reader), ...parts].flatMap((part) => this.compare(part, writer))
+    }
     const values = writer.find((node) => node.values)?.values
-    if (values !== undefined) {
+if (values !== undefined) {
       return [...values.values()]
-        .filter((value) => !this.#accepts(reader, value) && writer.every((node) => this.#accepts(node, value)))
+        .filter((value) => !this.validator.accepts(reader, value) && writer.every((node) => this.validator.accepts(node, value)))
         .flatMap((value) => this.wording.rejected(`the value ${describeValue(value)}`))
     }
-    const undecided = writer.find(({ union }) => union?.branches.every((branch) => !writer.includes(branch)))?.union
+const undecided = writer.find((node) => node.union && this.#chosenBranches(node, writer).length === 0)?.union
     if (undecided !== undefined) {
       // Unions often have no bearing on a change, and splitting many of them would take exponential time.
       if (reader.union === undefined && this.#holdsInAllBranches(reader, writer, kinds)) return []
-      return undecided.branches.flatMap((branch) => this.compare(reader, [...writer, branch]))
-    }
+for (const branch of this.#withoutKeptLeaves(undecided.branches, reader)) {
+const findings = this.compare(reader, [...writer, branch])
+if (findings.length > 0) return findings
+}
+return []
+}
     const branches = reader.union?.branches
     if (branches === undefined) return this.#compareKeywords(reader, writer, kinds)
     return kinds.flatMap((kind) => this.#compareBranches(branches, [...writer, KIND_NODES.get(kind)!], kind))
   }
 
-  #holdsInAllBranches(reader: SchemaNode, writer: Writer, kinds: readonly Kind[]): boolean {
-    if (writer.some((node) => node.unevaluatedProperties ?? node.unevaluatedItems)) return false
+  /** A labeled enum is a union of constants, and can have thousands of them. */
+#withoutKeptLeaves(branches: readonly SchemaNode[], reader: SchemaNode): SchemaNode[] {
+const kept = new Map(reader.union?.branches.map((branch) => [this.#equality.shapeOf(branch), branch]))
+this.validator.budget.spend(reader.union?.branches.length ?? 0)
+return branches.filter((branch) => !this.#equality.areEqual(branch, kept.get(this.#equality.shapeOf(branch)) ?? NOTHING))
+}
+
+#holdsInAllBranches(reader: SchemaNode, writer: Writer, kinds: readonly Kind[]): boolean {
+    if (writer.some(hasUnevaluated)) return false
     // The exceptions of a policy depend on which properties the writer declares, which its branches may change.
     return this.policy === 'exact'
       ? this.#compareKeywords(reader, writer, kinds).length === 0
@@ -137,10 +154,16 @@ class Inclusion implements Comparison {
   /** As in other registries, `oneOf` is treated as `anyOf`: a value that matches several branches is not detected. */
   #compareBranches(branches: readonly SchemaNode[], writer: Writer, kind: Kind): Findings {
     let closest: Findings | undefined
-    for (const branch of branches) {
-      if (!this.#canHaveKind(branch, kind)) continue
-      const findings = this.compare(branch, writer)
-      if (findings.length === 0) return findings
+// Branches usually keep their order, so beginning at the last match avoids trying every pair of them.
+const start = this.#lastMatches.get(branches) ?? 0
+for (let count = 0; count < branches.length; count++) {
+const index = (start + count) % branches.length
+if (!this.#canHaveKind(branches[index]!, kind)) continue
+const findings = this.compare(branches[index]!, writer)
+if (findings.length === 0) {
+this.#lastMatches.set(branches, index)
+return findings
+}
       if (closest === undefined || findings.length < closest.length) closest = findings
     }
     return closest ?? this.wording.rejected(`the type ${kind}`)
@@ -166,7 +189,7 @@ class Inclusion implements Comparison {
   #compareCondition({ condition }: SchemaNode, writer: Writer): Findings {
     if (condition === undefined) return []
     const { test, ifTrue, ifFalse } = condition
-    const given = writer.find((node) => node.condition && this.#areEqual(node.condition.test, test))?.condition
+    const given = writer.find((node) => node.condition && this.#equality.areEqual(node.condition.test, test))?.condition
     return [
       ...(this.#excludes(test, writer) ? [] : this.compare(ifTrue, [...writer, test, given?.ifTrue ?? ANYTHING])),
       ...(this.includes(test, writer) ? [] : this.compare(ifFalse, [...writer, given?.ifFalse ?? ANYTHING]))
@@ -179,30 +202,14 @@ class Inclusion implements Comparison {
     return writer.some((node) => node.not && this.includes(node.not, [schema]))
   }
 
-  #canHaveKind(node: SchemaNode, kind: Kind): boolean {
+  #chosenBranches({ union }: SchemaNode, writer: Writer): SchemaNode[] {
+const branches = union?.branches ?? []
+this.validator.budget.spend(branches.length)
+return branches.filter((branch) => writer.includes(this.#unwrap(branch)))
+}
+
+#canHaveKind(node: SchemaNode, kind: Kind): boolean {
     return this.#withParts([node], mandatoryParts).every((part) => part.kinds.includes(kind))
-  }
-
-  #accepts(node: SchemaNode, value: JsonNode): boolean {
-    const { validator } = this
-    // Compiling a schema is slow, and most enums are scalars in a schema without parts.
-    if (
-      value instanceof Map ||
-      Array.isArray(value) ||
-      node.ref ||
-      node.not ||
-      node.union ||
-      node.condition ||
-      node.allOf.length > 0
-    ) {
-      return validator.accepts(node, value)
-    }
-    validator.budget.spend(5)
-    return findViolation(node, value, validator.patterns, validator.budget) === undefined
-  }
-
-  #areEqual(a: SchemaNode, b: SchemaNode): boolean {
-    return areEqual(a, b, this.validator.budget)
   }
 
   #withParts(nodes: readonly SchemaNode[], partsOf: typeof mandatoryParts): SchemaNode[] {
@@ -211,10 +218,21 @@ class Inclusion implements Comparison {
     return all
   }
 
-  #idOf(node: SchemaNode): number {
-    if (!this.#ids.has(node)) this.#ids.set(node, this.#ids.size)
-    return this.#ids.get(node)!
-  }
+#withoutParts(node: SchemaNode): SchemaNode {
+if (!this.#ownKeywords.has(node)) this.#ownKeywords.set(node, { ...node, ref: undefined, allOf: [] })
+return this.#ownKeywords.get(node)!
+}
+
+/** Skips nodes that only wrap one other node, such as a plain `$ref`. */
+#unwrap(wrapper: SchemaNode): SchemaNode {
+let node = wrapper
+while (mandatoryParts(node).length === 1 && this.#equality.areEqual(this.#withoutParts(node), ANYTHING)) node = mandatoryParts(node)[0]!
+return node
+}
+}
+
+function hasUnevaluated(node: SchemaNode): boolean {
+  return (node.unevaluatedProperties ?? node.unevaluatedItems) !== undefined
 }
 
 function listsAllValues({ values }: SchemaNode, kind: Kind): boolean {

@@ -1,7 +1,7 @@
 // Compares the keywords for objects.
 //
 // Both policies let a property become required if it has a default, or if neither schema declares it. The lenient
-// policy also ignores properties that only one schema declares, and the closing of an open object.
+// policy also allows adding properties to an open object, removing them from a closed one, and closing an open one.
 
 import { quote } from '../../errors.ts'
 import { canOverlap } from '../patterns.ts'
@@ -49,13 +49,13 @@ export class ObjectRules {
     const comparison = this.#comparison
     const isInReader = this.#reader.properties.has(name)
     const isInWriter = this.#writer.some((node) => node.properties.has(name))
-    if (comparison.policy === 'lenient' && isInReader !== isInWriter) return []
+    const unlessLenient = (findings: Findings) => (comparison.policy === 'lenient' ? [] : findings)
     const needed = constraints(this.#reader, this.#readerParts, this.#schemasOf(name))
     const given = this.#given(this.#schemasOf(name))
     const findings = needed.flatMap((schema) => comparison.compare(schema, given))
     if (findings.length === 0) return findings
-    if (!isInWriter && this.#allowsAnything(given)) return comparison.wording.openModel(name)
-    return !isInReader && needed.includes(NOTHING) ? comparison.wording.closedModel(name) : findings
+    if (!isInWriter && this.#allowsAnything(given)) return unlessLenient(comparison.wording.openModel(name))
+    return !isInReader && needed.includes(NOTHING) ? unlessLenient(comparison.wording.closedModel(name)) : findings
   }
 
   /** Compares the undeclared properties that match one of the writer's patterns or, without `pattern`, none of them. */
