@@ -63,7 +63,6 @@ const PACKAGE_IMPORTERS = {
   protobufjs: ['src/rpc/'],
   '@bufbuild/protobuf': ['src/schema/protobuf/'],
   avsc: ['src/schema/avro/'],
-  'ajv|ajv-draft-04': ['src/schema/json/'],
   'level|classic-level|abstract-level|memory-level': ['src/os/'],
   hono: ['src/(console|http)/server/'],
   'preact|preact-iso|uplot': ['src/console/ui/'],

@@ -106,7 +106,6 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['broker/cluster/p42.ts', 'protobufjs', 'protobufjs is restricted to listed importers'],
   ['broker/p200.ts', '@bufbuild/protobuf', '@bufbuild/protobuf is restricted to listed importers'],
   ['broker/p201.ts', 'avsc', 'avsc is restricted to listed importers'],
-  ['broker/p202.ts', 'ajv', 'ajv|ajv-draft-04 is restricted to listed importers'],
   ['src/schema/p203.ts', 'src/rpc/protos.ts', 'src/schema/ imports only allowed layers'],
   ['broker/log/p43.ts', 'snappy', 'snappy is restricted to listed importers'],
   ['broker/log/p44.ts', 'lz4-napi', 'lz4-napi is restricted to listed importers'],

@@ -16,6 +16,7 @@ const ROOTS = [
   'src/client/schema/index.ts',
   'src/console/server/main.ts',
   'src/registry/server/main.ts',
+  'src/schema/parser/main.ts',
   'src/testing/cluster.ts',
   'src/tools/bundle/main.ts',
   'src/tools/commonjs/main.ts',

@@ -55,7 +55,7 @@ export const SCHEMA_KEYS = {
     min: 64,
     max: 8_192,
     default: 256,
-    doc: 'The heap limit of the process that parses schemas. A change applies when that process next starts'
+    doc: 'The heap limit of the process that parses schemas'
   },
   'schema.registry.max.bytes': {
     ...LIMIT,

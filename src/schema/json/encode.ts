@@ -4,11 +4,11 @@ import { Buffer } from 'node:buffer'
 import { types } from 'node:util'
 
 import { describeValue, toBoolean, toDecimal, toTimestamp } from '../convert.ts'
-import { InvalidValueError } from '../errors.ts'
+import { InvalidValueError, quote } from '../errors.ts'
 import { printJson, readJson, type JsonMap, type JsonNode } from '../json-text.ts'
 import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
-import { isObject } from '../value.ts'
-import { commonKinds, possibleParts, withParts, type SchemaNode } from './schema-node.ts'
+import { Decimal, isObject } from '../value.ts'
+import { commonKinds, KINDS, possibleParts, withParts, type SchemaNode } from './schema-node.ts'
 import type { Validator } from './validator.ts'
 import { formatPath, type PathStep } from './value-path.ts'
 
@@ -25,8 +25,8 @@ export function encodeJson(schema: SchemaNode, validator: Validator, input: unkn
     value = toJsonNode(convertRow(schema, validator, value))
     text = printJson(value)
   }
-const violation = validator.validate(schema, value)
-if (violation !== undefined) throw new InvalidValueError(`${formatPath(violation.path)}: ${violation.reason}`)
+  const violation = validator.validate(schema, value)
+  if (violation !== undefined) throw new InvalidValueError(`${formatPath(violation.path)}: ${violation.reason}`)
   return Buffer.from(text)
 }
 
@@ -71,15 +71,33 @@ function convertRow(schema: SchemaNode, validator: Validator, row: JsonMap): Jso
     const schemasIn = (parts: Iterable<SchemaNode>) =>
       [...parts].flatMap((part) => validator.patterns.schemasOfProperty(part, name))
     const [all, some] = [schemasIn(mandatory), schemasIn(conditional)]
+    if (all.length + some.length === 0) rejectMisspelling(name, [...mandatory, ...conditional])
     const readings = typeof cell === 'string' && all.length + some.length > 0 ? readingsOf(cell) : [cell]
     const valid = readings.filter((reading) => all.every((node) => validator.accepts(node, reading)))
     const preferred = valid.filter((reading) => some.some((node) => validator.accepts(node, reading)))
     const [value] = all.length === 0 && some.length > 0 ? preferred : [...preferred, ...valid]
+    if (value instanceof Decimal && typeof cell === 'string') rejectAmbiguousInteger(name, cell, [...all, ...some])
     if (value !== undefined) converted.set(name, value)
     // Validation will reject the cell. The reading of the expected type gives the more useful error.
     else if (cell !== '') converted.set(name, commonKinds(withParts(all)).includes('string') ? cell : readings.at(-1)!)
   }
   return converted
+}
+
+/** An open object would accept the column `ID` as an untyped extra property next to its `id`. */
+function rejectMisspelling(column: string, parts: readonly SchemaNode[]): void {
+  const folded = column.trim().toLowerCase()
+  const meant = parts.flatMap((part) => [...part.properties.keys()]).find((name) => name.toLowerCase() === folded)
+  if (meant !== undefined)
+    throw new InvalidValueError(`the column ${quote(column)} is not a property; rename it to ${quote(meant)}`)
+}
+
+/** In an integer column, `2.000` may mean 2000, and `9.00720E+15` has been rounded by a spreadsheet. */
+function rejectAmbiguousInteger(column: string, cell: string, schemas: readonly SchemaNode[]): void {
+  if (/^-?\d+(\.0)?$/.test(cell)) return
+  const typed = withParts(schemas, possibleParts).filter(({ kinds }) => kinds !== KINDS && kinds.includes('integer'))
+  if (typed.length === 0 || typed.some(({ kinds }) => kinds.includes('number'))) return
+  throw new InvalidValueError(`${formatPath([column])}: expected an integer in plain digits, got ${quote(cell)}`)
 }
 
 function readingsOf(cell: string): JsonNode[] {

@@ -10,21 +10,22 @@ import type { SchemaValue } from '../value.ts'
 import { findIncompatibilities } from './compatibility/inclusion.ts'
 import { encodeJson } from './encode.ts'
 import { sortKeys } from './exact-values.ts'
-import { buildGraph } from './schema-graph.ts'
-import type { SchemaNode } from './schema-node.ts'
+import { buildGraph, type SchemaGraph } from './schema-graph.ts'
 import { Validator } from './validator.ts'
 
 class JsonSchema implements ParsedSchema {
   readonly canonical: string
   readonly normalized: string
   readonly recordName: string | undefined
-  readonly graph: SchemaNode
+  readonly defect: string | undefined
+  readonly graph: SchemaGraph
   #validator: Validator | undefined
 
   constructor(text: string, references: readonly ResolvedReference[]) {
     const document = readSchemaJson(text)
     const title = document instanceof Map ? document.get('title') : undefined
     this.graph = buildGraph(document, references)
+    this.defect = this.graph.defect
     this.canonical = printJson(document)
     this.normalized = printJson(sortKeys(document))
     this.recordName = typeof title === 'string' ? title : undefined
@@ -38,7 +39,7 @@ class JsonSchema implements ParsedSchema {
 
   encode(value: unknown, options?: EncodeOptions): Uint8Array {
     this.#validator ??= new Validator()
-    return encodeJson(this.graph, this.#validator, value, options?.fromText === true)
+    return encodeJson(this.graph.root, this.#validator, value, options?.fromText === true)
   }
 }
 

@@ -47,7 +47,7 @@ export class Patterns {
   /** Returns what `properties`, `patternProperties` and `additionalProperties` of `node` demand of a property. */
   schemasOfProperty(node: SchemaNode, name: string): SchemaNode[] {
     this.#budget.spend(1)
- const matching = [...node.patternProperties].flatMap(([pattern, schema]) =>
+    const matching = [...node.patternProperties].flatMap(([pattern, schema]) =>
       this.test(pattern, name) ? schema : []
     )
     const own = node.properties.get(name) ?? (matching.length === 0 ? node.additionalProperties : undefined)
@@ -60,9 +60,9 @@ export class Patterns {
       const compiled = RE2JS.compile(RE2JS.translateRegExp(pattern))
       this.#budget.spend(10 * compiled.programSize())
       const hasSpaceClass = /\\s/i.test(pattern)
-return (text) => {
-if (hasSpaceClass && NON_RE2_SPACE.test(text)) return this.#backtracking(pattern)(text)
- this.#budget.spend(1 + (text.length * compiled.programSize()) / 20)
+      return (text) => {
+        if (hasSpaceClass && NON_RE2_SPACE.test(text)) return this.#backtracking(pattern)(text)
+        this.#budget.spend(1 + (text.length * compiled.programSize()) / 20)
         return compiled.test(text)
       }
     } catch (error) {

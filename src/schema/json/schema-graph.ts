@@ -10,12 +10,18 @@ import { ANYTHING, NOTHING, possibleParts, type SchemaNode } from './schema-node
 
 const MAX_SUBSCHEMAS = 100_000
 
+export interface SchemaGraph {
+  readonly root: SchemaNode
+  /** Describes an endless cycle. Other registries accept those, so their schemas must stay importable. */
+  readonly defect: string | undefined
+}
+
 interface LocatedNode {
   readonly node: SchemaNode
   readonly path: string
 }
 
-export function buildGraph(root: JsonNode, references: readonly ResolvedReference[]): SchemaNode {
+export function buildGraph(root: JsonNode, references: readonly ResolvedReference[]): SchemaGraph {
   const documents = new Documents(root, references)
   const nodes = new Map<JsonMap, LocatedNode>()
   const subschema = (schema: JsonNode, path: string): SchemaNode => {
@@ -39,20 +45,19 @@ export function buildGraph(root: JsonNode, references: readonly ResolvedReferenc
       throw error instanceof InvalidValueError ? new InvalidSchemaError(`${error.message} at ${quote(path)}`) : error
     }
   }
-  rejectEndlessCycles(nodes.values())
-  return graph
+  return { root: graph, defect: findEndlessCycle(nodes.values()) }
 }
 
 /** Recursion through a property or an item ends with the value. Any other recursion never ends. */
-function rejectEndlessCycles(nodes: Iterable<LocatedNode>): void {
+function findEndlessCycle(nodes: Iterable<LocatedNode>): string | undefined {
+  let defect: string | undefined
   const open = new Set<SchemaNode>()
   const finished = new Set<SchemaNode>()
   const visit = (node: SchemaNode, path: string): void => {
     if (finished.has(node)) return
     if (open.has(node)) {
-      throw new InvalidSchemaError(
-        `the schema at ${quote(path)} has an endless $ref cycle; recursion must pass through a property or an item`
-      )
+      defect ??= `the schema at ${quote(path)} has an endless $ref cycle, which passes through no property or item`
+      return
     }
     if (open.size > MAX_SCHEMA_DEPTH) {
       throw new InvalidSchemaError(`the $ref chain at ${quote(path)} exceeds the limit of ${MAX_SCHEMA_DEPTH} levels`)
@@ -63,4 +68,5 @@ function rejectEndlessCycles(nodes: Iterable<LocatedNode>): void {
     finished.add(node)
   }
   for (const { node, path } of nodes) visit(node, path)
+  return defect
 }

@@ -40,13 +40,15 @@ export class Validator {
   }
 
   #check(node: SchemaNode, value: JsonNode, outer?: PathStep[]): Violation | undefined {
-    if (++this.#depth > MAX_DEPTH) throw new InvalidValueError(`validation exceeds the limit of ${MAX_DEPTH} nested subschemas`)
+    if (++this.#depth > MAX_DEPTH)
+      throw new InvalidValueError(`validation exceeds the limit of ${MAX_DEPTH} nested subschemas`)
     this.budget.spend(stepsOf(value) + node.dependentSchemas.size)
     const evaluated: Evaluated = (outer ?? node.unevaluatedProperties ?? node.unevaluatedItems) && []
     const reason = findViolation(node, value, this.patterns, this.budget)
     let violation = reason === undefined ? this.#checkParts(node, value, evaluated) : violationOf(reason)
     if (value instanceof Map) violation ??= this.#checkProperties(node, value, evaluated)
-    else if (Array.isArray(value)) violation ??= this.#checkContains(node, value, evaluated) ?? this.#checkItems(node, value, evaluated)
+    else if (Array.isArray(value))
+      violation ??= this.#checkContains(node, value, evaluated) ?? this.#checkItems(node, value, evaluated)
     if (violation !== undefined) this.budget.spend(STEPS_PER_FAILURE)
     else if (outer !== undefined) for (const member of new Set(evaluated)) outer.push(member)
     this.#depth--
@@ -59,7 +61,8 @@ export class Validator {
       const { test, ifTrue, ifFalse } = node.condition
       return this.#check(this.#check(test, value, evaluated) === undefined ? ifTrue : ifFalse, value, evaluated)
     }
-    if (node.not && this.#check(node.not, value) === undefined) return violationOf('the value matches the schema in "not"')
+    if (node.not && this.#check(node.not, value) === undefined)
+      return violationOf('the value matches the schema in "not"')
     let violation: Violation | undefined
     for (const part of mandatoryParts(node)) {
       violation = this.#check(part, value, evaluated)
@@ -71,7 +74,11 @@ export class Validator {
     return violation
   }
 
-  #checkUnion({ keyword, branches }: NonNullable<SchemaNode['union']>, value: JsonNode, evaluated: Evaluated): Violation | undefined {
+  #checkUnion(
+    { keyword, branches }: NonNullable<SchemaNode['union']>,
+    value: JsonNode,
+    evaluated: Evaluated
+  ): Violation | undefined {
     const violations: Violation[] = []
     for (const branch of branches) {
       const violation = this.#check(branch, value, evaluated)
@@ -79,7 +86,8 @@ export class Validator {
       else if (keyword === 'anyOf' && evaluated === undefined) return undefined
     }
     const matches = branches.length - violations.length
-    if (matches > 1 && keyword === 'oneOf') return violationOf(`the value matches ${matches} branches of oneOf, and must match only one`)
+    if (matches > 1 && keyword === 'oneOf')
+      return violationOf(`the value matches ${matches} branches of oneOf, and must match only one`)
     if (matches > 0) return undefined
     const plausible = violations.filter((_, index) => this.#isPlausible(branches[index]!, value))
     return plausible.length === 1 ? plausible[0] : violationOf(`the value matches no branch of ${keyword}`)
@@ -92,7 +100,10 @@ export class Validator {
     const conflicts = (tag: SchemaNode | undefined, member: JsonNode) =>
       tag?.values?.size === 1 && findViolation(tag, member, this.patterns, this.budget) !== undefined
     const members = value instanceof Map ? [...value] : []
-    return commonKinds(parts).includes(kindOf(value)) && !parts.some((part) => members.some(([name, member]) => conflicts(part.properties.get(name), member)))
+    return (
+      commonKinds(parts).includes(kindOf(value)) &&
+      !parts.some((part) => members.some(([name, member]) => conflicts(part.properties.get(name), member)))
+    )
   }
 
   #checkProperties(node: SchemaNode, object: JsonMap, evaluated: Evaluated): Violation | undefined {

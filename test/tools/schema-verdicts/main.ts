@@ -10,7 +10,11 @@ import { startCluster } from '../../../src/testing/cluster.ts'
 import { readCases, type CompatibilityCase } from './cases.ts'
 
 /** Resolves with a description of the disagreement, if there is one. Deletes the subjects that it creates. */
-async function replay(registry: SchemaRegistry, prefix: string, example: CompatibilityCase): Promise<string | undefined> {
+async function replay(
+  registry: SchemaRegistry,
+  prefix: string,
+  example: CompatibilityCase
+): Promise<string | undefined> {
   const subjects: string[] = []
   const register = async (definition: SchemaDefinition) => {
     const subject = `${prefix}${randomUUID()}`
@@ -21,7 +25,11 @@ async function replay(registry: SchemaRegistry, prefix: string, example: Compati
   const define = async ({ schemaType: type, schema, references: dependencies }: SchemaSource) => {
     const references: SchemaReference[] = []
     for (const dependency of dependencies) {
-      references.push({ name: dependency.name, subject: await register({ type, schema: dependency.schema }), version: 1 })
+      references.push({
+        name: dependency.name,
+        subject: await register({ type, schema: dependency.schema }),
+        version: 1
+      })
     }
     return { type, schema, references }
   }

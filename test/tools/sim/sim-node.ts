@@ -15,6 +15,7 @@ import { BufferedDisk } from './buffered-disk.ts'
 import type { SimNetwork } from './sim-network.ts'
 import { noMetrics, SimClock, timePorts, traceLogger } from './sim-ports.ts'
 import { simRecompression } from './sim-recompression.ts'
+import { simSchemaParser } from './sim-schema-parser.ts'
 import { SimDisk } from './sim-disk.ts'
 import { tcpPort } from './sim-tcp.ts'
 import { SimStores } from './sim-kv.ts'
@@ -297,6 +298,7 @@ export class SimNode {
       disk: this.disk.port(lifetime),
       openKeyValueStore: this.stores.port(lifetime),
       openObjectStore: ({ url }) => this.#network.objectStore.port(lifetime, url),
+      openSchemaParser: () => simSchemaParser(timePorts(world, lifetime, this.clock).timers),
       network: this.#network.port(this.name, lifetime),
       tcp: tcpPort(this.#network, this.name, lifetime),
       logger: this.#logger(lifetime),

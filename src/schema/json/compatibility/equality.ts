@@ -33,10 +33,10 @@ export class Equality {
   }
 
   shapeOf(node: SchemaNode): number {
-return this.#outlineOf(node).shape
-}
+    return this.#outlineOf(node).shape
+  }
 
-areEqual(first: SchemaNode, second: SchemaNode): boolean {
+  areEqual(first: SchemaNode, second: SchemaNode): boolean {
     const pairs = new Map<string, Pair>()
     const canBeEqual = (x: SchemaNode, y: SchemaNode, parent?: Pair): boolean => {
       this.#budget.spend(2)
@@ -51,7 +51,8 @@ areEqual(first: SchemaNode, second: SchemaNode): boolean {
     // The search is breadth-first, so it stops at the nearest difference.
     for (const pair of pairs.values()) {
       if (pair.a.children.every((child, index) => canBeEqual(child, pair.b.children[index]!, pair))) continue
-      for (let unequal: Pair | undefined = pair; unequal; unequal = unequal.parent) this.#results.set(unequal.key, false)
+      for (let unequal: Pair | undefined = pair; unequal; unequal = unequal.parent)
+        this.#results.set(unequal.key, false)
       return false
     }
     for (const key of pairs.keys()) this.#results.set(key, true)

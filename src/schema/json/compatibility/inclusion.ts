@@ -12,11 +12,14 @@ import {
   commonKinds,
   describeKinds,
   KINDS,
-  mandatoryParts, NOTHING, possibleParts,
+  mandatoryParts,
+  NOTHING,
+  possibleParts,
   withParts,
   type Kind,
   type SchemaNode
 } from '../schema-node.ts'
+import type { SchemaGraph } from '../schema-graph.ts'
 import { Validator } from '../validator.ts'
 import { ROOT_PATH } from '../value-path.ts'
 import { compareArrays } from './array-rules.ts'
@@ -32,14 +35,16 @@ const MAX_DEPTH = 2 * MAX_SCHEMA_DEPTH
 const KIND_NODES = new Map(KINDS.map((kind): [Kind, SchemaNode] => [kind, { ...ANYTHING, kinds: [kind] }]))
 
 export function findIncompatibilities(
-  reader: SchemaNode,
-  writer: SchemaNode,
+  reader: SchemaGraph,
+  writer: SchemaGraph,
   newSchema: NewSchema,
   isLenient: boolean
 ): Incompatibility[] {
   const inclusion = new Inclusion(isLenient ? 'lenient' : 'strict', new Wording(newSchema))
   try {
-    return [...under(ROOT_PATH, inclusion.compare(reader, [writer]))]
+    const defect = reader.defect ?? writer.defect
+    if (defect !== undefined) throw new InvalidValueError(defect)
+    return [...under(ROOT_PATH, inclusion.compare(reader.root, [writer.root]))]
   } catch (error) {
     if (!(error instanceof InvalidValueError)) throw error
     const remedy = 'simplify the schema, or register it under the compatibility level NONE'
@@ -52,9 +57,10 @@ class Inclusion implements Comparison {
   readonly wording: Wording
   readonly validator = new Validator()
   readonly #equality = new Equality(this.validator.budget)
-readonly #ownKeywords = new Map<SchemaNode, SchemaNode>()
-/** The index of the branch that matched last, for each union of the reader. */
-readonly #lastMatches = new Map<readonly SchemaNode[], number>()
+  readonly #ownKeywords = new Map<SchemaNode, SchemaNode>()
+  readonly #branchSets = new Map<SchemaNode['union'], Set<SchemaNode>>()
+  /** The index of the branch that matched last, for each union of the reader. */
+  readonly #lastMatches = new Map<readonly SchemaNode[], number>()
   readonly #results = new Map<string, Findings>()
   /** The keys of the results without findings, in the order in which their comparisons began. */
   readonly #successes: string[] = []
@@ -67,8 +73,11 @@ readonly #lastMatches = new Map<readonly SchemaNode[], number>()
   }
 
   compare(needed: SchemaNode, given: Writer): Findings {
-const reader = this.#unwrap(needed)
-    const writer = this.#withParts(given.map((node) => this.#unwrap(node)), mandatoryParts)
+    const reader = this.#unwrap(needed)
+    const writer = this.#withParts(
+      given.map((node) => this.#unwrap(node)),
+      mandatoryParts
+    )
     this.validator.budget.spend(STEPS_PER_PAIR)
     const ids = writer.map((node) => this.#equality.idOf(node)).sort((a, b) => a - b)
     const key = `${this.policy} ${this.#equality.idOf(reader)} ${ids.join()}`
@@ -109,41 +118,47 @@ const reader = this.#unwrap(needed)
 
   #compareCases(reader: SchemaNode, writer: Writer): Findings {
     const kinds = commonKinds(writer)
-    if (reader === ANYTHING || kinds.length === 0 || writer.some((node) => this.#equality.areEqual(reader, node))) return []
+    if (reader === ANYTHING || kinds.length === 0 || writer.some((node) => this.#equality.areEqual(reader, node)))
+      return []
     const parts = mandatoryParts(reader)
     // Each part splits the writer's unions only if it has to. `unevaluated` keywords depend on the parts, though.
     if (parts.length > 0 && !hasUnevaluated(reader)) {
       return [this.#withoutParts(reader), ...parts].flatMap((part) => this.compare(part, writer))
     }
     const values = writer.find((node) => node.values)?.values
-if (values !== undefined) {
+    if (values !== undefined) {
       return [...values.values()]
-        .filter((value) => !this.validator.accepts(reader, value) && writer.every((node) => this.validator.accepts(node, value)))
+        .filter(
+          (value) =>
+            !this.validator.accepts(reader, value) && writer.every((node) => this.validator.accepts(node, value))
+        )
         .flatMap((value) => this.wording.rejected(`the value ${describeValue(value)}`))
     }
-const undecided = writer.find((node) => node.union && this.#chosenBranches(node, writer).length === 0)?.union
+    const undecided = writer.find((node) => node.union && this.#chosenBranches(node, writer).length === 0)?.union
     if (undecided !== undefined) {
       // Unions often have no bearing on a change, and splitting many of them would take exponential time.
       if (reader.union === undefined && this.#holdsInAllBranches(reader, writer, kinds)) return []
-for (const branch of this.#withoutKeptLeaves(undecided.branches, reader)) {
-const findings = this.compare(reader, [...writer, branch])
-if (findings.length > 0) return findings
-}
-return []
-}
+      for (const branch of this.#withoutKeptLeaves(undecided.branches, reader)) {
+        const findings = this.compare(reader, [...writer, branch])
+        if (findings.length > 0) return findings
+      }
+      return []
+    }
     const branches = reader.union?.branches
     if (branches === undefined) return this.#compareKeywords(reader, writer, kinds)
     return kinds.flatMap((kind) => this.#compareBranches(branches, [...writer, KIND_NODES.get(kind)!], kind))
   }
 
   /** A labeled enum is a union of constants, and can have thousands of them. */
-#withoutKeptLeaves(branches: readonly SchemaNode[], reader: SchemaNode): SchemaNode[] {
-const kept = new Map(reader.union?.branches.map((branch) => [this.#equality.shapeOf(branch), branch]))
-this.validator.budget.spend(reader.union?.branches.length ?? 0)
-return branches.filter((branch) => !this.#equality.areEqual(branch, kept.get(this.#equality.shapeOf(branch)) ?? NOTHING))
-}
+  #withoutKeptLeaves(branches: readonly SchemaNode[], reader: SchemaNode): SchemaNode[] {
+    const kept = new Map(reader.union?.branches.map((branch) => [this.#equality.shapeOf(branch), branch]))
+    this.validator.budget.spend(reader.union?.branches.length ?? 0)
+    return branches.filter(
+      (branch) => !this.#equality.areEqual(branch, kept.get(this.#equality.shapeOf(branch)) ?? NOTHING)
+    )
+  }
 
-#holdsInAllBranches(reader: SchemaNode, writer: Writer, kinds: readonly Kind[]): boolean {
+  #holdsInAllBranches(reader: SchemaNode, writer: Writer, kinds: readonly Kind[]): boolean {
     if (writer.some(hasUnevaluated)) return false
     // The exceptions of a policy depend on which properties the writer declares, which its branches may change.
     return this.policy === 'exact'
@@ -154,16 +169,16 @@ return branches.filter((branch) => !this.#equality.areEqual(branch, kept.get(thi
   /** As in other registries, `oneOf` is treated as `anyOf`: a value that matches several branches is not detected. */
   #compareBranches(branches: readonly SchemaNode[], writer: Writer, kind: Kind): Findings {
     let closest: Findings | undefined
-// Branches usually keep their order, so beginning at the last match avoids trying every pair of them.
-const start = this.#lastMatches.get(branches) ?? 0
-for (let count = 0; count < branches.length; count++) {
-const index = (start + count) % branches.length
-if (!this.#canHaveKind(branches[index]!, kind)) continue
-const findings = this.compare(branches[index]!, writer)
-if (findings.length === 0) {
-this.#lastMatches.set(branches, index)
-return findings
-}
+    // Branches usually keep their order, so beginning at the last match avoids trying every pair of them.
+    const start = this.#lastMatches.get(branches) ?? 0
+    for (let count = 0; count < branches.length; count++) {
+      const index = (start + count) % branches.length
+      if (!this.#canHaveKind(branches[index]!, kind)) continue
+      const findings = this.compare(branches[index]!, writer)
+      if (findings.length === 0) {
+        this.#lastMatches.set(branches, index)
+        return findings
+      }
       if (closest === undefined || findings.length < closest.length) closest = findings
     }
     return closest ?? this.wording.rejected(`the type ${kind}`)
@@ -203,12 +218,13 @@ return findings
   }
 
   #chosenBranches({ union }: SchemaNode, writer: Writer): SchemaNode[] {
-const branches = union?.branches ?? []
-this.validator.budget.spend(branches.length)
-return branches.filter((branch) => writer.includes(this.#unwrap(branch)))
-}
+    const branches = this.#branchSets.get(union) ?? new Set(union?.branches.map((branch) => this.#unwrap(branch)))
+    this.#branchSets.set(union, branches)
+    this.validator.budget.spend(writer.length / 10)
+    return writer.filter((node) => branches.has(node))
+  }
 
-#canHaveKind(node: SchemaNode, kind: Kind): boolean {
+  #canHaveKind(node: SchemaNode, kind: Kind): boolean {
     return this.#withParts([node], mandatoryParts).every((part) => part.kinds.includes(kind))
   }
 
@@ -218,17 +234,18 @@ return branches.filter((branch) => writer.includes(this.#unwrap(branch)))
     return all
   }
 
-#withoutParts(node: SchemaNode): SchemaNode {
-if (!this.#ownKeywords.has(node)) this.#ownKeywords.set(node, { ...node, ref: undefined, allOf: [] })
-return this.#ownKeywords.get(node)!
-}
+  #withoutParts(node: SchemaNode): SchemaNode {
+    if (!this.#ownKeywords.has(node)) this.#ownKeywords.set(node, { ...node, ref: undefined, allOf: [] })
+    return this.#ownKeywords.get(node)!
+  }
 
-/** Skips nodes that only wrap one other node, such as a plain `$ref`. */
-#unwrap(wrapper: SchemaNode): SchemaNode {
-let node = wrapper
-while (mandatoryParts(node).length === 1 && this.#equality.areEqual(this.#withoutParts(node), ANYTHING)) node = mandatoryParts(node)[0]!
-return node
-}
+  /** Skips nodes that only wrap one other node, such as a plain `$ref`. */
+  #unwrap(wrapper: SchemaNode): SchemaNode {
+    let node = wrapper
+    while (mandatoryParts(node).length === 1 && this.#equality.areEqual(this.#withoutParts(node), ANYTHING))
+      node = mandatoryParts(node)[0]!
+    return node
+  }
 }
 
 function hasUnevaluated(node: SchemaNode): boolean {

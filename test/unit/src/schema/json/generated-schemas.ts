@@ -31,8 +31,13 @@ export class SchemaGenerator {
     const copy = structuredClone(original)
     const subschemas = [copy]
     for (const schema of subschemas) {
-      const groups = ['properties', 'patternProperties', 'allOf', 'anyOf', 'prefixItems'].flatMap((key): unknown[] => Object.values(schema[key] ?? {}))
-      const children = [...groups, ...['items', 'not', 'else', 'contains', 'additionalProperties'].map((key) => schema[key])]
+      const groups = ['properties', 'patternProperties', 'allOf', 'anyOf', 'prefixItems'].flatMap((key): unknown[] =>
+        Object.values(schema[key] ?? {})
+      )
+      const children = [
+        ...groups,
+        ...['items', 'not', 'else', 'contains', 'additionalProperties'].map((key) => schema[key])
+      ]
       subschemas.push(...(children.filter((child) => typeof child === 'object') as Schema[]))
     }
     const target = this.#pick(subschemas)
@@ -47,9 +52,19 @@ export class SchemaGenerator {
     const flat = [
       () => ({ type: this.#pick(TYPES) }),
       () => ({ enum: this.#list(1, () => this.value(this.#random.below(2))) }),
-      () => ({ [this.#pick(['minimum', 'maximum', 'exclusiveMinimum', 'exclusiveMaximum', 'multipleOf'])]: this.#pick([0.5, 1, 2]) }),
+      () => ({
+        [this.#pick(['minimum', 'maximum', 'exclusiveMinimum', 'exclusiveMaximum', 'multipleOf'])]: this.#pick([
+          0.5, 1, 2
+        ])
+      }),
       () => ({ [this.#pick(['min', 'max']) + this.#pick(['Length', 'Items', 'Properties'])]: this.#random.below(3) }),
-      () => this.#pick<Schema>([{ pattern: '^x' }, { pattern: 'a$' }, { uniqueItems: true }, { dependentRequired: { a: ['b'] } }]),
+      () =>
+        this.#pick<Schema>([
+          { pattern: '^x' },
+          { pattern: 'a$' },
+          { uniqueItems: true },
+          { dependentRequired: { a: ['b'] } }
+        ]),
       () => ({ allOf: [{ required: [this.#pick(NAMES)] }] })
     ]
     const deep = [
