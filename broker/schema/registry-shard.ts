@@ -14,6 +14,7 @@ import {
 } from '../../src/base/error-code.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
 import { principalText } from '../../src/base/principal.ts'
+import { INTERNAL_ERROR } from '../../src/error-boundary.ts'
 import { SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { InvalidSchemaError } from '../../src/schema/errors.ts'
 import { ParserUnavailableError } from '../../src/schema/parser/port.ts'
@@ -48,6 +49,8 @@ export class RegistryShard implements Shard<RegistryRecord> {
   readonly #locks = new Map<string, { readonly queue: SerialQueue; waiters: number }>()
   #phase: 'loading' | 'serving' | 'stopped' = 'loading'
   #replayed = 0
+  /** Stays true if an append throws, after which the state may differ from the log. */
+  #isAppending = false
   #unreadableOffset: number | undefined
   /** A new leader's log can end with records that are not committed yet. */
   #isLoadedLogCommitted = false
@@ -77,7 +80,7 @@ export class RegistryShard implements Shard<RegistryRecord> {
     this.#phase = 'stopped'
   }
 
-  /** Rejects only after an unexpected error. */
+  /** Rejects only if the shard must be reloaded. A schema that triggers a bug in a parser fails just its own request. */
   async handle(call: RegistryCall): Promise<Result<RegistryResponse>> {
     const writes: ShardWrite[] = []
     let result: Result<RegistryResponse>
@@ -88,8 +91,9 @@ export class RegistryShard implements Shard<RegistryRecord> {
       await this.#awaitCommit(call, response, writes)
       result = ok(response)
     } catch (error) {
-      if (!(error instanceof WeirError)) throw error
-      result = errFrom(error.fault())
+      if (this.#isAppending) throw error
+      if (!(error instanceof WeirError)) this.#deps.onInternalError(error, { method: call.operation.method.path })
+      result = errFrom(error instanceof WeirError ? error.fault() : INTERNAL_ERROR)
     }
     if (writes.some(({ isAppended }) => isAppended) || (result.ok && result.value.error !== null))
       this.#audit(call, result)
@@ -109,7 +113,8 @@ export class RegistryShard implements Shard<RegistryRecord> {
     }
     const deadlineMs = clock.monotonicMs() + caller.timeoutMs
     const checkWanted = () => {
-      if (this.#phase === 'stopped') throw weirError('NOT_COORDINATOR', "the registry's coordinator has moved", 'retry')
+      if (this.#phase === 'stopped' || this.#isAppending)
+        throw weirError('NOT_COORDINATOR', "the registry's coordinator has moved", 'retry')
       if (!caller.signal.aborted && clock.monotonicMs() < deadlineMs) return
       throw weirError(
         'REQUEST_TIMED_OUT',
@@ -154,7 +159,9 @@ export class RegistryShard implements Shard<RegistryRecord> {
 
   *#append(records: readonly RegistryRecord[]): Generator<ShardWrite> {
     for (let start = 0; start < records.length; start += BATCH_RECORDS) {
+      this.#isAppending = true
       const write = this.#log.write(records.slice(start, start + BATCH_RECORDS))
+      this.#isAppending = false
       yield write
       if (!write.isAppended) return
     }

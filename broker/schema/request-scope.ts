@@ -4,16 +4,13 @@ import type { Access } from '../../src/access/authorizer.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Clock, Logger, Timers } from '../../src/ports.ts'
+import type { Ports } from '../../src/ports.ts'
 import type { SchemaParser } from '../../src/schema/parser/port.ts'
 import type { RegistryState } from './registry-state.ts'
 import type { RegistryRecord } from './schema-records.ts'
 
-export interface RegistryDependencies {
+export interface RegistryDependencies extends Pick<Ports, 'clock' | 'logger' | 'onInternalError' | 'timers'> {
   readonly access: Access
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly logger: Logger
   readonly config: Pick<BrokerConfig, `schema.registry.${'listen' | `max.${'bytes' | 'schema.bytes' | 'versions'}`}`>
   readonly image: () => MetadataImage
   /** Throws if the request has been abandoned, so call it again for each use. */

@@ -36,7 +36,7 @@ export function createSchemaRegistry(
     assert(opened !== undefined, 'the schema registry needs the port openSchemaParser')
     return opened
   }
-  const deps = { access: parts.access, clock, timers, logger, config, image, parser }
+  const deps = { access: parts.access, clock, timers, logger, onInternalError, config, image, parser }
   const runtime: SchemaRegistryParts['runtime'] = new CoordinatorRuntime({
     topic: SCHEMAS_TOPIC,
     brokerId,

@@ -1,7 +1,7 @@
 // Tests the schema registry under concurrency, failovers, stale metadata, compaction and data loss.
 
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { PENDING_REQUESTS_MAX } from '../../../../broker/schema/registry-router.ts'
 import { SUBJECT_WAITERS_MAX } from '../../../../broker/schema/registry-shard.ts'
@@ -62,6 +62,16 @@ describe("the schema registry's consistency", () => {
     expect(await finalOutcome(admin.register('B', record('B', 'n:int')))).to.match(/^40901/)
     duringNextCheck(() => admin.setMode('READONLY'))
     expect(await outcome(admin.register('B', record('B', 'n:int?')))).to.match(/^42205/)
+  })
+
+  it('reports a bug in the parser, and fails only that request', async () => {
+    const reported: unknown[] = []
+    fixture.onInternalError = (error) => reported.push(error)
+    await admin.register('s', A)
+    duringNextCheck(() => Promise.reject(new TypeError('bug')))
+    expect(await outcome(admin.register('s', A2))).to.match(/^5/)
+    expect(reported.map(String)).to.deep.equal(['TypeError: bug'])
+    expect(await admin.register('s', A2)).to.include({ version: 2 })
   })
 
   it('reveals an id only after its commit, and serves committed ids meanwhile', async () => {

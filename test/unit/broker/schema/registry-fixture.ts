@@ -52,6 +52,9 @@ export class RegistryFixture {
   log: ReturnType<typeof registryCodec.encode>[] = []
   replicate = (): Promise<Result<undefined>> => Promise.resolve(ok(undefined))
   confirmLeadership = this.replicate
+  onInternalError = (error: unknown): void => {
+    throw error
+  }
   #acls = new Map<string, Acl>()
   readonly access = new Authorizer({
     acls: () => this.#acls,
@@ -66,6 +69,7 @@ export class RegistryFixture {
     clock: this.time,
     timers: this.time,
     logger: new FakeLogger(),
+    onInternalError: (error: unknown) => this.onInternalError(error),
     config: this.config,
     image: () => this.image,
     parser: () => this.parser
