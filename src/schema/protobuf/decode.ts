@@ -13,6 +13,9 @@ import { type Scalar, scalarOf, SCALARS, type ScalarValue } from './scalars.ts'
 import { Traversal } from './traversal.ts'
 import { conversionOf } from './well-known.ts'
 
+/** A byte array occupies about 200 bytes of heap, so it counts as this many additional values. */
+const BYTE_ARRAY_OVERHEAD = 2
+
 export interface DecodedMessage {
   readonly value: SchemaValue
   /** Whether fields that the schema does not declare were skipped. */
@@ -117,9 +120,9 @@ class Decoder {
     this.#expect(scalar.wireType, wireType)
     if (scalar.name === 'float') return shortestFloat(input.float())
     if (scalar.name !== 'bytes') return input[scalar.name]()
+    this.#traversal.count(BYTE_ARRAY_OVERHEAD)
     // The caller may reuse the payload's buffer.
-    const bytes = input.bytes()
-    return bytes.length === 0 ? scalar.zero : new Uint8Array(bytes)
+    return new Uint8Array(input.bytes())
   }
 
   #expect(expected: WireType, found: WireType): void {

@@ -3,6 +3,9 @@
 import { printBytes } from './literals.ts'
 import type { Scanner } from './scanner.ts'
 
+/** Bounds how much a value can grow when it is printed. */
+const MAX_REPEATED_NAME_LENGTH = 64
+
 export function readOptionValue(scanner: Scanner, depth = 0): string {
   scanner.checkDepth(depth)
   if (scanner.isAtString()) return printBytes(scanner.readBytes())
@@ -10,8 +13,14 @@ export function readOptionValue(scanner: Scanner, depth = 0): string {
   if (!scanner.isAt('{', '<')) return scanner.readConstant()
   const fields = [...readOptionFields(scanner, scanner.next() === '{' ? '}' : '>', depth + 1)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, values]) => `${name}: ${values.length === 1 ? values.join() : `[${values.join(', ')}]`}`)
+    .map(([name, values]) => printField(name, values))
   return fields.length === 0 ? '{}' : `{ ${fields.join(', ')} }`
+}
+
+/** Repeats the name for messages. protobufjs 7, which KafkaJS's registry client uses, cannot read a list of them. */
+function printField(name: string, values: readonly string[]): string {
+  const isList = values.length !== 1 && (!values[0]?.startsWith('{') || name.length > MAX_REPEATED_NAME_LENGTH)
+  return isList ? `${name}: [${values.join(', ')}]` : values.map((value) => `${name}: ${value}`).join(', ')
 }
 
 /** Reads the fields of a message up to the token `end`, and returns the values of each. */

@@ -14,6 +14,7 @@ import {
 } from '@bufbuild/protobuf'
 import { isReflectMessage, reflect } from '@bufbuild/protobuf/reflect'
 import { fromText, toText } from '@bufbuild/protobuf/txtpb'
+import { base64Encode } from '@bufbuild/protobuf/wire'
 import * as wkt from '@bufbuild/protobuf/wkt'
 
 import { quote } from '../errors.ts'
@@ -88,12 +89,28 @@ export function printOptions(file: SourceFile, element: Element, scope: Scope, r
   const message = element.options
   if (message) {
     const type = OPTION_TYPES[element.$typeName]
-    within(`invalid option of ${scope.fullName || 'the file'}`, () => {
-      sortMapsInExtensions(type, message, registry)
-      addFields('', toText(type, message, { registry }))
-    })
+    within(`invalid option of ${scope.fullName || 'the file'}`, () =>
+      addFields('', toSortedText(type, message, registry))
+    )
   }
   return options.sort((a, b) => compareText(a.name, b.name)).map(({ name, value }) => `${name} = ${value}`)
+}
+
+/** The library is slow with extensions, and many fields of a schema have the same options. */
+const textsBySchema = new WeakMap<Registry, Map<string, string>>()
+
+function toSortedText(type: DescMessage, options: Message, registry: Registry): string {
+  const texts = textsBySchema.get(registry) ?? new Map<string, string>()
+  const key = `${type.name} ${base64Encode(toBinary(type, options))}`
+  let text = texts.get(key)
+  if (text !== undefined) return text
+  text = toText(type, options, { registry })
+  if (text.includes('key: ')) {
+    sortMapsInExtensions(type, options, registry)
+    text = toText(type, options, { registry })
+  }
+  textsBySchema.set(registry, texts.set(key, text))
+  return text
 }
 
 /** Serializers write the entries of a map, such as the `params` of `confluent.field_meta`, in any order. */

@@ -24,8 +24,9 @@ export class ProtobufSchema implements ParsedSchema {
   constructor(text: string, references: readonly ResolvedReference[]) {
     // Only the canonical text is stored. Compiling it proves that it can be read back, and that everything else
     // follows from it.
-    this.canonical = print(compile(text, references), { normalize: false })
-    this.#compiled = compile(this.canonical, references)
+    const { canonical, compiled } = canonicalize(text, references)
+    this.canonical = canonical
+    this.#compiled = compiled ?? compile(canonical, references)
     const { file } = this.#compiled
     const [imported, ...others] = file.dependencies
     const isReexport =
@@ -52,6 +53,16 @@ export class ProtobufSchema implements ParsedSchema {
   encode(value: unknown, options: EncodeOptions = {}): Uint8Array {
     return encodePayload(this.file, this.#compiled, value, options)
   }
+}
+
+/** Also returns the compiled schema if the text is already canonical, as that of a stored schema is. */
+function canonicalize(
+  text: string,
+  references: readonly ResolvedReference[]
+): { canonical: string; compiled?: CompiledSchema } {
+  const compiled = compile(text, references)
+  const canonical = print(compiled, { normalize: false })
+  return canonical === text ? { canonical, compiled } : { canonical }
 }
 
 export const protobufFormat: SchemaFormat<ProtobufSchema> = {

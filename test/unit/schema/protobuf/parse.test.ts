@@ -32,7 +32,7 @@ describe('Protobuf schemas', () => {
     const texts = FIXTURES.map((name) => parse(toBase64(fixtureDescriptor(name))))
       .flatMap((schema) => [schema.canonical, schema.normalized])
       .join('')
-    assert.equal(createHash('sha256').update(texts).digest('hex').slice(0, 16), '1874dd7ab7b03406', texts)
+    assert.equal(createHash('sha256').update(texts).digest('hex').slice(0, 16), '26d2164917799113', texts)
   })
 
   it('keeps defaults, options, public imports and the order of messages', () => {
@@ -43,6 +43,7 @@ describe('Protobuf schemas', () => {
       '(depot.legacy.marks) = 18446744073709551615, (depot.legacy.marks) = 0',
       String.raw`[default = "ééé 😀 \"q\" \\ \n\033", json_name = "NOTE"]`,
       '(depot.legacy.rule) = { inner: { bounds: -1 }, text: "a" }',
+      'labels: { key: "a", value: "2" }, labels: { key: "z", value: "1" }',
       'reserved 25, 30 to 33;'
     ])
       assert.ok(schema.normalized.includes(part), part)
