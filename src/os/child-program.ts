@@ -70,6 +70,31 @@ export function startChildProgram<Out extends object, In>(
   }
 }
 
+interface ParentEvents {
+  message(message: unknown, socket: Socket | undefined): void
+  unhandledRejection(error: unknown): void
+}
+
+/** The child's end of `startChildProgram`. The process exits when its parent does. */
+export function serveParent(title: string, events: ParentEvents): void {
+  process.title = title
+  process.on('message', (message, socket) => {
+    events.message(message, socket as Socket | undefined)
+  })
+  process.on('unhandledRejection', (error) => {
+    events.unhandledRejection(error)
+  })
+  process.on('disconnect', () => {
+    process.exit()
+  })
+  // A signal to the whole process group must not end this process while its parent is still shutting down.
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, noop)
+}
+
+export function sendToParent(message: object): void {
+  if (process.connected) process.send?.(message)
+}
+
 /**
  * Lowers the CPU priority of this process. A child calls this once it has loaded its code, which would otherwise take
  * many seconds on a busy machine.

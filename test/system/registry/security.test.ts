@@ -8,7 +8,6 @@ import { expect } from 'chai'
 
 import { parseAddress } from '../../../src/base/address.ts'
 import { secureClient, secureNodes } from '../../../src/cli/secure/secure-files.ts'
-import type { NewAcl } from '../../../src/client/index.ts'
 import { ROUTES } from '../../../src/registry/server/router.ts'
 import { startCluster } from '../../../src/testing/cluster.ts'
 import { until } from '../../support/ledger.ts'
@@ -145,7 +144,7 @@ describe("the schema registry's REST API with security", () => {
         const onCluster = { resourceType: 'CLUSTER', resourceName: 'kafka-cluster' } as const
         const needed = {
           ...(resource === 'cluster' ? onCluster : onSubject),
-          operation: operation as NewAcl['operation']
+          operation
         }
         // This user has every permission but the listed one.
         const principal = `User:denied-${index}`
