@@ -249,6 +249,7 @@ module.exports = {
     ),
     only(
       'broker/',
+      'src/schema/(errors|parser/port)[.]ts$',
       'src/registry/gateway/',
       'src/client/schema/(import/|(builtin-registry|external-registry|registry-(error|types))[.]ts$)',
       'src/console/gateway/',

@@ -2,7 +2,7 @@
 
 import type { CheckSchemaRequest, CheckSchemaResponse } from '../../src/rpc/messages.ts'
 import { checkDefect, findCandidate, parseCandidate, type Candidate } from './candidate.ts'
-import { storedSource } from './references.ts'
+import { checkLive, storedSource } from './references.ts'
 import { isLive } from './registry-state.ts'
 import { Rejection, versionText } from './rejection.ts'
 import type { RequestScope } from './request-scope.ts'
@@ -18,7 +18,10 @@ export async function checkSchema(scope: RequestScope, request: CheckSchemaReque
   const versions = version === LATEST ? live.slice(-1) : live.filter((one) => version === 0 || one.version === version)
   if (version > 0 && versions.length === 0) throw new Rejection('versionNotFound', `${versionText(request)} not found`)
   const candidate = await parseCandidate(scope, request)
-  if (findCandidate(state, live, candidate, false) === undefined) checkDefect(candidate)
+  if (findCandidate(state, live, candidate, false) === undefined) {
+    checkDefect(candidate)
+    checkLive(state, candidate.references)
+  }
   const messages = await findIncompatibilities(scope, candidate, versions, effectiveConfig(state, subject))
   return { error: null, compatible: messages.length === 0, messages }
 }

@@ -45,6 +45,12 @@ export function checkPinned(state: RegistryState, references: readonly PinnedRef
   }
 }
 
+/** Only an import may add a reference to a soft-deleted version. */
+export function checkLive(state: RegistryState, references: readonly SchemaReference[]): void {
+  const deleted = references.find((reference) => targetOf(state, reference).deleted)
+  if (deleted !== undefined) throw invalidReference(deleted, 'is soft-deleted')
+}
+
 /** Lists dependencies first. If a name occurs twice, its first occurrence counts. `onSubject` may throw to deny. */
 export function resolveReferences(
   state: RegistryState,

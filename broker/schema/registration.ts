@@ -10,7 +10,7 @@ import { checkDefect, findCandidate, parseCandidate, type Candidate } from './ca
 import { findIncompatibilities } from './compatibility.ts'
 import { assignId } from './id-assignment.ts'
 import { describeVersion, storedDefinition } from './lookups.ts'
-import { checkPinned } from './references.ts'
+import { checkLive, checkPinned } from './references.ts'
 import { isLive, schemaBytes } from './registry-state.ts'
 import { Rejection, versionText } from './rejection.ts'
 import type { RequestScope } from './request-scope.ts'
@@ -59,6 +59,7 @@ async function addVersion(
       )
     }
     checkPinned(state, candidate.references)
+    checkLive(state, candidate.references)
   }
   checkPreconditions()
   checkDefect(candidate)

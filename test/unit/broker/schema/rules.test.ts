@@ -116,6 +116,7 @@ describe("the schema registry's rules", () => {
     expect(await outcome(admin.deleteSubject('A'))).to.match(/^42206 .*"B"/)
     await admin.deleteSubject('B')
     expect(await outcome(purge('A'))).to.match(/^42206 .*permanently/)
+    expect(await outcome(admin.register('C', referrer('C', 'A')))).to.match(/^42201 .*soft-deleted/)
     await admin.deleteSubject('B', permanent)
     await admin.deleteSubject('A', permanent)
   })
