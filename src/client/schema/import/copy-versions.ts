@@ -95,7 +95,7 @@ class VersionCopier {
   /** Deletes each of `versions` in the target, once the source has confirmed that it is not live there. */
   async softDelete(versions: readonly ListedVersion[]): Promise<void> {
     const { dryRun = false, source, target } = this.#run.options
-    for (const listed of inReferenceOrder(versions).reverse()) {
+    for (const listed of inReferenceOrder(versions).toReversed()) {
       const { id, key, subject, version } = listed
       if (this.#copies.get(key)!.isDeleted) continue
       await this.#run.attempt('rejected', listed, async () => {
@@ -168,7 +168,7 @@ class VersionCopier {
     )
     for (const one of inReferenceOrder(referrers))
       if (one.references.some((key) => purged.has(key))) purged.set(one.key, one)
-    for (const { id, key, subject, version } of [...purged.values()].reverse()) {
+    for (const { id, key, subject, version } of [...purged.values()].toReversed()) {
       await this.#run.options.target.deleteVersion(subject, version, { permanent: true })
       this.#copies.delete(key)
       this.copied.delete(key)
