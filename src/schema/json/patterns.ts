@@ -82,7 +82,7 @@ export class Patterns {
     return (text) => {
       const result = runWithTimeout(TIMEOUT_MS, () => {
         const startMs = clock.monotonicMs()
-        return { isMatch: compiled.test(text), elapsedMs: clock.monotonicMs() - startMs }
+        return { isMatch: testNative(compiled, text), elapsedMs: clock.monotonicMs() - startMs }
       })
       if (result === TIMED_OUT) {
         throw new InvalidValueError(`matching the pattern ${quote(pattern)} exceeds the limit of ${TIMEOUT_MS} ms`)
@@ -91,6 +91,15 @@ export class Patterns {
       this.#budget.spend((0.2 + result.elapsedMs) * STEPS_PER_MS)
       return result.isMatch
     }
+  }
+}
+
+function testNative(pattern: RegExp, text: string): boolean {
+  try {
+    return pattern.test(text)
+  } catch (error) {
+    // V8 finds that a pattern is too large, or needs too much stack, only when it runs.
+    throw new InvalidValueError(`the pattern ${quote(pattern.source)} is too complex to match`, { cause: error })
   }
 }
 

@@ -75,7 +75,7 @@ async function main(): Promise<number> {
     }
   } finally {
     registry.close()
-    await cluster?.stop()
+    await cluster?.close()
   }
   return exitCode
 }
