@@ -3,7 +3,7 @@
 import { avroFormat } from '../../../src/schema/avro/avro-format.ts'
 import type { SchemaFormat } from '../../../src/schema/format.ts'
 import { jsonFormat } from '../../../src/schema/json/json-format.ts'
-import { InProcessParser } from '../../../src/schema/parser/in-process-parser.ts'
+import { InProcessParser } from '../../support/in-process-parser.ts'
 import type { SchemaParser } from '../../../src/schema/parser/port.ts'
 import { protobufFormat } from '../../../src/schema/protobuf/protobuf-format.ts'
 import type { SchemaType } from '../../../src/schema/types.ts'

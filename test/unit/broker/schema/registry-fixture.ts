@@ -17,7 +17,7 @@ import { EMPTY_IMAGE, type MetadataImage, type TopicImage } from '../../../../sr
 import { SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import type { Method } from '../../../../src/ports.ts'
 import { loadFormat } from '../../../../src/schema/load-format.ts'
-import { InProcessParser } from '../../../../src/schema/parser/in-process-parser.ts'
+import { InProcessParser } from '../../../support/in-process-parser.ts'
 import type { SchemaParser } from '../../../../src/schema/parser/port.ts'
 import { FakeLogger } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'

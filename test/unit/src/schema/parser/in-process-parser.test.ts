@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import type { SchemaFormat } from '../../../../../src/schema/format.ts'
 import { jsonFormat } from '../../../../../src/schema/json/json-format.ts'
-import { InProcessParser } from '../../../../../src/schema/parser/in-process-parser.ts'
+import { InProcessParser } from '../../../../support/in-process-parser.ts'
 import { MAX_CACHED_CHARACTERS, MAX_CACHED_SCHEMAS } from '../../../../../src/schema/parser/request-runner.ts'
 import type { SchemaSource } from '../../../../../src/schema/types.ts'
 
