@@ -13,10 +13,14 @@ export function toDecimal(value: unknown): Decimal | undefined {
   return isConvertible ? Decimal.parse(String(value)) : undefined
 }
 
-/** Rejects a `number` beyond 2^53, because it may already have been rounded. */
+/**
+ * Rejects a `number` beyond 2^53, because it may already have been rounded. Text needs plain digits: in a CSV cell,
+ * `2.000` may mean two thousand, and `9.0072E+15` is an id that a spreadsheet has rounded.
+ */
 export function toInteger(value: unknown): bigint | undefined {
   if (typeof value === 'bigint') return value
   if (typeof value === 'number') return Number.isSafeInteger(value) ? BigInt(value) : undefined
+  if (typeof value === 'string' && !/^-?\d+(\.0)?$/.test(value)) return undefined
   return toDecimal(value)?.toUnscaled(0)
 }
 

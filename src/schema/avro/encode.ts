@@ -53,6 +53,7 @@ class Encoder {
     let value = input
     if (typeof input === 'string' && this.#isCell(depth)) {
       try {
+        if (isAmbiguousCell(type, input)) return wrongType(type, input)
         value = convertCell(type, input)
       } catch (error) {
         if (!(error instanceof InvalidValueError)) throw error
@@ -149,6 +150,11 @@ class Encoder {
 function acceptsEmptyCell(type: AvroType): boolean {
   if (type.kind === 'union') return type.branches.some(acceptsEmptyCell)
   return ['null', 'string', 'bytes'].includes(type.kind) && !logicalTypeOf(type)
+}
+
+function isAmbiguousCell(type: AvroType, cell: string): boolean {
+  if (type.kind !== 'int' && type.kind !== 'long') return false
+  return logicalTypeOf(type)?.isAmbiguous?.(cell) ?? toInteger(cell) === undefined
 }
 
 function convertCell(type: AvroType, cell: string): unknown {

@@ -18,6 +18,8 @@ export interface LogicalType<Stored = SchemaValue> {
   readonly jsonKind: 'number' | 'string' | 'object'
   /** The attributes that configure the type and differ from their defaults. */
   readonly parameters?: readonly string[]
+  /** True if a CSV cell may mean something else than `encode` would store. */
+  isAmbiguous?(cell: string): boolean
   decode(stored: Stored): SchemaValue
   /** Returns undefined if the value cannot be stored exactly. */
   encode(value: unknown): Stored | undefined
@@ -27,6 +29,7 @@ const NANO = 1n
 const MICRO = 1000n
 const MILLI = 1_000_000n
 const DAY = 86_400_000n * MILLI
+const [YEAR_2001, YEAR_2286] = [10n ** 18n, 10n ** 19n]
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i
 const DURATION_FIELDS = ['months', 'days', 'milliseconds']
 
@@ -35,6 +38,13 @@ function temporal(unit: bigint, example: string, prefix = '', suffix = ''): Logi
   return {
     expected: `a value such as "${example}", with no finer precision`,
     jsonKind: 'string',
+    // Spreadsheets count days from 1900, and exports often have seconds. Only a recent timestamp reveals its unit.
+    isAmbiguous(cell) {
+      const count = toInteger(cell)
+      return (
+        count !== undefined && (unit === DAY || prefix !== '' || count * unit < YEAR_2001 || count * unit >= YEAR_2286)
+      )
+    },
     decode(count) {
       const time = new Timestamp(BigInt(count) * unit)
       if (suffix === '') return time

@@ -3,7 +3,7 @@
 import { Buffer } from 'node:buffer'
 import { types } from 'node:util'
 
-import { describeValue, toBoolean, toDecimal, toTimestamp } from '../convert.ts'
+import { describeValue, toBoolean, toDecimal, toTimestamp, toInteger } from '../convert.ts'
 import { InvalidValueError, quote } from '../errors.ts'
 import { printJson, readJson, type JsonMap, type JsonNode } from '../json-text.ts'
 import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
@@ -94,7 +94,7 @@ function rejectMisspelling(column: string, parts: readonly SchemaNode[]): void {
 
 /** In an integer column, `2.000` may mean 2000, and `9.00720E+15` has been rounded by a spreadsheet. */
 function rejectAmbiguousInteger(column: string, cell: string, schemas: readonly SchemaNode[]): void {
-  if (/^-?\d+(\.0)?$/.test(cell)) return
+  if (toInteger(cell) !== undefined) return
   const typed = withParts(schemas, possibleParts).filter(({ kinds }) => kinds !== KINDS && kinds.includes('integer'))
   if (typed.length === 0 || typed.some(({ kinds }) => kinds.includes('number'))) return
   throw new InvalidValueError(`${formatPath([column])}: expected an integer in plain digits, got ${quote(cell)}`)

@@ -110,7 +110,7 @@ describe('schemas on the command line @slow', function () {
       for (const [options, content] of [
         ['--acks all', `${ROWS}{"id":1.5,"name":""}`],
         ['-K |', `${ROWS}a|{"id":1.5,"name":""}`],
-        ['--csv', 'id,name\n1,a\nx,b']
+        ['--csv', 'id,name\n1,a\n2.000,b']
       ] as const) {
         const { err } = await weir(`produce empty --schema ${subject} ${options} --file ${save(content)}`, '', 2)
         expect(err).to.match(/line 3: .*\bid\b[^]*nothing was sent/)

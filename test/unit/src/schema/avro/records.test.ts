@@ -109,6 +109,23 @@ describe('Avro records', () => {
     expect(() => schema.encode(row)).to.throw(InvalidValueError, 'R.ok: expected boolean')
   })
 
+  it('rejects CSV cells whose number may mean something else', () => {
+    const convert = (type: unknown, x: string) => {
+      const schema = parse(record('R', field('x', ['null', type])))
+      return printJson(schema.decode(schema.encode({ x }, { fromText: true })))
+    }
+    const millis = { type: 'long', logicalType: 'timestamp-millis' }
+    for (const [type, cell] of [
+      ['int', '2.000'],
+      ['long', '9.0072E+15'],
+      [{ type: 'int', logicalType: 'date' }, '45293'],
+      [millis, '1704164645']
+    ] as const)
+      expect(() => convert(type, cell), cell).to.throw(InvalidValueError, 'R.x: expected')
+    expect(convert('int', '2.0')).to.equal('{"x":2}')
+    expect(convert(millis, '1704164645000')).to.equal('{"x":"2024-01-02T03:04:05.000Z"}')
+  })
+
   const cyclic: Record<string, unknown> = {}
   cyclic.next = cyclic
   const twins = record('A', field('x', ['A', record('B', field('x', ['A', 'B']))]))
