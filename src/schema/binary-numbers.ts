@@ -23,9 +23,9 @@ export function toTwosComplement(value: bigint): Uint8Array {
 
 /** Returns the number with the fewest digits that rounds to a 32-bit float. */
 export function shortestFloat(value: number): number {
-  for (let digits = 6; digits <= 9 && value !== 0; digits++) {
+  for (let digits = 6; digits <= 9; digits++) {
     const candidate = Number(value.toPrecision(digits))
-    if (Math.fround(candidate) === value) return candidate
+    if (Object.is(Math.fround(candidate), value)) return candidate
   }
   return value
 }

@@ -1,7 +1,7 @@
 // Prints a compiled schema as .proto text. The text is the schema's identity in the registry: after a change to it,
 // clients would no longer find the schemas that they registered.
 
-import type { ScalarType } from '@bufbuild/protobuf'
+
 import {
   type DescriptorProto,
   Edition,
@@ -15,7 +15,7 @@ import type { CompiledSchema } from './compile.ts'
 import { printString } from './literals.ts'
 import { entriesWithPlaceholders, placeholderName } from './map-entries.ts'
 import { printOptions } from './options.ts'
-import { SCALARS } from './scalars.ts'
+import { SCALARS, scalarTypeOf } from './scalars.ts'
 import { checkName, type Scope } from './scope.ts'
 import {
   type Container,
@@ -244,7 +244,7 @@ function arrange(statements: readonly Statement[]): Lines {
   const pending = statements
     .filter(({ position }) => position !== undefined)
     .sort((a, b) => (a.position ?? 0) - (b.position ?? 0))
-    .reverse()
+    .toReversed()
   const arranged = new Set<Statement>()
   for (const statement of statements) {
     if (statement.position === undefined) arranged.add(statement)
@@ -266,7 +266,7 @@ function groupBy<T, Key>(items: readonly T[], keyOf: (item: T) => Key): Map<Key,
 }
 
 function printType(field: FieldDescriptorProto): string {
-  return field.typeName || SCALARS[field.type as number as ScalarType].name
+  return field.typeName || SCALARS[scalarTypeOf(field)].name
 }
 
 function printDefault({ type, defaultValue }: FieldDescriptorProto): string {

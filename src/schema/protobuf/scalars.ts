@@ -2,6 +2,7 @@
 
 import { ScalarType } from '@bufbuild/protobuf'
 import { WireType } from '@bufbuild/protobuf/wire'
+import type { FieldDescriptorProto } from '@bufbuild/protobuf/wkt'
 
 import { toBoolean, toBytes, toFloat, toInteger } from '../convert.ts'
 
@@ -64,6 +65,11 @@ export const SCALARS: Readonly<Record<ScalarType, Scalar>> = {
     zero: new Uint8Array(),
     convert: toBytes
   }
+}
+
+/** Descriptors and the library give each scalar type the same number. */
+export function scalarTypeOf(field: FieldDescriptorProto): ScalarType {
+return field.type as unknown as ScalarType
 }
 
 /** Returns the scalar type of a field that holds no messages. An enum is an int32. */

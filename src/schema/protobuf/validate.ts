@@ -7,7 +7,7 @@ import type { DescriptorProto, EnumDescriptorProto, FieldDescriptorProto } from 
 import { shortestFloat } from '../binary-numbers.ts'
 import { InvalidSchemaError, quote } from '../errors.ts'
 import { escapeBytes, parseInteger, unescapeBytes } from './literals.ts'
-import { SCALARS } from './scalars.ts'
+import { SCALARS, scalarTypeOf } from './scalars.ts'
 import type { Scope } from './scope.ts'
 import { isMapEntry, Label, MAX_FIELD_NUMBER, Type } from './source-file.ts'
 
@@ -62,7 +62,7 @@ export function normalizeDefault(field: FieldDescriptorProto, type: Scope | unde
   const isEnumValue =
     field.type === Type.ENUM && type?.find(text, (found) => found.fullName === `${type.fullName}.${text}`)
   if (isEnumValue) return text
-  const value = type ? undefined : normalizeScalar(text, field.type as number)
+  const value = type ? undefined : normalizeScalar(text, scalarTypeOf(field))
   if (value === undefined)
     throw new InvalidSchemaError(`the default ${quote(text)} does not match the type of the field`)
   return value

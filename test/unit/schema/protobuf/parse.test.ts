@@ -2,12 +2,15 @@
 
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
+import { readdirSync, readFileSync } from 'node:fs'
 
 import { create } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
+import protobufjs from 'protobufjs'
 
 import { InvalidSchemaError } from '../../../../src/schema/errors.ts'
+import { Type } from '../../../../src/schema/protobuf/source-file.ts'
 import { descriptorOf, fixtureDescriptor, fixtureText, parse, PROTO3, toBase64 } from './protobuf-fixture.ts'
 
 const FIXTURES = ['legacy', 'orders', 'edition']
@@ -16,7 +19,31 @@ function assertRejected(text: string, message: RegExp, references?: Record<strin
   assert.throws(() => parse(text, references), { name: 'InvalidSchemaError', message })
 }
 
+/** Lists the fields and enums that protobufjs finds in a set of files. */
+function outline(texts: readonly string[]): string[] {
+const root = new protobufjs.Root()
+for (const text of texts) protobufjs.parse(text, root, { keepCase: true })
+const list = (item: protobufjs.ReflectionObject): string[] => {
+if (item instanceof protobufjs.Enum) return [JSON.stringify([item.fullName, item.values])]
+const fields = (item instanceof protobufjs.Type ? item.fieldsArray : []).map((field) =>
+JSON.stringify([field.fullName, field.id, field.resolvedType?.fullName ?? field.type, field.repeated, field.map, field.partOf?.name]))
+return item instanceof protobufjs.Namespace ? [...fields, ...item.nestedArray.flatMap(list)] : []
+}
+return list(root.resolveAll()).sort()
+}
+
 describe('Protobuf schemas', () => {
+it("reads Weir's own protocol as protobufjs does @slow", () => {
+const folder = new URL('../../../../../proto/', import.meta.url)
+const read = (name: string): string => readFileSync(new URL(name, folder), 'utf8')
+const importsOf = (text: string): [string, string][] =>
+(protobufjs.parse(text).imports ?? []).flatMap((name): [string, string][] => [...importsOf(read(name)), [name, read(name)]])
+const texts = readdirSync(folder).filter((name) => name.endsWith('.proto')).map(read)
+const expected = outline(texts)
+assert.ok(expected.length > 500)
+assert.deepEqual(outline(texts.map((text) => parse(text, Object.fromEntries(importsOf(text))).canonical)), expected)
+})
+
   for (const name of FIXTURES) {
     it(`normalizes ${name}.proto like the descriptor from protoc`, () => {
       const fromText = parse(fixtureText(name))
@@ -132,7 +159,7 @@ describe('Protobuf schemas', () => {
   })
 
   it('rejects descriptors whose names or defaults would inject text', () => {
-    const field = { name: 'a', number: 1, type: 5, defaultValue: '1]; optional bool b = 2 [default = true' }
+    const field = { name: 'a', number: 1, type: Type.INT32, defaultValue: '1]; optional bool b = 2 [default = true' }
     assertRejected(
       toBase64(create(FileDescriptorProtoSchema, { messageType: [{ name: 'A {} message B' }] })),
       /invalid name/

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 
 import { BinaryWriter } from '@bufbuild/protobuf/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { InvalidValueError } from '../../../../src/schema/errors.ts'
 import { printJson, readJson } from '../../../../src/schema/json-text.ts'
