@@ -34,7 +34,7 @@ export function compile(text: string, references: readonly ResolvedReference[]):
     file: files.map(({ proto }) => withoutMissingImports(proto, linker.files))
   })
   const registry = within('invalid descriptor', () => createFileRegistry(set))
-  for (const file of files) applyCustomOptions(file, registry)
+  for (const file of files) within('invalid option', () => applyCustomOptions(file, registry))
   const file = registry.getFile(source.proto.name) as DescFile
   if (source.proto.options) file.proto.options = source.proto.options
   return { source, file, registry, declaredEntries: new Set(files.flatMap((each) => [...each.declaredEntries])) }

@@ -55,7 +55,9 @@ export function applyCustomOptions(file: SourceFile, registry: Registry): void {
       try {
         apply(element, option, registry)
         return false
-      } catch {
+      } catch (error) {
+        // The library reports a mismatch with a plain error.
+        if (error instanceof TypeError) throw error
         return true
       }
     })

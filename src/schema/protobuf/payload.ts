@@ -90,8 +90,9 @@ function readIndexes(reader: BinaryReader): number[] {
   try {
     const length = reader.sint32()
     return length > Math.min(MAX_SCHEMA_DEPTH, reader.len) ? [] : Array.from({ length }, () => reader.sint32())
-  } catch {
-    return []
+  } catch (error) {
+    if (error instanceof RangeError || (error as Error).message === 'invalid varint') return []
+    throw error
   }
 }
 

@@ -1,7 +1,6 @@
 // Prints a compiled schema as .proto text. The text is the schema's identity in the registry: after a change to it,
 // clients would no longer find the schemas that they registered.
 
-
 import {
   type DescriptorProto,
   Edition,

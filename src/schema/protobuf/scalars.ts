@@ -69,7 +69,7 @@ export const SCALARS: Readonly<Record<ScalarType, Scalar>> = {
 
 /** Descriptors and the library give each scalar type the same number. */
 export function scalarTypeOf(field: FieldDescriptorProto): ScalarType {
-return field.type as unknown as ScalarType
+  return field.type as unknown as ScalarType
 }
 
 /** Returns the scalar type of a field that holds no messages. An enum is an int32. */

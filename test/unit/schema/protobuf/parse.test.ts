@@ -21,28 +21,41 @@ function assertRejected(text: string, message: RegExp, references?: Record<strin
 
 /** Lists the fields and enums that protobufjs finds in a set of files. */
 function outline(texts: readonly string[]): string[] {
-const root = new protobufjs.Root()
-for (const text of texts) protobufjs.parse(text, root, { keepCase: true })
-const list = (item: protobufjs.ReflectionObject): string[] => {
-if (item instanceof protobufjs.Enum) return [JSON.stringify([item.fullName, item.values])]
-const fields = (item instanceof protobufjs.Type ? item.fieldsArray : []).map((field) =>
-JSON.stringify([field.fullName, field.id, field.resolvedType?.fullName ?? field.type, field.repeated, field.map, field.partOf?.name]))
-return item instanceof protobufjs.Namespace ? [...fields, ...item.nestedArray.flatMap(list)] : []
-}
-return list(root.resolveAll()).sort()
+  const root = new protobufjs.Root()
+  for (const text of texts) protobufjs.parse(text, root, { keepCase: true })
+  const list = (item: protobufjs.ReflectionObject): string[] => {
+    if (item instanceof protobufjs.Enum) return [JSON.stringify([item.fullName, item.values])]
+    const fields = (item instanceof protobufjs.Type ? item.fieldsArray : []).map((field) =>
+      JSON.stringify([
+        field.fullName,
+        field.id,
+        field.resolvedType?.fullName ?? field.type,
+        field.repeated,
+        field.map,
+        field.partOf?.name
+      ])
+    )
+    return item instanceof protobufjs.Namespace ? [...fields, ...item.nestedArray.flatMap(list)] : []
+  }
+  return list(root.resolveAll()).sort()
 }
 
 describe('Protobuf schemas', () => {
-it("reads Weir's own protocol as protobufjs does @slow", () => {
-const folder = new URL('../../../../../proto/', import.meta.url)
-const read = (name: string): string => readFileSync(new URL(name, folder), 'utf8')
-const importsOf = (text: string): [string, string][] =>
-(protobufjs.parse(text).imports ?? []).flatMap((name): [string, string][] => [...importsOf(read(name)), [name, read(name)]])
-const texts = readdirSync(folder).filter((name) => name.endsWith('.proto')).map(read)
-const expected = outline(texts)
-assert.ok(expected.length > 500)
-assert.deepEqual(outline(texts.map((text) => parse(text, Object.fromEntries(importsOf(text))).canonical)), expected)
-})
+  it("reads Weir's own protocol as protobufjs does @slow", () => {
+    const folder = new URL('../../../../../proto/', import.meta.url)
+    const read = (name: string): string => readFileSync(new URL(name, folder), 'utf8')
+    const importsOf = (text: string): [string, string][] =>
+      (protobufjs.parse(text).imports ?? []).flatMap((name): [string, string][] => [
+        ...importsOf(read(name)),
+        [name, read(name)]
+      ])
+    const texts = readdirSync(folder)
+      .filter((name) => name.endsWith('.proto'))
+      .map(read)
+    const expected = outline(texts)
+    assert.ok(expected.length > 500)
+    assert.deepEqual(outline(texts.map((text) => parse(text, Object.fromEntries(importsOf(text))).canonical)), expected)
+  })
 
   for (const name of FIXTURES) {
     it(`normalizes ${name}.proto like the descriptor from protoc`, () => {

@@ -165,6 +165,8 @@ describe('Protobuf payloads', () => {
       '00 1c': /unexpected end of group 3/,
       '0202': /no message at the indexes \[1\]/,
       '01': /indexes are malformed/,
+      '0280': /indexes are malformed/,
+      '02ffffffffffffffffffffff': /indexes are malformed/,
       feffffff0f: /illegal tag/
     }
     for (const [hex, problem] of Object.entries(cases)) assertInvalid(() => decode(schema, hex), problem)
