@@ -251,7 +251,7 @@ module.exports = {
       'broker/',
       'src/schema/(errors|parser/port)[.]ts$',
       'src/registry/gateway/',
-      'src/client/schema/(import/|(builtin-registry|external-registry|registry-(error|types))[.]ts$)',
+      'src/client/schema/(import/|(builtin-registry|external-registry|registry-types)[.]ts$)',
       'src/console/gateway/',
       ports,
       'src/(access|archive|base|storage|records|metadata|authentication|rpc|kafka|kafka-client|config|observe|os|node)/'

@@ -3,7 +3,6 @@
 import type { Access } from '../../src/access/authorizer.ts'
 import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
 import { NODE } from '../../src/base/principal.ts'
-import { builtinRegistry } from '../../src/client/schema/builtin-registry.ts'
 import { ErrorBoundary } from '../../src/error-boundary.ts'
 import { openKafkaSource } from '../../src/kafka-client/source-client.ts'
 import { unary, type Handler, type Ports } from '../../src/ports.ts'
@@ -13,7 +12,7 @@ import { mirrorService } from '../listener/grpc/mirror-service.ts'
 import { MirrorFetchers } from '../mirror/fetch/mirror-fetchers.ts'
 import type { MirrorDependencies } from '../mirror/manager/managed-mirror.ts'
 import { MirrorManagers } from '../mirror/manager/mirror-managers.ts'
-import { openSourceRegistry, REGISTRY_TIMEOUT_MS } from '../mirror/schemas/source-registry.ts'
+import { REGISTRY_TIMEOUT_MS } from '../mirror/schemas/source-registry.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
@@ -56,8 +55,7 @@ export function createMirrors(
     aclDefault: access.isEnforced ? enforcedDefault : 'unenforced',
     protectsSecrets: live.values['tls.mode'] === 'required',
     openSource: (config) => openKafkaSource(ports, config),
-    openRegistry: openSourceRegistry,
-    schemas: builtinRegistry((method, request) => schemas.router.call(method, request, asNode))
+    callRegistry: (method, request) => schemas.router.call(method, request, asNode)
   }
   const fetchers = new MirrorFetchers({ brokerId, ports, replicas, memory, calls, openSource: deps.openSource })
   const managers = new MirrorManagers(deps)

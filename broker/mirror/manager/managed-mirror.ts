@@ -1,14 +1,14 @@
 // What the parts of a mirror's manager have in common.
 
-import type { ExternalRegistry, SchemaRegistry } from '../../../src/client/schema/registry-types.ts'
 import type { KafkaSource, SourceConfig } from '../../../src/kafka-client/kafka-source.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { MirrorImage, MirrorRegistry } from '../../../src/metadata/mirror.ts'
+import type { MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { Ports } from '../../../src/ports.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
 import type { MirrorCalls } from '../../cluster/mirror-calls.ts'
+import type { BrokerCall } from '../schemas/registry-client.ts'
 import type { AclDefault } from './acl-plan.ts'
 
 export const CONTROLLER_CALL = { timeoutMs: 15_000 }
@@ -25,10 +25,8 @@ export interface MirrorDependencies extends Pick<Ports, 'clock' | 'timers' | 'ra
   readonly image: () => MetadataImage
   /** Returns a new client, which the caller closes. */
   readonly openSource: (config: SourceConfig) => KafkaSource
-  /** Returns a new client, which the caller closes. Throws a WeirError if the settings are unusable. */
-  readonly openRegistry: (registry: MirrorRegistry) => ExternalRegistry
-  /** This cluster's registry, called as a node. */
-  readonly schemas: SchemaRegistry
+  /** Calls this cluster's schema registry as a node. */
+  readonly callRegistry: BrokerCall
 }
 
 export interface ManagedMirror {

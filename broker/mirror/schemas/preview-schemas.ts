@@ -3,12 +3,10 @@
 import { withTimeout } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { printable } from '../../../src/base/printable.ts'
-import { CopyRun } from '../../../src/client/schema/import/copy-run.ts'
-import { copyVersions } from '../../../src/client/schema/import/copy-versions.ts'
 import type { MirrorRegistry } from '../../../src/metadata/mirror.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
-import { findingsOf, type SchemaFindings } from './source-registry.ts'
+import { findingsOf, openSourceRegistry, type SchemaFindings } from './source-registry.ts'
 
 /** Rejects if the registry cannot be read, or if following it would delete or replace this cluster's own schemas. */
 export async function previewSchemas(
@@ -17,8 +15,9 @@ export async function previewSchemas(
   registry: MirrorRegistry,
   waitMs: number
 ): Promise<SchemaFindings> {
-  const source = deps.openRegistry(registry)
-  const run = new CopyRun({ source, target: deps.schemas, isReplica: false, dryRun: true })
+  const { builtinRegistry, CopyRun, copyVersions } = await import('./registry-client.ts')
+  const source = await openSourceRegistry(registry)
+  const run = new CopyRun({ source, target: builtinRegistry(deps.callRegistry), isReplica: false, dryRun: true })
   const late = () => weirError('REQUEST_TIMED_OUT', `the comparison did not finish within ${waitMs} ms`)
   const read = await resultOf(withTimeout(deps.timers, copyVersions(run), waitMs, late)).finally(() => source.close())
   // A client would take the original code for a failure of this cluster.

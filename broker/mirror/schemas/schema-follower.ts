@@ -2,16 +2,12 @@
 // for the id after the highest one, and the registries are compared when it exists, at intervals and on request.
 
 import { isRetriable, weirError, WeirError } from '../../../src/base/error-code.ts'
-import { copyConfigs } from '../../../src/client/schema/import/copy-configs.ts'
-import { CopyRun, unlessMissing } from '../../../src/client/schema/import/copy-run.ts'
-import { copyVersions } from '../../../src/client/schema/import/copy-versions.ts'
-import { SchemaRegistryError } from '../../../src/client/schema/registry-error.ts'
-import type { ExternalRegistry } from '../../../src/client/schema/registry-types.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { ManagedMirror } from '../manager/managed-mirror.ts'
 import { mergeFindings, NO_FINDINGS, type Findings } from '../manager/problems.ts'
 import { Rounds } from '../manager/rounds.ts'
-import { findingsOf, schemaProblem, type SchemaFindings } from './source-registry.ts'
+import type { ExternalRegistry } from './registry-client.ts'
+import { findingsOf, openSourceRegistry, schemaProblem, type SchemaFindings } from './source-registry.ts'
 
 const PROBE_PAUSE_MS = 1_000
 const COMPARISON_PAUSE_MS = 30_000
@@ -50,7 +46,6 @@ export class SchemaFollower {
   close(): void {
     this.#closing.abort(weirError('NOT_COORDINATOR', 'the mirror or its manager has changed', 'retry'))
     this.#rounds.stop()
-    this.#source?.close()
   }
 
   async #round(): Promise<SchemaFindings> {
@@ -59,7 +54,7 @@ export class SchemaFollower {
       await this.#follow()
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
-      const isTransient = isRetriable(error.code) || (error instanceof SchemaRegistryError && error.status >= 500)
+      const isTransient = isRetriable(error.code) || error.name === 'UNKNOWN_SERVER_ERROR'
       const { hint = 'retry', message } = error.fault()
       const text = hint === 'retry' ? message : `${message}; ${hint}`
       this.findings = { problems: [schemaProblem(text, !isTransient)], warnings: [] }
@@ -73,12 +68,14 @@ export class SchemaFollower {
   }
 
   async #follow(): Promise<void> {
-    const { clock, openRegistry, schemas: target } = this.#managed.deps
+    const { builtinRegistry, copyConfigs, CopyRun, copyVersions } = await import('./registry-client.ts')
+    const { callRegistry, clock } = this.#managed.deps
     const { registry } = this.#managed.mirror()
-    const source = (this.#source ??= openRegistry(registry!))
+    const source = (this.#source ??= await openSourceRegistry(registry!, this.#closing.signal))
     const [isRequested, isDue] = [this.#isRequested, clock.monotonicMs() >= this.#dueMs]
     this.#isRequested = false
     if (!isRequested && !isDue && !(await this.#hasNewId(source))) return
+    const target = builtinRegistry(callRegistry)
     const options = { source, target, isReplica: true, equivalents: this.#equivalents, signal: this.#closing.signal }
     const versions = new CopyRun(options)
     const copied = await copyVersions(versions)
@@ -95,6 +92,7 @@ export class SchemaFollower {
 
   async #hasNewId(source: ExternalRegistry): Promise<boolean> {
     if (this.#nextId === undefined) return true
+    const { unlessMissing } = await import('./registry-client.ts')
     // A registry with ACLs may deny an id that does not exist.
     if (this.#nextId > ID_MAX || !(await unlessMissing(source.getSchema(this.#nextId), [403, 404]))) return false
     // An id that no listing has must not cause a comparison in every round.

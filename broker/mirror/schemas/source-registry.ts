@@ -1,13 +1,11 @@
 // Connects to a source's schema registry, and words what an import from it has found.
 
 import { throwIf } from '../../../src/base/error-code.ts'
-import { externalRegistry } from '../../../src/client/schema/external-registry.ts'
-import type { ImportProblem, ImportResult } from '../../../src/client/schema/import/import-types.ts'
-import type { ExternalRegistry } from '../../../src/client/schema/registry-types.ts'
 import { checkMirrorRegistry } from '../../../src/metadata/mirror-checks.ts'
 import type { MirrorRegistry } from '../../../src/metadata/mirror.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { problem, type Findings } from '../manager/problems.ts'
+import type { ExternalRegistry, ImportProblem, ImportResult } from './registry-client.ts'
 
 export const REGISTRY_TIMEOUT_MS = 10_000
 const PROBLEMS_MAX = 100
@@ -17,11 +15,15 @@ export interface SchemaFindings extends Findings {
   readonly schemaVersions?: number | undefined
 }
 
-export function openSourceRegistry(registry: MirrorRegistry): ExternalRegistry {
+/** The caller closes the client, or aborts `signal`. Rejects with a WeirError if the settings are unusable. */
+export async function openSourceRegistry(registry: MirrorRegistry, signal?: AbortSignal): Promise<ExternalRegistry> {
   // A restored mirror has no secrets.
   throwIf(checkMirrorRegistry(registry))
   const { ca, cert, secrets, url, username } = registry
+  const { externalRegistry } = await import('./registry-client.ts')
+  signal?.throwIfAborted()
   return externalRegistry({
+    signal,
     url,
     ...(username !== '' && { user: username, password: secrets.password }),
     ...(secrets.token !== '' && { token: secrets.token }),

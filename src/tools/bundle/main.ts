@@ -8,6 +8,7 @@ import { join, relative } from 'node:path'
 import { builtPath, repoPath } from '../paths.ts'
 import { embedFiles } from './embedded-files.ts'
 import { licences } from './licences.ts'
+import { lazyRegistryClient, writeRegistryClient } from './registry-client.ts'
 import { replaceFile } from './replace-file.ts'
 
 const TO = repoPath('dist/bundle')
@@ -45,7 +46,7 @@ async function writeBundle(kind: string): Promise<readonly string[]> {
     supported: { 'dynamic-import': false },
     // These globals are accessors, which optimized code would have to call at every use.
     banner: { js: '"use strict"; const { Buffer, performance, process } = globalThis;' },
-    plugins: [ownModules],
+    plugins: [lazyRegistryClient, ownModules],
     metafile: true,
     write: false,
     logLevel: 'warning'
@@ -56,5 +57,5 @@ async function writeBundle(kind: string): Promise<readonly string[]> {
 
 mkdirSync(TO, { recursive: true })
 const embedded = await embedFiles()
-const inputs = await Promise.all(['broker', 'controller'].map(writeBundle))
+const inputs = await Promise.all([...['broker', 'controller'].map(writeBundle), writeRegistryClient(TO, ownModules)])
 replaceFile(join(TO, 'licences.txt'), licences([...embedded, ...inputs.flat()]))
