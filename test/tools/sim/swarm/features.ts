@@ -44,7 +44,8 @@ export const FEATURES = [
   'mirrors',
   'tiering',
   'bucket restore',
-  'undelete'
+  'undelete',
+  'schemas'
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
@@ -64,6 +65,7 @@ const PRESETS = new Map([
   ['only tiering', only('tiering', [...LOG_FEATURES, 'moved replicas', 'absent replica', 'follower fetch'])],
   ['only bucket restore', only('bucket restore', [...LOG_FEATURES, 'tiering', 'compaction', 'SDK exactly-once'])],
   ['only undelete', only('undelete', [...LOG_FEATURES, 'classic group', 'SDK exactly-once', 'absent replica'])],
+  ['only schemas', only('schemas', ['ACLs', 'absent replica', 'moved internal replicas'])],
   ['only queues', only('queues', ['retention', 'trim', 'new transactions', 'finalized upgrade'])],
   [
     'only mirrors',

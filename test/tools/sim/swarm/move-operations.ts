@@ -21,6 +21,7 @@ const KAFKA_RATES = ['leader.replication.throttled.rate', 'follower.replication.
 const KAFKA_LISTS = { 'leader.replication.throttled.replicas': '*', 'follower.replication.throttled.replicas': '*' }
 const INTERNAL_FACTOR_KEYS = [
   ['__consumer_offsets', 'offsets.topic.replication.factor'],
+  ['__weir_schemas', 'offsets.topic.replication.factor'],
   ['__transaction_state', 'transaction.state.log.replication.factor']
 ] as const
 

@@ -31,9 +31,11 @@ import { KafkaTransactions } from './kafka-writers.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
 import { findDueMove } from './move-operations.ts'
 import { Operations } from './operations.ts'
+import { Operator } from './operator.ts'
 import { keepReplicaAway, runOutage } from './outage.ts'
 import { Prober } from './prober.ts'
 import { Queue } from './queue.ts'
+import { SchemaWorkload } from './schemas.ts'
 import { consumeAlone, consumeInGroup, copyExactlyOnce, produceRecords } from './sdk-programs.ts'
 import { CODEC_NAMES, drawSwarmPlan } from './swarm-plan.ts'
 import { Swarm } from './swarm.ts'
@@ -153,7 +155,8 @@ async function runPhases(
     RECOVERED_WITHIN_MS
   )
   if (mirror !== undefined) await mirror.start()
-  const operations = new Operations(swarm, (await cluster.connect({ name: 'operator1', timeoutMs: 5_000 })).admin)
+  const { admin } = await cluster.connect({ name: 'operator1', timeoutMs: 5_000 })
+  const operations = new Operations(swarm, admin)
   await operations.setUp()
   const prober = new Prober(swarm)
   start('admin', () => operations.run())
@@ -166,6 +169,8 @@ async function runPhases(
     start('queue-admin', () => queue.operate())
     start('queue', () => queue.consume())
   }
+  const schemas = swarm.has('schemas') ? new SchemaWorkload(swarm) : undefined
+  if (schemas !== undefined) start('schemas', () => schemas.run(new Operator(swarm, admin)))
   bucket?.start()
   await world.sleep(plan.warmupMs)
   if (script.take('outage 0')) await runOutage(swarm, prober, script.randomFor('outage'))
@@ -179,7 +184,7 @@ async function runPhases(
   if (!(await new DiskRecovery(cluster, nemesis.disks, checkers.replication.losses).run())) return
   swarm.writes.check()
   await swarm.expectNo('all admin operations have finished', CAUGHT_UP_WITHIN_MS, () =>
-    ['admin', 'queue-admin'].find((name) => running.has(name))
+    ['admin', 'queue-admin', 'schemas'].find((name) => running.has(name))
   )
   await expectSettled(swarm)
   await operations.afterFaults()
@@ -196,6 +201,7 @@ async function runPhases(
   await swarm.expectNo('every transaction has completed', CLOSED_WITHIN_MS, () => swarm.findOpenTransaction())
   swarm.writes.check()
   await operations.checkAtEnd()
+  if (schemas !== undefined) await schemas.checkAtEnd()
   await swarm.expectNo('all nodes have the same metadata', RECOVERED_WITHIN_MS, () => checkers.behind)
   // A read that overlaps with compaction may miss a tombstone, so only a persistent difference is a violation.
   const connections = new KafkaConnections(swarm, 'last')
@@ -204,7 +210,7 @@ async function runPhases(
   if (mirror !== undefined) await mirror.finish()
   checkers.checkAtEnd()
   await checkMemoryReleased(cluster)
-  if (bucket !== undefined) await bucket.finish()
+  if (bucket !== undefined) await bucket.finish(schemas)
 }
 
 async function expectSettled(swarm: Swarm): Promise<void> {

@@ -33,7 +33,8 @@ const ONE_IN: Readonly<Partial<Record<Feature, number>>> = {
   mirrors: 4,
   tiering: 3,
   'bucket restore': 4,
-  undelete: 4
+  undelete: 4,
+  schemas: 4
 }
 
 const QUORUM_FEATURES: readonly Feature[] = ['added controller', 'removed controller', 'replaced controllers']
@@ -70,7 +71,7 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
   if (features.has('disk faults')) weights.push(['brokerDisk', 15])
   const hosts = features.has('shared hosts') ? pick(script.randomFor('hosts'), HOST_LAYOUTS) : undefined
   if (hosts !== undefined) weights.push(['hostFailure', 8])
-  const levels = hasBucket(features) || features.has('undelete') ? ['0'] : ['2', '0', '0', '0', '0', '0']
+  const levels = hasBucket(features) || features.has('undelete') || features.has('schemas') ? ['0'] : ['2', '0', '0', '0', '0', '0']
   return {
     ...base,
     features,
@@ -85,6 +86,8 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
       ...base.brokerConfig,
       ...access,
       ...(hasBucket(features) && drawBucketSettings(script.randomFor('bucket'))),
+      // This only enables the registry. A simulated broker has no HTTP listener.
+      ...(features.has('schemas') && { 'schema.registry.listen': '127.0.0.1:8081' }),
       ...(features.has('topic defaults') && asDefaults(drawTopic('', features, script.randomFor('defaults')).configs)),
       // Delivery states make `__consumer_offsets` several times larger, and moves have the same deadline either way.
       ...(features.has('throttled moves') && {

@@ -15,8 +15,8 @@ describe('swarm seeds', function () {
 
   for (const seed of [1, 2]) {
     it(`seed ${seed} violates no invariant`, async () => {
-      const { acknowledged, featureUse, reads, violation } = await simulateSwarm(seed, { features: '-mirrors' })
-      expect(violation?.message, `make sim SWARM=1 SEED=${seed} FEATURES=-mirrors`).to.equal(undefined)
+      const { acknowledged, featureUse, reads, violation } = await simulateSwarm(seed, { features: '-mirrors,-schemas' })
+      expect(violation?.message, `make sim SWARM=1 SEED=${seed} FEATURES=-mirrors,-schemas`).to.equal(undefined)
       expect(Math.min(acknowledged, reads)).to.be.above(50)
       expect(featureUse!.flat()).to.have.length.above(5)
     })
@@ -36,6 +36,15 @@ describe('swarm seeds', function () {
     const { featureUse, hash, violation } = await run()
     expect(violation?.message, `make sim SWARM=1 MS=10000 FEATURES='${features}'`).to.equal(undefined)
     expect(featureUse!.flat()).to.include.members(['tiering', 'bucket restore', 'undelete'])
+    expect((await run()).hash).to.equal(hash)
+  })
+
+  it('registers schemas and restores them, with the same run for the same seed', async () => {
+    const features = 'only schemas,-ACLs,bucket restore'
+    const run = () => simulateSwarm(1, { features, totalMs: 5_000 })
+    const { featureUse, hash, violation } = await run()
+    expect(violation?.message, `make sim SWARM=1 MS=5000 FEATURES='${features}'`).to.equal(undefined)
+    expect(featureUse!.flat()).to.include('schemas')
     expect((await run()).hash).to.equal(hash)
   })
 

@@ -8,6 +8,7 @@ import { currentArchive, tierHeadOf } from '../../../../../src/metadata/remote.t
 import type { Random } from '../../../../../src/ports.ts'
 import { BUCKET_URL } from '../../bucket-scenario.ts'
 import type { SimObjectStore, StoreRequest } from '../../sim-object-store.ts'
+import type { SchemaWorkload } from '../schemas.ts'
 import { pick } from '../swarm-plan.ts'
 import type { Swarm } from '../swarm.ts'
 import { BucketContents, keyOf } from './bucket-contents.ts'
@@ -69,7 +70,7 @@ export class BucketRun {
   }
 
   /** Runs the phases that lose records or destroy the cluster, after all other checks. */
-  async finish(): Promise<void> {
+  async finish(schemas: SchemaWorkload | undefined): Promise<void> {
     const swarm = this.#swarm
     const { script } = swarm.plan
     this.#takeSnapshot()
@@ -79,7 +80,7 @@ export class BucketRun {
     if (!swarm.has('bucket restore') || !script.take('disaster 0')) return
     for (const node of swarm.cluster.nodes) swarm.cluster.retire(node)
     await swarm.world.sleep(STORE_DELAY_MS_MAX)
-    await new RestoreRun(swarm, this.#snapshot!, script.randomFor('disaster')).run()
+    await new RestoreRun(swarm, this.#snapshot!, script.randomFor('disaster')).run(schemas)
   }
 
   get #expiresPoints(): boolean {

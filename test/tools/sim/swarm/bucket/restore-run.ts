@@ -15,6 +15,7 @@ import { checkMemoryReleased, findUnderReplicated } from '../../simulate.ts'
 import { GroupOffsets } from '../group-offsets.ts'
 import { Operator } from '../operator.ts'
 import { readRecord } from '../records.ts'
+import type { SchemaWorkload } from '../schemas.ts'
 import { pick } from '../swarm-plan.ts'
 import { Swarm } from '../swarm.ts'
 import type { CheckedPoint } from './point-observer.ts'
@@ -69,7 +70,7 @@ export class RestoreRun {
     this.#cuts = new Map([...point.cuts].filter(([{ identity }]) => this.#selected?.includes(identity.topic) !== false))
   }
 
-  async run(): Promise<void> {
+  async run(schemas: SchemaWorkload | undefined): Promise<void> {
     const { cluster, world } = this.#target
     const checkers = new ClusterCheckers(cluster)
     cluster.start()
@@ -87,6 +88,7 @@ export class RestoreRun {
     await this.#expectInSync()
     await this.#checkRecords(weir)
     await this.#checkWrites(weir)
+    if (schemas !== undefined) await schemas.checkRestored(this.#target, this.#point)
     // Retention and the sweeper must leave the old archive alone.
     await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { unset: ['log.cleanup.paused'] })
     await world.sleep(CLEANUP_MS)

@@ -1,0 +1,214 @@
+// Registers, reads and deletes schemas during a swarm simulation. Each request goes to a broker of the workload's choice,
+// so that a deposed coordinator keeps getting requests.
+
+import { getOrCreate } from '../../../../src/base/maps.ts'
+import { builtinRegistry } from '../../../../src/client/schema/builtin-registry.ts'
+import { SchemaRegistryError } from '../../../../src/client/schema/registry-error.ts'
+import type { SchemaDefinition, SchemaRegistry, SchemaVersion } from '../../../../src/client/schema/registry-types.ts'
+import { SCHEMA_REGISTRY_LEVEL } from '../../../../src/metadata/feature-level.ts'
+import { SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import type { Random } from '../../../../src/ports.ts'
+import { SchemaHistory } from '../checkers/schema-history.ts'
+import type { SimNode } from '../sim-node.ts'
+import type { CheckedPoint } from './bucket/point-observer.ts'
+import type { Operator } from './operator.ts'
+import { pick } from './swarm-plan.ts'
+import type { Swarm } from './swarm.ts'
+
+const [UNREADABLE, UNWRITABLE] = ['s-unreadable', 's-unwritable']
+const SHARED_SUBJECTS = ['s-a', 's-a', 's-b']
+const TIMEOUT_MS = 1_000
+const SERVED_WITHIN_MS = 15_000
+const FREQUENT_COMPACTION = { 'segment.ms': '2000', 'min.cleanable.dirty.ratio': '0.01', 'delete.retention.ms': '500' }
+
+interface Field {
+  readonly name: string
+  readonly type: readonly ['null', string]
+}
+
+export class SchemaWorkload {
+  readonly #swarm: Swarm
+  readonly #history: SchemaHistory
+  readonly #clients = new Map<string, SchemaRegistry>()
+  /** The times at which the high watermark of the registry's topic advanced. */
+  readonly #commits: { readonly endOffset: number; readonly atMs: number }[] = []
+
+  constructor(swarm: Swarm) {
+    const { cluster, world } = swarm
+    this.#swarm = swarm
+    this.#history = new SchemaHistory({
+      nowMs: () => world.nowMs,
+      areCompatible,
+      fail: (what) => world.fail('schemas', what)
+    })
+    if (!swarm.has('bucket restore')) return
+    const check = world.onSettled!
+    world.onSettled = (name) => {
+      check(name)
+      const replicas = cluster.machines.get(name)?.broker?.replicas
+      const endOffset = replicas?.partition(this.#topicId ?? '', 0)?.log.highWatermark ?? 0
+      if (endOffset > (this.#commits.at(-1)?.endOffset ?? 0)) this.#commits.push({ endOffset, atMs: world.nowMs })
+    }
+  }
+
+  async run(operator: Operator): Promise<void> {
+    const swarm = this.#swarm
+    await swarm.world.until(() => swarm.cluster.image!.featureLevel >= SCHEMA_REGISTRY_LEVEL || !swarm.isRunning, Infinity, 250)
+    if (!swarm.isRunning) return
+    // The ACLs precede the topic in the metadata log, so every coordinator has them.
+    if (swarm.has('ACLs')) await addAcls(operator)
+    await Promise.all([
+      // With ACLs, only a super user may configure the topic.
+      !swarm.has('ACLs') && this.#compactOften(operator),
+      swarm.has('ACLs') && swarm.repeat('schema-denied', 3_000, (random) => this.#expectDenial(random)),
+      swarm.repeat('schema-race', 700, (random, step) => this.#registerConcurrently(random, step)),
+      swarm.repeat('schema-read', 700, (random) => this.#readEverywhere(random)),
+      swarm.repeat('schema-delete', 3_000, (random) => this.#deleteShared(random)),
+      swarm.repeat('schema-remove', 2_000, (random, step) => this.#removeWhileReferencing(random, step))
+    ])
+  }
+
+  /** The faults must be healed. */
+  async checkAtEnd(): Promise<void> {
+    if (this.#history.versions.length === 0) return
+    await this.#audit(this.#swarm, 'last', this.#swarm.world.nowMs)
+    this.#swarm.used('schemas')
+  }
+
+  /** A restored registry must have what was acknowledged before the cut, and must not reuse the ids from after it. */
+  checkRestored(target: Swarm, { partitions }: CheckedPoint): Promise<void> {
+    const cut = [...partitions.values()].find(({ topicId }) => topicId === this.#topicId)?.endOffset ?? 0
+    return this.#audit(target, 'restored', this.#commits.find(({ endOffset }) => endOffset > cut)?.atMs ?? Infinity)
+  }
+
+  get #topicId(): string | undefined {
+    return this.#swarm.cluster.image?.topicIdByName.get(SCHEMAS_TOPIC)
+  }
+
+  async #audit(swarm: Swarm, name: string, asOfMs: number): Promise<void> {
+    const registry = this.#clientOf(swarm.cluster.brokers[0]!)
+    const expectSuccess = (call: () => Promise<unknown>) =>
+      swarm.expectNo('Y9: the registry responds', SERVED_WITHIN_MS, () => call().then(() => undefined, String))
+    await expectSuccess(() => this.#list(registry, asOfMs))
+    await expectSuccess(() => this.#register(registry, `s-${name}`, recordWith(name, 'int')))
+  }
+
+  async #compactOften(operator: Operator): Promise<void> {
+    const swarm = this.#swarm
+    await swarm.world.until(() => this.#topicId !== undefined || !swarm.isRunning, Infinity, 250)
+    if (!swarm.isRunning) return
+    await operator.retryUntilSuccess(() =>
+      operator.admin.alterConfigs({ scope: 'topic', name: SCHEMAS_TOPIC }, { set: FREQUENT_COMPACTION })
+    )
+  }
+
+  /** The schemas of one step are compatible with all earlier ones, and either equal or incompatible with each other. */
+  async #registerConcurrently(random: Random, step: string): Promise<void> {
+    await Promise.all(
+      SHARED_SUBJECTS.map((subject) => {
+        const schema = recordWith(step, pick(random, ['int', 'string']))
+        return this.#register(this.#anyClient(random), subject, schema).catch(this.#swarm.note)
+      })
+    )
+  }
+
+  async #readEverywhere(random: Random): Promise<void> {
+    const { cluster, note } = this.#swarm
+    await Promise.all(cluster.brokers.map((node) => this.#read(this.#clientOf(node), random).catch(note)))
+  }
+
+  async #read(registry: SchemaRegistry, random: Random): Promise<void> {
+    const [history, beganMs] = [this.#history, this.#swarm.world.nowMs]
+    const { versions } = history
+    if (versions.length === 0 || random.below(8) === 0) return this.#list(registry, beganMs)
+    const wanted = pick(random, [versions.at(-1)!, pick(random, versions)])
+    const { id, references, schema, subject, version } = wanted
+    const by = pick(random, ['id', 'subject'] as const)
+    try {
+      if (by === 'id') history.sawSchema(id, (await registry.getSchema(id)).schema)
+      else if (random.below(2) === 0) history.sawVersion(await registry.getVersion(subject, version), beganMs)
+      else history.sawVersion(await registry.lookup(subject, { schema, references }), beganMs)
+    } catch (error) {
+      if (!(error instanceof SchemaRegistryError) || error.status !== 404) throw error
+      history.sawNotFound(wanted, by, beganMs)
+    }
+  }
+
+  async #deleteShared(random: Random): Promise<void> {
+    const shared = this.#history.versions.filter(({ subject }) => SHARED_SUBJECTS.includes(subject))
+    if (shared.length === 0) return
+    const target = pick(random, shared)
+    await this.#delete(this.#anyClient(random), target, false)
+    if (random.below(3) === 0) await this.#register(this.#anyClient(random), target.subject, { schema: target.schema })
+  }
+
+  /** Deletes the schema with the highest id permanently, at about the time at which a reference to it is parsed. */
+  async #removeWhileReferencing(random: Random, step: string): Promise<void> {
+    const { note, world } = this.#swarm
+    const registry = this.#anyClient(random)
+    const target = await this.#register(registry, `s-${step}`, recordWith(step, 'int', 'Part'))
+    await this.#delete(registry, target, false)
+    const references = [{ name: 'Part', subject: target.subject, version: target.version }]
+    await Promise.all([
+      this.#register(registry, 's-referrers', { ...recordWith(step, 'Part'), references }).catch(note),
+      world.sleep(random.below(15)).then(() => this.#delete(registry, target, true).catch(note))
+    ])
+  }
+
+  async #expectDenial(random: Random): Promise<void> {
+    const schema = recordWith('denied', 'int')
+    const { id } = await this.#anyClient(random).register(UNREADABLE, schema)
+    this.#history.sawSchema(id, schema.schema)
+    const [registry, isRead] = [this.#anyClient(random), random.below(2) === 0]
+    await (isRead ? registry.getSchema(id) : registry.register(UNWRITABLE, schema))
+    this.#swarm.world.fail('schemas', `Y8: a denied client ${isRead ? 'reads' : 'registers'} schema ${id}`)
+  }
+
+  async #register(registry: SchemaRegistry, subject: string, schema: SchemaDefinition): Promise<SchemaVersion> {
+    const beganMs = this.#swarm.world.nowMs
+    const registered = await registry.register(subject, schema)
+    this.#history.sawSchema(registered.id, schema.schema)
+    this.#history.sawVersion(registered, beganMs)
+    return registered
+  }
+
+  async #delete(registry: SchemaRegistry, target: SchemaVersion, permanent: boolean): Promise<void> {
+    const acknowledge = this.#history.deleting(target, permanent)
+    await registry.deleteVersion(target.subject, target.version, { permanent })
+    acknowledge()
+  }
+
+  async #list(registry: SchemaRegistry, beganMs: number): Promise<void> {
+    this.#history.sawListing(await registry.listSchemas({ deleted: true }), beganMs)
+  }
+
+  #anyClient(random: Random): SchemaRegistry {
+    return this.#clientOf(pick(random, this.#swarm.cluster.brokers))
+  }
+
+  #clientOf({ address }: SimNode): SchemaRegistry {
+    return getOrCreate(this.#clients, address, () => {
+      const peer = this.#swarm.cluster.clientPorts('registrar').network.dial(address)
+      return builtinRegistry((method, request) => peer.call(method, request, TIMEOUT_MS))
+    })
+  }
+}
+
+function addAcls(operator: Operator): Promise<void> {
+  const all = { resourceType: 'SUBJECT', resourceName: '*', principal: 'User:*', operation: 'ALL' } as const
+  const deny = (operation: 'READ' | 'WRITE', resourceName: string) => ({ ...all, permission: 'DENY', operation, resourceName }) as const
+  return operator.retryUntilSuccess(() => operator.admin.addAcls([all, deny('READ', UNREADABLE), deny('WRITE', UNWRITABLE)]))
+}
+
+/** Returns an Avro record with one optional field, in the form in which the registry prints it. */
+function recordWith(field: string, type: string, name = 'Whole'): SchemaDefinition {
+  const fields = [{ name: field.replaceAll(/\W/g, '_'), type: ['null', type], default: null }]
+  return { schema: JSON.stringify({ type: 'record', name, fields }) }
+}
+
+/** Judges two results of `recordWith` without the production code. */
+function areCompatible(older: string, newer: string): boolean {
+  const fieldOf = (schema: string) => (JSON.parse(schema) as { fields: [Field] }).fields[0]
+  const [before, after] = [fieldOf(older), fieldOf(newer)]
+  return before.name !== after.name || before.type[1] === after.type[1]
+}
