@@ -13,7 +13,9 @@ export async function settledCoordinator({ brokers }: LocalCluster, { admin }: W
   await until(async () => {
     const { isr, leader } = (await admin.describeTopic(SCHEMAS_TOPIC)).partitions[0]!
     coordinator = brokers.find(({ id }) => id === leader)
-    return coordinator !== undefined && isr.length === brokers.length ? undefined : `leader ${leader}, ISR ${isr.join()}`
+    return coordinator !== undefined && isr.length === brokers.length
+      ? undefined
+      : `leader ${leader}, ISR ${isr.join()}`
   }, TIMEOUT_MS)
   return coordinator!
 }

@@ -43,7 +43,8 @@ class Writers {
   /** Waits until every running broker has acknowledged more registrations. */
   async progress({ brokers }: LocalCluster): Promise<void> {
     const goals = this.#counts.map((count) => count + ACKNOWLEDGMENTS_PER_PHASE)
-    const findStalled = () => Promise.resolve(brokers.find(({ alive }, at) => alive && this.#counts[at]! < goals[at]!)?.name)
+    const findStalled = () =>
+      Promise.resolve(brokers.find(({ alive }, at) => alive && this.#counts[at]! < goals[at]!)?.name)
     await Promise.race([this.#running, until(findStalled, PROGRESS_WITHIN_MS)])
   }
 
@@ -87,14 +88,29 @@ async function storedAt(url: string): Promise<readonly Registration[]> {
 
 function checkStored(stored: readonly Registration[], acknowledged: readonly Registration[]): void {
   const texts = new Set(stored.map(textOf))
-  expect(acknowledged.map(textOf).filter((text) => !texts.has(text)), 'lost registrations').to.deep.equal([])
+  expect(
+    acknowledged.map(textOf).filter((text) => !texts.has(text)),
+    'lost registrations'
+  ).to.deep.equal([])
   const distinct = (keyOf: (one: Registration) => unknown) => new Set(stored.map(keyOf)).size
   const pairs = distinct(({ id, schema }) => `${id} ${schema}`)
-  expect(distinct(({ id }) => id), 'one schema for each id').to.equal(pairs)
-  expect(distinct(({ schema }) => schema), 'one id for each schema').to.equal(pairs)
-  expect(distinct(({ id, subject }) => `${id} ${subject}`), 'one version for each schema').to.equal(stored.length)
+  expect(
+    distinct(({ id }) => id),
+    'one schema for each id'
+  ).to.equal(pairs)
+  expect(
+    distinct(({ schema }) => schema),
+    'one id for each schema'
+  ).to.equal(pairs)
+  expect(
+    distinct(({ id, subject }) => `${id} ${subject}`),
+    'one version for each schema'
+  ).to.equal(stored.length)
   for (const [subject, versions] of groupByKey(stored, (one) => one.subject))
-    expect(versions.map(({ version }) => version), subject).to.deep.equal(versions.map((_, at) => at + 1))
+    expect(
+      versions.map(({ version }) => version),
+      subject
+    ).to.deep.equal(versions.map((_, at) => at + 1))
 }
 
 describe('schema registration under kills @slow', function () {

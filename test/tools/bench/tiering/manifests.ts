@@ -14,8 +14,9 @@ import { failOnInternalError, FakeLogger } from '../../../support/fake-ports.ts'
 import { median } from '../../../support/numbers.ts'
 import { batch, concat } from '../../../unit/broker/log/samples.ts'
 import { STATE } from '../../../unit/src/archive/tier-fixture.ts'
+import type { Row } from '../comparison.ts'
 import { reduced } from '../peers/kafka/options.ts'
-import { MIB, openBucket, PORTS, withBucket, type Row } from './sides.ts'
+import { MIB, openBucket, PORTS, withBucket } from './sides.ts'
 
 const GIB = 2 ** 30
 const BLOCKS = 1_024

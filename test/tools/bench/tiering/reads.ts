@@ -6,6 +6,7 @@ import type { Bucket } from '../../../../src/archive/bucket.ts'
 import { free } from '../../../../src/base/free.ts'
 import { median } from '../../../support/numbers.ts'
 import { TcpProxy } from '../../../support/tcp-proxy.ts'
+import type { Row } from '../comparison.ts'
 import type { KafkaClients } from '../peers/kafka/clients.ts'
 import { shortened } from '../peers/kafka/options.ts'
 import {
@@ -20,7 +21,6 @@ import {
   withBucket,
   withKafka,
   withWeir,
-  type Row,
   type Side
 } from './sides.ts'
 

@@ -5,13 +5,14 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { Bucket } from '../../../../src/archive/bucket.ts'
-import { LocalCluster, type LocalClusterOptions } from '../../../../src/cli/local/local-cluster.ts'
+import type { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { openObjectStore } from '../../../../src/os/object-store/threaded-store.ts'
 import { systemClock, systemRandom, systemTimers } from '../../../../src/os/system.ts'
 import { noMetrics } from '../../../support/fake-ports.ts'
 import { until } from '../../../support/ledger.ts'
 import { startObjectServer, type ObjectServer, type ObjectServerKind } from '../../../support/object-servers.ts'
 import { repoPath } from '../../../support/paths.ts'
+import { withCluster } from '../comparison.ts'
 import { classpathOf, KAFKA_POM } from '../peers/kafka/classpath.ts'
 import type { KafkaClients } from '../peers/kafka/clients.ts'
 import { KafkaCluster } from '../peers/kafka/kafka-cluster.ts'
@@ -29,15 +30,6 @@ const BACKLOG_RECORDS = reduced(1_500_000)
 export const BACKLOG_BYTES = BACKLOG_RECORDS * 1024
 const KAFKA_PORT = 19_692
 const RETENTION = { 'log.retention.check.interval.ms': '500', 'log.segment.delete.delay.ms': '0' }
-
-export interface Row {
-  readonly label: string
-  readonly value: number
-  /** The name and the value of what `value` is compared with. */
-  readonly against: readonly [string, number]
-  /** The goal for the ratio of the two. */
-  readonly goal?: string
-}
 
 export interface Side {
   readonly clients: KafkaClients
@@ -65,37 +57,13 @@ export function openBucket(url: string, endpoint: string): Bucket {
   return new Bucket({ ...PORTS, openObjectStore }, config, url)
 }
 
-export async function withCluster<T>(
-  options: Partial<LocalClusterOptions>,
-  use: (cluster: LocalCluster) => Promise<T>
-): Promise<T> {
-  await flushPageCache()
-  const cluster = await LocalCluster.start({
-    controllers: 1,
-    brokers: 1,
-    port: 'free',
-    logLevel: 'warn',
-    temporaryRoot: DIR,
-    ...options
-  })
-  try {
-    return await use(cluster)
-  } catch (error) {
-    process.stderr.write(`${cluster.brokers[0]!.tail()}\n`)
-    throw error
-  } finally {
-    cluster.killAll()
-    await cluster.close()
-  }
-}
-
 export function withWeir<T>(
   clients: KafkaClients,
   brokers: number,
   config: Readonly<Record<string, string>>,
   use: (side: Side, cluster: LocalCluster) => Promise<T>
 ): Promise<T> {
-  return withCluster({ brokers, brokerConfig: { ...RETENTION, ...config } }, (cluster) =>
+  return withCluster(DIR, { brokers, brokerConfig: { ...RETENTION, ...config } }, (cluster) =>
     use({ clients, bootstrap: cluster.kafkaBootstrap.join(), dataDir: cluster.brokers[0]!.dir }, cluster)
   )
 }

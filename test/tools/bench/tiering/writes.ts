@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { connect } from '../../../../src/client/index.ts'
 import type { Weir } from '../../../../src/client/types.ts'
 import { until } from '../../../support/ledger.ts'
+import type { Row } from '../comparison.ts'
 import type { KafkaClients } from '../peers/kafka/clients.ts'
 import { shortened } from '../peers/kafka/options.ts'
 import {
@@ -20,7 +21,6 @@ import {
   topicSettings,
   withBucket,
   withWeir,
-  type Row,
   type Side
 } from './sides.ts'
 

@@ -42,7 +42,10 @@ export class SchemaHistory {
 
   sawSchema(id: number, schema: string): void {
     const { fail } = this.#options
-    const [firstSchema, firstId] = [getOrCreate(this.#schemas, id, () => schema), getOrCreate(this.#ids, schema, () => id)]
+    const [firstSchema, firstId] = [
+      getOrCreate(this.#schemas, id, () => schema),
+      getOrCreate(this.#ids, schema, () => id)
+    ]
     if (firstSchema !== schema) fail(`Y1: id ${id} names two schemas: ${firstSchema} and ${schema}`)
     if (firstId !== id && !this.#removableSchemas.has(schema)) fail(`Y2: ids ${firstId} and ${id} both name ${schema}`)
   }
@@ -71,7 +74,9 @@ export class SchemaHistory {
       if (keys.has(key) || !this.#mustExist(known, beganMs)) continue
       const isReplaced =
         this.#requestedOf(known) === SOFT_DELETED &&
-        listing.some(({ id, subject, version }) => id === known.id && subject === known.subject && version > known.version)
+        listing.some(
+          ({ id, subject, version }) => id === known.id && subject === known.subject && version > known.version
+        )
       if (!isReplaced) fail(`Y3: ${key} is lost`)
     }
   }

@@ -53,7 +53,11 @@ export class SchemaWorkload {
 
   async run(operator: Operator): Promise<void> {
     const swarm = this.#swarm
-    await swarm.world.until(() => swarm.cluster.image!.featureLevel >= SCHEMA_REGISTRY_LEVEL || !swarm.isRunning, Infinity, 250)
+    await swarm.world.until(
+      () => swarm.cluster.image!.featureLevel >= SCHEMA_REGISTRY_LEVEL || !swarm.isRunning,
+      Infinity,
+      250
+    )
     if (!swarm.isRunning) return
     // The ACLs precede the topic in the metadata log, so every coordinator has them.
     if (swarm.has('ACLs')) await addAcls(operator)
@@ -196,8 +200,11 @@ export class SchemaWorkload {
 
 function addAcls(operator: Operator): Promise<void> {
   const all = { resourceType: 'SUBJECT', resourceName: '*', principal: 'User:*', operation: 'ALL' } as const
-  const deny = (operation: 'READ' | 'WRITE', resourceName: string) => ({ ...all, permission: 'DENY', operation, resourceName }) as const
-  return operator.retryUntilSuccess(() => operator.admin.addAcls([all, deny('READ', UNREADABLE), deny('WRITE', UNWRITABLE)]))
+  const deny = (operation: 'READ' | 'WRITE', resourceName: string) =>
+    ({ ...all, permission: 'DENY', operation, resourceName }) as const
+  return operator.retryUntilSuccess(() =>
+    operator.admin.addAcls([all, deny('READ', UNREADABLE), deny('WRITE', UNWRITABLE)])
+  )
 }
 
 /** Returns an Avro record with one optional field, in the form in which the registry prints it. */

@@ -71,7 +71,8 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
   if (features.has('disk faults')) weights.push(['brokerDisk', 15])
   const hosts = features.has('shared hosts') ? pick(script.randomFor('hosts'), HOST_LAYOUTS) : undefined
   if (hosts !== undefined) weights.push(['hostFailure', 8])
-  const levels = hasBucket(features) || features.has('undelete') || features.has('schemas') ? ['0'] : ['2', '0', '0', '0', '0', '0']
+  const levels =
+    hasBucket(features) || features.has('undelete') || features.has('schemas') ? ['0'] : ['2', '0', '0', '0', '0', '0']
   return {
     ...base,
     features,

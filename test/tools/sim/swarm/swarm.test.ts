@@ -15,7 +15,9 @@ describe('swarm seeds', function () {
 
   for (const seed of [1, 2]) {
     it(`seed ${seed} violates no invariant`, async () => {
-      const { acknowledged, featureUse, reads, violation } = await simulateSwarm(seed, { features: '-mirrors,-schemas' })
+      const { acknowledged, featureUse, reads, violation } = await simulateSwarm(seed, {
+        features: '-mirrors,-schemas'
+      })
       expect(violation?.message, `make sim SWARM=1 SEED=${seed} FEATURES=-mirrors,-schemas`).to.equal(undefined)
       expect(Math.min(acknowledged, reads)).to.be.above(50)
       expect(featureUse!.flat()).to.have.length.above(5)
