@@ -37,7 +37,7 @@ const BUILTIN_IMPORTERS = {
     'src/rpc/proto-files[.]ts$',
     'src/config/',
     'src/records/zstd-package[.]ts$',
-    'src/console/server/assets[.]ts$'
+    'src/console/server/(assets|records/external-registry)[.]ts$'
   ],
   'net|tls': ['src/rpc/dial[.]ts$'],
   'https?': ['src/observe/(endpoint|console-connections)[.]ts$', 'src/registry/server/', 'src/console/gateway/'],
@@ -65,7 +65,7 @@ const PACKAGE_IMPORTERS = {
   avsc: ['src/schema/avro/'],
   'level|classic-level|abstract-level|memory-level': ['src/os/'],
   hono: ['src/(console|http)/server/'],
-  'preact|preact-iso|uplot': ['src/console/ui/'],
+  'preact|preact-iso|uplot|diff': ['src/console/ui/'],
   pino: ['src/observe/'],
   'prom-client': ['src/observe/'],
   yaml: ['src/config/'],

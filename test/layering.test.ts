@@ -114,7 +114,7 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['broker/p47.ts', 'pino', 'pino is restricted to listed importers'],
   ['broker/p48.ts', 'prom-client', 'prom-client is restricted to listed importers'],
   ['broker/p122.ts', 'hono', 'hono is restricted to listed importers'],
-  ['broker/p131.ts', 'preact', 'preact|preact-iso|uplot is restricted to listed importers'],
+  ['broker/p131.ts', 'preact', 'preact|preact-iso|uplot|diff is restricted to listed importers'],
   ['broker/p132.ts', 'csv-parse', 'csv-parse is restricted to listed importers'],
   ['broker/p133.ts', 'lossless-json', 'lossless-json is restricted to listed importers'],
   ['broker/p190.ts', 'node-forge', 'node-forge is restricted to listed importers'],

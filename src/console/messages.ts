@@ -12,6 +12,16 @@ export interface ConsoleSettings extends HostSettings {
   /** Undefined if changes are allowed. */
   readonly readOnlyReason: string | undefined
   readonly sessionIdleMs: number
+  readonly schemaRegistry: RegistrySettings
+}
+
+export interface RegistrySettings {
+  /** True if this broker serves the built-in registry's REST API. */
+  readonly isEnabled: boolean
+  /** The external registry that decodes records, and its files. Each is empty if it is not set. */
+  readonly url: string
+  readonly credentialsFile: string
+  readonly caFile: string
 }
 
 export interface HttpRequest {

@@ -87,6 +87,7 @@ export class RecordWalker {
   headersStart = 0
   readonly #cursor: RecordCursor
   readonly #at: number
+  readonly #firstRecordAt: number
   readonly #count: number
   readonly #baseOffset: number
   readonly #baseTimestamp: number
@@ -98,6 +99,7 @@ export class RecordWalker {
   constructor(bytes: Uint8Array, at: number, maxBytes?: number) {
     this.#cursor = cursorOver(bytes, at, maxBytes)
     this.#at = at
+    this.#firstRecordAt = this.#cursor.at
     this.#count = batch.recordCount(bytes, at)
     this.#baseOffset = batch.baseOffset(bytes, at)
     this.#baseTimestamp = batch.baseTimestamp(bytes, at)
@@ -152,6 +154,12 @@ export class RecordWalker {
     }
     this.#index++
     return true
+  }
+
+  /** Returns to the position before the first record, without decompressing the batch again. */
+  rewind(): void {
+    this.#cursor.at = this.#firstRecordAt
+    this.#index = 0
   }
 
   /** Returns the current record as an object that stays valid after `next`. */

@@ -3,14 +3,19 @@
 
 import type { Command } from 'commander'
 
+import {
+  CREDENTIALS_BYTES_MAX,
+  CREDENTIALS_FORM,
+  parseCredentials,
+  type RegistryCredentials
+} from '../../client/schema/credentials-file.ts'
 import type { RecordDecoder } from '../../client/schema/decoder-types.ts'
-import type { ExternalRegistryOptions, SchemaRegistry } from '../../client/schema/registry-types.ts'
+import type { SchemaRegistry } from '../../client/schema/registry-types.ts'
 import type { CommandRun } from '../command-run.ts'
 import { UsageError } from '../parse.ts'
 import { readTextFile } from './text-file.ts'
 
 const BUILT_IN = 'builtin'
-const CREDENTIALS_BYTES_MAX = 64 * 1024
 
 export interface RegistryOptions {
   readonly registry?: string
@@ -91,10 +96,8 @@ function readVariable(name: string): string | undefined {
   return process.env[name] === '' ? undefined : process.env[name]
 }
 
-async function readCredentials(file: string): Promise<Pick<ExternalRegistryOptions, 'user' | 'password' | 'token'>> {
-  const text = await readTextFile(file, CREDENTIALS_BYTES_MAX)
-  const [, token, user, password] = /^(?:Bearer (\S+)|([^:\r\n]+):(.*))[\r\n]*$/.exec(text) ?? []
-  if (token !== undefined) return { token }
-  if (user !== undefined) return { user, password }
-  throw new UsageError(`invalid credentials file ${file}`, 'expected one line with USER:PASSWORD or "Bearer TOKEN"')
+async function readCredentials(file: string): Promise<RegistryCredentials> {
+  const credentials = parseCredentials(await readTextFile(file, CREDENTIALS_BYTES_MAX))
+  if (credentials !== undefined) return credentials
+  throw new UsageError(`invalid credentials file ${file}`, `expected ${CREDENTIALS_FORM}`)
 }

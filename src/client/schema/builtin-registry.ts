@@ -22,10 +22,22 @@ import type {
 /** Sends a request to any broker, and retries it until a deadline. */
 export type BrokerCall = <Req, Res>(method: Method<Req, Res>, request: Req) => Promise<Res>
 
+export type VersionSelection = Partial<Omit<wire.ListSchemaVersionsRequest, 'withSchemas' | 'pageToken'>>
+
+export interface VersionSummary extends Omit<wire.SchemaVersion, 'schema'> {
+  readonly type: SchemaType
+}
+
+/** Adds what the console needs, and Confluent's API lacks. It is not part of the SDK's public interface. */
+export interface BuiltinRegistry extends SchemaRegistry {
+  /** Lists versions without their text, which requires only DESCRIBE. */
+  scanSummaries(selection: VersionSelection): AsyncIterable<VersionSummary>
+}
+
 const ALL_VERSIONS = { prefix: '', deleted: false, deletedOnly: false, latestOnly: false, withSchemas: false }
 
 /** With `random`, each deletion gets a request id, so that the registry applies it once however often it is retried. */
-export function builtinRegistry(callBroker: BrokerCall, random?: Random): SchemaRegistry {
+export function builtinRegistry(callBroker: BrokerCall, random?: Random): BuiltinRegistry {
   const { schemas } = methods
   const once = <Req>(request: Req) => ({ ...request, ...(random && { requestId: random.id() }) })
 
@@ -120,7 +132,7 @@ export function builtinRegistry(callBroker: BrokerCall, random?: Random): Schema
       return (await call(schemas.deleteSchemaMode, once(withoutNulls({ subject })))).mode as RegistryMode
     }
   })
-  return { ...checked, url: undefined }
+  return { ...checked, url: undefined, scanSummaries: (selection) => scanVersions(selection, {}, summaryOf) }
 }
 
 async function* pagesOf<Page extends { readonly nextPageToken: string }, Item>(
@@ -154,6 +166,10 @@ function schemaOf(id: number, { references, text, type }: wire.SchemaDefinition)
 
 function versionOf({ deleted, id, schema, subject, version }: wire.SchemaVersion): SchemaVersion {
   return { subject, version, ...schemaOf(id, schema!), ...(deleted && { deleted }) }
+}
+
+function summaryOf({ deleted, id, registeredMs, schema, subject, version }: wire.SchemaVersion): VersionSummary {
+  return { subject, version, id, type: schema!.type as SchemaType, deleted, registeredMs }
 }
 
 function configOf({ config }: wire.SchemaConfigResponse): RegistryConfig {

@@ -1,11 +1,13 @@
 // Reads and writes the bytes by which a key or value names its schema: a prefix, or a header beside a bare payload.
 
 import { bufferOf } from '../../base/bytes.ts'
+import type { RecordWalker } from '../../records/record.ts'
 import type { EncodedRecord, RecordPart } from './decoder-types.ts'
 
 const [MAGIC_ID, MAGIC_GUID] = [0, 1]
 const [ID_PREFIX_BYTES, GUID_PREFIX_BYTES] = [5, 17]
 export const HEADERS = { key: '__key_schema_id', value: '__value_schema_id' }
+const HEADER_SUFFIX = '_schema_id'
 
 /** A schema's id or GUID. */
 export type SchemaKey = number | string
@@ -24,6 +26,20 @@ export function readFrame(record: EncodedRecord, part: RecordPart): Frame | unde
   const frame = header ? (readGuidPrefix(header) ?? readIdPrefix(header)) : undefined
   if (frame === undefined) return readIdPrefix(bytes)
   return { ...frame, payload: frame.payload.length === 0 ? bytes : Buffer.concat([frame.payload, bytes]) }
+}
+
+/** Returns false only if no record of a batch names a schema. `content` holds its uncompressed records. */
+export function mayNameSchema(walker: RecordWalker, content: Uint8Array): boolean {
+  const { bytes } = walker
+  const hasPrefix = (start: number, end: number) =>
+    end - start >= ID_PREFIX_BYTES && start >= 0 && bytes[start] === MAGIC_ID
+  let [isFound, hasHeaders] = [false, false]
+  while (!isFound && walker.next()) {
+    isFound = hasPrefix(walker.keyStart, walker.keyEnd) || hasPrefix(walker.valueStart, walker.valueEnd)
+    hasHeaders ||= walker.headerCount > 0
+  }
+  walker.rewind()
+  return isFound || (hasHeaders && bufferOf(content).includes(HEADER_SUFFIX))
 }
 
 export function readIdPrefix(bytes: Uint8Array): Frame | undefined {

@@ -8,6 +8,7 @@ import type { FetchResult, Isolation } from '../../rpc/messages.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { DecodedRecord, RecordDecoder } from '../schema/decoder-types.ts'
+import { mayNameSchema } from '../schema/framing.ts'
 import { filteredForm, foundParts, type FilteredRecord } from './decoded-forms.ts'
 import { LOOKAHEAD_RECORDS, PartitionMerge } from './partition-merge.ts'
 import { PartitionScan } from './partition-scan.ts'
@@ -208,9 +209,13 @@ class RecordSearch {
       this.#merge.add(scan, { timestamp: match.timestamp, bytes: recordBytes(whole), record })
       hasMatches = true
     }
-    if (options.decoder !== undefined && !isControl) {
-      for (let next = walker; ; next = new RecordWalker(bytes, at)) {
-        const records = await this.#findMatches(scan, next, undefined, DECODED_RECORDS_PER_WALK)
+    if (
+      options.decoder !== undefined &&
+      !isControl &&
+      (content.length > UNINTERRUPTED_BYTES_MAX || mayNameSchema(walker, content))
+    ) {
+      for (; ; walker.rewind()) {
+        const records = await this.#findMatches(scan, walker, undefined, DECODED_RECORDS_PER_WALK)
         if (!(await this.#scanDecoded(scan, records, options.decoder, add))) return false
         if (records.length < DECODED_RECORDS_PER_WALK) break
       }

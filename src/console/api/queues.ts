@@ -8,7 +8,7 @@ import type {
   QueueSummary,
   RedriveResult
 } from '../../client/types.ts'
-import type { ListedRecord } from './records.ts'
+import type { RecordContent } from './records.ts'
 
 export type { JobPosition, QueueCounts } from '../../client/types.ts'
 
@@ -44,9 +44,7 @@ export interface RedriveOutcome extends Pick<RedriveResult, 'redriven' | 'skippe
 
 /** `GET /queue/job?id=&topic=&partition=&offset=`. `DELETE` cancels the job, and `POST /queue/job/retry` retries it. */
 export interface JobRow extends Omit<QueueJob, 'content' | 'contentError'> {
-  readonly content?:
-    | Pick<ListedRecord, 'timestamp' | 'key' | 'value' | 'headers' | 'headersTruncated' | 'truncated'>
-    | undefined
+  readonly content?: RecordContent | undefined
   readonly contentError?: string | undefined
 }
 

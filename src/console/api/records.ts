@@ -1,5 +1,6 @@
 // The JSON types of /console/api/records.
 
+import type { FoundPart } from '../../client/schema/decoder-types.ts'
 import type { SearchWarning } from '../../client/types.ts'
 
 export type { SearchWarning }
@@ -21,6 +22,8 @@ export interface RecordSelection {
   readonly where?: string | undefined
   /** With `read_uncommitted`, a search without a filter also returns transaction markers. */
   readonly isolation?: Isolation | undefined
+  /** If true, keys and values that name a schema are decoded, and the filters test their JSON form. */
+  readonly decode?: boolean | undefined
 }
 
 /** The body of `POST /records/search`. */
@@ -51,6 +54,8 @@ export interface SearchResponse {
 export interface Bytes {
   readonly base64: string
   readonly size: number
+  /** Present if the request has `decode` and the bytes name a schema. The JSON is text, so its numbers stay exact. */
+  readonly decoded?: FoundPart | undefined
 }
 
 /** A record of a search. `GET /records/record` returns the same with more of its content. */
@@ -71,6 +76,11 @@ export interface ListedRecord {
   readonly transaction?: 'committed' | 'aborted' | 'pending' | undefined
   readonly marker?: 'commit' | 'abort' | undefined
 }
+
+export type RecordContent = Pick<
+  ListedRecord,
+  'timestamp' | 'key' | 'value' | 'headers' | 'headersTruncated' | 'truncated'
+>
 
 /** The body of `POST /records`. A null value is a tombstone. */
 export interface ProduceRequest {

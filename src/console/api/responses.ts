@@ -15,4 +15,6 @@ export interface Page<T> {
   readonly items: readonly T[]
   /** The number of items on all pages, after filtering. */
   readonly total: number
+  /** True if counting stopped at `total`, and there are more items. */
+  readonly hasMore?: boolean
 }

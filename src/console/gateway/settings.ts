@@ -16,7 +16,13 @@ export function consoleSettings(config: BrokerConfig, advertised: string): Conso
     brokerId: config['node.id'],
     loginMethods: host.isSecure ? loginMethods(config) : [],
     readOnlyReason: access.mode === 'read-write' ? undefined : access.reason,
-    sessionIdleMs: config['console.session.idle.ms']
+    sessionIdleMs: config['console.session.idle.ms'],
+    schemaRegistry: {
+      isEnabled: config['schema.registry.listen'] !== '',
+      url: config['schema.registry.url'],
+      credentialsFile: config['schema.registry.credentials.file'],
+      caFile: config['schema.registry.ca.file']
+    }
   }
 }
 

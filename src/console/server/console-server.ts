@@ -12,6 +12,7 @@ import { systemClock, systemRandom, systemTimers } from '../../os/system.ts'
 import type { Permissions } from '../api/permissions.ts'
 import type { ConsoleSettings, GatewayMessage, HttpRequest, ServerMessage } from '../messages.ts'
 import type { ConsoleEnv, ConsoleServices } from './context.ts'
+import { Decoders } from './records/decoders.ts'
 import { Sessions } from './sessions.ts'
 
 const CHUNK_BYTES_MAX = 128 * 1024
@@ -38,6 +39,7 @@ export class ConsoleServer {
       settings,
       sessions: new Sessions({ ...ports, idleMs: settings.sessionIdleMs, send }),
       connections: new ClusterConnections(ports, userConnector(settings, ports)),
+      decoders: new Decoders(ports, settings.schemaRegistry),
       reportInternalError: (error, route) => {
         this.reportInternalError(error, route)
       }

@@ -8,6 +8,7 @@ import type { ClusterConnections } from '../../http/server/cluster-connections.t
 import type { Clock, Timers } from '../../ports.ts'
 import type { Permissions } from '../api/permissions.ts'
 import type { ConsoleSettings } from '../messages.ts'
+import type { Decoders } from './records/decoders.ts'
 import type { Sessions } from './sessions.ts'
 
 export interface ConsoleServices {
@@ -16,6 +17,7 @@ export interface ConsoleServices {
   readonly settings: ConsoleSettings
   readonly sessions: Sessions
   readonly connections: ClusterConnections
+  readonly decoders: Decoders
   reportInternalError(error: unknown, route: string): void
 }
 

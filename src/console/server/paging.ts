@@ -9,6 +9,10 @@ const LIMIT_DEFAULT = 50
 const LIMIT_MAX = 1_000
 /** Sorts `orders-2` before `orders-10`. */
 const COLLATOR = new Intl.Collator('en', { numeric: true })
+/** `scanPage` counts this many items from the start of its page. */
+const COUNTED_AHEAD = 2_000
+const Q = optional(text(), '')
+const RANGE = { offset: optional(integer(), 0), limit: optional(integer(1, LIMIT_MAX), LIMIT_DEFAULT) }
 
 type SortKey = string | number | boolean | null | undefined
 
@@ -26,10 +30,9 @@ export function pageOf<T>(c: ConsoleContext, items: readonly T[], listing: Listi
   const { sorts = {}, text: textOf } = listing
   const names = Object.keys(sorts)
   const { limit, offset, q, sort } = queryOf(c, {
-    q: optional(text(), ''),
+    q: Q,
     sort: optional(oneOf('', ...names, ...names.map((name) => `-${name}`)), ''),
-    offset: optional(integer(), 0),
-    limit: optional(integer(1, LIMIT_MAX), LIMIT_DEFAULT)
+    ...RANGE
   })
   const wanted = q.trim().toLowerCase()
   const matching = items.filter((item) => wanted === '' || (textOf?.(item).toLowerCase().includes(wanted) ?? true))
@@ -40,6 +43,26 @@ export function pageOf<T>(c: ConsoleContext, items: readonly T[], listing: Listi
     matching.sort((a, b) => compare(key(a), key(b), direction) || compare(defaultKey(a), defaultKey(b), 1))
   }
   return { items: matching.slice(offset, offset + limit), total: matching.length }
+}
+
+/** Like `pageOf`, for a sorted list that is too long to load. An item whose text is undefined is omitted. */
+export async function scanPage<T>(
+  c: ConsoleContext,
+  source: AsyncIterable<T>,
+  textOf: (item: T) => string | undefined
+): Promise<Page<T>> {
+  const { limit, offset, q } = queryOf(c, { q: Q, ...RANGE })
+  const { signal } = c.var
+  const wanted = q.trim().toLowerCase()
+  const items: T[] = []
+  let total = 0
+  for await (const item of source) {
+    signal.throwIfAborted()
+    if (textOf(item)?.toLowerCase().includes(wanted) !== true) continue
+    if (total === offset + COUNTED_AHEAD) return { items, total, hasMore: true }
+    if (total++ >= offset && items.length < limit) items.push(item)
+  }
+  return { items, total }
 }
 
 function compare(a: SortKey, b: SortKey, direction: number): number {

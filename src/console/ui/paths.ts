@@ -34,6 +34,9 @@ export const paths = {
   topics: `${BASE}/topics`,
   topic: (name: string, tab?: string, query?: Query) =>
     withQuery(tabPath(`${BASE}/topics/${toSegment(name)}`, tab), query),
+  schemas: `${BASE}/schemas`,
+  schemaId: (id: number) => `${BASE}/schemas/ids/${id}`,
+  subject: (name: string, query?: Query) => withQuery(`${BASE}/schemas/${toSegment(name)}`, query),
   groups: `${BASE}/groups`,
   group: (id: string, tab?: string, query?: Query) => withQuery(tabPath(`${BASE}/groups/${toSegment(id)}`, tab), query),
   queues: `${BASE}/queues`,

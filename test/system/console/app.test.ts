@@ -33,6 +33,7 @@ const SETTINGS: ConsoleSettings = {
   loginMethods: [],
   readOnlyReason: undefined,
   allowedHosts: ['localhost', 'broker.example'],
+  schemaRegistry: { isEnabled: false, url: '', credentialsFile: '', caFile: '' },
   sessionIdleMs: 3_600_000
 }
 const ITEMS = [

@@ -147,6 +147,7 @@ describe('console of a secure cluster', () => {
         loginMethods: [],
         readOnlyReason: undefined,
         allowedHosts: [],
+        schemaRegistry: { isEnabled: false, url: '', credentialsFile: '', caFile: '' },
         sessionIdleMs: 1,
         ...overrides
       }

@@ -83,7 +83,7 @@ class SlicedSearch {
     const endMs = performance.now() + durationMs
     while (!this.isFinished && performance.now() < endMs) {
       const request = { ...this.#request, cursor: this.#cursor }
-      const response = await this.#client.post<SearchResponse>('records/search', request)
+      const response = await this.#client.post<SearchResponse>('records/search', { ...request, decode: true })
       this.bytes += response.scannedBytes
       this.#matches += response.records.length
       this.#cursor = response.cursor

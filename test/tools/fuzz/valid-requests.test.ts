@@ -33,6 +33,9 @@ const OTHER_SEQUENCES: Record<string, string[][]> = {
   console: [
     ['GET /console/api/groups'],
     ['GET /console/api/group/members'],
+    ['GET /console/api/schemas'],
+    ['GET /console/api/schemas/registry'],
+    ['GET /console/api/schemas/settings'],
     ['POST /console/api/records/search'],
     ['GET /console/api/records/export']
   ]

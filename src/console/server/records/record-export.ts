@@ -4,7 +4,8 @@
 
 import { isUtf8 } from 'node:buffer'
 
-import type { ConsumedRecord, SearchResult, SearchWarning } from '../../../client/types.ts'
+import type { FoundPart, RecordPart } from '../../../client/schema/decoder-types.ts'
+import type { FoundRecord, SearchResult, SearchWarning } from '../../../client/types.ts'
 import type { Clock } from '../../../ports.ts'
 import type { ErrorBody } from '../../api/responses.ts'
 import type { Write } from '../streaming.ts'
@@ -72,12 +73,11 @@ function errorLine(code: string, reason: string, hint: string): string {
   return `${JSON.stringify(body)}\n`
 }
 
-function* linesOf(records: readonly ConsumedRecord[]): Generator<string> {
-  for (const { headers, key, offset, partition, timestamp, topic, value } of records) {
-    yield `${JSON.stringify({ topic, partition, offset, timestamp }).slice(0, -1)},"key":`
-    yield* jsonOf(key)
-    yield ',"value":'
-    yield* jsonOf(value)
+function* linesOf(records: readonly FoundRecord[]): Generator<string> {
+  for (const { decodedKey, decodedValue, headers, key, offset, partition, timestamp, topic, value } of records) {
+    yield JSON.stringify({ topic, partition, offset, timestamp }).slice(0, -1)
+    yield* membersOf('key', key, decodedKey)
+    yield* membersOf('value', value, decodedValue)
     yield ',"headers":['
     for (const [index, header] of headers.entries()) {
       yield `${index === 0 ? '' : ','}{"key":${JSON.stringify(header.key)},"value":`
@@ -86,6 +86,17 @@ function* linesOf(records: readonly ConsumedRecord[]): Generator<string> {
     }
     yield ']}\n'
   }
+}
+
+function* membersOf(name: RecordPart, bytes: Uint8Array | null, part: FoundPart | undefined): Generator<string> {
+  yield `,"${name}":`
+  if (part?.status === 'decoded') {
+    yield `${part.json},"${name}Schema":${JSON.stringify({ id: part.schemaId, type: part.type })}`
+    return
+  }
+  yield* jsonOf(bytes)
+  if (part === undefined) return
+  yield `,"${name}Error":${JSON.stringify({ code: part.problem, schemaId: part.schemaId, message: part.reason })}`
 }
 
 function* jsonOf(bytes: Uint8Array | null): Generator<string> {

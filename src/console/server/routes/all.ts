@@ -15,6 +15,7 @@ import { mirrorRoutes } from './mirrors.ts'
 import { moveRoutes } from './moves.ts'
 import { queueRoutes } from './queues.ts'
 import { recordRoutes } from './records.ts'
+import { schemaRoutes } from './schemas.ts'
 import { settingRoutes } from './settings.ts'
 import { topicRoutes } from './topics.ts'
 import { transactionRoutes } from './transactions.ts'
@@ -32,6 +33,7 @@ export const AREAS: readonly Hono<ConsoleEnv>[] = [
   queueRoutes,
   jobRoutes,
   recordRoutes,
+  schemaRoutes,
   settingRoutes,
   topicRoutes,
   transactionRoutes

@@ -19,10 +19,11 @@ import {
   type Field,
   type ValuesOf
 } from '../../../http/server/fields.ts'
-import type { Bytes, ListedRecord, ProduceResponse, SearchResponse } from '../../api/records.ts'
+import type { ListedRecord, ProduceResponse, SearchResponse } from '../../api/records.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { bodyOf, queryOf } from '../parameters.ts'
 import { changesNothing } from '../read-only.ts'
+import { contentOf, DETAIL_BYTES, LISTED_BYTES } from '../records/record-content.ts'
 import { exportFileName, exportRecords } from '../records/record-export.ts'
 import { DOWNLOADS_MAX, RequestSlots, SEARCHES_MAX, SearchPacer } from '../records/search-throttle.ts'
 import { streamDownload } from '../streaming.ts'
@@ -31,10 +32,9 @@ const KIB = 1024
 const MIB = 1024 * KIB
 /** The limits of one request of a search. */
 const STEP_LIMITS = { maxBytes: 64 * MIB, maxDurationMs: 1_000, maxResultBytes: 4 * MIB }
-const LISTED_BYTES = 2 * KIB
-const DETAIL_BYTES = 128 * KIB
 const PRODUCE_TIMEOUT_MS = 10_000
 
+export const DECODE = optional(boolean, false)
 const TOPIC = text(249, 1)
 const PARTITION = integer(0, 1e9 - 1)
 const SELECTION = {
@@ -46,9 +46,12 @@ const SELECTION = {
   text: optional(text()),
   ignoreCase: optional(boolean, false),
   where: optional(text(4 * KIB)),
-  isolation: optional(oneOf('read_committed', 'read_uncommitted'), 'read_committed')
+  isolation: optional(oneOf('read_committed', 'read_uncommitted'), 'read_committed'),
+  decode: DECODE
 }
-const LOCATION = { topic: TOPIC, topicId: text(32, 32), partition: PARTITION, offset: integer() }
+const LOCATION = { topic: TOPIC, topicId: text(32, 32), partition: PARTITION, offset: integer(), decode: DECODE }
+
+type Search = SearchOptions & { readonly decode: boolean }
 
 /** Rejects unpaired surrogates, which would be replaced silently when the text is encoded as UTF-8. */
 const content: Field<string> = (value, name, isQuery) => {
@@ -92,11 +95,18 @@ recordRoutes.get('/records/record', async (c) => {
 recordRoutes.get('/records/bytes', async (c) => {
   const { part, ...location } = queryOf(c, { ...LOCATION, part: oneOf('key', 'value') })
   downloads.take(c.var.signal)
-  const bytes = (await readRecord(c, location, Number.MAX_SAFE_INTEGER))[part]
+  const record = await readRecord(c, location, Number.MAX_SAFE_INTEGER)
+  const decoded = part === 'key' ? record.decodedKey : record.decodedValue
+  const [bytes, extension] =
+    decoded?.status === 'decoded' ? [new TextEncoder().encode(decoded.json), 'json'] : [record[part], 'bin']
   if (bytes === null) throw notFound(`the ${part} of this record is null`)
-  return streamDownload(c, `${location.topic}-${location.partition}-${location.offset}-${part}.bin`, async (write) => {
-    for (let at = 0; at < bytes.length; at += MIB) await write(bytes.slice(at, at + MIB))
-  })
+  return streamDownload(
+    c,
+    `${location.topic}-${location.partition}-${location.offset}-${part}.${extension}`,
+    async (write) => {
+      for (let at = 0; at < bytes.length; at += MIB) await write(bytes.slice(at, at + MIB))
+    }
+  )
 })
 
 // With `topicId` and `ranges`, such as `0:5-9,2:0-3`, only these offsets are searched. The end of a range is exclusive.
@@ -107,7 +117,7 @@ recordRoutes.get('/records/export', async (c) => {
     ranges: optional(text(16 * KIB))
   })
   downloads.take(c.var.signal)
-  const options: SearchOptions = { ...optionsOf(selection), order: 'partition', maxRecords: 10_000 }
+  const options: Search = { ...optionsOf(selection), order: 'partition', maxRecords: 10_000 }
   const next = (cursor: string | undefined) => search(c, { ...options, ...(cursor !== undefined && { cursor }) })
   const first = await next(ranges === undefined ? undefined : `${topicId}~${ranges}`)
   return streamDownload(c, exportFileName(selection.topic, first), (write) =>
@@ -139,17 +149,19 @@ recordRoutes.post('/records', async (c) => {
   }
 })
 
-function search(c: ConsoleContext, options: SearchOptions): Promise<SearchResult> {
+function search(c: ConsoleContext, { decode, ...options }: Search): Promise<SearchResult> {
   const pace = (busyMs: number) => pacer.pauseAfter(busyMs, c.env.clock.monotonicMs())
-  return c.var.weir.search({ ...STEP_LIMITS, ...options, pace, signal: c.var.signal })
+  const decoder = decode ? c.env.decoders.get(c.var.weir) : undefined
+  return c.var.weir.search({ ...STEP_LIMITS, ...options, decoder, pace, signal: c.var.signal })
 }
 
-function optionsOf(selection: ValuesOf<typeof SELECTION>): SearchOptions {
-  const { ignoreCase, isolation, key, offset, partition, text: wanted, timestamp, topic, where } = selection
+function optionsOf(selection: ValuesOf<typeof SELECTION>): Search {
+  const { decode, ignoreCase, isolation, key, offset, partition, text: wanted, timestamp, topic, where } = selection
   if (offset !== undefined && timestamp !== undefined) throw badRequest('offset and timestamp are mutually exclusive')
   return {
     topic,
     isolation,
+    decode,
     ...(partition !== undefined && { partitions: [partition] }),
     from: timestamp === undefined ? (offset ?? 'start') : { timestamp },
     filter: {
@@ -163,11 +175,11 @@ function optionsOf(selection: ValuesOf<typeof SELECTION>): SearchOptions {
 
 async function readRecord(
   c: ConsoleContext,
-  { offset, partition, topic, topicId }: ValuesOf<typeof LOCATION>,
+  { decode, offset, partition, topic, topicId }: ValuesOf<typeof LOCATION>,
   truncateBytes: number
 ): Promise<FoundRecord> {
   const cursor = `${topicId}~${partition}:${offset}-${offset + 1}`
-  const result = await search(c, { topic, cursor, isolation: 'read_uncommitted', truncateBytes })
+  const result = await search(c, { topic, cursor, decode, isolation: 'read_uncommitted', truncateBytes })
   const [record] = result.records
   if (record !== undefined) return record
   if (result.stoppedBy !== 'end') {
@@ -184,26 +196,6 @@ async function readRecord(
 }
 
 function listed(record: FoundRecord): ListedRecord {
-  const { headerCount, headersTruncated, marker, offset, partition, producerId, timestamp, transaction } = record
-  return {
-    partition,
-    offset,
-    timestamp,
-    key: bytesOf(record.key, record.keyBytes),
-    value: bytesOf(record.value, record.valueBytes),
-    headers: record.headers.map(({ key, value }) => ({ key, value: bytesOf(value, value?.length ?? 0) })),
-    headerCount,
-    headersTruncated,
-    truncated:
-      headersTruncated ||
-      record.keyBytes > (record.key?.length ?? 0) ||
-      record.valueBytes > (record.value?.length ?? 0),
-    producerId,
-    transaction,
-    marker
-  }
-}
-
-export function bytesOf(bytes: Uint8Array | null, size: number): Bytes | null {
-  return bytes === null ? null : { base64: Buffer.from(bytes).toString('base64'), size }
+  const { headerCount, marker, offset, partition, producerId, transaction } = record
+  return { partition, offset, ...contentOf(record), headerCount, producerId, transaction, marker }
 }

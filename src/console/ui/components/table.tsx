@@ -113,7 +113,8 @@ export function Pager({ list, label }: { readonly list: ListState<ListPage<unkno
   return (
     <nav class="pager" aria-label={`Pages of ${label.toLowerCase()}`}>
       <span aria-live="polite">
-        {formatNumber(offset + 1)}–{formatNumber(end)} of {formatNumber(total)}
+        {formatNumber(offset + 1)}–{formatNumber(end)} of {list.data?.hasMore && 'more than '}
+        {formatNumber(total)}
       </span>
       <Button
         small

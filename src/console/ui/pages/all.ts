@@ -16,6 +16,8 @@ import { MovesPage } from './moves/moves-page.tsx'
 import { OverviewPage } from './overview/overview-page.tsx'
 import { QueuesPage } from './queues/queue-list.tsx'
 import { QueuePage } from './queues/queue-page.tsx'
+import { SchemaIdPage, SchemasPage } from './schemas/subject-list.tsx'
+import { SubjectPage } from './schemas/subject-page.tsx'
 import { TopicPage } from './topic/topic-page.tsx'
 import { TopicsPage } from './topics/topics-page.tsx'
 import { TransactionsPage } from './transactions/transaction-list.tsx'
@@ -34,6 +36,9 @@ export const PAGES: readonly PageRoute[] = [
   { path: '/history', component: HistoryPage },
   { path: '/topics', component: TopicsPage },
   { path: '/topics/:name/:tab?', component: TopicPage },
+  { path: '/schemas', component: SchemasPage },
+  { path: '/schemas/ids/:id', component: SchemaIdPage },
+  { path: '/schemas/:name', component: SubjectPage },
   // Clients and administration.
   { path: '/groups', component: GroupsPage },
   { path: '/groups/:id/:tab?', component: GroupPage },
@@ -51,6 +56,7 @@ export const PAGES: readonly PageRoute[] = [
 export const NAVIGATION: readonly { readonly label: string; readonly href: string; readonly icon: IconName }[] = [
   { label: 'Overview', href: paths.overview, icon: 'overview' },
   { label: 'Topics', href: paths.topics, icon: 'topic' },
+  { label: 'Schemas', href: paths.schemas, icon: 'schema' },
   { label: 'Groups', href: paths.groups, icon: 'group' },
   { label: 'Queues', href: paths.queues, icon: 'queue' },
   { label: 'Transactions', href: paths.transactions, icon: 'transaction' },

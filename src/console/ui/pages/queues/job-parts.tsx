@@ -10,7 +10,7 @@ import type { Column } from '../../components/table.tsx'
 import { useQuery } from '../../data/use-query.ts'
 import { formatAgo, formatDuration, formatSentence, formatTime, NO_VALUE } from '../../format.ts'
 import { paths } from '../../paths.ts'
-import { ContentView, HeaderList, Preview } from '../topic/records/content-view.tsx'
+import { ContentView, DecodeBadge, HeaderList, Preview } from '../topic/records/content-view.tsx'
 
 type TimeOf = (job: JobRow) => number | undefined
 
@@ -61,6 +61,7 @@ function Summary({ job: { canceled, content, contentError = '', lastError } }: {
             canceled
           </Badge>
         )}
+        {content && <DecodeBadge record={content} />}
         {content?.key && (
           <span class="truncate mono muted job-key" title="Key">
             <Preview bytes={content.key} />
@@ -82,7 +83,7 @@ function Summary({ job: { canceled, content, contentError = '', lastError } }: {
 export function JobDetail({ id, job }: { readonly id: string; readonly job: JobRow }) {
   const { contentError, lastError, offset, partition, topic } = job
   const path = job.content?.truncated ? '/queue/job' : undefined
-  const longer = useQuery<JobRow>(path, { id, ...positionOf(job) }, { intervalMs: 0 })
+  const longer = useQuery<JobRow>(path, { id, decode: true, ...positionOf(job) }, { intervalMs: 0 })
   const content = longer.data?.content ?? job.content
   const time = (ms: number | undefined) => (ms === undefined ? undefined : formatTime(ms, { millis: true }))
   return (

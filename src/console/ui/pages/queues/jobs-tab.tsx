@@ -69,7 +69,7 @@ function JobList({ id, state }: { readonly id: string; readonly state: JobState 
   const [starts, setStarts] = useState<readonly JobPosition[]>([])
   const [open, setOpen] = useState<string>()
   const [canceling, setCanceling] = useState<JobRow>()
-  const query = useQuery<JobRows>('/queue/jobs', { id, state, ...starts.at(-1) }, { intervalMs: POLL_MS })
+  const query = useQuery<JobRows>('/queue/jobs', { id, state, decode: true, ...starts.at(-1) }, { intervalMs: POLL_MS })
   const retry = useAction(async (job: JobRow) => {
     await api.post('/queue/job/retry', { id, ...positionOf(job) })
     showToast(`Job ${jobName(job)} is due now`)

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from 'preact'
 
 import { TopicGroupsTab } from '../groups/group-list.tsx'
+import { TopicSchemasTab } from '../schemas/subject-list.tsx'
 import { HistoryTab, SettingsTab } from './other-tabs.tsx'
 import { PartitionsTab } from './partitions-tab.tsx'
 import { RecordsTab } from './records/records-tab.tsx'
@@ -17,6 +18,7 @@ export interface TopicTab {
 export const TOPIC_TABS: readonly TopicTab[] = [
   { id: '', label: 'Partitions', component: PartitionsTab },
   { id: 'records', label: 'Records', component: RecordsTab },
+  { id: 'schemas', label: 'Schemas', component: TopicSchemasTab },
   { id: 'groups', label: 'Groups', component: TopicGroupsTab },
   { id: 'settings', label: 'Settings', component: SettingsTab },
   { id: 'history', label: 'History', component: HistoryTab }

@@ -4,11 +4,16 @@ import { useMemo, useState } from 'preact/hooks'
 
 import { printable, printableLines } from '../../../../../base/printable.ts'
 import type { Bytes, ListedRecord } from '../../../../api/records.ts'
+import { Badge } from '../../../components/badge.tsx'
 import { LinkButton } from '../../../components/button.tsx'
 import { Segmented } from '../../../components/form.tsx'
+import { Notice } from '../../../components/states.tsx'
 import { CopyButton } from '../../../components/text.tsx'
-import { formatBytes } from '../../../format.ts'
-import { decode, describeInteger, hexDump, hexOf, indentJson, type Content } from './record-content.ts'
+import { apiUrl } from '../../../data/api.ts'
+import { formatBytes, formatSentence } from '../../../format.ts'
+import type { Query } from '../../../paths.ts'
+import { SchemaLink } from '../../schemas/schema-parts.tsx'
+import { decode, decodedContent, describeInteger, hexDump, hexOf, indentJson, type Content } from './record-content.ts'
 
 const PREVIEW_CHARACTERS = 240
 /** The number of characters that a preview shows before the text that was searched for. */
@@ -39,7 +44,7 @@ export function Preview(props: {
   readonly highlight?: Highlight
   readonly whole?: boolean
 }) {
-  const content = useMemo(() => props.bytes && decode(props.bytes), [props.bytes])
+  const content = useMemo(() => props.bytes && (decodedContent(props.bytes) ?? decode(props.bytes)), [props.bytes])
   if (content === null || content.size === 0) return <span class="record-absent">{content ? 'empty' : 'null'}</span>
   const { bytes, format, text } = content
   const length = props.whole ? text.length : PREVIEW_CHARACTERS
@@ -72,31 +77,51 @@ function Formatted({ content, format }: { readonly content: Content; readonly fo
   }, [content, format])
 }
 
-export function ContentView(props: { readonly label: 'Key' | 'Value'; readonly bytes: Bytes; readonly href?: string }) {
-  const { label, href } = props
-  const content = useMemo(() => decode(props.bytes), [props.bytes])
+/** Marks a record that is shown raw although it names a schema. Many integer keys only appear to name an unknown one. */
+export function DecodeBadge({ record }: { readonly record: Pick<ListedRecord, 'key' | 'value'> }) {
+  const [key, value] = [record.key?.decoded, record.value?.decoded]
+  if (value?.status === 'failed') return <Badge tone="warn">Not decoded</Badge>
+  return key?.status === 'failed' && key.problem !== 'unknown-schema' ? (
+    <Badge tone="warn">Key not decoded</Badge>
+  ) : null
+}
+
+export function ContentView(props: {
+  readonly label: 'Key' | 'Value'
+  readonly bytes: Bytes
+  /** Identifies the record, if it can be downloaded. */
+  readonly location?: Query
+}) {
+  const { bytes, label, location } = props
+  const { decoded } = bytes
+  const [stored, json] = useMemo(() => [decode(bytes), decodedContent(bytes)] as const, [bytes])
   const [chosen, setFormat] = useState<Content['format']>()
-  const format = chosen ?? content.format
+  const preferred = json ?? stored
+  const formats = FORMATS.filter(({ value }) => value !== 'json' || preferred.format === 'json')
+  const format = formats.find(({ value }) => value === chosen)?.value ?? preferred.format
+  const content = format === 'json' ? preferred : stored
   const isComplete = content.bytes.length === content.size
-  const notes = [formatBytes(content.size), describeInteger(content), !content.isUtf8 && 'not UTF-8']
+  const notes = [formatBytes(stored.size), describeInteger(content), !content.isUtf8 && 'not UTF-8']
   const name = label.toLowerCase()
+  const href = location && apiUrl('/records/bytes', { ...location, part: name, decode: content === json || undefined })
   return (
     <div class="record-content">
       <div class="row">
         <strong>{label}</strong>
         <span class="muted">{notes.filter(Boolean).join(' · ')}</span>
+        {decoded?.status === 'decoded' && <SchemaLink id={decoded.schemaId} type={decoded.type} />}
         <span class="spacer" />
-        <Segmented
-          label={`Format of the ${name}`}
-          value={format}
-          onChange={setFormat}
-          options={FORMATS.filter(({ value }) => value !== 'json' || content.format === 'json')}
-        />
+        <Segmented label={`Format of the ${name}`} value={format} onChange={setFormat} options={formats} />
         {isComplete && content.isUtf8 && <CopyButton text={content.text} label={`Copy the ${name}`} />}
         {href && (
           <LinkButton variant="ghost" small icon="download" label={`Download the ${name}`} href={href} download="" />
         )}
       </div>
+      {decoded?.status === 'failed' && (
+        <Notice tone="warn" title="Showing the stored bytes.">
+          {formatSentence(printable(decoded.reason))}
+        </Notice>
+      )}
       <pre class={format} role="group" aria-label={label} tabIndex={0}>
         <Formatted content={content} format={format} />
       </pre>

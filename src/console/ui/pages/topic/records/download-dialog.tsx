@@ -6,6 +6,7 @@ import { Dialog } from '../../../components/dialog.tsx'
 import { Command } from '../../../components/text.tsx'
 import { apiUrl } from '../../../data/api.ts'
 import { formatCount } from '../../../format.ts'
+import { useRegistry } from '../../schemas/schema-parts.tsx'
 import { SearchWarnings } from './record-status.tsx'
 import { commandOf, type RecordView } from './record-view.ts'
 
@@ -30,6 +31,7 @@ export function DownloadDialog(props: {
 }) {
   const { hasFilter, selection } = props.view
   const records = props.records.filter(({ marker }) => marker === undefined)
+  const registry = useRegistry()
   const listed = apiUrl('/records/export', { ...selection, topicId: props.topicId, ranges: rangesOf(records) })
   return (
     <Dialog title="Download records" onClose={props.onClose}>
@@ -39,11 +41,18 @@ export function DownloadDialog(props: {
           The file has one whole record per line, as JSON. <code class="nowrap">weir produce --jsonl</code> reads it
           back with its keys, headers and timestamps.
         </p>
+        {selection.decode && (
+          <p>
+            Keys and values that have a schema are decoded, so reading them back needs{' '}
+            <code class="nowrap">--schema</code> or <code class="nowrap">--key-schema</code>. For the stored bytes, turn
+            off Decode.
+          </p>
+        )}
         <p class="muted">
           A download reads at most 1 GiB of the topic. If it is incomplete, its name or last line says so. This command
           has no limit:
         </p>
-        <Command text={commandOf(selection)} />
+        <Command text={commandOf(selection, registry?.externalUrl)} />
       </div>
       <div class="dialog-footer">
         <LinkButton icon="download" href={apiUrl('/records/export', { ...selection })} download="">

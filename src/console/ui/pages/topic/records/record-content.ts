@@ -45,6 +45,13 @@ export function decode({ base64, size }: Bytes): Content {
   }
 }
 
+/** Returns the JSON form of bytes that the server has decoded with their schema. */
+export function decodedContent({ decoded }: Bytes): Content | undefined {
+  if (decoded?.status !== 'decoded') return undefined
+  const { json, jsonBytes } = decoded
+  return { bytes: new TextEncoder().encode(json), size: jsonBytes, text: json, isUtf8: true, format: 'json' }
+}
+
 function isJson(text: string, isTruncated: boolean): boolean {
   if (isTruncated) return /^\s*(?:\{\s*"|\[\s*["{[\d])/.test(text)
   try {

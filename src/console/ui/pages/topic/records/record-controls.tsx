@@ -98,6 +98,11 @@ export function PositionControls(props: {
         value={selection.isolation ?? ''}
         onChange={(isolation) => setUrl({ isolation })}
       />
+      <Checkbox
+        label="Decode"
+        value={selection.decode === true}
+        onChange={(decodes) => setUrl({ raw: decodes ? undefined : true })}
+      />
       <div class="row record-actions">{props.children}</div>
     </div>
   )

@@ -33,33 +33,36 @@ function Headers({ record }: { readonly record: ListedRecord }) {
 export function RecordDetail(props: {
   readonly topic: string
   readonly topicId: string
+  readonly decode: boolean | undefined
   readonly record: ListedRecord
 }) {
-  const { topic, topicId } = props
+  const { decode, topic, topicId } = props
   const { offset, partition, producerId, timestamp, transaction, truncated } = props.record
   const location = { topic, topicId, partition, offset }
-  const longer = useQuery<ListedRecord>(truncated ? '/records/record' : undefined, location, { intervalMs: 0 })
+  const longer = useQuery<ListedRecord>(
+    truncated ? '/records/record' : undefined,
+    { ...location, decode },
+    { intervalMs: 0 }
+  )
   const record = longer.data ?? props.record
   const isolation = transaction === undefined || transaction === 'committed' ? undefined : 'read_uncommitted'
-  const link = paths.topic(topic, 'records', { from: 'offset', partition, offset, isolation })
+  const link = paths.topic(topic, 'records', {
+    from: 'offset',
+    partition,
+    offset,
+    isolation,
+    raw: decode ? undefined : true
+  })
   const ranges = `${partition}:${offset}-${offset + 1}`
   return (
     <div class="record-detail">
       <div class="stack">
         <ErrorNotice error={longer.error} />
-        {record.value && (
-          <ContentView
-            label="Value"
-            bytes={record.value}
-            href={apiUrl('/records/bytes', { ...location, part: 'value' })}
-          />
-        )}
+        {record.value && <ContentView label="Value" bytes={record.value} location={location} />}
         {record.value === null && (
           <p class="muted">The value is null. In a compacted topic, this tombstone deletes the key.</p>
         )}
-        {record.key && (
-          <ContentView label="Key" bytes={record.key} href={apiUrl('/records/bytes', { ...location, part: 'key' })} />
-        )}
+        {record.key && <ContentView label="Key" bytes={record.key} location={location} />}
       </div>
       <div class="stack">
         <Facts
@@ -75,7 +78,7 @@ export function RecordDetail(props: {
         {record.headerCount > 0 && <Headers record={record} />}
         <div class="row record-links">
           <a href={link}>Link to this record</a>
-          <a href={apiUrl('/records/export', { topic, topicId, ranges, isolation })} download="">
+          <a href={apiUrl('/records/export', { topic, topicId, ranges, isolation, decode })} download="">
             Download as JSON
           </a>
         </div>

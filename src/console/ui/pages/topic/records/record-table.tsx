@@ -7,7 +7,7 @@ import { Badge } from '../../../components/badge.tsx'
 import { Button } from '../../../components/button.tsx'
 import { Table, type Column } from '../../../components/table.tsx'
 import { formatBytes, formatCount, formatNumber, formatTime, NO_VALUE } from '../../../format.ts'
-import { Preview } from './content-view.tsx'
+import { DecodeBadge, Preview } from './content-view.tsx'
 import { RecordDetail } from './record-detail.tsx'
 import type { RecordView } from './record-view.ts'
 
@@ -27,6 +27,7 @@ function ValueCell({ record, view }: { readonly record: ListedRecord; readonly v
     <div class="record-line">
       {transaction === 'aborted' && <Badge tone="danger">Aborted</Badge>}
       {transaction === 'pending' && <Badge tone="info">Pending</Badge>}
+      <DecodeBadge record={record} />
       {value === null ? (
         <Badge>Tombstone</Badge>
       ) : (
@@ -57,7 +58,7 @@ export function RecordTable(props: {
   readonly onExpand: () => void
 }) {
   const { records, topicId, view } = props
-  const { isolation, offset, partition, topic } = view.selection
+  const { decode, isolation, offset, partition, topic } = view.selection
   // A link to a record opens it.
   const [expanded, setExpanded] = useState<ReadonlySet<string>>(new Set([`${partition}:${offset}`]))
   const toggle = (id: string) => {
@@ -124,7 +125,7 @@ export function RecordTable(props: {
   ]
   const detail = (record: ListedRecord) =>
     record.marker === undefined &&
-    expanded.has(idOf(record)) && <RecordDetail topic={topic} topicId={topicId} record={record} />
+    expanded.has(idOf(record)) && <RecordDetail topic={topic} topicId={topicId} decode={decode} record={record} />
   return (
     <div class="records">
       <Table label="Records" columns={columns} rows={records} rowKey={idOf} detail={detail} />

@@ -35,14 +35,15 @@ export function viewOf(topic: string, url: UrlState): RecordView {
       text,
       ignoreCase: url['case'] === 'ignore' || undefined,
       where,
+      decode: url['raw'] !== 'true' || undefined,
       isolation: url['isolation'] === 'read_uncommitted' ? 'read_uncommitted' : undefined
     }
   }
 }
 
 /** Returns the `weir consume` command that prints all selected records as JSON Lines. */
-export function commandOf(selection: RecordSelection): string {
-  const { ignoreCase, isolation, key, offset, partition, text, timestamp, topic, where } = selection
+export function commandOf(selection: RecordSelection, registryUrl: string | undefined): string {
+  const { decode, ignoreCase, isolation, key, offset, partition, text, timestamp, topic, where } = selection
   const options: readonly (readonly [string, string | number | undefined])[] = [
     ['partition', partition],
     ['from', timestamp === undefined ? offset : `@${timestamp}`],
@@ -51,12 +52,14 @@ export function commandOf(selection: RecordSelection): string {
     ['grep', text],
     ['where', where],
     ['isolation', isolation],
+    ['registry', decode ? registryUrl : undefined],
     ['format', 'json']
   ]
   const words = options.flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}`, shellQuote(String(value))]
   )
   if (ignoreCase === true && (text ?? where) !== undefined) words.push('--ignore-case')
+  if (decode) words.push('--decode')
   const name = shellQuote(topic)
   return ['weir consume', ...(topic.startsWith('-') ? [...words, '--', name] : [name, ...words])].join(' ')
 }
