@@ -57,7 +57,7 @@ describe("the console's schemas and decoded records @slow", () => {
     fixture = await secureConsoleCluster()
     const { weir } = fixture
     await new TestQueue(weir, 'work', 'orders').create()
-    await weir.admin.resetQueue('work', 'start', { topics: ['orders'], execute: true })
+    await weir.admin.resetQueue('work', 'start', { partitions: [{ topic: 'orders' }], execute: true })
     order = await registerOrders(weir)
     for (const subject of ['orders-eu-value', 'old']) await weir.schemas.register(subject, { schema: '"string"' })
     await weir.schemas.deleteSubject('old')

@@ -181,11 +181,13 @@ describe('console in a browser: schemas', () => {
       }
     })
 
-    it('filters a live tail by a decoded field', async () => {
+    it('filters a live tail by a decoded field, and warns that Produce does not encode', async () => {
       const page = await open('topics/orders/records?from=live&where=note%3Dlive')
       await page.getByText('Waiting for matching records').waitFor()
       await fixture.weir.producer().send(order('live'))
       await rowOf(page, orderJson('live')).waitFor()
+      await page.getByRole('button', { name: 'Produce' }).click()
+      await page.getByText('This form sends plain text').waitFor()
     })
 
     it("says that the registry is off, and does not link an external registry's ids", async () => {

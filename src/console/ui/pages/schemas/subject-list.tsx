@@ -1,5 +1,7 @@
 // The lists of subjects: all of them, those of a topic, and those that have a schema id.
 
+import './schemas.css'
+
 import type { ComponentChildren } from 'preact'
 import { useLocation } from 'preact-iso/router'
 import { useEffect } from 'preact/hooks'
@@ -29,7 +31,7 @@ const COLUMNS: readonly Column<VersionRow>[] = [
     wide: true,
     cell: ({ deleted, subject, version }) => (
       <>
-        <a class="wrap" href={paths.subject(subject, { version })}>
+        <a class="wrap subject-name" href={paths.subject(subject, { version })}>
           {printable(subject)}
         </a>{' '}
         {deleted && <Badge tone="warn">Deleted version</Badge>}

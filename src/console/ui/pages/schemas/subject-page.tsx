@@ -27,8 +27,8 @@ const LEVELS: Readonly<Record<CompatibilityLevel, string>> = {
   BACKWARD_TRANSITIVE: 'a new version must read data of all others',
   FORWARD: 'the latest version must read data of a new one',
   FORWARD_TRANSITIVE: 'all versions must read data of a new one',
-  FULL: 'a new version and the latest must read each other’s data',
-  FULL_TRANSITIVE: 'a new version and all others must read each other’s data'
+  FULL: 'backward and forward, with the latest version',
+  FULL_TRANSITIVE: 'backward and forward, with all versions'
 }
 const MODES: Readonly<Record<SubjectSettings['mode'], string>> = {
   READWRITE: 'accepts new versions',

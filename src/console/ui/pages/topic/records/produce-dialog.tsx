@@ -6,6 +6,7 @@ import type { ProduceRequest, ProduceResponse } from '../../../../api/records.ts
 import { Button } from '../../../components/button.tsx'
 import { FormDialog } from '../../../components/dialog.tsx'
 import { Checkbox, Select, TextArea, TextField } from '../../../components/form.tsx'
+import { Notice } from '../../../components/states.tsx'
 import { showToast } from '../../../components/toast.tsx'
 import { api } from '../../../data/api.ts'
 import { formatNumber } from '../../../format.ts'
@@ -84,6 +85,8 @@ export function ProduceDialog(props: {
   readonly topic: string
   readonly partitionCount: number
   /** The content with which the form opens. */
+  /** True if a listed record was decoded with a schema. */
+  readonly hasSchema: boolean
   readonly initial: RecordDraft
   readonly onProduced: (draft: RecordDraft) => void
   readonly onClose: () => void
@@ -111,6 +114,12 @@ export function ProduceDialog(props: {
       onSubmit={submit}
       onClose={props.onClose}
     >
+      {props.hasSchema && (
+        <Notice tone="warn" title="Records in this topic have a schema.">
+          This form sends plain text, which their consumers may fail to read. To encode a record, use{' '}
+          <code class="nowrap">weir produce --schema</code>.
+        </Notice>
+      )}
       <div class="columns fields">
         <TextField
           label="Key"

@@ -155,6 +155,7 @@ export function RecordsTab({ topic }: { readonly topic: string }) {
         <ProduceDialog
           topic={topic}
           partitionCount={partitionCount.current}
+          hasSchema={records.some(({ key, value }) => [key, value].some((part) => part?.decoded?.status === 'decoded'))}
           initial={draft}
           onClose={close}
           onProduced={(sent) => {
