@@ -3,9 +3,9 @@
 
 import { getOrCreate } from '../../src/base/maps.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import { partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
 import type { Logger, Timer } from '../../src/ports.ts'
-import { isolatedPartitions, type Disconnections } from '../state/disconnected-brokers.ts'
+import { isolatedPartitions, type Disconnections, type IsolatedPartition } from '../state/disconnected-brokers.ts'
 
 const CHECK_MS = 200
 /**
@@ -39,7 +39,7 @@ export class DisconnectionMonitor {
    */
   #handled: { readonly pairs: string; readonly offset: number; readonly unresponsive: string } | undefined
   /** The partitions whose leader has resigned. It may win the comparison of logs, and must not resign again then. */
-  readonly #resigned = new Set<string>()
+  readonly #resigned = new Map<string, IsolatedPartition>()
 
   constructor(deps: DisconnectionMonitorDependencies) {
     this.#deps = deps
@@ -101,16 +101,26 @@ export class DisconnectionMonitor {
     const unresponsive = [...brokers.keys()].filter((id) => !responsive.includes(id))
     if (this.#handled?.pairs !== pairs) this.#deps.logger.warn('brokers cannot reach each other', { pairs })
     else if (this.#handled.offset === offset && this.#handled.unresponsive === unresponsive.join()) return
-    if (this.#handled?.pairs !== pairs || this.#handled.unresponsive !== unresponsive.join()) this.#resigned.clear()
-    const isolated = [...isolatedPartitions(this.#deps.image(), disconnections).keys()].filter(
-      (key) => !this.#resigned.has(key)
-    )
-    for (const key of isolated) this.#resigned.add(key)
+    if (this.#handled === undefined) this.#resigned.clear()
+    const isolated = this.#selectResignations(disconnections, unresponsive)
     this.#handled = { pairs, offset, unresponsive: unresponsive.join() }
     this.#deps.boundary.spawn(
       this.#deps.avoid(disconnections, unresponsive, isolated).then((isCommitted) => {
         if (!isCommitted) this.#handled = undefined
       })
     )
+  }
+
+  /** A resignation interrupts reads, so it is repeated only if the partition's possible successors have changed. */
+  #selectResignations(disconnections: Disconnections, unresponsive: readonly number[]): readonly string[] {
+    const image = this.#deps.image()
+    const isolated = isolatedPartitions(image, { disconnections, unresponsive })
+    for (const [key, { index, successors, topicId }] of this.#resigned) {
+      const isElecting = partitionOf(image, topicId, index)?.leader === -1
+      if (!isElecting && isolated.get(key)?.successors.join() !== successors.join()) this.#resigned.delete(key)
+    }
+    const selected = [...isolated.keys()].filter((key) => !this.#resigned.has(key))
+    for (const key of selected) this.#resigned.set(key, isolated.get(key)!)
+    return selected
   }
 }

@@ -36,8 +36,8 @@ export function avoidDisconnections(
   keepAlive: KeepAlive
 ): CommandResult<number> {
   const { disconnections, isolated = [] } = command
-  const stillIsolated = isolated.length > 0 ? isolatedPartitions(image, disconnections) : undefined
-  const resigning = new Set(isolated.map((key) => stillIsolated?.get(key)))
+  const stillIsolated = isolated.length > 0 ? isolatedPartitions(image, command) : undefined
+  const resigning = new Set(isolated.map((key) => stillIsolated?.get(key)?.partition))
   const records = changePartitions(image, (topic, old) => {
     keepAlive()
     if (resigning.has(old)) return { leader: -1, isr: [] }
@@ -48,16 +48,27 @@ export function avoidDisconnections(
   return accept(records.length, records)
 }
 
+export interface IsolatedPartition {
+  readonly topicId: string
+  readonly index: number
+  readonly partition: PartitionImage
+  /** The eligible replicas that could commit, and can take part in an election. */
+  readonly successors: readonly number[]
+}
+
 /** Returns the partitions that only an eligible replica outside the ISR can make writable, keyed by topic id and index. */
-export function isolatedPartitions(image: MetadataImage, disconnections: Disconnections): Map<string, PartitionImage> {
-  const isolated = new Map<string, PartitionImage>()
-  for (const { id, partitions } of image.topics.values()) {
+export function isolatedPartitions(
+  image: MetadataImage,
+  { disconnections, unresponsive }: Pick<AvoidDisconnections, 'disconnections' | 'unresponsive'>
+): Map<string, IsolatedPartition> {
+  const isolated = new Map<string, IsolatedPartition>()
+  for (const { id: topicId, partitions } of image.topics.values()) {
     for (const [index, partition] of partitions.entries()) {
       if (eligibleOf(partition).length === 0 || !disconnections.has(partition.leader)) continue
-      const connected = connectedReplicas(image, disconnections, id, partition)
-      const isConnected = (replica: number) => connected.includes(replica)
-      if (!partition.isr.some(isConnected) && eligibleOf(partition).some(isConnected)) {
-        isolated.set(`${id}/${index}`, partition)
+      const connected = connectedReplicas(image, disconnections, topicId, partition)
+      const successors = connected.filter((id) => eligibleOf(partition).includes(id) && !unresponsive.includes(id))
+      if (successors.length > 0 && !connected.some((id) => partition.isr.includes(id))) {
+        isolated.set(`${topicId}/${index}`, { topicId, index, partition, successors })
       }
     }
   }

@@ -97,7 +97,9 @@ function electCleanly(
   const connected = disconnections.has(newest.brokerId) ? connectedReplicas(image, disconnections, topicId, old) : []
   if (!connected.includes(newest.brokerId)) {
     // The newest log's broker could not commit. Records that a complete log lacks are uncommitted, so that log may lead.
-    const leader = certain.find((log) => connected.includes(log.brokerId) && log.corruptEnd === 0)
+    // A log that has stayed open has every acknowledged deletion, but one from a rolled-back disk may not.
+    const hasDeletions = (log: LogReport) => log.condition === 'open' || log.startOffset >= newest.startOffset
+    const leader = certain.find((log) => connected.includes(log.brokerId) && log.corruptEnd === 0 && hasDeletions(log))
     if (leader !== undefined) {
       const reached = logs.filter(
         (log) => canReach(disconnections, leader.brokerId, log.brokerId) && log.endOffset <= leader.endOffset

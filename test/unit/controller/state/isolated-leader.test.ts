@@ -9,9 +9,10 @@ import { failOnInternalError, FakeLogger } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { StateCluster } from './cluster.ts'
 
-/** Broker 1 leads alone and is cut off, broker 2 is eligible, and broker 3 is behind. */
-async function isolate() {
-  const [time, cluster] = [new FakeTime(), new StateCluster().brokers(1, 2, 3)]
+/** Broker 1 leads alone and is cut off, broker 2 is eligible, and broker 3 is behind. Broker 4 has no replica. */
+async function isolate(responsive = [1, 2, 3, 4]) {
+  const network = { responsive, cutOff: [2, 3] }
+  const [time, cluster] = [new FakeTime(), new StateCluster().brokers(1, 2, 3, 4)]
   cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'min.insync.replicas', value: '2' }] })
   for (const id of [3, 2]) cluster.fence(id)
   for (const id of [3, 2]) cluster.unfence(id)
@@ -20,9 +21,9 @@ async function isolate() {
     boundary: new ErrorBoundary({ timers: time, onInternalError: failOnInternalError }, {}),
     logger: new FakeLogger(),
     image: () => cluster.image,
-    reportedBy: (id) => (id === 1 ? [2, 3] : [1]),
+    reportedBy: (id) => (id === 1 ? network.cutOff : [1]),
     isSuspecting: () => false,
-    responsive: () => [1, 2, 3],
+    responsive: () => network.responsive,
     avoid: (disconnections, unresponsive, isolated) => {
       cluster.run({ kind: 'avoidDisconnections', disconnections, unresponsive, isolated })
       return Promise.resolve(true)
@@ -35,7 +36,7 @@ async function isolate() {
     cluster.run({ kind: 'electNewestLogs', partitions, disconnections: monitor.current() })
     return cluster.partition().leader
   }
-  return { cluster, elect, time, longest: cluster.report(1, { condition: 'open', endOffset: 1_000 }) }
+  return { cluster, elect, network, time, longest: cluster.report(1, { condition: 'open', endOffset: 1_000 }) }
 }
 
 describe('an isolated leader without other ISR members', () => {
@@ -61,5 +62,31 @@ describe('an isolated leader without other ISR members', () => {
   it('leads again if the eligible replica does not report in time', async () => {
     const { elect, longest } = await isolate()
     expect(elect({ ...longest, hasTimedOut: true })).to.equal(1)
+  })
+
+  it('leads again if the eligible replica has read deleted records from its disk', async () => {
+    const { cluster, elect, longest } = await isolate()
+    const rolledBack = cluster.report(2, { condition: 'intact', endOffset: 1_000 })
+    expect(elect({ ...longest, startOffset: 5 }, rolledBack)).to.equal(1)
+  })
+
+  it('stays until the eligible replica can learn of an election', async () => {
+    const { cluster, network, time } = await isolate([1, 3, 4])
+    expect(cluster.partition().leader).to.equal(1)
+    network.responsive = [1, 2, 3, 4]
+    await time.advance(1_000)
+    expect(cluster.partition().leader).to.equal(-1)
+  })
+
+  it('resigns again for a new isolation, but not when an unrelated broker fails', async () => {
+    const { cluster, elect, longest, network, time } = await isolate()
+    elect(longest, cluster.report(2, { condition: 'intact' }))
+    const leaders = []
+    for (const change of [{ responsive: [1, 2, 3] }, { cutOff: [2, 3, 4] }, { cutOff: [4] }, { cutOff: [2, 3] }]) {
+      Object.assign(network, change)
+      await time.advance(1_000)
+      leaders.push(cluster.partition().leader)
+    }
+    expect(leaders).to.deep.equal([1, 1, 1, -1])
   })
 })
