@@ -31,7 +31,7 @@ export async function failoverRows(...registries: readonly FilledRegistry[]): Pr
 /** Registers the schemas `number` and `number + 1`. */
 async function timeFailover({ cluster, weir }: FilledRegistry, number: number): Promise<number> {
   // The first connection to a broker starts its HTTP host process, which is not part of a failover.
-  for (const url of cluster.schemaRegistries) await register(url, number)
+  await Promise.all(cluster.schemaRegistries.map((url) => register(url, number)))
   await sleep(QUIET_MS)
   const coordinator = await settledCoordinator(cluster, weir)
   const survivor = cluster.schemaRegistries[cluster.brokers.findIndex((node) => node !== coordinator)]!

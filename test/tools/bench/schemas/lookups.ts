@@ -10,10 +10,10 @@ import { median } from '../../../support/numbers.ts'
 import { numberedSchema, settledCoordinator } from '../../../support/registry-cluster.ts'
 import type { Row } from '../comparison.ts'
 import { reduced } from '../peers/kafka/options.ts'
-import { fill, type FilledRegistry } from './filled-registry.ts'
+import { subjectOf, type FilledRegistry } from './filled-registry.ts'
 
 /** The first half of the requests is a warm-up. */
-const REQUESTS = reduced(5_000)
+const REQUESTS = reduced(3_000)
 const REQUESTS_PER_TURN = 50
 
 interface Target {
@@ -46,7 +46,10 @@ async function compareWithPeer(ours: Target, url: string): Promise<Row> {
   const peer = externalRegistry({ url })
   const prefix = `bench-${randomUUID()}-`
   try {
-    const theirs = { name: 'PEER', url, ids: await fill(peer, prefix, ours.ids.length) }
+    const ids: number[] = []
+    for (const number of ours.ids.keys())
+      ids.push((await peer.register(prefix + subjectOf(number, ours.ids.length), { schema: numberedSchema(number) })).id)
+    const theirs = { name: 'PEER', url, ids }
     // Our registry is warm from the earlier rows.
     await compare(theirs, theirs)
     return await compare(ours, theirs)

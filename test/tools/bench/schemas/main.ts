@@ -16,7 +16,7 @@ const IDLE_VARIANTS = { 'registry off': {}, 'registry unused': { schemaRegistry:
 
 const selected = selectParts(['idle', 'lookup', 'failover'])
 
-/** Filling the large registry takes longer than measuring it, so lookups and failovers share it. */
+/** Lookups and failovers share the two clusters. */
 function compareSizes(): Promise<Row[]> {
   return withRegistry(DIR, 100, (small) =>
     withRegistry(DIR, reduced(100_000), async (large) => [
