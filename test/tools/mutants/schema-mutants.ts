@@ -14,7 +14,7 @@ export const SCHEMA_MUTANTS: readonly Mutant[] = [
     find: 'const replayed = this.#replayed',
     replace: 'if (writes.length > 0 && writes.every((one) => one.isAppended)) return; const replayed = this.#replayed'
   }),
-  mutant(741, 'the registry reads without confirming its leadership', 'Y4', {
+  mutant(741, 'the registry reads without confirming its leadership', 'Y3, Y4', {
     file: SHARD,
     find: 'this.#log.readBarrier()',
     replace: 'this.#log.awaitReplication()'

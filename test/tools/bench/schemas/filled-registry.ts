@@ -30,7 +30,11 @@ export interface FilledRegistry {
   readonly ids: readonly number[]
 }
 
-export function withRegistry<T>(dir: string, versions: number, use: (registry: FilledRegistry) => Promise<T>): Promise<T> {
+export function withRegistry<T>(
+  dir: string,
+  versions: number,
+  use: (registry: FilledRegistry) => Promise<T>
+): Promise<T> {
   return withCluster(dir, { brokers: 3, schemaRegistry: true }, async (cluster) => {
     const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: 60_000 })
     try {
@@ -67,7 +71,13 @@ async function appendOffline(cluster: LocalCluster, ids: readonly number[]): Pro
     const fingerprint = fingerprintOf('AVRO', text, [])
     const version = 1 + Math.floor((number * VERSIONS_PER_SUBJECT) / ids.length)
     const records: RegistryRecord[] = [
-      { kind: 'schema', id, type: 'AVRO', references: [], body: SchemaBody.of({ text, fingerprint, equivalence: fingerprint }) },
+      {
+        kind: 'schema',
+        id,
+        type: 'AVRO',
+        references: [],
+        body: SchemaBody.of({ text, fingerprint, equivalence: fingerprint })
+      },
       { kind: 'version', subject: subjectOf(number, ids.length), version, id, deleted: false, registeredMs: timestamp }
     ]
     return buildBatch(

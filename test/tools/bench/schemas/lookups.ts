@@ -48,7 +48,9 @@ async function compareWithPeer(ours: Target, url: string): Promise<Row> {
   try {
     const ids: number[] = []
     for (const number of ours.ids.keys())
-      ids.push((await peer.register(prefix + subjectOf(number, ours.ids.length), { schema: numberedSchema(number) })).id)
+      ids.push(
+        (await peer.register(prefix + subjectOf(number, ours.ids.length), { schema: numberedSchema(number) })).id
+      )
     const theirs = { name: 'PEER', url, ids }
     // Our registry is warm from the earlier rows.
     await compare(theirs, theirs)

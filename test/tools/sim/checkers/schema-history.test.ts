@@ -39,7 +39,12 @@ describe('schema history checker', () => {
 
   it('Y3: rejects a lost, overwritten, renumbered or spontaneously deleted version', () => {
     history.sawListing([], CONCURRENT)
-    for (const listing of [[], [first, version(1, 2, 'b')], [first, version(2, 1, 'a')], [{ ...first, deleted: true }]])
+    for (const listing of [
+      [],
+      [first, version(1, 2, 'b')],
+      [first, version(2, 1, 'a')],
+      [version(1, 1, 'a', { deleted: true })]
+    ])
       expect(() => history.sawListing(listing, LATER)).to.throw(/^Y3/)
   })
 

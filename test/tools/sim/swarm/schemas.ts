@@ -85,16 +85,34 @@ export class SchemaWorkload {
     return this.#audit(target, 'restored', this.#commits.find(({ endOffset }) => endOffset > cut)?.atMs ?? Infinity)
   }
 
+  /**
+   * Isolates an idle coordinator permanently, right after the highest id was deleted. Under random faults, a pending write
+   * blocks the stale reads of a deposed coordinator, and a new schema soon follows the deleted one.
+   */
+  async deposeCoordinator(): Promise<void> {
+    const { cluster, note, world } = this.#swarm
+    if ((cluster.image!.topics.get(this.#topicId ?? '')?.partitions[0]!.isr.length ?? 0) < 3) return
+    const old = cluster.leaderOf(SCHEMAS_TOPIC)
+    const [stale, current] = [this.#clientOf(old), this.#clientOf(cluster.brokers.find((node) => node !== old)!)]
+    await this.#register(stale, 's-highest', recordWith('highest', 'int'))
+      .then(async (highest) => {
+        for (const permanent of [false, true]) await this.#delete(stale, highest, permanent)
+      })
+      .catch(note)
+    cluster.split([old.name], [...cluster.machines.keys()])
+    await expectSuccess(this.#swarm, () => this.#register(current, 's-next', recordWith('next', 'int')))
+    await world.sleep(1)
+    await this.#list(stale, world.nowMs).catch(note)
+  }
+
   get #topicId(): string | undefined {
     return this.#swarm.cluster.image?.topicIdByName.get(SCHEMAS_TOPIC)
   }
 
   async #audit(swarm: Swarm, name: string, asOfMs: number): Promise<void> {
     const registry = this.#clientOf(swarm.cluster.brokers[0]!)
-    const expectSuccess = (call: () => Promise<unknown>) =>
-      swarm.expectNo('Y9: the registry responds', SERVED_WITHIN_MS, () => call().then(() => undefined, String))
-    await expectSuccess(() => this.#list(registry, asOfMs))
-    await expectSuccess(() => this.#register(registry, `s-${name}`, recordWith(name, 'int')))
+    await expectSuccess(swarm, () => this.#list(registry, asOfMs))
+    await expectSuccess(swarm, () => this.#register(registry, `s-${name}`, recordWith(name, 'int')))
   }
 
   async #compactOften(operator: Operator): Promise<void> {
@@ -196,6 +214,10 @@ export class SchemaWorkload {
       return builtinRegistry((method, request) => peer.call(method, request, TIMEOUT_MS))
     })
   }
+}
+
+function expectSuccess(swarm: Swarm, call: () => Promise<unknown>): Promise<void> {
+  return swarm.expectNo('Y9: the registry responds', SERVED_WITHIN_MS, () => call().then(() => undefined, String))
 }
 
 function addAcls(operator: Operator): Promise<void> {

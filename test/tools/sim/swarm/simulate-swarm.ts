@@ -211,6 +211,7 @@ async function runPhases(
   checkers.checkAtEnd()
   await checkMemoryReleased(cluster)
   if (bucket !== undefined) await bucket.finish(schemas)
+  else if (schemas !== undefined && script.take('deposal 0')) await schemas.deposeCoordinator()
 }
 
 async function expectSettled(swarm: Swarm): Promise<void> {
