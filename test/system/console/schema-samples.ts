@@ -27,5 +27,9 @@ export async function registerOrders({
   await schemas.register('orders-key', { schema: '"string"' })
   const keys = await createSerializer(schemas, { subject: 'orders-key' })
   const values = await createSerializer(schemas, { subject: 'orders-value' })
-  return (note) => ({ topic: 'orders', key: keys.serializeJson('"eu"'), value: values.serializeJson(orderJson(note)) })
+  return (note) => ({
+    topic: 'orders',
+    key: keys.serializeJson('"eu"')!,
+    value: values.serializeJson(orderJson(note))!
+  })
 }

@@ -208,6 +208,7 @@ export class TargetCluster {
       if (!(error instanceof WeirError) || error.code !== ErrorCode.NON_EMPTY_GROUP) throw error
     })
     await weir.schemas.setMode('READWRITE')
+    await weir.schemas.register(EXISTING_ID, { schema: '"string"' })
     if (this.#cluster.clientFile === undefined) return
     if (!(await admin.listUsers()).some(({ name }) => name === USER)) await admin.setUser(USER, PASSWORD)
     const allowed = { principal: `User:${USER}`, patternType: 'PREFIXED', resourceName: 't', operation: 'ALL' } as const

@@ -34,7 +34,8 @@ const OTHER_SEQUENCES: Record<string, string[][]> = {
     ['GET /console/api/groups'],
     ['GET /console/api/group/members'],
     ['GET /console/api/schemas'],
-    ['GET /console/api/schemas/registry'],
+    ['GET /console/api/schemas/versions'],
+    ['GET /console/api/schemas/version'],
     ['GET /console/api/schemas/settings'],
     ['POST /console/api/records/search'],
     ['GET /console/api/records/export']

@@ -140,6 +140,7 @@ const STRINGS: readonly SampleRule[] = [
   [/address(es)?$/i, ({ brokerAddress }) => [brokerAddress]],
   [/\/console\/api\/queue.*\.id$/, [SHARED_QUEUE]],
   [/\/console\/api\/(group|transaction).*\.id$/, ({ fresh }) => [EXISTING_ID, fresh]],
+  [/\/console\/api\/schemas.*\.subject$/, ({ fresh }) => [EXISTING_ID, fresh]],
   [/[:.]subject$/, ({ fresh }) => [fresh, fresh, 't-shared']],
   [/schema\.type$/, SCHEMA_TYPES],
   [/schema\.text$/, Object.values(SCHEMA_TEXTS).flat()],

@@ -84,9 +84,9 @@ function HeaderFields(props: {
 export function ProduceDialog(props: {
   readonly topic: string
   readonly partitionCount: number
-  /** The content with which the form opens. */
   /** True if a listed record was decoded with a schema. */
   readonly hasSchema: boolean
+  /** The content with which the form opens. */
   readonly initial: RecordDraft
   readonly onProduced: (draft: RecordDraft) => void
   readonly onClose: () => void
