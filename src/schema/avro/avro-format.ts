@@ -5,6 +5,7 @@ import type { EncodeOptions, ParsedSchema, SchemaFormat } from '../format.ts'
 import type { ResolvedReference } from '../types.ts'
 import type { SchemaValue } from '../value.ts'
 import type { AvroType } from './avro-type.ts'
+import { AvroReader, AvroWriter } from './binary.ts'
 import { listIncompatibilities } from './compatibility.ts'
 import { decode } from './decode.ts'
 import { encode } from './encode.ts'
@@ -34,13 +35,21 @@ export class AvroSchema implements ParsedSchema {
   decode(payload: Uint8Array, reader: AvroSchema = this): SchemaValue {
     return decode(
       getOrCreate(this.#resolutions, reader, () => resolve(reader.root, this.root)),
-      payload
+      this.root.kind === 'bytes' ? withLength(payload) : payload
     )
   }
 
   encode(value: unknown, options?: EncodeOptions): Uint8Array {
-    return encode(this.root, value, options?.fromText ?? false)
+    const bytes = encode(this.root, value, options?.fromText ?? false)
+    return this.root.kind === 'bytes' ? new AvroReader(bytes).sized() : bytes
   }
+}
+
+/** If the whole schema is `bytes`, Confluent's serializers omit the length that Avro's encoding starts with. */
+function withLength(payload: Uint8Array): Uint8Array {
+  const output = new AvroWriter()
+  output.sized(payload)
+  return output.finish()
 }
 
 export const avroFormat: SchemaFormat<AvroSchema> = {

@@ -67,16 +67,6 @@ export class AvroWriter extends ByteWriter {
   }
 }
 
-/** Rounds to 32 bits, and returns the shortest decimal that identifies the result: 0.1 instead of 0.10000000149. */
-export function shortestFloat(value: number): number {
-  const float = Math.fround(value)
-  for (let digits = 6; digits <= 9; digits++) {
-    const candidate = Number(float.toPrecision(digits))
-    if (Object.is(Math.fround(candidate), float)) return candidate
-  }
-  return float
-}
-
 /** Returns how many values a name or a default counts as. A schema's text can be repeated at no cost in a payload. */
 export function weigh(text: { readonly length: number }): number {
   return Math.floor(text.length / 32)

@@ -2,11 +2,12 @@
 
 import { Buffer } from 'node:buffer'
 
+import { shortestFloat } from '../binary-numbers.ts'
 import { InvalidValueError } from '../errors.ts'
 import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
 import { Decimal, type SchemaObject, type SchemaValue, setField } from '../value.ts'
 import { type AvroType, type EnumType, type FixedType, type PrimitiveType, rootPath, typeName } from './avro-type.ts'
-import { AvroReader, shortestFloat, weigh } from './binary.ts'
+import { AvroReader, weigh } from './binary.ts'
 import { adviseReader } from './compatibility.ts'
 import { logicalTypeOf } from './logical-types.ts'
 import { formatPath, type Path } from './path.ts'

@@ -3,10 +3,10 @@
 import { Buffer } from 'node:buffer'
 
 import { bufferOf } from '../../base/bytes.ts'
+import { digitsIn, fromTwosComplement, toTwosComplement } from '../binary-numbers.ts'
 import { toDecimal, toInteger, toTimestamp } from '../convert.ts'
 import { InvalidValueError } from '../errors.ts'
 import type { JsonNode } from '../json-text.ts'
-import { MAX_NUMBER_DIGITS } from '../limits.ts'
 import { Decimal, isObject, type SchemaValue, Timestamp } from '../value.ts'
 import type { AvroType, FixedType, PrimitiveType } from './avro-type.ts'
 import { AvroReader, AvroWriter } from './binary.ts'
@@ -164,31 +164,4 @@ function decimal(type: PrimitiveType | FixedType): LogicalType<Uint8Array> | und
       return toTwosComplement(unscaled, size)
     }
   }
-}
-
-/** Returns how many decimal digits always fit in a signed integer of `size` bytes. */
-function digitsIn(size: number): number {
-  return Math.floor((8 * size - 1) * Math.log10(2))
-}
-
-function checkDecimalSize(size: number): void {
-  if (digitsIn(size - 1) >= MAX_NUMBER_DIGITS) {
-    throw new InvalidValueError(`a decimal of ${size} bytes exceeds the limit of ${MAX_NUMBER_DIGITS} digits`)
-  }
-}
-
-function fromTwosComplement(bytes: Uint8Array): bigint {
-  checkDecimalSize(bytes.length)
-  return BigInt.asIntN(8 * bytes.length, BigInt(`0x0${bufferOf(bytes).toString('hex')}`))
-}
-
-function toTwosComplement(value: bigint, fixedSize?: number): Uint8Array {
-  const size = fixedSize ?? Math.floor((value < 0n ? ~value : value).toString(2).length / 8) + 1
-  checkDecimalSize(size)
-  return Buffer.from(
-    BigInt.asUintN(8 * size, value)
-      .toString(16)
-      .padStart(2 * size, '0'),
-    'hex'
-  )
 }

@@ -1,5 +1,6 @@
 // Prints the canonical and the normalized text of a schema. They identify stored schemas, so they must not change.
 
+import { shortestFloat } from '../binary-numbers.ts'
 import { byText } from '../../base/compare.ts'
 import { InvalidSchemaError } from '../errors.ts'
 import type { JsonMap, JsonNode } from '../json-text.ts'
@@ -14,7 +15,6 @@ import {
   namespaceOf,
   shortName
 } from './avro-type.ts'
-import { shortestFloat } from './binary.ts'
 import { doubleNode, printJavaJson } from './java-json.ts'
 import { logicalTypeOf } from './logical-types.ts'
 import { nestingError } from './structure.ts'

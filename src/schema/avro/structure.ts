@@ -30,6 +30,11 @@ export interface Structure {
   readonly size: number
 }
 
+/** avsc compiles seven functions for each record, which takes most of its time. None of them would ever be called. */
+class UncompiledRecord extends avsc.types.RecordType {}
+for (const part of ['BranchConstructor', 'Constructor', 'Reader', 'Skipper', 'Writer', 'Checker'])
+  Object.assign(UncompiledRecord.prototype, { [`_create${part}`]: () => undefined })
+
 /** Parses the references of a schema and then the schema. Each may use the types of the earlier ones. */
 export class StructureParser {
   readonly #placeholders = new Map<string, string>()
@@ -48,7 +53,6 @@ export class StructureParser {
       const type = avsc.Type.forSchema(masked as avsc.Schema, {
         registry,
         wrapUnions: true,
-        omitRecordMethods: true,
         typeHook: (schema, options) => this.#lookUp(schema, options)
       })
       Object.assign(this.#earlierTypes, registry)
@@ -74,7 +78,10 @@ export class StructureParser {
 
   /** Adds Java's rules: a name may precede its definition, and a short name may refer to a type without a namespace. */
   #lookUp(schema: unknown, options: avsc.ForSchemaOptions): avsc.Type | undefined {
-    if (typeof schema !== 'string') return options.registry[(schema as { name?: string }).name ?? '']
+    if (typeof schema !== 'string') {
+      const { name = '', fields } = schema as { name?: string; fields?: unknown }
+      return options.registry[name] ?? (fields ? new UncompiledRecord(schema as avsc.Schema, options) : undefined)
+    }
     if (isPrimitiveName(schema)) return undefined
     const names = [`${options.namespace}.${schema}`, schema.replace(/^\./, '')]
     const known = names.map((name) => options.registry[name] ?? this.#earlierTypes[name]).find(Boolean)

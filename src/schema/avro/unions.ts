@@ -81,7 +81,11 @@ export function findBranches(union: UnionType, value: unknown): { candidates: re
   }
   if (preferred.length === 1) return { candidates: preferred, content: value }
   const kind = jsonKindOfInput(value)
-  const rank = (index: number): number => (kinds[index] === kind ? 0 : 1)
+  const rank = (index: number): number => {
+    // Text stays text, even if it could also be read as base64 or as a time.
+    if (typeof value === 'string' && ['string', 'enum'].includes(union.branches[index]!.kind)) return 0
+    return kinds[index] === kind ? 1 : 2
+  }
   return { candidates: preferred.toSorted((a, b) => rank(a) - rank(b)), content: value }
 }
 

@@ -12,6 +12,10 @@ import { evolutions, type Schema } from './generated-schemas.ts'
 
 const avscType = (schema: Schema): avsc.Type => avsc.Type.forSchema(schema as avsc.Schema, { wrapUnions: true })
 
+/** Confluent's serializers write a value of the schema `bytes` as it is. */
+const toPayload = (type: avsc.Type, value: unknown): Buffer => type.typeName === 'bytes' ? (value as Buffer) : type.toBuffer(value)
+const fromPayload = (type: avsc.Type, payload: Buffer): unknown => type.typeName === 'bytes' ? payload : type.fromBuffer(payload)
+
 /** Drops the branch of numbers and texts: avsc takes the first branch that fits, while we prefer an exact one. */
 function comparable(value: unknown): unknown {
   if (Buffer.isBuffer(value)) return value.toString()
@@ -37,14 +41,15 @@ describe('generated Avro schemas', () => {
       if (reader.normalized !== writer.normalized) changedAndCompatible++
       const resolver = createResolver()
       for (const value of values) {
-        const payload = theirWriter.toBuffer(value)
+        const payload = toPayload(theirWriter, value)
         const ours = Buffer.from(reader.encode(writer.decode(payload, reader)))
-        expect(comparable(theirReader.fromBuffer(ours))).to.deep.equal(
-          comparable(theirReader.fromBuffer(payload, resolver))
+        expect(comparable(fromPayload(theirReader, ours))).to.deep.equal(
+          comparable(theirReader.fromBuffer(theirWriter.toBuffer(value), resolver))
         )
       }
     })
-    fc.assert(property, { numRuns })
+    // Shrinking a counterexample takes minutes.
+    fc.assert(property, { numRuns, endOnFailure: true })
     expect(changedAndCompatible).to.be.above(0.35 * numRuns)
     expect(incompatible).to.be.above(0.2 * numRuns)
   })
@@ -53,7 +58,7 @@ describe('generated Avro schemas', () => {
     fc.assert(
       fc.property(evolutions, ({ before, values }) => {
         const [ours, theirs] = [parse(before), avscType(before)]
-        for (const payload of values.map((value) => theirs.toBuffer(value))) {
+        for (const payload of values.map((value) => toPayload(theirs, value))) {
           expect(Buffer.from(ours.encode(readJson(printJson(ours.decode(payload)))))).to.deep.equal(payload)
         }
       })

@@ -17,13 +17,16 @@ describe('Avro records', () => {
     ['long', 'ffffffffffffffffff01', '-9223372036854775808'],
     ['float', 'cdcccc3d', '0.1'],
     ['double', '0000000000000080', '-0'],
-    ['bytes', '0400ff', '"AP8="'],
-    [money, '040080', '1.28'],
-    [money, '0280', '-1.28'],
-    [money, '12010000000000000001', '184467440737095516.17'],
+    ['bytes', '0200', '"AgA="'],
+['bytes', '', '""'],
+[['bytes'], '000400ff', '"AP8="'],
+[[money], '00040080', '1.28'],
+    [money, '0080', '1.28'],
+    [money, '80', '-1.28'],
+    [money, '010000000000000001', '184467440737095516.17'],
     [logical('fixed', 'decimal', { name: 'F', size: 3, precision: 6, scale: 3 }), 'ffffff', '-0.001'],
-    [logical('bytes', 'decimal', { precision: 1, scale: 2 }), '0201', '"AQ=="'],
-    [logical('bytes', 'big-decimal'), '06020f02', '1.5'],
+    [logical('bytes', 'decimal', { precision: 1, scale: 2 }), '01', '"AQ=="'],
+    [logical('bytes', 'big-decimal'), '020f02', '1.5'],
     [logical('int', 'date'), '01', '"1969-12-31"'],
     [logical('int', 'time-millis'), '02', '"00:00:00.001"'],
     [logical('int', 'time-millis'), '01', '"-1"'],
@@ -74,6 +77,11 @@ describe('Avro records', () => {
     expect(convert(millis, new Date(5))).to.equal('"1970-01-01T00:00:00.005Z"')
     expect(convert(map('long'), new Map([['a', '1']]))).to.equal('{"a":1}')
     expect(convert(list, {})).to.equal('{"next":null}')
+  })
+
+  it('prefers a branch that keeps a string as text', () => {
+    const schema = parse(['bytes', millis, 'string'])
+    for (const string of ['test', '123']) expect(schema.decode(schema.encode(string))).to.deep.equal({ string })
   })
 
   it('converts the cells of a CSV row', () => {
@@ -170,7 +178,7 @@ describe('Avro records', () => {
       '8080808010',
       'R.a: expected 2147483648 bytes but only 0 remain'
     ],
-    ['a negative length', 'bytes', '01', 'expected -1 bytes'],
+    ['a negative length', 'string', '01', 'expected -1 bytes'],
     ['a huge fixed', fixed('F', 2 ** 30), '00', 'only 1 remain'],
     ['a huge count of nulls', array('null'), '808080801000', 'claims at least 2147483648 values'],
     ['many blocks of nulls', array('null'), 'fe7f'.repeat(10_000), 'limit for its size is 1000000'],
