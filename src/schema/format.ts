@@ -29,9 +29,9 @@ export interface ParsedSchema {
   readonly serialized?: string
   /**
    * Decodes a payload that was written with this schema, or throws an `InvalidValueError`. Avro converts the value to
-   * the `reader` schema, if there is one. The other formats ignore it.
+   * the `reader` schema, if there is one. Protobuf requires the type `messageName`, if there is one.
    */
-  decode(payload: Uint8Array, reader?: this): SchemaValue
+  decode(payload: Uint8Array, reader?: this, messageName?: string): SchemaValue
   /** Encodes a decoded value or its JSON form, or throws an `InvalidValueError` that names the field. */
   encode(value: unknown, options?: EncodeOptions): Uint8Array
 }

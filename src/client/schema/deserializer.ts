@@ -15,7 +15,7 @@ export function createDeserializer<T = unknown>(
   registry: SchemaRegistry,
   options?: DeserializerOptions
 ): Deserializer<T> {
-  const { isolate, readerSchema, references } = checkDeserializerOptions(options)
+  const { isolate, messageName, readerSchema, references } = checkDeserializerOptions(options)
   const loader = new SchemaLoader(registry, { isolate })
   let loadingReader: Promise<LoadedSchema> | undefined
 
@@ -47,7 +47,7 @@ export function createDeserializer<T = unknown>(
     const { parsed, type } = loader.cached(frame.schemaKey) ?? (await loader.load(frame.schemaKey))
     const reader = readerSchema !== undefined && type === 'AVRO' ? await loadReader(readerSchema) : undefined
     try {
-      return parsed.decode(frame.payload, reader?.parsed) as T
+      return parsed.decode(frame.payload, reader?.parsed, messageName) as T
     } catch (error) {
       if (!(error instanceof InvalidValueError)) throw error
       throw weirError('INVALID_RECORD', `cannot decode the ${part} with schema ${frame.schemaKey}: ${error.message}`)

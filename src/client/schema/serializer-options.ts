@@ -48,7 +48,7 @@ const SERIALIZER = required(
 )
 
 const DESERIALIZER = shape<DeserializerOptions>(
-  { readerSchema: CHECKED_ON_USE, references: REFERENCES, isolate: BOOLEAN },
+  { readerSchema: CHECKED_ON_USE, references: REFERENCES, messageName: STRING, isolate: BOOLEAN },
   { unknownKeys: 'reject', aliases: { schema: 'readerSchema' } }
 )
 

@@ -53,6 +53,8 @@ export interface DeserializerOptions {
   readonly readerSchema?: string | object | undefined
   /** The registered schemas that `readerSchema` uses. */
   readonly references?: readonly SchemaReference[] | undefined
+  /** The type of all Protobuf data. It is needed only if the message indexes are missing or ambiguous. */
+  readonly messageName?: string | undefined
   /** If true, each schema of an external registry is first parsed in a child process with limits. Default: false. */
   readonly isolate?: boolean | undefined
 }

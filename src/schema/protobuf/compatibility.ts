@@ -3,12 +3,14 @@
 
 import type { DescField, DescFile, DescMessage, DescOneof } from '@bufbuild/protobuf'
 import { nestedTypes } from '@bufbuild/protobuf/reflect'
+import { Edition } from '@bufbuild/protobuf/wkt'
 
 import type { NewSchema } from '../format.ts'
 import { MAX_INCOMPATIBILITIES } from '../limits.ts'
 import type { Incompatibility } from '../types.ts'
 import { fieldsOf, isGroup, isRequired } from './fields.ts'
 import { scalarOf, SCALARS } from './scalars.ts'
+import { Type } from './source-file.ts'
 
 const USE_BACKWARD = 'or use the BACKWARD compatibility level and upgrade consumers first'
 
@@ -39,10 +41,12 @@ class Comparison {
       }
     }
     const readable = messagesByName(reader)
-    for (const [path, written] of messagesByName(writer)) {
+    const messages = messagesByName(writer)
+    const groups = new Set([...messages.values()].flatMap(({ fields }) => fields.filter(({ proto }) => proto.type === Type.GROUP).map(({ message }) => message)))
+    for (const [path, written] of messages) {
       const read = readable.get(path)
       if (read) this.#addPair(read, written)
-      else if (written.parent && !readable.has(localName(written.parent))) continue
+      else if (groups.has(written) || (written.parent && !readable.has(localName(written.parent)))) continue
       else if (this.#isReaderNew)
         yield {
           path,
@@ -57,7 +61,7 @@ class Comparison {
         }
     }
     for (const [read, written] of this.#pairs.values()) {
-      yield* this.#requiredFields(...this.#oldAndNew(read, written))
+      yield* this.#requiredFields(read, written)
       yield* this.#fieldTypes(read, written)
       yield* this.#oneofs(read, written)
     }
@@ -71,20 +75,16 @@ class Comparison {
     this.#pairs.set(`${reader.typeName} ${writer.typeName}`, [reader, writer])
   }
 
-  *#requiredFields(before: DescMessage, after: DescMessage): Generator<Incompatibility> {
-    for (const field of fieldsOf(before).required) {
-      const other = counterpart(field, after)
-      if (!other || !isRequired(other))
-        yield about(
-          field,
-          other ? 'is no longer required' : 'is required and was removed',
-          'keep it as a required field'
-        )
+  *#requiredFields(reader: DescMessage, writer: DescMessage): Generator<Incompatibility> {
+    for (const field of fieldsOf(reader).required) {
+      const written = counterpart(field, writer)
+      if (!written || !isRequired(written)) yield aboutRequired(field, written, this.#isReaderNew)
     }
-    for (const field of fieldsOf(after).required) {
-      const other = counterpart(field, before)
-      if (!other || !isRequired(other))
-        yield about(field, other ? 'became required' : 'was added as a required field', 'make it optional')
+    for (const field of fieldsOf(writer).required) {
+      const read = counterpart(field, reader)
+      // The reader could do without the label. Only the changes that Confluent's registry rejects are reported.
+      const isRejected = read ? !isRequired(read) && isNumeric(field) && hasLabel(read) : !isGroup(field)
+      if (isRejected && hasLabel(field)) yield aboutRequired(field, read, !this.#isReaderNew)
     }
   }
 
@@ -92,7 +92,7 @@ class Comparison {
     for (const written of writer.fields) {
       const read = counterpart(written, reader)
       if (!read) continue
-      if (encodingOf(read) !== encodingOf(written)) {
+      if (!canRead(read, written)) {
         const [before, after] = this.#oldAndNew(read, written)
         yield about(
           after,
@@ -146,13 +146,36 @@ class Comparison {
   }
 }
 
-/** Two fields can read each other's data if this text is equal, and their messages, if any, are compatible. */
+/** The fields' messages, if any, must be compatible too. */
+function canRead(read: DescField, written: DescField): boolean {
+  // Confluent's registry does not compare these fields, so only the encoding matters.
+  const ignoresNames = read.oneof?.name !== written.oneof?.name || written.proto.type === Type.GROUP
+  if (ignoresNames && encodingOf(written) === 'message' && read.proto.type === Type.BYTES) return true
+  if (encodingOf(read) !== encodingOf(written)) return false
+  if (read.message && written.message) return ignoresNames || localName(read.message) === localName(written.message)
+  if (!isNumeric(read) || (read.fieldKind === 'list') === (written.fieldKind === 'list')) return true
+  // A list can read a single number, but Confluent's registry rejects replacing one label with another.
+  return read.fieldKind === 'list' && !hasLabel(written)
+}
+
 function encodingOf(field: DescField): string {
-  const item = field.message
-    ? `${isGroup(field) ? 'group' : 'message'} ${localName(field.message)}`
-    : scalarOf(field).family
-  if (field.fieldKind === 'map') return `map ${SCALARS[field.mapKey].family} ${item}`
-  return field.fieldKind === 'list' && !field.message && item !== 'bytes' ? `packable ${item}` : item
+  const item = isGroup(field) ? 'group' : field.message ? 'message' : scalarOf(field).family
+  return field.fieldKind === 'map' ? `map ${SCALARS[field.mapKey].family} ${item}` : item
+}
+
+function isNumeric(field: DescField): boolean {
+  return !field.message && scalarOf(field).family !== 'bytes'
+}
+
+/** Whether the declaration starts with `optional`, `required` or `repeated`. */
+function hasLabel({ fieldKind, oneof, parent, proto }: DescField): boolean {
+  return fieldKind === 'list' || proto.proto3Optional || (parent.file.edition === Edition.EDITION_PROTO2 && !oneof)
+}
+
+function aboutRequired(field: DescField, other: DescField | undefined, isNew: boolean): Incompatibility {
+  return isNew
+    ? about(field, other ? 'became required' : 'was added as a required field', 'make it optional')
+    : about(field, other ? 'is no longer required' : 'is required and was removed', 'keep it as a required field')
 }
 
 function describeType(field: DescField): string {

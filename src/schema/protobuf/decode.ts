@@ -8,7 +8,7 @@ import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
 import { shortestFloat } from '../binary-numbers.ts'
 import { InvalidValueError } from '../errors.ts'
 import { type SchemaObject, type SchemaValue, setField } from '../value.ts'
-import { type Field, fieldsOf, isGroup, keyOf } from './fields.ts'
+import { type Field, fieldsOf, isGroup, keyOf, valuesOf } from './fields.ts'
 import { type Scalar, scalarOf, SCALARS, type ScalarValue } from './scalars.ts'
 import { Traversal } from './traversal.ts'
 import { conversionOf } from './well-known.ts'
@@ -22,21 +22,19 @@ export interface DecodedMessage {
   readonly hasUnknownFields: boolean
 }
 
-/** `registry` supplies extensions. */
-export function decodeMessage(type: DescMessage, bytes: Uint8Array, registry?: Registry): DecodedMessage {
-  return new Decoder(registry).decode(type, bytes)
-}
-
-class Decoder {
+/** All messages that one decoder reads count toward the same limit. */
+export class Decoder {
   readonly #registry: Registry | undefined
   readonly #traversal = new Traversal()
   #hasUnknownFields = false
 
-  constructor(registry: Registry | undefined) {
+  /** `registry` supplies extensions. */
+  constructor(registry?: Registry) {
     this.#registry = registry
   }
 
   decode(type: DescMessage, bytes: Uint8Array): DecodedMessage {
+    this.#hasUnknownFields = false
     const value = this.#traversal.run(type.name, () => this.#message(type, [bytes]))
     return { value, hasUnknownFields: this.#hasUnknownFields }
   }
@@ -184,7 +182,7 @@ class Decoder {
   #single(field: Field, items: readonly SchemaValue[]): SchemaValue {
     if (field.message) return this.#message(field.message, items as Uint8Array[])
     const value = items.at(-1) ?? scalarOf(field).zero
-    const name = field.enum?.value[value as number]?.name
+    const name = field.enum && valuesOf(field.enum).names.get(value as number)
     return name === undefined ? value : this.#traversal.countName(name)
   }
 }

@@ -9,7 +9,7 @@ import { describeValue } from '../convert.ts'
 import { InvalidValueError, quote } from '../errors.ts'
 import { readJson } from '../json-text.ts'
 import { isObject } from '../value.ts'
-import { type Field, fieldsOf, isGroup, isImplicit, isRequired } from './fields.ts'
+import { type Field, fieldsOf, isGroup, isImplicit, isRequired, valuesOf } from './fields.ts'
 import { type Scalar, scalarOf, SCALARS, type ScalarValue } from './scalars.ts'
 import { Traversal } from './traversal.ts'
 import { conversionOf, declaredScale } from './well-known.ts'
@@ -144,7 +144,7 @@ function convertScalar(scalar: Scalar, value: unknown): ScalarValue {
 }
 
 function convertEnum(type: DescEnum, value: unknown): ScalarValue {
-  const number = type.values.find(({ name }) => name === value)?.number ?? SCALARS[ScalarType.INT32].convert(value)
+  const number = valuesOf(type).numbers.get(value) ?? SCALARS[ScalarType.INT32].convert(value)
   if (typeof number === 'number' && (type.open || number in type.value)) return number
   const names = type.values.slice(0, 10).map(({ name }) => name)
   throw mismatch(`one of ${names.join(', ')}${names.length < type.values.length ? ', …' : ''}`, value)

@@ -1,7 +1,9 @@
-// Lookup tables for the fields of a message, built on first use.
+// Lookup tables for the fields of a message and the values of an enum, built on first use.
 
-import type { DescExtension, DescField, DescMessage } from '@bufbuild/protobuf'
+import type { DescEnum, DescExtension, DescField, DescMessage } from '@bufbuild/protobuf'
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt'
+
+import { getOrCreate } from '../../base/maps.ts'
 
 export type Field = DescField | DescExtension
 
@@ -32,6 +34,21 @@ export function fieldsOf(type: DescMessage): FieldTable {
     tables.set(type, table)
   }
   return table
+}
+
+interface EnumTable {
+  /** Of several aliases, the first is the name of the number. */
+  readonly names: ReadonlyMap<number, string>
+  readonly numbers: ReadonlyMap<unknown, number>
+}
+
+const enumTables = new WeakMap<DescEnum, EnumTable>()
+
+export function valuesOf(type: DescEnum): EnumTable {
+  return getOrCreate(enumTables, type, () => ({
+    names: new Map(type.values.toReversed().map(({ name, number }) => [number, name])),
+    numbers: new Map(type.values.map(({ name, number }) => [name, number]))
+  }))
 }
 
 export function isRequired(field: Field): boolean {

@@ -30,6 +30,9 @@ export interface LinkedFile extends SourceFile {
   readonly visible: Set<FileDescriptorProto>
 }
 
+/** Bounds the time to compile a schema. */
+const MAX_DECLARATIONS = 50_000
+
 const STRING_OR_EXTENSION = /"[^"\\]*(?:\\.[^"\\]*)*"|\[([\w.]+)\]:/g
 
 type Predicate = (found: Scope) => boolean
@@ -45,7 +48,7 @@ export class Linker {
   readonly #references: ReadonlyMap<string, string>
   readonly #root = new Scope()
   readonly #importChain: string[] = []
-  readonly #size = { tokens: 0, characters: 0 }
+  readonly #size = { tokens: 0, characters: 0, declarations: 0 }
 
   constructor(references: readonly ResolvedReference[]) {
     this.#references = new Map(references.map(({ name, schema }) => [name, schema]))
@@ -64,7 +67,12 @@ export class Linker {
   #read(text: string): SourceFile {
     this.#countCharacters(text)
     if (text.trim() === '') throw new InvalidSchemaError('the schema is empty')
-    return isDescriptor(text) ? readDescriptor(text) : readText(text, this.#size)
+    const source = isDescriptor(text) ? readDescriptor(text) : readText(text, this.#size)
+    this.#size.declarations += countDeclarations(source.proto)
+    if (this.#size.declarations > MAX_DECLARATIONS) {
+      throw new InvalidSchemaError(`with its imports, the schema has at least ${this.#size.declarations} declarations (a map counts as 4), and the limit is ${MAX_DECLARATIONS}`)
+    }
+    return source
   }
 
   #countCharacters(text: string): void {
@@ -197,6 +205,10 @@ function declare(file: LinkedFile, element: Element, scope: Scope): void {
   if (element.$typeName === 'google.protobuf.DescriptorProto') replacePlaceholders(element, file)
   for (const child of childrenOf(element))
     declare(file, child, 'name' in child ? scope.declare(child.name, child, file.proto) : scope)
+}
+
+function countDeclarations(element: Element): number {
+  return childrenOf(element).reduce((count, child) => count + 1 + countDeclarations(child), 0)
 }
 
 function childrenOf(element: Element): Element[] {

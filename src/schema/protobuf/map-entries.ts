@@ -4,7 +4,7 @@
 // implies it. Confluent's Java deserializer counts the messages in the text, but protoc rejects text that declares an
 // entry. The canonical text therefore has `map<K, V>`, and an empty placeholder message where an entry shifts an index.
 
-import { create } from '@bufbuild/protobuf'
+import { create, type DescMessage } from '@bufbuild/protobuf'
 import { type DescriptorProto, DescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 
 import { type Container, isMapEntry, messagesOf, type SourceFile } from './source-file.ts'
@@ -15,6 +15,23 @@ export function messagesInIndexOrder(
 ): DescriptorProto[] {
   const isImplied = (message: DescriptorProto): boolean => isMapEntry(message) && !declaredEntries.has(message)
   return messagesOf(container).toSorted((a, b) => Number(isImplied(a)) - Number(isImplied(b)))
+}
+
+/**
+ * Returns the nested messages that an index may stand for. However the schema was registered, Confluent's Python client
+ * counts entries and its JavaScript client does not. Implied entries may have stood anywhere in the producer's file.
+ */
+export function messagesAtIndex(
+  { nestedMessages, proto }: DescMessage,
+  index: number,
+  declaredEntries: ReadonlySet<DescriptorProto>
+): DescMessage[] {
+  if (index < 0) return []
+  const entries = proto.nestedType.length - nestedMessages.length
+  const possible = nestedMessages.slice(Math.max(0, index - entries), index + 1)
+  if (entries === 0 || !proto.nestedType.some((nested) => declaredEntries.has(nested))) return possible
+  const counted = messagesInIndexOrder(proto, declaredEntries)[index]
+  return possible.filter((type) => type === nestedMessages[index] || type.proto === counted)
 }
 
 /** Copies the messages of a container for clients that look indexes up in the descriptor. */

@@ -2,7 +2,9 @@
 // spelling of an option, including its binary form, the same text.
 
 import {
+  clone,
   create,
+  type DescExtension,
   type DescMessage,
   getExtension,
   isMessage,
@@ -12,11 +14,12 @@ import {
   setExtension,
   toBinary
 } from '@bufbuild/protobuf'
-import { isReflectMessage, reflect } from '@bufbuild/protobuf/reflect'
+import { isReflectMessage, reflect, type ReflectMessage } from '@bufbuild/protobuf/reflect'
 import { fromText, toText } from '@bufbuild/protobuf/txtpb'
-import { base64Encode } from '@bufbuild/protobuf/wire'
+import { base64Encode, BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
 import * as wkt from '@bufbuild/protobuf/wkt'
 
+import { getOrCreate } from '../../base/maps.ts'
 import { quote } from '../errors.ts'
 import { readOptionFields } from './option-value.ts'
 import { Scanner } from './scanner.ts'
@@ -65,13 +68,31 @@ export function applyCustomOptions(file: SourceFile, registry: Registry): void {
   }
 }
 
-function apply(element: Element, { path, value }: TextOption, registry?: Registry): void {
+function apply(element: Element, option: TextOption, registry?: Registry): void {
   const type = OPTION_TYPES[element.$typeName]
-  const names = path.map((part) => part.replace('(', '[').replace(')', ']'))
-  const parsed = fromText(type, `${names.join(' { ')}: ${value}${' }'.repeat(names.length - 1)}`, { registry })
-  const bytes = toBinary(type, parsed)
+  const bytes = encodeOption(type, option, registry)
   const owner: { options?: Message | undefined } = element
   mergeFromBinary(type, (owner.options ??= create(type)), bytes)
+}
+
+function encodeOption(type: DescMessage, { path, value }: TextOption, registry: Registry | undefined): Uint8Array {
+  const [first = '', ...rest] = path
+  const extension = first.startsWith('(') ? registry?.getExtension(first.slice(1, -1)) : undefined
+  const inner = extension?.extendee.typeName === type.typeName ? messageOf(extension) : undefined
+  if (extension && inner && (rest.length > 0 || value.startsWith('{'))) {
+    const bytes = encodeOption(inner, { path: rest, value }, registry)
+    return new BinaryWriter().tag(extension.number, WireType.LengthDelimited).bytes(bytes).finish()
+  }
+  const text = path.reduceRight((body, part) => `{ ${part.replace('(', '[').replace(')', ']')}: ${body} }`, value)
+  return toBinary(type, fromText(type, text.slice(1, -1), { registry }))
+}
+
+/**
+ * Returns the type of an extension that holds one message, as `confluent.field_meta` does. Such values are converted
+ * directly, because the library builds a new descriptor each time that it accesses an extension.
+ */
+function messageOf(extension: DescExtension | undefined): DescMessage | undefined {
+  return extension?.fieldKind === 'message' && !extension.delimitedEncoding ? extension.message : undefined
 }
 
 /** Returns an element's options as `name = value`, sorted by name. */
@@ -98,21 +119,29 @@ export function printOptions(file: SourceFile, element: Element, scope: Scope, r
   return options.sort((a, b) => compareText(a.name, b.name)).map(({ name, value }) => `${name} = ${value}`)
 }
 
-/** The library is slow with extensions, and many fields of a schema have the same options. */
+/** Many fields of a schema have the same options. */
 const textsBySchema = new WeakMap<Registry, Map<string, string>>()
 
 function toSortedText(type: DescMessage, options: Message, registry: Registry): string {
-  const texts = textsBySchema.get(registry) ?? new Map<string, string>()
-  const key = `${type.name} ${base64Encode(toBinary(type, options))}`
-  let text = texts.get(key)
-  if (text !== undefined) return text
-  text = toText(type, options, { registry })
-  if (text.includes('key: ')) {
-    sortMapsInExtensions(type, options, registry)
-    text = toText(type, options, { registry })
-  }
-  textsBySchema.set(registry, texts.set(key, text))
-  return text
+  const texts = getOrCreate(textsBySchema, registry, () => new Map<string, string>())
+  return getOrCreate(texts, `${type.name} ${base64Encode(toBinary(type, options))}`, () => {
+    const rest = clone(type, options)
+    const values = new Map<DescExtension, ReflectMessage>()
+    rest.$unknown = (options.$unknown ?? []).filter(({ no, wireType, data }) => {
+      const extension = registry.getExtensionFor(type, no)
+      const inner = messageOf(extension)
+      if (!extension || !inner || wireType !== WireType.LengthDelimited) return true
+      mergeFromBinary(inner, getOrCreate(values, extension, () => reflect(inner)).message, new BinaryReader(data).bytes())
+      return false
+    })
+    sortMapsInExtensions(type, rest, registry)
+    let text = toText(type, rest, { registry })
+    for (const [{ typeName }, value] of values) {
+      sortMaps(value)
+      text += `[${typeName}] { ${toText(value.desc, value.message, { registry })} }`
+    }
+    return text
+  })
 }
 
 /** Serializers write the entries of a map, such as the `params` of `confluent.field_meta`, in any order. */

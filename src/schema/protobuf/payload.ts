@@ -1,20 +1,26 @@
 // A payload: the message indexes, which are the path to the message's type in its file, and then the message.
 
+import { isDeepStrictEqual } from 'node:util'
+
 import type { DescFile, DescMessage } from '@bufbuild/protobuf'
 import { nestedTypes } from '@bufbuild/protobuf/reflect'
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
 
+import { getOrCreate } from '../../base/maps.ts'
 import { InvalidValueError, quote } from '../errors.ts'
 import type { EncodeOptions } from '../format.ts'
 import { MAX_SCHEMA_DEPTH } from '../limits.ts'
 import type { SchemaValue } from '../value.ts'
 import type { CompiledSchema } from './compile.ts'
-import { decodeMessage } from './decode.ts'
+import { type DecodedMessage, Decoder } from './decode.ts'
 import { Encoder } from './encode.ts'
-import { messagesInIndexOrder } from './map-entries.ts'
+import { messagesAtIndex, messagesInIndexOrder } from './map-entries.ts'
+import { LimitError } from './traversal.ts'
 
 /** A smaller first byte would be the tag of field 0, so it can only be the number of indexes. */
 const MIN_TAG = 8
+const MAX_READINGS = 100
+const NAME_THE_TYPE = 'read it with a deserializer that sets messageName'
 
 /** One way to read a payload. */
 interface Reading {
@@ -36,59 +42,70 @@ export function encodePayload(
   return writer.finish()
 }
 
-/** Prefers the reading that explains every field. Nearly all payloads have only one. */
-export function decodePayload(file: DescFile, schema: CompiledSchema, payload: Uint8Array): SchemaValue {
-  let partial: SchemaValue | undefined
-  let failure: Error | undefined
-  for (const { type, start } of listReadings(file, schema, payload)) {
+/** Nearly all payloads have one reading. Of several, those that explain every field must agree. */
+export function decodePayload(file: DescFile, schema: CompiledSchema, payload: Uint8Array, messageName: string | undefined): SchemaValue {
+  const expected = messageName === undefined ? undefined : findByName(file, schema, messageName)
+  const readings = listReadings(file, schema, payload, expected)
+  if (readings.length > MAX_READINGS) {
+    throw new InvalidValueError(`the payload has ${readings.length} possible types, and the limit is ${MAX_READINGS}; ${NAME_THE_TYPE}`)
+  }
+  const decoder = new Decoder(schema.registry)
+  const results: (DecodedMessage & { type: DescMessage })[] = []
+  let failure: unknown
+  for (const { type, start } of readings) {
     try {
-      const { value, hasUnknownFields } = decodeMessage(type, payload.subarray(start), schema.registry)
-      if (!hasUnknownFields) return value
-      if (start > 0) partial ??= value
+      const { value, hasUnknownFields } = decoder.decode(type, payload.subarray(start))
+      if (start > 0 || !hasUnknownFields) results.push({ type, value, hasUnknownFields })
+      else failure ??= new InvalidValueError(`the payload has no message indexes, and has fields that ${type.typeName} does not declare`)
     } catch (error) {
-      failure ??= error as Error
+      if (error instanceof LimitError) throw error
+      failure ??= error
     }
   }
-  if (partial !== undefined) return partial
-  throw (
-    failure ??
-    new InvalidValueError(
-      `the payload has no message indexes, and has fields that ${firstMessage(file).typeName} does not declare`
-    )
-  )
+  const complete = results.filter(({ hasUnknownFields }) => !hasUnknownFields)
+  const [result, ...others] = complete.length > 0 ? complete : results
+  if (!result) throw failure
+  const rival = others.find(({ value }) => !isDeepStrictEqual(value, result.value))
+  if (!rival) return result.value
+  const cause = readings[0]!.start > 0 ? 'serializers disagree on whether maps count in message indexes' : 'it has no message indexes'
+  throw new InvalidValueError(`the payload fits both ${result.type.typeName} and ${rival.type.typeName}, and ${cause}; ${NAME_THE_TYPE}`)
 }
 
-function listReadings(file: DescFile, schema: CompiledSchema, payload: Uint8Array): Reading[] {
-  if (payload[0] === 0) return [{ type: firstMessage(file), start: 1 }]
+function listReadings(file: DescFile, schema: CompiledSchema, payload: Uint8Array, expected: DescMessage | undefined): Reading[] {
+  if (payload[0] === 0 && !expected) return [{ type: firstMessage(file), start: 1 }]
   const reader = new BinaryReader(payload)
   const indexes = readIndexes(reader)
   const [first = -1, ...rest] = indexes
-  const follow = (nestedOf: (type: DescMessage) => readonly { name: string }[]): DescMessage | undefined =>
-    rest.reduce(
-      (type, index) => type && schema.registry.getMessage(`${type.typeName}.${nestedOf(type)[index]?.name ?? ''}`),
-      file.messages[first]
-    )
-  const types = new Set([
-    follow((type) => messagesInIndexOrder(type.proto, schema.declaredEntries)),
-    // Regardless of the schema, Confluent's Python client counts map entries, and its JavaScript client does not.
-    follow((type) => type.proto.nestedType),
-    follow((type) => type.nestedMessages)
-  ])
-  const readings = [...types].flatMap((type) => (type ? [{ type, start: reader.pos }] : []))
+  let types = first < 0 ? [] : file.messages.slice(first, first + 1)
+  for (const index of rest) types = types.flatMap((type) => messagesAtIndex(type, index, schema.declaredEntries))
   // @kafkajs/confluent-schema-registry writes no indexes.
-  if ((payload[0] ?? MIN_TAG) >= MIN_TAG) readings.push({ type: firstMessage(file), start: 0 })
+  const unindexed = (payload[0] ?? MIN_TAG) < MIN_TAG ? [] : expected ? [expected] : recordTypes(file)
+  const readings = [
+    ...types.filter((type) => type === (expected ?? type)).map((type) => ({ type, start: reader.pos })),
+    ...unindexed.map((type) => ({ type, start: 0 }))
+  ]
   if (readings.length > 0) return readings
-  throw new InvalidValueError(
-    indexes.length > 0
-      ? `the schema has no message at the indexes [${indexes.join(', ')}]`
-      : 'the message indexes are malformed'
-  )
+  if (indexes.length === 0) throw new InvalidValueError('the message indexes are malformed')
+  const what = expected ? `message ${expected.typeName}` : 'message'
+  throw new InvalidValueError(`the schema has no ${what} at the indexes [${indexes.join(', ')}]`)
+}
+
+const recordTypesByFile = new WeakMap<DescFile, DescMessage[]>()
+
+/** Returns the first message, and the other top-level messages that are not part of another one. */
+function recordTypes(file: DescFile): DescMessage[] {
+  return getOrCreate(recordTypesByFile, file, () => {
+    const fields = [...nestedTypes(file)].flatMap((type) => (type.kind === 'message' ? type.fields : []))
+    const parts = new Set(fields.filter(({ message, parent }) => message !== parent).map(({ message }) => message))
+    return [firstMessage(file), ...file.messages.slice(1).filter((type) => !parts.has(type))]
+  })
 }
 
 /** Returns no indexes if they are malformed. */
 function readIndexes(reader: BinaryReader): number[] {
   try {
     const length = reader.sint32()
+    if (length === 0) return [0]
     return length > Math.min(MAX_SCHEMA_DEPTH, reader.len) ? [] : Array.from({ length }, () => reader.sint32())
   } catch (error) {
     if (error instanceof RangeError || (error as Error).message === 'invalid varint') return []

@@ -46,8 +46,8 @@ export class ProtobufSchema implements ParsedSchema {
     return Buffer.from(toBinary(FileDescriptorProtoSchema, proto)).toString('base64')
   }
 
-  decode(payload: Uint8Array): SchemaValue {
-    return decodePayload(this.file, this.#compiled, payload)
+  decode(payload: Uint8Array, _reader?: ProtobufSchema, messageName?: string): SchemaValue {
+    return decodePayload(this.file, this.#compiled, payload, messageName)
   }
 
   encode(value: unknown, options: EncodeOptions = {}): Uint8Array {

@@ -5,7 +5,7 @@ import { Buffer } from 'node:buffer'
 import { fromBinary } from '@bufbuild/protobuf'
 import { type DescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 
-import { decodeMessage } from './decode.ts'
+import { Decoder } from './decode.ts'
 import { isMapEntry, type SourceFile, within } from './source-file.ts'
 
 /** Every .proto declaration contains a character that base64 lacks. */
@@ -17,7 +17,7 @@ export function readDescriptor(text: string): SourceFile {
   const proto = within('the schema is neither .proto text nor a base64 FileDescriptorProto', () => {
     const bytes = Buffer.from(text, 'base64')
     // The library's decoder checks neither wire types nor the number of values.
-    decodeMessage(FileDescriptorProtoSchema, bytes)
+    new Decoder().decode(FileDescriptorProtoSchema, bytes)
     const file = fromBinary(FileDescriptorProtoSchema, bytes)
     if (file.name === '' && file.messageType.length + file.enumType.length === 0)
       throw new Error('it has no name and no types')

@@ -6,6 +6,9 @@ import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
 const MAX_PRINTED_STEPS = 12
 const CHARACTERS_PER_VALUE = 32
 
+/** Unlike other errors, this one does not show that the data has another type. */
+export class LimitError extends InvalidValueError {}
+
 export class Traversal {
   readonly #path: (string | number)[] = []
   #items = 0
@@ -13,7 +16,7 @@ export class Traversal {
   count(items = 1): void {
     this.#items += items
     if (this.#items > MAX_VALUE_ITEMS)
-      throw new InvalidValueError(`the data exceeds the limit of ${MAX_VALUE_ITEMS} values`)
+      throw new LimitError(`the data exceeds the limit of ${MAX_VALUE_ITEMS} values`)
   }
 
   /** A long name counts as several values, since a few bytes of a payload can repeat it in the output. */
@@ -25,7 +28,7 @@ export class Traversal {
   /** Enters a field, or an item of a list or a map. */
   enter(step: string | number): void {
     if (this.#path.push(step) > MAX_VALUE_DEPTH)
-      throw new InvalidValueError(`nesting exceeds the limit of ${MAX_VALUE_DEPTH} levels`)
+      throw new LimitError(`nesting exceeds the limit of ${MAX_VALUE_DEPTH} levels`)
   }
 
   leave(): void {
@@ -37,10 +40,11 @@ export class Traversal {
     try {
       return traverse()
     } catch (error) {
-      const steps = this.#path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`))
+      const steps = this.#path.splice(0).map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`))
       if (steps.length > MAX_PRINTED_STEPS) steps.splice(0, steps.length - MAX_PRINTED_STEPS, '…')
       const problem = error instanceof RangeError ? 'the data ends in the middle of a value' : (error as Error).message
-      throw new InvalidValueError(`${root}${steps.join('')}: ${problem}`, { cause: error })
+      const Failure = error instanceof LimitError ? LimitError : InvalidValueError
+      throw new Failure(`${root}${steps.join('')}: ${problem}`, { cause: error })
     }
   }
 }

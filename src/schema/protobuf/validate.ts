@@ -77,6 +77,6 @@ function normalizeScalar(text: string, type: ScalarType): string | undefined {
   if (/^-?nan$/i.test(text)) return 'nan'
   const number = Number(parseInteger(text) || text.replace(/inf$/, 'Infinity'))
   if (Number.isNaN(number)) return undefined
-  const rounded = type === ScalarType.FLOAT ? shortestFloat(Math.fround(number)) : number
+  const rounded = type === ScalarType.FLOAT ? shortestFloat(number) : number
   return Object.is(rounded, -0) ? '-0' : String(rounded).replace('Infinity', 'inf')
 }

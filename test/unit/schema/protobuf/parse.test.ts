@@ -41,6 +41,11 @@ function outline(texts: readonly string[]): string[] {
 }
 
 describe('Protobuf schemas', () => {
+  it('limits the declarations before it compiles them', () => {
+    const maps = 'map<bool, Unknown> m = 1;'.repeat(12_500)
+    assert.throws(() => parse(`${PROTO3} message M { ${maps} }`), /50001 declarations.*limit is 50000/)
+  })
+
   it("reads Weir's own protocol as protobufjs does @slow", () => {
     const folder = new URL('../../../../../proto/', import.meta.url)
     const read = (name: string): string => readFileSync(new URL(name, folder), 'utf8')

@@ -83,6 +83,31 @@ describe('Protobuf payloads', () => {
     assertInvalid(() => fromText.encode({}, { messageName: 'Nope' }), /include depot.Order, depot.Order.Line/)
   })
 
+  it('does not guess between the types that indexes may stand for', () => {
+    const types = ['A', 'B', 'C'].map((name) => `message ${name} { int32 ${name.toLowerCase()} = 1; }`).join('')
+    const schema = message(`map<bool, M> x = 1; ${types} map<bool, M> y = 2;`)
+    assert.equal(decode(schema, '040000 0801'), '{"a":1}')
+    for (const hex of ['040002 0801', '040002', '040002 0801 1001'])
+      assertInvalid(() => decode(schema, hex), /fits both M.A and M.B.*messageName/)
+    assertInvalid(() => decode(schema, '040006 0801'), /fits both M.B and M.C/)
+    const payload = Buffer.from('0400020801', 'hex')
+    assert.deepEqual(schema.decode(payload, undefined, 'M.A'), { a: 1 })
+    assert.deepEqual(schema.decode(payload, undefined, 'M.B'), { b: 1 })
+    assertInvalid(() => schema.decode(payload, undefined, 'M.C'), /no message M.C at the indexes/)
+  })
+
+  it('does not guess the type of a payload without indexes', () => {
+    const schema = parse(`${PROTO3} message A { int32 a = 1; } message B { int32 b = 1; C c = 2; } message C { bytes c = 2; }`)
+    assertInvalid(() => decode(schema, '0801'), /fits both A and B, and it has no message indexes/)
+    assert.equal(decode(schema, '1200'), '{"b":0,"c":{"c":""}}')
+    assert.deepEqual(schema.decode(Uint8Array.of(8, 1), undefined, 'B'), { b: 1 })
+  })
+
+  it('decodes an enum value as its first alias', () => {
+    const schema = message('E e = 1; enum E { option allow_alias = true; X = 0; FIRST = 1; SECOND = 1; }')
+    assert.deepEqual(schema.decode(schema.encode({ e: 'SECOND' })), { e: 'FIRST' })
+  })
+
   it('reads a payload without indexes only if it fits the first message', () => {
     const schema = message('int32 a = 1; message B { message C { message D { bool d = 1; } } }')
     assert.equal(decode(schema, ''), '{"a":0}')
@@ -174,7 +199,8 @@ describe('Protobuf payloads', () => {
   })
 
   it('limits nesting', () => {
-    const schema = message('M m = 1;')
+    // Exceeding a limit must not make the payload count as the other type.
+    const schema = parse(`${PROTO3} message M { M m = 1; } message Other { bytes b = 1; }`)
     let bytes: Uint8Array = new Uint8Array()
     for (let level = 0; level < 201; level++) bytes = new BinaryWriter().uint32(10).bytes(bytes).finish()
     const cycle: { m?: unknown } = {}
