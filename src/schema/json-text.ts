@@ -29,6 +29,11 @@ export function readJson(text: string): SchemaValue {
   return toValue(new JsonReader(text, MAX_VALUE_DEPTH, false).read())
 }
 
+/** Prints a payload on one line, and keeps the order of its keys and the spelling of its numbers. */
+export function compactJson(text: string): string {
+  return printJson(new JsonReader(text, MAX_VALUE_DEPTH, false).read())
+}
+
 /** Converts to plain objects and numbers. A number that would lose digits becomes a `bigint` or a `Decimal`. */
 export function toValue(node: JsonNode): SchemaValue {
   if (node instanceof Decimal) return toExactNumber(node)

@@ -1,69 +1,60 @@
 // Remembers a decoder's failed lookups, so that neither an outage nor binary data causes a lookup for every record.
 //
-// Binary data that starts with a zero byte may appear to have another schema id in every record. Lookups therefore
-// pause after a number of failures. Keys, values and each magnitude of id are counted separately, so that such data
-// does not prevent the lookup of real ids, which are small and close together.
+// Binary data that starts with a zero byte appears to have a schema id. A failure for one id therefore never prevents
+// the lookup of another, unless it shows that the whole registry is unusable.
 
-import { getOrCreate } from '../../base/maps.ts'
 import type { Clock } from '../../ports.ts'
-import type { RecordPart, UndecodablePart } from './decoder-types.ts'
+import type { UndecodablePart } from './decoder-types.ts'
 import type { SchemaKey } from './framing.ts'
 import type { SchemaRegistryError } from './registry-error.ts'
 
 export const RETRY_AFTER_MS = 30_000
-export const FAILURES_PER_GROUP = 32
+/** An unknown id may be the next to be assigned, so its delay starts here and doubles. */
+export const FIRST_RETRY_AFTER_MS = 250
+export const FAILURES_MAX = 1_000
+/** A bad request, an internal error and a store error, all of which one odd id can cause. */
+const CODES_OF_ONE_LOOKUP = new Set([400, 500, 50001])
 
 export type Failure = Pick<UndecodablePart, 'problem' | 'reason'>
 
-interface Group {
-  readonly failures: Map<SchemaKey, Failure>
-  expiresMs: number
+interface Entry {
+  readonly failure: Failure
+  readonly atMs: number
+  readonly delayMs: number
 }
 
 export class FailedLookups {
   readonly #clock: Clock
-  readonly #groups = new Map<string, Group>()
-  #outage: { readonly failure: Failure; readonly expiresMs: number } | undefined
+  /** Oldest first. */
+  readonly #entries = new Map<SchemaKey, Entry>()
+  #outage: Entry | undefined
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
   /** Returns the reason not to look up this schema now, if there is one. */
-  find(key: SchemaKey, part: RecordPart): Failure | undefined {
-    const { failures } = this.#groupOf(key, part)
-    if (failures.has(key)) return failures.get(key)
-    if (this.#outage !== undefined && this.#clock.monotonicMs() < this.#outage.expiresMs) return this.#outage.failure
-    if (failures.size < FAILURES_PER_GROUP) return undefined
-    const [first] = failures.values()
-    return {
-      ...first!,
-      reason: `schema ${key} was not looked up, because ${FAILURES_PER_GROUP} similar lookups have just failed (${first!.reason})`
-    }
+  find(key: SchemaKey): Failure | undefined {
+    const nowMs = this.#clock.monotonicMs()
+    return [this.#entries.get(key), this.#outage].find((entry) => entry && nowMs < entry.atMs + entry.delayMs)?.failure
   }
 
-  add(key: SchemaKey, part: RecordPart, error: SchemaRegistryError): Failure {
-    const expiresMs = this.#clock.monotonicMs() + RETRY_AFTER_MS
+  add(key: SchemaKey, error: SchemaRegistryError): Failure {
+    const atMs = this.#clock.monotonicMs()
     const problem = problemOf(key, error)
-    // A denial concerns one schema, whereas any other problem of the registry concerns all.
-    if (problem === 'registry' && error.status !== 403) {
-      this.#outage = { failure: { problem, reason: error.message }, expiresMs }
+    if (problem === 'registry' && error.status !== 403 && !CODES_OF_ONE_LOOKUP.has(error.errorCode)) {
+      this.#outage = { failure: { problem, reason: error.message }, atMs, delayMs: RETRY_AFTER_MS }
       return this.#outage.failure
     }
+    const previous = this.#entries.get(key)
+    // Several records can share one lookup.
+    if (previous && atMs < previous.atMs + previous.delayMs) return previous.failure
     const failure = { problem, reason: `cannot load schema ${key}: ${error.message}` }
-    const group = this.#groupOf(key, part)
-    if (group.failures.size < FAILURES_PER_GROUP) {
-      group.failures.set(key, failure)
-      group.expiresMs = expiresMs
-    }
+    const backoffMs = previous ? Math.min(2 * previous.delayMs, RETRY_AFTER_MS) : FIRST_RETRY_AFTER_MS
+    this.#entries.delete(key)
+    this.#entries.set(key, { failure, atMs, delayMs: problem === 'unknown-schema' ? backoffMs : RETRY_AFTER_MS })
+    if (this.#entries.size > FAILURES_MAX) this.#entries.delete(this.#entries.keys().next().value!)
     return failure
-  }
-
-  #groupOf(key: SchemaKey, part: RecordPart): Group {
-    const magnitude = typeof key === 'number' ? key.toString(16).length : 'guid'
-    const group = getOrCreate(this.#groups, `${part} ${magnitude}`, () => ({ failures: new Map(), expiresMs: 0 }))
-    if (this.#clock.monotonicMs() >= group.expiresMs) group.failures.clear()
-    return group
   }
 }
 

@@ -1,7 +1,9 @@
 // Decodes keys and values to exact JSON for the command line, the console and searches.
 
+import { bufferOf } from '../../base/bytes.ts'
 import { systemClock } from '../../os/system.ts'
 import { InvalidValueError } from '../../schema/errors.ts'
+import { compactJson } from '../../schema/json-text.ts'
 import type { ClientPorts } from '../types.ts'
 import { printBoundedJson } from './bounded-json.ts'
 import type { DecodeResult, EncodedRecord, RecordDecoder, RecordPart } from './decoder-types.ts'
@@ -22,7 +24,7 @@ export interface DecoderOptions {
   readonly ports?: Pick<ClientPorts, 'clock' | 'timers'> | undefined
 }
 
-/** Creates a decoder for records of unknown origin. It repeats a failed lookup after 30 seconds at the earliest. */
+/** Creates a decoder for records of unknown origin. It remembers a failed lookup for up to 30 seconds. */
 export function createDecoder(registry: SchemaRegistry, { isolate = true, ports }: DecoderOptions = {}): RecordDecoder {
   const loader = new SchemaLoader(registry, { isolate, ports, timeoutMs: LOOKUP_TIMEOUT_MS })
   const failedLookups = new FailedLookups(ports?.clock ?? systemClock())
@@ -32,13 +34,13 @@ export function createDecoder(registry: SchemaRegistry, { isolate = true, ports 
     if (frame === undefined) return PLAIN
     const cached = loader.cached(frame.schemaKey)
     if (cached !== undefined) return decodeFrame(frame, cached)
-    const failure = failedLookups.find(frame.schemaKey, part)
+    const failure = failedLookups.find(frame.schemaKey)
     if (failure !== undefined) return lookupFailure(frame, failure)
     return loader.load(frame.schemaKey).then(
       (schema) => decodeFrame(frame, schema),
       (error: unknown) => {
         if (!(error instanceof SchemaRegistryError)) throw error
-        return lookupFailure(frame, failedLookups.add(frame.schemaKey, part, error))
+        return lookupFailure(frame, failedLookups.add(frame.schemaKey, error))
       }
     )
   }
@@ -63,7 +65,9 @@ function decodeFrame(frame: Frame, { parsed, type }: LoadedSchema): DecodeResult
   const schemaId = idOf(frame)
   try {
     const value = parsed.decode(frame.payload)
-    return { status: 'decoded', schemaId, type, value, json: printBoundedJson(value, frame.payload.length) }
+    const json =
+      type === 'JSON' ? compactJson(bufferOf(frame.payload).toString()) : printBoundedJson(value, frame.payload.length)
+    return { status: 'decoded', schemaId, type, value, json }
   } catch (error) {
     if (!(error instanceof InvalidValueError || error instanceof RangeError)) throw error
     const reason = `cannot decode with schema ${frame.schemaKey}: ${error.message}`

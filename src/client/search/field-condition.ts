@@ -13,6 +13,7 @@ import {
 } from './json-fields.ts'
 import type { SearchWarning } from './search-types.ts'
 import { foldCase, unicodeForms } from './text-forms.ts'
+import { parseTime, type Time } from './times.ts'
 
 const CONDITION_BYTES_MAX = 1024
 const PATH_STEPS_MAX = 32
@@ -57,6 +58,8 @@ export interface FieldCondition extends FieldQuery {
   readonly flatName: JsonText | undefined
   /** A text that every matching document contains, unless the document spells it with escape sequences. */
   readonly requiredText: string
+  /** Replaces `test` and `requiredText` for a decoded value, in which the decoder has chosen how times are spelled. */
+  readonly decodedTest?: ValueTest | undefined
 }
 
 /** Splits `a=1 && b=2` into its conditions. */
@@ -116,12 +119,18 @@ export function parseCondition(condition: string, options: ConditionOptions): Fi
       if (operand !== 'null') cannotCompare('an array; select its elements with [*]')
     }
   }
+  const text = isQuoted ? parseString(operand) : operand
+  const time = parseTime(text)
   const ordering = ORDERINGS[operator]
   if (ordering !== undefined) {
-    if (number === undefined) throw invalid(condition, `${operator} requires a number`)
-    return { ...field, test: orderingTest(number, ordering, cannotCompare) }
+    if (number !== undefined) return { ...field, test: orderingTest(number, ordering, cannotCompare) }
+    if (time === undefined)
+      throw invalid(condition, `${operator} requires a number, or a time such as 2026-01-31T08:00Z`)
+    const otherwise = incomparableTest((other) =>
+      cannotCompare(`values such as ${shown(other)}, which are not ${time.kind}`)
+    )
+    return { ...field, test: timeTest(time, ordering, cannotCompare, otherwise) }
   }
-  const text = isQuoted ? parseString(operand) : operand
   if (text === undefined) throw invalid(condition, 'the quoted value is not a valid JSON string')
   const forms = unicodeForms(text).map((form) => jsonText(form, ignoreCase))
   const literal = ignoreCase ? operand.toLowerCase() : operand
@@ -132,9 +141,14 @@ export function parseCondition(condition: string, options: ConditionOptions): Fi
     cannotCompare,
     warnOnce('literal-filter', 'treats')
   )
-  if (operator.startsWith('!')) return { ...field, test: (json, start, end) => !isEqual(json, start, end) }
-  const hasOneSpelling = number === undefined && text !== '' && forms.length === 1 && !ignoreCase
-  return { ...field, test: isEqual, ...(hasOneSpelling && { requiredText: text }) }
+  const isNegated = operator.startsWith('!')
+  const test: ValueTest = isNegated ? (json, start, end) => !isEqual(json, start, end) : isEqual
+  const mayMeanTime = time !== undefined || (!isQuoted && /^\d/.test(text))
+  const decodedTest = mayMeanTime
+    ? timeTest(time, (order) => (order === 0) !== isNegated, cannotCompare, test)
+    : undefined
+  const hasOneSpelling = !isNegated && number === undefined && text !== '' && forms.length === 1 && !ignoreCase
+  return { ...field, test, decodedTest, ...(hasOneSpelling && { requiredText: text }) }
 }
 
 function parsePath(condition: string, ignoreCase: boolean) {
@@ -185,12 +199,37 @@ function orderingTest(
   accepts: (order: number) => boolean,
   cannotCompare: (what: string) => void
 ): ValueTest {
+  const otherwise = incomparableTest((other) => cannotCompare(nonNumbers(other)))
   return (json, start, end) => {
     const text = stringAt(json, start, end)
     const found = text === undefined ? numberAt(json, start, end) : parseNumericText(text)
-    if (found !== undefined) return accepts(compareDecimals(found, operand))
-    const other = text ?? json.toString('utf8', start, Math.min(end, start + SHOWN_CHARACTERS + 1))
-    if (other !== '' && other !== 'null') cannotCompare(nonNumbers(other))
+    return found === undefined ? otherwise(json, start, end) : accepts(compareDecimals(found, operand))
+  }
+}
+
+/** Compares the values that are times, and passes the others on. */
+function timeTest(
+  operand: Time | undefined,
+  accepts: (order: number) => boolean,
+  cannotCompare: (what: string) => void,
+  otherwise: ValueTest
+): ValueTest {
+  return (json, start, end) => {
+    const text = stringAt(json, start, end)
+    const found = parseTime(text)
+    if (found === undefined) return otherwise(json, start, end)
+    if (found.kind === operand?.kind) return accepts(Number(found.nanoseconds - operand.nanoseconds))
+    cannotCompare(`${found.kind}, such as ${shown(text!)}; write the value in that form`)
+    return false
+  }
+}
+
+/** Matches nothing, and reports every value that is not empty. */
+function incomparableTest(report: (value: string) => void): ValueTest {
+  return (json, start, end) => {
+    const value =
+      stringAt(json, start, end) ?? json.toString('utf8', start, Math.min(end, start + SHOWN_CHARACTERS + 1))
+    if (value !== '' && value !== 'null') report(value)
     return false
   }
 }

@@ -11,7 +11,7 @@ import type { DecodedRecord, EncodedRecord, RecordPart } from '../schema/decoder
 import { readIdPrefix } from '../schema/framing.ts'
 import { filteredForm, hasByteField, type FilteredRecord } from './decoded-forms.ts'
 import { parseCondition, splitConditions, type ConditionOptions } from './field-condition.ts'
-import { hasField } from './json-fields.ts'
+import { hasField, type ValueTest } from './json-fields.ts'
 import type { RecordFilter, SearchWarning } from './search-types.ts'
 import { decodeEscapes, escapePrefix, foldCase, unicodeForms } from './text-forms.ts'
 
@@ -164,18 +164,24 @@ function textTerm(text: string, ignoreCase: boolean): FilterTerm {
 }
 
 function fieldTerm(condition: string, options: ConditionOptions): FilterTerm {
-  const { flatName, requiredText, ...query } = parseCondition(condition, options)
-  const flat = flatName && { ...query, path: [flatName] }
+  const { decodedTest, flatName, requiredText, ...query } = parseCondition(condition, options)
+  const finderOf = (test: ValueTest): BytesTest => {
+    const nested = { ...query, test }
+    const flat = flatName && { ...nested, path: [flatName] }
+    return (json) => hasField(json, nested) || (flat !== undefined && hasField(json, flat))
+  }
+  const isIn = finderOf(query.test)
+  const isInDecoded = decodedTest && finderOf(decodedTest)
   const required = Buffer.from(requiredText).subarray(0, TEXT_BYTES_MAX)
   const escape = escapePrefix(requiredText)
   const mayMatch: BytesTest = (bytes) => bytes.includes(required) || bytes.includes(escape)
   return {
     parts: ['value'],
     needsJson: true,
-    test: ({ value }) => {
+    test: ({ decoded, value }) => {
       if (value === null) return false
       const json = bufferOf(value)
-      return mayMatch(json) && (hasField(json, query) || (flat !== undefined && hasField(json, flat)))
+      return isInDecoded && decoded?.value.status === 'decoded' ? isInDecoded(json) : mayMatch(json) && isIn(json)
     },
     mayMatch
   }

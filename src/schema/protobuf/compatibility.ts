@@ -42,7 +42,11 @@ class Comparison {
     }
     const readable = messagesByName(reader)
     const messages = messagesByName(writer)
-    const groups = new Set([...messages.values()].flatMap(({ fields }) => fields.filter(({ proto }) => proto.type === Type.GROUP).map(({ message }) => message)))
+    const groups = new Set(
+      [...messages.values()].flatMap(({ fields }) =>
+        fields.filter(({ proto }) => proto.type === Type.GROUP).map(({ message }) => message)
+      )
+    )
     for (const [path, written] of messages) {
       const read = readable.get(path)
       if (read) this.#addPair(read, written)

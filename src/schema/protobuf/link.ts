@@ -70,7 +70,9 @@ export class Linker {
     const source = isDescriptor(text) ? readDescriptor(text) : readText(text, this.#size)
     this.#size.declarations += countDeclarations(source.proto)
     if (this.#size.declarations > MAX_DECLARATIONS) {
-      throw new InvalidSchemaError(`with its imports, the schema has at least ${this.#size.declarations} declarations (a map counts as 4), and the limit is ${MAX_DECLARATIONS}`)
+      throw new InvalidSchemaError(
+        `with its imports, the schema has at least ${this.#size.declarations} declarations (a map counts as 4), and the limit is ${MAX_DECLARATIONS}`
+      )
     }
     return source
   }

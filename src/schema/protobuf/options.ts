@@ -131,7 +131,11 @@ function toSortedText(type: DescMessage, options: Message, registry: Registry): 
       const extension = registry.getExtensionFor(type, no)
       const inner = messageOf(extension)
       if (!extension || !inner || wireType !== WireType.LengthDelimited) return true
-      mergeFromBinary(inner, getOrCreate(values, extension, () => reflect(inner)).message, new BinaryReader(data).bytes())
+      mergeFromBinary(
+        inner,
+        getOrCreate(values, extension, () => reflect(inner)).message,
+        new BinaryReader(data).bytes()
+      )
       return false
     })
     sortMapsInExtensions(type, rest, registry)

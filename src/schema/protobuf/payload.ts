@@ -43,11 +43,18 @@ export function encodePayload(
 }
 
 /** Nearly all payloads have one reading. Of several, those that explain every field must agree. */
-export function decodePayload(file: DescFile, schema: CompiledSchema, payload: Uint8Array, messageName: string | undefined): SchemaValue {
+export function decodePayload(
+  file: DescFile,
+  schema: CompiledSchema,
+  payload: Uint8Array,
+  messageName: string | undefined
+): SchemaValue {
   const expected = messageName === undefined ? undefined : findByName(file, schema, messageName)
   const readings = listReadings(file, schema, payload, expected)
   if (readings.length > MAX_READINGS) {
-    throw new InvalidValueError(`the payload has ${readings.length} possible types, and the limit is ${MAX_READINGS}; ${NAME_THE_TYPE}`)
+    throw new InvalidValueError(
+      `the payload has ${readings.length} possible types, and the limit is ${MAX_READINGS}; ${NAME_THE_TYPE}`
+    )
   }
   const decoder = new Decoder(schema.registry)
   const results: (DecodedMessage & { type: DescMessage })[] = []
@@ -56,7 +63,10 @@ export function decodePayload(file: DescFile, schema: CompiledSchema, payload: U
     try {
       const { value, hasUnknownFields } = decoder.decode(type, payload.subarray(start))
       if (start > 0 || !hasUnknownFields) results.push({ type, value, hasUnknownFields })
-      else failure ??= new InvalidValueError(`the payload has no message indexes, and has fields that ${type.typeName} does not declare`)
+      else
+        failure ??= new InvalidValueError(
+          `the payload has no message indexes, and has fields that ${type.typeName} does not declare`
+        )
     } catch (error) {
       if (error instanceof LimitError) throw error
       failure ??= error
@@ -67,11 +77,21 @@ export function decodePayload(file: DescFile, schema: CompiledSchema, payload: U
   if (!result) throw failure
   const rival = others.find(({ value }) => !isDeepStrictEqual(value, result.value))
   if (!rival) return result.value
-  const cause = readings[0]!.start > 0 ? 'serializers disagree on whether maps count in message indexes' : 'it has no message indexes'
-  throw new InvalidValueError(`the payload fits both ${result.type.typeName} and ${rival.type.typeName}, and ${cause}; ${NAME_THE_TYPE}`)
+  const cause =
+    readings[0]!.start > 0
+      ? 'serializers disagree on whether maps count in message indexes'
+      : 'it has no message indexes'
+  throw new InvalidValueError(
+    `the payload fits both ${result.type.typeName} and ${rival.type.typeName}, and ${cause}; ${NAME_THE_TYPE}`
+  )
 }
 
-function listReadings(file: DescFile, schema: CompiledSchema, payload: Uint8Array, expected: DescMessage | undefined): Reading[] {
+function listReadings(
+  file: DescFile,
+  schema: CompiledSchema,
+  payload: Uint8Array,
+  expected: DescMessage | undefined
+): Reading[] {
   if (payload[0] === 0 && !expected) return [{ type: firstMessage(file), start: 1 }]
   const reader = new BinaryReader(payload)
   const indexes = readIndexes(reader)

@@ -15,8 +15,7 @@ export class Traversal {
 
   count(items = 1): void {
     this.#items += items
-    if (this.#items > MAX_VALUE_ITEMS)
-      throw new LimitError(`the data exceeds the limit of ${MAX_VALUE_ITEMS} values`)
+    if (this.#items > MAX_VALUE_ITEMS) throw new LimitError(`the data exceeds the limit of ${MAX_VALUE_ITEMS} values`)
   }
 
   /** A long name counts as several values, since a few bytes of a payload can repeat it in the output. */

@@ -18,9 +18,9 @@ describe('Protobuf compatibility', () => {
     ['map<bool, M> a = 1;', '', OK],
     ['int32 a = 1;', 'sint32 a = 1;', /^M.a: field 1 changed from int32 to sint32; keep it as int32, and add/],
     ['int32 a = 1;', 'repeated int32 a = 1;', OK, /from int32 to repeated int32/],
-['optional int32 a = 1;', 'repeated int32 a = 1;', /from int32 to repeated int32/],
-['M a = 1; message N {}', 'oneof o { N a = 1; } message N {}', OK],
-['M a = 1;', 'oneof o { bytes a = 1; }', OK, /from M to bytes/],
+    ['optional int32 a = 1;', 'repeated int32 a = 1;', /from int32 to repeated int32/],
+    ['M a = 1; message N {}', 'oneof o { N a = 1; } message N {}', OK],
+    ['M a = 1;', 'oneof o { bytes a = 1; }', OK, /from M to bytes/],
     ['map<bool, M> a = 1;', 'map<string, M> a = 1;', /from map<bool, M> to map<string, M>/],
     ['M a = 1; message N {}', 'N a = 1; message N {}', /from M to M.N/],
     ['message N { message O {} }', '', /^M.N: the message was removed.*$/, OK],
@@ -34,8 +34,8 @@ describe('Protobuf compatibility', () => {
     ['', 'required bool a = 1;', /added as a required field; make it optional/],
     ['required bool a = 1;', '', /is required and was removed/],
     ['optional string a = 1;', 'required string a = 1;', /became required/, OK],
-['required bool a = 1;', 'optional bool a = 1;', /is no longer required/],
-['required group G = 1 {}', '', OK, /is required and was removed/],
+    ['required bool a = 1;', 'optional bool a = 1;', /is no longer required/],
+    ['required group G = 1 {}', '', OK, /is required and was removed/],
     ['required group G = 1 {}', 'required G g = 1; message G {}', /from group M.G to M.G/]
   ]
   for (const [before, after, backward, forward = backward] of changes) {

@@ -97,7 +97,9 @@ describe('Protobuf payloads', () => {
   })
 
   it('does not guess the type of a payload without indexes', () => {
-    const schema = parse(`${PROTO3} message A { int32 a = 1; } message B { int32 b = 1; C c = 2; } message C { bytes c = 2; }`)
+    const schema = parse(
+      `${PROTO3} message A { int32 a = 1; } message B { int32 b = 1; C c = 2; } message C { bytes c = 2; }`
+    )
     assertInvalid(() => decode(schema, '0801'), /fits both A and B, and it has no message indexes/)
     assert.equal(decode(schema, '1200'), '{"b":0,"c":{"c":""}}')
     assert.deepEqual(schema.decode(Uint8Array.of(8, 1), undefined, 'B'), { b: 1 })

@@ -2,8 +2,7 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../../../src/base/seeded-random.ts'
-import { FAILURES_PER_GROUP, RETRY_AFTER_MS } from '../../../../../src/client/schema/failed-lookups.ts'
+import { FAILURES_MAX, FIRST_RETRY_AFTER_MS, RETRY_AFTER_MS } from '../../../../../src/client/schema/failed-lookups.ts'
 import {
   createDecoder,
   createDeserializer,
@@ -80,12 +79,41 @@ describe('the record decoder', () => {
     expect(lookups).to.deep.equal(['00112233-4455-6677-8899-aabbccddeeff'])
   })
 
-  it('makes few lookups for binary data, and still decodes real ids', async () => {
-    const { lookups, show } = setUp((id) => (id === 100_001 ? INT : undefined))
-    const random = seededRandom(1)
-    for (let n = 0; n < 5_000; n++) expect(await show(framed(random.uint32() >>> 1))).to.match(/^unknown-schema/)
-    expect(lookups.length).to.be.at.most(4 * FAILURES_PER_GROUP)
-    expect(await show(framed(100_001))).to.equal('1')
+  it('decodes a real id after any number of false ones, and remembers the latest failures', async () => {
+    const { lookups, show } = setUp((id) =>
+      id === 2_000 ? INT : id === 500 ? Promise.reject(registryError(50001, 'failed')) : undefined
+    )
+    for (let id = 1; id <= FAILURES_MAX + 1; id++) expect(await show(framed(id))).to.include(`cannot load schema ${id}`)
+    expect(await show(framed(2_000))).to.equal('1')
+    for (const id of [2, 500, 1]) await show(framed(id))
+    expect(lookups.slice(FAILURES_MAX + 1)).to.deep.equal([2_000, 1])
+  })
+
+  it('looks up an unknown id again soon, and then less and less often', async () => {
+    const { lookups, show, time } = setUp(() => undefined)
+    const counts: number[] = []
+    while (counts.length < 8) {
+      await Promise.all([show(framed(1)), show(framed(1))])
+      counts.push(lookups.length)
+      await time.advance(FIRST_RETRY_AFTER_MS)
+    }
+    expect(counts).to.deep.equal([1, 2, 2, 3, 3, 3, 3, 4])
+  })
+
+  it('prints the numbers and keys of a JSON payload as they were written', async () => {
+    const { show } = setUp(() => ({ type: 'JSON', schema: '{}' }))
+    expect(await show(framed(1, Buffer.from('{"b": 19.90,\n"1": 1.0}').toString('hex')))).to.equal(
+      '{"b":19.90,"1":1.0}'
+    )
+  })
+
+  it('leaves an ambiguous Protobuf payload to a deserializer that names its type', async () => {
+    const schema = 'syntax = "proto3"; message A { int32 a = 1; } message B { int32 b = 1; }'
+    const { registry, show } = setUp(() => ({ type: 'PROTOBUF', schema }))
+    expect(await show(framed(1, '0805'))).to.match(/^invalid-payload.*fits both A and B/)
+    expect(await createDeserializer(registry, { messageName: 'B' }).deserialize(framed(1, '0805'))).to.deep.equal({
+      b: 5
+    })
   })
 
   it('waits once for a registry that hangs, keeps using its cache, and recovers', async () => {
@@ -170,6 +198,33 @@ describe('the record decoder', () => {
     const decoded = await setUp(() => ({ schema: '{"type":"array","items":"bytes"}' })).decoder.decode(record)
     const matches = ['ab', 'YWI=', 'zz'].map((text) => compileFilter({ text: [text] })!.matches(record, decoded))
     expect(matches).to.deep.equal([true, true, false])
+  })
+
+  it('compares decoded times by value, and warns about times of another kind', async () => {
+    const types = { at: 'timestamp-micros', local: 'local-timestamp-millis', clock: 'time-micros' }
+    const fields = Object.entries(types).map(([name, logicalType]) => ({ name, type: { type: 'long', logicalType } }))
+    const record = recordOf(framed(1, '000000'))
+    const decoded = await setUp(() => ({
+      schema: JSON.stringify({ type: 'record', name: 'R', fields })
+    })).decoder.decode(record)
+    for (const [condition, expected] of Object.entries({
+      'at=1970-01-01T00:00:00Z': true,
+      'at="1970-01-01T01:00:00.000000+01:00"': true,
+      'at=1969-12-31 19:00-05': true,
+      'at!=1970-01-01T05:30+0530': false,
+      'at!=1970-01-01T00:00:00.000000001Z': true,
+      'at<1970-01-01T00:00:00.000000001Z': true,
+      'at>1970-01-01T00:30+01:00': true,
+      'at>1970-01-01T00:00Z': false,
+      'local=1970-01-01T00:00': true,
+      'clock=00:00:00': true,
+      'at=1970-01-01': 'incomparable-value',
+      'at!=0': 'incomparable-value',
+      'local>=1970-01-01T00:00Z': 'incomparable-value'
+    })) {
+      const { matches, warnings } = compileFilter({ where: [condition] })!
+      expect(matches(record, decoded) || (warnings[0]?.code ?? false), condition).to.equal(expected)
+    }
   })
 
   it('warns once, and only about a part that the filter reads', async () => {

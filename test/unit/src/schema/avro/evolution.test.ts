@@ -13,8 +13,10 @@ import { evolutions, type Schema } from './generated-schemas.ts'
 const avscType = (schema: Schema): avsc.Type => avsc.Type.forSchema(schema as avsc.Schema, { wrapUnions: true })
 
 /** Confluent's serializers write a value of the schema `bytes` as it is. */
-const toPayload = (type: avsc.Type, value: unknown): Buffer => type.typeName === 'bytes' ? (value as Buffer) : type.toBuffer(value)
-const fromPayload = (type: avsc.Type, payload: Buffer): unknown => type.typeName === 'bytes' ? payload : type.fromBuffer(payload)
+const toPayload = (type: avsc.Type, value: unknown): Buffer =>
+  type.typeName === 'bytes' ? (value as Buffer) : type.toBuffer(value)
+const fromPayload = (type: avsc.Type, payload: Buffer): unknown =>
+  type.typeName === 'bytes' ? payload : type.fromBuffer(payload)
 
 /** Drops the branch of numbers and texts: avsc takes the first branch that fits, while we prefer an exact one. */
 function comparable(value: unknown): unknown {
