@@ -3,7 +3,7 @@
 import type { BrokerConfig } from '../../../../src/config/keys.ts'
 import { topicByName, type MetadataImage } from '../../../../src/metadata/image.ts'
 import { copyingReplicas, isReassigning } from '../../../../src/metadata/reassignment.ts'
-import { isInternalTopic } from '../../../../src/metadata/topic-name.ts'
+import { isInternalTopic, SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import type { SimCluster } from '../cluster.ts'
 import type { Feature } from './features.ts'
 import {
@@ -21,7 +21,7 @@ const KAFKA_RATES = ['leader.replication.throttled.rate', 'follower.replication.
 const KAFKA_LISTS = { 'leader.replication.throttled.replicas': '*', 'follower.replication.throttled.replicas': '*' }
 const INTERNAL_FACTOR_KEYS = [
   ['__consumer_offsets', 'offsets.topic.replication.factor'],
-  ['__weir_schemas', 'offsets.topic.replication.factor'],
+  [SCHEMAS_TOPIC, 'offsets.topic.replication.factor'],
   ['__transaction_state', 'transaction.state.log.replication.factor']
 ] as const
 
