@@ -9,6 +9,7 @@ import type { ConnectOptions, Weir } from '../client/types.ts'
 import { readClientFile, type ClientFile } from '../os/client-file.ts'
 import { DiskError, NetworkError } from '../ports.ts'
 import { UsageError } from './parse.ts'
+import { registryHint } from './schema/registry-hints.ts'
 
 export const EXIT = {
   success: 0,
@@ -297,7 +298,7 @@ const UNREACHABLE_ERRORS: ReadonlySet<string> = new Set<ErrorName>(['REQUEST_TIM
 export function toCommandFailure(error: unknown): CommandFailure {
   if (error instanceof WeirError) {
     const exitCode = UNREACHABLE_ERRORS.has(error.name) ? EXIT.unreachable : EXIT.failure
-    const hint = error.hint?.replace('increase timeoutMs', 'increase --timeout')
+    const hint = error.hint?.replace('increase timeoutMs', 'increase --timeout') ?? registryHint(error.message)
     return { code: error.name, message: error.message, hint, exitCode }
   }
   if (error instanceof UsageError) {

@@ -10,6 +10,12 @@ export interface EncodeOptions {
   readonly messageName?: string | undefined
 }
 
+export interface NamedValue {
+  readonly value: SchemaValue
+  /** The full name of the value's Protobuf message. */
+  readonly messageName: string
+}
+
 /** A valid schema. A payload is everything after the schema id, which for Protobuf includes the message indexes. */
 export interface ParsedSchema {
   /** The text that the registry stores and compares. */
@@ -32,6 +38,8 @@ export interface ParsedSchema {
    * the `reader` schema, if there is one. Protobuf requires the type `messageName`, if there is one.
    */
   decode(payload: Uint8Array, reader?: this, messageName?: string): SchemaValue
+  /** Protobuf: like `decode`, and also tells which of the schema's messages the payload holds. */
+  decodeNamed?(payload: Uint8Array): NamedValue
   /** Encodes a decoded value or its JSON form, or throws an `InvalidValueError` that names the field. */
   encode(value: unknown, options?: EncodeOptions): Uint8Array
 }

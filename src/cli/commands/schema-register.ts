@@ -8,6 +8,7 @@ import type { SchemaRegistry, VersionSelector } from '../../client/schema/regist
 import { SCHEMA_TYPES, type SchemaReference, type SchemaType } from '../../schema/types.ts'
 import { EXIT, option, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
 import { FORBIDDEN, NOT_FOUND, unlessStatus } from '../schema/expected-status.ts'
+import { registryHint } from '../schema/registry-hints.ts'
 import { openRegistry, type RegistryOptions } from '../schema/registry-options.ts'
 import {
   collectReference,
@@ -113,5 +114,7 @@ async function check(run: CommandRun, subject: string, file: string, options: Ch
       `${against === undefined ? '' : ` version ${against}`}${compatibility === null ? '' : ` (${compatibility})`}\n` +
       messages.map((message) => `  ${printable(message)}\n`).join('')
   )
+  const hint = registryHint(messages.join('\n'))
+  if (hint !== undefined) run.note(hint)
   return isCompatible ? EXIT.success : EXIT.checkFailed
 }

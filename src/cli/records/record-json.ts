@@ -26,6 +26,8 @@ export type RecordLine = Omit<OutgoingRecord, 'topic'> & {
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[]
+  /** The Protobuf messages from which `consume --decode` has decoded the key and the value. */
+  readonly messageNames?: Readonly<Partial<Record<RecordPart, string>>>
 }
 
 export function bytesToJson(bytes: Uint8Array | null): JsonBytes {
@@ -90,7 +92,7 @@ export function formatDecodedLine(record: ConsumedRecord, decoded: DecodedRecord
 
 function partMembers(name: RecordPart, bytes: Uint8Array | null, part: DecodeResult): string {
   if (part.status === 'decoded')
-    return `"${name}":${part.json},${membersOf({ [`${name}Schema`]: { id: part.schemaId, type: part.type } })}`
+    return `"${name}":${part.json},${membersOf({ [`${name}Schema`]: { id: part.schemaId, type: part.type, message: part.messageName } })}`
   const error =
     part.status === 'failed' ? { code: part.problem, schemaId: part.schemaId, message: part.reason } : undefined
   return membersOf({ [name]: bytesToJson(bytes), [`${name}Error`]: error })

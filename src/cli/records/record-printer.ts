@@ -46,7 +46,8 @@ export class RecordPrinter {
       : (options.print ?? parsePrintFormat(topics.length > 1 ? DEFAULT_PRINT_WITH_TOPIC : DEFAULT_PRINT))
     this.#nullText = Buffer.from(options.nullMarker)
     this.#separator = Buffer.from(run.json ? '\n' : expandEscapes(options.recordSeparator))
-    this.#maySuggestDecode = run.io.isOutTerminal && run.io.isErrTerminal
+    // Raw bytes in a pipe are intended, but a search in them silently misses numbers and enum symbols.
+    this.#maySuggestDecode = filter !== undefined || (run.io.isOutTerminal && run.io.isErrTerminal)
   }
 
   /** Decoded records can be far larger than the poll that returned them, so they are written in between. */
@@ -76,7 +77,8 @@ export class RecordPrinter {
   }
 
   #suggestDecode(record: ConsumedRecord): void {
-    if (readFrame(record, 'value') === undefined) return
+    // Every small 64-bit integer appears to have the id 0.
+    if (!readFrame(record, 'value')?.schemaKey && !readFrame(record, 'key')?.schemaKey) return
     this.#maySuggestDecode = false
     this.#run.note('these records appear to have a schema; add --decode to print and search them as JSON')
   }

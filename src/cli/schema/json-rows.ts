@@ -20,12 +20,14 @@ export function parseValueRow(text: string, encoded: EncodedParts, keyField: Key
 
 /** The text is a record of `--jsonl`. A value that is a string contains JSON text, unless it has been decoded. */
 export function parseRecordRow(text: string, encoded: EncodedParts, onMissingValue: () => void): RecordLine {
-  return parseRecordLine(text, onMissingValue, (json, name) => {
+  const messageNames: Partial<Record<RecordPart, string>> = {}
+  const record = parseRecordLine(text, onMissingValue, (json, name) => {
     if (!encoded[name]) return readRawPart(json, name)
-    const [part, error] = [json[name], json[`${name}Error`]]
+    const [part, schema, error] = [json[name], json[`${name}Schema`], json[`${name}Error`]]
     if (isObject(error)) throw new UsageError(`the ${name} could not be decoded: ${JSON.stringify(error['message'])}`)
     if (part === undefined) return null
-    if (json[`${name}Schema`] !== undefined) {
+    if (schema !== undefined) {
+      if (isObject(schema) && typeof schema['message'] === 'string') messageNames[name] = schema['message']
       if (part !== null) return extractJson(text, [name])
       throw new UsageError(
         `the ${name} is an encoded null, which would be sent as no ${name} at all`,
@@ -37,6 +39,7 @@ export function parseRecordRow(text: string, encoded: EncodedParts, onMissingVal
     const isText = name === 'value' && typeof part === 'string'
     return part === null || isText ? bytesFromJson(part, `the ${name}`) : extractJson(text, [name])
   })
+  return { ...record, messageNames }
 }
 
 /** The path must exist. */

@@ -14,6 +14,9 @@ import { openRegistry } from './registry-options.ts'
 
 const EMPTY = new Uint8Array(0)
 
+/** A decoded record keeps its Protobuf message, unless an option selects one. */
+type SerializerFor = (decodedAs?: string) => Serializer
+
 /** Loads the schemas once, so that the whole input is encoded with the same versions. */
 export async function openEncoder(
   run: CommandRun,
@@ -23,9 +26,10 @@ export async function openEncoder(
   const registry = await openRegistry(run, options)
   const load = async (name: 'schema' | 'keySchema') => {
     const [subject, version, messageName] = [options[name], options[`${name}Version`], options[`${name}Message`]]
-    return subject === undefined
-      ? undefined
-      : await createSerializer(registry, { subject, version, messageName, isolate: true })
+    if (subject === undefined) return undefined
+    const serializer = await createSerializer(registry, { subject, version, messageName, isolate: true })
+    return (decodedAs?: string) =>
+      decodedAs === undefined ? serializer : serializer.forMessage(messageName ?? decodedAs)
   }
   return new RecordEncoder(await load('keySchema'), await load('schema'), input)
 }
@@ -33,10 +37,10 @@ export async function openEncoder(
 export class RecordEncoder {
   /** The options with which the input must be read. */
   readonly inputOptions: InputOptions
-  readonly #keys: Serializer | undefined
-  readonly #values: Serializer | undefined
+  readonly #keys: SerializerFor | undefined
+  readonly #values: SerializerFor | undefined
 
-  constructor(keys: Serializer | undefined, values: Serializer | undefined, input: InputOptions) {
+  constructor(keys: SerializerFor | undefined, values: SerializerFor | undefined, input: InputOptions) {
     this.#keys = keys
     this.#values = values
     const encoded = { key: keys !== undefined, value: values !== undefined }
@@ -45,7 +49,7 @@ export class RecordEncoder {
 
   /** Encodes the text of --key. Returns undefined if keys have no schema. */
   encodeDefaultKey(text: string): Uint8Array | undefined {
-    return this.#keys && encodeKey(this.#keys, text)
+    return this.#keys && encodeKey(this.#keys(), text)
   }
 
   /** Returns a sink that encodes each record and passes it to `next`. Null keys and values stay null. */
@@ -53,10 +57,15 @@ export class RecordEncoder {
     // Readers prefer a header to the prefix, so a copied header would make them use the old schema.
     const staleHeaders = new Set([this.#keys && HEADERS.key, this.#values && HEADERS.value])
     return {
-      record: (record, line) => {
+      record: ({ messageNames, ...record }, line) => {
         const headers = record.headers.filter(({ key }) => !staleHeaders.has(key))
         next.record(
-          { ...record, headers, key: this.#encodeKey(record.key), value: this.#encodeValue(record.value) },
+          {
+            ...record,
+            headers,
+            key: this.#encodeKey(record.key, messageNames?.key),
+            value: this.#encodeValue(record.value, messageNames?.value)
+          },
           line
         )
       },
@@ -79,19 +88,19 @@ export class RecordEncoder {
     }
   }
 
-  #encodeKey(key: Uint8Array | null): Uint8Array | null {
+  #encodeKey(key: Uint8Array | null, decodedAs?: string): Uint8Array | null {
     if (key === null || this.#keys === undefined) return key
     const text = decodeUtf8(key)
-    return encodeKey(this.#keys, this.inputOptions.form === 'csv' ? JSON.stringify(text) : text)
+    return encodeKey(this.#keys(decodedAs), this.inputOptions.form === 'csv' ? JSON.stringify(text) : text)
   }
 
-  #encodeValue(value: Uint8Array | null): Uint8Array | null {
+  #encodeValue(value: Uint8Array | null, decodedAs?: string): Uint8Array | null {
     if (value === null || this.#values === undefined) return value
     const text = decodeUtf8(value)
     try {
       return this.inputOptions.form === 'csv'
-        ? this.#values.serializeCells(JSON.parse(text) as Record<string, string | null>)
-        : this.#values.serializeJson(text)
+        ? this.#values().serializeCells(JSON.parse(text) as Record<string, string | null>)
+        : this.#values(decodedAs).serializeJson(text)
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
       // A syntax error has the same causes and remedies as without a schema.

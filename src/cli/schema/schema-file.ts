@@ -37,9 +37,27 @@ export async function readSchemaFile(
   const text = await readTextFile(name, MAX_SCHEMA_LENGTH, file === '-' ? stdin : undefined)
   const schema = text.replaceAll(/\r\n?/g, '\n')
   if (schema.trim() === '') throw new UsageError(`${name} is empty`)
+  if (isRegistryDocument(schema)) {
+    throw new UsageError(
+      `${name} is a registry request or response, not a schema`,
+      'extract the schema with `jq -r .schema`'
+    )
+  }
   const type = givenType ?? TYPE_BY_EXTENSION.get(extension) ?? detectType(name, schema)
   if (type !== undefined) return { type, schema }
   throw new UsageError(`cannot determine the schema type of ${name}`, 'add --type avro, --type json or --type protobuf')
+}
+
+/** With `--type json`, such a document would be a valid schema that accepts every value. */
+function isRegistryDocument(text: string): boolean {
+  try {
+    const json = readSchemaJson(text)
+    if (!(json instanceof Map) || typeof json.get('schema') !== 'string') return false
+    return typeOfJson(json) === undefined && (json.has('id') || !json.has('type'))
+  } catch (error) {
+    if (!(error instanceof InvalidSchemaError)) throw error
+    return false
+  }
 }
 
 function detectType(name: string, schema: string): SchemaType | undefined {

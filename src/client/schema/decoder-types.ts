@@ -11,6 +11,8 @@ export interface DecodedSchema {
   /** Undefined if the record identifies its schema by a GUID. */
   readonly schemaId: number | undefined
   readonly type: SchemaType
+  /** Protobuf: the full name of the value's message type. */
+  readonly messageName?: string
 }
 
 export interface DecodedPart extends DecodedSchema {

@@ -64,10 +64,11 @@ function lookupFailure(frame: Frame, failure: Failure): DecodeResult {
 function decodeFrame(frame: Frame, { parsed, type }: LoadedSchema): DecodeResult {
   const schemaId = idOf(frame)
   try {
-    const value = parsed.decode(frame.payload)
+    const named = parsed.decodeNamed?.(frame.payload)
+    const value = named ? named.value : parsed.decode(frame.payload)
     const json =
       type === 'JSON' ? compactJson(bufferOf(frame.payload).toString()) : printBoundedJson(value, frame.payload.length)
-    return { status: 'decoded', schemaId, type, value, json }
+    return { status: 'decoded', schemaId, type, value, json, ...named }
   } catch (error) {
     if (!(error instanceof InvalidValueError || error instanceof RangeError)) throw error
     const reason = `cannot decode with schema ${frame.schemaKey}: ${error.message}`

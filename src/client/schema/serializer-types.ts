@@ -46,6 +46,8 @@ export interface Serializer<T = unknown> {
   serializeJson(this: void, json: string): Uint8Array | null
   /** Like `serialize`, for a CSV row. Each cell is converted to the type of its field. */
   serializeCells(this: void, cells: Readonly<Record<string, string | null>>): Uint8Array
+  /** Returns a serializer for another Protobuf message of the same schema. The other formats ignore the name. */
+  forMessage<Message = unknown>(this: void, name: string): Serializer<Message>
 }
 
 export interface DeserializerOptions {

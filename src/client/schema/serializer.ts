@@ -15,7 +15,7 @@ export async function createSerializer<T = unknown>(
   given: SerializerOptions
 ): Promise<Serializer<T>> {
   const options = checkSerializerOptions(given)
-  const [{ id, unsupported }, { parsed, type }] = await selectSchema(registry, options)
+  const [{ id, unsupported }, loaded] = await selectSchema(registry, options)
   if (unsupported?.includes('ruleSet') === true) {
     throw weirError(
       'INVALID_REQUEST',
@@ -23,7 +23,11 @@ export async function createSerializer<T = unknown>(
       "use Confluent's serializer for this subject"
     )
   }
-  const { messageName } = options
+  return serializerOf(id, loaded, options.messageName)
+}
+
+function serializerOf<T>(id: number, loaded: LoadedSchema, messageName: string | undefined): Serializer<T> {
+  const { parsed, type } = loaded
   const encode = (value: unknown, fromText: boolean) => writeFrame(id, parsed.encode(value, { fromText, messageName }))
   const encodeNullable = (value: unknown) => {
     if (value === undefined) throw new InvalidValueError('the value is undefined; pass null for a tombstone')
@@ -44,7 +48,8 @@ export async function createSerializer<T = unknown>(
     type,
     serialize: converting(encodeNullable),
     serializeJson: converting((json: string) => encodeNullable(readJson(json))),
-    serializeCells: converting((cells: object) => encode(cells, true))
+    serializeCells: converting((cells: object) => encode(cells, true)),
+    forMessage: (name) => serializerOf(id, loaded, name)
   }
 }
 

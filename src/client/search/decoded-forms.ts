@@ -32,9 +32,16 @@ export function foundParts(
 
 function foundPart(part: Exclude<DecodeResult, { status: 'plain' }>, maxBytes: number): FoundPart {
   if (part.status === 'failed') return part
-  const { json, schemaId, status, type } = part
+  const { json, messageName, schemaId, status, type } = part
   const jsonBytes = Buffer.byteLength(json)
-  return { status, schemaId, type, json: jsonBytes <= maxBytes ? json : truncate(json, maxBytes), jsonBytes }
+  return {
+    status,
+    schemaId,
+    type,
+    ...(messageName !== undefined && { messageName }),
+    json: jsonBytes <= maxBytes ? json : truncate(json, maxBytes),
+    jsonBytes
+  }
 }
 
 /** Keeps whole characters. Unlike a slice, the result does not keep the whole text in memory. */

@@ -8,9 +8,8 @@ import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
 
 import { getOrCreate } from '../../base/maps.ts'
 import { InvalidValueError, quote } from '../errors.ts'
-import type { EncodeOptions } from '../format.ts'
+import type { EncodeOptions, NamedValue } from '../format.ts'
 import { MAX_SCHEMA_DEPTH } from '../limits.ts'
-import type { SchemaValue } from '../value.ts'
 import type { CompiledSchema } from './compile.ts'
 import { type DecodedMessage, Decoder } from './decode.ts'
 import { Encoder } from './encode.ts'
@@ -48,7 +47,7 @@ export function decodePayload(
   schema: CompiledSchema,
   payload: Uint8Array,
   messageName: string | undefined
-): SchemaValue {
+): NamedValue {
   const expected = messageName === undefined ? undefined : findByName(file, schema, messageName)
   const readings = listReadings(file, schema, payload, expected)
   if (readings.length > MAX_READINGS) {
@@ -76,7 +75,7 @@ export function decodePayload(
   const [result, ...others] = complete.length > 0 ? complete : results
   if (!result) throw failure
   const rival = others.find(({ value }) => !isDeepStrictEqual(value, result.value))
-  if (!rival) return result.value
+  if (!rival) return { value: result.value, messageName: result.type.typeName }
   const cause =
     readings[0]!.start > 0
       ? 'serializers disagree on whether maps count in message indexes'

@@ -5,7 +5,7 @@ import { Buffer } from 'node:buffer'
 import { create, type DescFile, toBinary } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 
-import type { EncodeOptions, ParsedSchema, SchemaFormat } from '../format.ts'
+import type { EncodeOptions, NamedValue, ParsedSchema, SchemaFormat } from '../format.ts'
 import type { ResolvedReference } from '../types.ts'
 import type { SchemaValue } from '../value.ts'
 import { findIncompatibilities } from './compatibility.ts'
@@ -47,7 +47,11 @@ export class ProtobufSchema implements ParsedSchema {
   }
 
   decode(payload: Uint8Array, _reader?: ProtobufSchema, messageName?: string): SchemaValue {
-    return decodePayload(this.file, this.#compiled, payload, messageName)
+    return decodePayload(this.file, this.#compiled, payload, messageName).value
+  }
+
+  decodeNamed(payload: Uint8Array): NamedValue {
+    return decodePayload(this.file, this.#compiled, payload, undefined)
   }
 
   encode(value: unknown, options: EncodeOptions = {}): Uint8Array {

@@ -170,6 +170,41 @@ describe('schemas on the command line @slow', function () {
       await weir('produce empty --jsonl --schema json', line, 2)
   })
 
+  it('keeps the Protobuf message of each key and value that it copies', async () => {
+    await weir(
+      'schema register events -',
+      'syntax = "proto3"; package p; message Paid { int32 id = 1; } message Refunded { int32 id = 1; }'
+    )
+    const [schemas, line] = ['--jsonl --schema events --key-schema events', '{"key":{"id":1},"value":{"id":2}}']
+    const topic = await produce(`${schemas} --schema-message Refunded`, line)
+    await weir(`produce ${topic} ${schemas} --key-schema-message Refunded`, line)
+    const decoded = await decode(topic, '--format json')
+    const copy = async (options: string) =>
+      (await decode(await produce(options, decoded), '--format json')).match(/p\.\w+/g)
+    expect(await copy(schemas)).to.deep.equal(['p.Paid', 'p.Refunded', 'p.Refunded', 'p.Paid'])
+    expect(await copy(`${schemas} --schema-message Paid`)).to.deep.equal(['p.Paid', 'p.Paid', 'p.Refunded', 'p.Paid'])
+    expect((await weir('produce empty --jsonl --key-schema events --schema protobuf', decoded, 2)).err).to.include(
+      'no message "p.Refunded"'
+    )
+  })
+
+  it('names the option or command that corrects a common mistake', async () => {
+    const [values, keys] = [await produce('--schema avro', FIRST), await produce('--key-schema string --key a', 'x')]
+    for (const [command, input, code, hint] of [
+      [`consume ${values} --until end --grep ${BIG}`, '', 0, 'add --decode'],
+      [`consume ${keys} --until end --key a`, '', 0, 'add --decode'],
+      ['produce empty --schema row.avsc', '', 1, 'weir schema register'],
+      ['schema get empty', '', 1, 'TOPIC-value'],
+      ['schema check new -', avro({ name: 'a', type: 'A' }), 1, '--reference'],
+      ['schema register new -', 'syntax = "proto3"; import "a.proto"; message B { A a = 1; }', 1, '--reference'],
+      ['schema register new -', '{"$ref":"a.json"}', 1, '--reference'],
+      ['schema check json -', SCHEMAS.json.replace('"name"', '"title"'), 4, '--compatibility-policy'],
+      ['schema register new - --type json', JSON.stringify({ schema: SCHEMAS.json }), 2, 'jq -r .schema'],
+      ['schema register new -', (await weir('schema get json --format json')).out, 2, 'jq -r .schema']
+    ] as const)
+      expect((await weir(command, input, code)).err, command).to.include(hint)
+  })
+
   it('prints raw bytes by default, and an undecodable record raw with the reason', async () => {
     const topic = await produce('--schema avro', SECOND)
     const raw = 'plain\n\0\0\0\x7f\x01x\n\0\0\0\0\x01\x02\n'
