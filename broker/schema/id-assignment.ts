@@ -9,6 +9,19 @@ import { Rejection } from './rejection.ts'
 import type { RegistryRecord } from './schema-records.ts'
 import { INT32_MAX } from './validation.ts'
 
+/** The maximum number of ids that one event leaves unused. */
+const GAP_MAX = 10_000_000
+const MS_PER_ID = 100
+
+/**
+ * Registries that continue the same log, such as two restores of one point, share nothing but the time. A gap therefore
+ * grows by 10 ids per second, so that the later one starts after the ids of the earlier one. It wraps every 10.4 days.
+ */
+function gapOf(events: number, wallMs: number): number {
+  if (events === 0) return 0
+  return (events - 1) * GAP_MAX + SCHEMA_ID_GAP + (Math.floor(wallMs / MS_PER_ID) % (GAP_MAX - SCHEMA_ID_GAP))
+}
+
 /**
  * Returns the next id, and the records that must be in the same batch as its schema.
  *
@@ -18,13 +31,14 @@ import { INT32_MAX } from './validation.ts'
  */
 export function assignId(
   { gaps, highestId }: RegistryState,
-  image: MetadataImage
+  image: MetadataImage,
+  wallMs: number
 ): { readonly id: number; readonly records: readonly RegistryRecord[] } {
   const skips = image.schemaIdSkips ?? 0
   const losses = partitionLosses(image, image.topicIdByName.get(SCHEMAS_TOPIC) ?? '', 0).filter(
     ({ leaderEpoch }) => leaderEpoch > gaps.lossEpoch
   )
-  const id = highestId + 1 + SCHEMA_ID_GAP * (Math.max(skips - gaps.skips, 0) + losses.length)
+  const id = highestId + 1 + gapOf(Math.max(skips - gaps.skips, 0) + losses.length, wallMs)
   if (id > INT32_MAX) {
     throw new Rejection(
       'notPermitted',

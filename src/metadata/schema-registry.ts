@@ -4,7 +4,7 @@ import type { MetadataImage } from './image.ts'
 import type { MirrorDefinition } from './mirror.ts'
 import type { MetadataRecord } from './records.ts'
 
-/** The number of ids that the registry leaves unused for each increment of `MetadataImage.schemaIdSkips`. */
+/** The minimum number of ids that the registry leaves unused for each increment of `MetadataImage.schemaIdSkips`. */
 export const SCHEMA_ID_GAP = 1_000_000
 
 /** Returns the record that makes the registry skip the ids that its predecessor may have issued unseen. */

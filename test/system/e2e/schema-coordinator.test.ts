@@ -73,7 +73,7 @@ describe("the schema registry's coordinator @slow", () => {
       const { leader } = (await weir.admin.describeTopic(SCHEMAS_TOPIC)).partitions[0]!
       return leader === 3 ? undefined : `the leader is ${leader}`
     })
-    expect(await register('Next')).to.include({ id: id + SCHEMA_ID_GAP })
+    expect((await register('Next')).id - id).to.be.within(SCHEMA_ID_GAP, 10 * SCHEMA_ID_GAP)
     expect(await outcome(weir.schemas.getSchema(id))).to.match(/^40403/)
   })
 })

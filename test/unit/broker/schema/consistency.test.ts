@@ -146,18 +146,35 @@ describe("the schema registry's consistency", () => {
 
   it('leaves one gap in the ids for each loss or restore, even if the previous gap was lost too', async () => {
     const losses = new Map<string, string>()
+    let lastId = 0
+    const expectGap = ({ id }: { readonly id: number }) => {
+      expect(id - lastId).to.be.within(SCHEMA_ID_GAP + 1, 10 * SCHEMA_ID_GAP)
+      lastId = id
+    }
     for (const epoch of [1, 2]) {
       losses.set(`data-loss:${SCHEMAS_TOPIC}:0:${epoch}:${TOPIC_ID}`, '')
       const brokers = new Map([[DATA_LOSS_OWNER, new Map(losses)]])
       fixture.image = { ...fixture.image, configs: { ...fixture.image.configs, brokers } }
       fixture.log = []
       fixture.failOver()
-      expect(await admin.register('A', A)).to.include({ id: epoch * SCHEMA_ID_GAP + 1 })
+      expectGap(await admin.register('A', A))
     }
     fixture.image = { ...fixture.image, schemaIdSkips: 1 }
-    expect(await admin.register('B', B)).to.include({ id: 3 * SCHEMA_ID_GAP + 2 })
+    expectGap(await admin.register('B', B))
     fixture.failOver()
-    expect(await admin.register('A', A2)).to.include({ id: 3 * SCHEMA_ID_GAP + 3 })
+    expect(await admin.register('A', A2)).to.include({ id: lastId + 1 })
+  })
+
+  it('assigns other ids after each restore of the same point', async () => {
+    fixture.image = { ...fixture.image, schemaIdSkips: 1 }
+    const ids = new Set<number>()
+    for (const delayMs of [0, 1_000, 60_000, 86_400_000]) {
+      await fixture.time.advance(delayMs)
+      fixture.log = []
+      fixture.failOver()
+      for (const name of ['A', 'B', 'C']) ids.add((await admin.register(name, record(name))).id)
+    }
+    expect(ids.size).to.equal(12)
   })
 
   it('survives a lost schema record, but refuses to run on a record that it cannot decode', async () => {
