@@ -1,12 +1,18 @@
 // Imports one cluster's registry into another's, through its REST API.
 
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+
 import { expect } from 'chai'
 
+import { noop } from '../../../src/base/async.ts'
 import { externalRegistry } from '../../../src/client/schema/external-registry.ts'
 import { importSchemas } from '../../../src/client/schema/import/import-schemas.ts'
 import { registryError } from '../../../src/client/schema/registry-error.ts'
 import type { ExternalRegistry, SchemaRegistry, SchemaVersion } from '../../../src/client/schema/registry-types.ts'
 import { startCluster } from '../../../src/testing/cluster.ts'
+import { builtPath } from '../../support/paths.ts'
+import { startProxy } from './registry-proxy.ts'
 import { avro, contentsOf, fillRegistry } from './sample-registry.ts'
 
 const COMPLETE = { subjects: 6, imported: 7, unchanged: 0, deleted: 3, levels: 2, problems: [], warnings: [] }
@@ -70,6 +76,30 @@ describe('importing a schema registry @slow', function () {
     expect(result).to.deep.include({ imported: 5, unchanged: 2, deleted: 3, problems: [] })
     expect(result.warnings.map(({ code }) => code)).to.deep.equal(['local'])
     expect(await target.getConfig()).to.include({ compatibility: 'BACKWARD' })
+  })
+
+  it('restores the mode after Ctrl-C while the source hangs, and explains the mode that SIGKILL leaves', async () => {
+    const stopImport = async (signal: NodeJS.Signals) => {
+      const proxy = await startProxy(source.url, ({ url }) => {
+        if (!url!.startsWith('/subjects/orders/versions/')) return undefined
+        child.kill(signal)
+        return new Promise(noop)
+      })
+      const args = ['schema', 'import', '--from', proxy.url, '--bootstrap', clusters[1]!.bootstrap.join()]
+      const child = spawn(process.execPath, [builtPath('src/cli/main.ts'), ...args])
+      let errors = ''
+      child.stderr.on('data', (chunk) => (errors += String(chunk)))
+      await once(child, 'close').finally(() => proxy.close())
+      return errors
+    }
+    expect(await stopImport('SIGINT')).to.include('the import was interrupted')
+    expect(await target.getMode()).to.equal('READWRITE')
+    await target.deleteSubject('machine')
+    await target.deleteSubject('machine', { permanent: true })
+    await stopImport('SIGKILL')
+    const { problems, warnings } = await importSchemas(source, target)
+    expect([problems, await contentsOf(target)]).to.deep.equal([[], expected])
+    expect(warnings[0]?.message).to.include('weir schema config --mode READWRITE')
   })
 
   it('reports an id or a version that is another schema, and leaves the target its own', async () => {

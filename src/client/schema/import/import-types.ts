@@ -3,7 +3,7 @@
 export interface ImportOptions {
   /** If true, only compares the registries. It does not find the schemas that the target would reject. */
   readonly dryRun?: boolean | undefined
-  /** Stops the import after the current request. The target's mode is still restored. */
+  /** Stops the import, although its current request may still take effect. The target's mode is still restored. */
   readonly signal?: AbortSignal | undefined
   /** Called with the number of the source's versions that have been handled. */
   readonly onProgress?: ((done: number, total: number) => void) | undefined
