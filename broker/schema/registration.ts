@@ -81,7 +81,8 @@ async function addVersion(
     throw new Rejection('invalidSchema', `cannot register ${versionText(request)}: the next version is ${version}`)
   }
   const knownId = state.idOf(candidate.fingerprint)
-  const { id, records } = knownId === undefined ? assignId(state, scope.image(), scope.clock.wallMs()) : { id: knownId, records: [] }
+  const { id, records } =
+    knownId === undefined ? assignId(state, scope.image(), scope.clock.wallMs()) : { id: knownId, records: [] }
   // The new version replaces a soft-deleted one of the same schema.
   const replaced = versions.findLast((old) => old.deleted && old.id === id && state.referrersOf(old).length === 0)
   const removal = replaced === undefined ? [] : [{ kind: 'removeVersion', subject, version: replaced.version } as const]

@@ -113,7 +113,9 @@ export async function syncSchemas(inquiry: Inquiry): Promise<SchemaFindings> {
     return { problems: [schemaProblem('not copied while the mirror is paused')], warnings: [] }
   const round = await inTime(inquiry, manager.schemas.sync())
   if (round.ok) return round.value
-  const late = schemaProblem("copying has not finished; the source's registry is large, slow or unreachable")
+  const late = schemaProblem(
+    "the comparison has not finished; the source's registry is unreachable, or needs a longer --timeout"
+  )
   return { problems: [late, ...manager.schemas.findings.problems], warnings: [] }
 }
 

@@ -200,7 +200,12 @@ async function assessLoss(inquiry: Inquiry): Promise<Measurement> {
   const [copies, schemas] = await Promise.all([assessCopies(inquiry), syncSchemas(inquiry)])
   const { problems, warnings } = mergeFindings([copies, schemas])
   const text = 'some may be missing, so that their records cannot be decoded; `weir schema import` can add them later'
-  return { ...copies, problems: schemas.problems.length > 0 ? [...problems, schemaProblem(text)] : problems, warnings }
+  // Even after a complete comparison, a running source can add a schema, and its records are still being copied.
+  return {
+    ...copies,
+    problems: inquiry.manager.mirror().registry ? [...problems, schemaProblem(text)] : problems,
+    warnings
+  }
 }
 
 async function assessCopies(inquiry: Inquiry): Promise<Measurement> {

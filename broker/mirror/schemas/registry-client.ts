@@ -4,6 +4,7 @@
 export { builtinRegistry, type BrokerCall } from '../../../src/client/schema/builtin-registry.ts'
 export { externalRegistry } from '../../../src/client/schema/external-registry.ts'
 export { copyConfigs } from '../../../src/client/schema/import/copy-configs.ts'
+export { copyId } from '../../../src/client/schema/import/copy-id.ts'
 export { CopyRun, unlessMissing } from '../../../src/client/schema/import/copy-run.ts'
 export { copyVersions } from '../../../src/client/schema/import/copy-versions.ts'
 export type { ImportProblem, ImportResult } from '../../../src/client/schema/import/import-types.ts'

@@ -1,5 +1,6 @@
-// Keeps this cluster's schema registry equal to the source's. The REST API has no change feed, so most rounds only ask
-// for the id after the highest one, and the registries are compared when it exists, at intervals and on request.
+// Keeps this cluster's schema registry equal to the source's. The REST API has no change feed, so a probe asks for the
+// id after the highest one, and copies it. Comparisons find all other changes. They list both registries, which can take
+// long, so they run beside the probes: at intervals, on request, and when a probe fails.
 
 import { isRetriable, weirError, WeirError } from '../../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
@@ -9,9 +10,10 @@ import { Rounds } from '../manager/rounds.ts'
 import type { ExternalRegistry } from './registry-client.ts'
 import { findingsOf, openSourceRegistry, schemaProblem, type SchemaFindings } from './source-registry.ts'
 
-const PROBE_PAUSE_MS = 1_000
+const ROUND_PAUSE_MS = 1_000
 const COMPARISON_PAUSE_MS = 30_000
-/** A periodic comparison also waits this many times as long as the configurations took. */
+const COMPARISON_PAUSE_MS_MAX = 600_000
+/** A periodic comparison also waits this many times as long as the previous one took. */
 const PAUSE_FACTOR = 10
 /** If the configurations take longer than this, only periodic comparisons include them, so that requests can finish. */
 const QUICK_CONFIGS_MS = 3_000
@@ -22,19 +24,26 @@ export class SchemaFollower {
   findings: SchemaFindings = NO_FINDINGS
   readonly #managed: Pick<ManagedMirror, 'deps' | 'mirror'>
   readonly #rounds: Rounds<SchemaFindings>
+  readonly #probes: Rounds<void>
   readonly #equivalents = new Map<string, string>()
   readonly #closing = new AbortController()
   #source: ExternalRegistry | undefined
   #isRequested = false
-  /** The id to ask for. Undefined unless the latest round has finished. */
+  /** True if the next round must compare the versions. */
+  #isStale = false
+  /** True if the latest comparison found that an id or a version may differ between the registries. */
+  #hasConflict = false
+  /** The id to ask for. Undefined until the versions have been compared. */
   #nextId: number | undefined
   #dueMs = -Infinity
   #configs: Findings & { readonly durationMs: number } = { ...NO_FINDINGS, durationMs: 0 }
 
   constructor(managed: Pick<ManagedMirror, 'deps' | 'mirror'>, boundary: ErrorBoundary) {
     this.#managed = managed
-    this.#rounds = new Rounds(managed.deps.clock, boundary, PROBE_PAUSE_MS, () => this.#round())
+    this.#rounds = new Rounds(managed.deps.clock, boundary, ROUND_PAUSE_MS, () => this.#round())
+    this.#probes = new Rounds(managed.deps.clock, boundary, ROUND_PAUSE_MS, () => this.#probe())
     this.#rounds.start()
+    this.#probes.start()
   }
 
   /** Copies the versions that the source has after this call. */
@@ -46,19 +55,20 @@ export class SchemaFollower {
   close(): void {
     this.#closing.abort(weirError('NOT_COORDINATOR', 'the mirror or its manager has changed', 'retry'))
     this.#rounds.stop()
+    this.#probes.stop()
   }
 
   async #round(): Promise<SchemaFindings> {
     const previous = this.findings.problems[0]?.message
     try {
-      await this.#follow()
+      await this.#compare()
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
       const isTransient = isRetriable(error.code) || error.name === 'UNKNOWN_SERVER_ERROR'
       const { hint = 'retry', message } = error.fault()
       const text = hint === 'retry' ? message : `${message}; ${hint}`
       this.findings = { problems: [schemaProblem(text, !isTransient)], warnings: [] }
-      this.#nextId = undefined
+      this.#isStale = true
     }
     const reason = this.findings.problems[0]?.message
     if (reason !== undefined && reason !== previous && !this.#closing.signal.aborted) {
@@ -67,36 +77,51 @@ export class SchemaFollower {
     return this.findings
   }
 
-  async #follow(): Promise<void> {
+  async #compare(): Promise<void> {
     const { builtinRegistry, copyConfigs, CopyRun, copyVersions } = await import('./registry-client.ts')
     const { callRegistry, clock } = this.#managed.deps
     const { registry } = this.#managed.mirror()
     const source = (this.#source ??= await openSourceRegistry(registry!, this.#closing.signal))
-    const [isRequested, isDue] = [this.#isRequested, clock.monotonicMs() >= this.#dueMs]
-    this.#isRequested = false
-    if (!isRequested && !isDue && !(await this.#hasNewId(source))) return
+    const startMs = clock.monotonicMs()
+    const [isRequested, isDue] = [this.#isRequested, startMs >= this.#dueMs]
+    if (!isRequested && !isDue && !this.#isStale) return
+    this.#isRequested = this.#isStale = false
     const target = builtinRegistry(callRegistry)
     const options = { source, target, isReplica: true, equivalents: this.#equivalents, signal: this.#closing.signal }
     const versions = new CopyRun(options)
     const copied = await copyVersions(versions)
+    this.#hasConflict = versions.result.problems.some(({ code }) => code === 'conflict')
+    this.#nextId = Math.max(this.#nextId ?? 0, copied.lastId + 1)
     if (isDue || (isRequested && this.#configs.durationMs <= QUICK_CONFIGS_MS)) {
-      const [configs, startMs] = [new CopyRun(options), clock.monotonicMs()]
+      const [configs, configsStartMs] = [new CopyRun(options), clock.monotonicMs()]
       await copyConfigs(configs, copied)
-      this.#configs = { ...findingsOf(configs.result), durationMs: clock.monotonicMs() - startMs }
-      this.#dueMs = clock.monotonicMs() + COMPARISON_PAUSE_MS + PAUSE_FACTOR * this.#configs.durationMs
+      const endMs = clock.monotonicMs()
+      this.#configs = { ...findingsOf(configs.result), durationMs: endMs - configsStartMs }
+      this.#dueMs = endMs + Math.min(COMPARISON_PAUSE_MS + PAUSE_FACTOR * (endMs - startMs), COMPARISON_PAUSE_MS_MAX)
     }
     const found = findingsOf(versions.result)
     this.findings = { ...found, ...mergeFindings([found, this.#configs]) }
-    this.#nextId = Math.max(this.#nextId ?? 0, copied.lastId + 1)
   }
 
-  async #hasNewId(source: ExternalRegistry): Promise<boolean> {
-    if (this.#nextId === undefined) return true
-    const { unlessMissing } = await import('./registry-client.ts')
-    // A registry with ACLs may deny an id that does not exist.
-    if (this.#nextId > ID_MAX || !(await unlessMissing(source.getSchema(this.#nextId), [403, 404]))) return false
-    // An id that no listing has must not cause a comparison in every round.
-    this.#nextId++
-    return true
+  async #probe(): Promise<void> {
+    const { builtinRegistry, copyId, unlessMissing } = await import('./registry-client.ts')
+    const [source, target] = [this.#source, builtinRegistry(this.#managed.deps.callRegistry)]
+    if (source === undefined || this.#nextId === undefined) return
+    try {
+      for (let id = this.#nextId; id <= ID_MAX; id = this.#nextId) {
+        // A registry with ACLs may deny an id that does not exist.
+        if ((await unlessMissing(source.getSchema(id), [403, 404])) === undefined) return
+        // An id that cannot be copied must not cause a comparison in every round.
+        this.#nextId = Math.max(this.#nextId, id + 1)
+        if (this.#hasConflict || !(await copyId(source, target, id))) {
+          this.#isStale = true
+          return
+        }
+      }
+    } catch (error) {
+      if (!(error instanceof WeirError)) throw error
+      // The comparison reports the failure if it lasts.
+      this.#isStale = true
+    }
   }
 }

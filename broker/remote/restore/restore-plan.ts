@@ -7,6 +7,7 @@ import { timeText } from '../../../src/base/time-text.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { currentArchive } from '../../../src/metadata/remote.ts'
+import { schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
 import type { BackupProblem, RestoreClusterResponse } from '../../../src/rpc/messages.ts'
 import { selectMirrors } from './metadata-steps.ts'
 import { inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
@@ -96,6 +97,14 @@ function* clusterWarnings(old: MetadataImage, { enforcesAcls, image }: RestoreTa
     yield warning(
       'acls',
       'the backup has ACLs, but this cluster has no super.users, so every client can read every record'
+    )
+  }
+  const follower = schemaMirrorOf(old)
+  if (follower !== undefined) {
+    yield warning(
+      'schemas',
+      `mirror ${follower.name} may have copied records before their schemas; to decode those, resume it, ` +
+        'or run `weir schema import` once it has ended'
     )
   }
   const kept = [...old.users.keys()].filter((user) => image.users.has(user)).length

@@ -18,7 +18,7 @@ export const lazyRegistryClient = replacing(
   /\/mirror\/schemas\/registry-client\.js$/,
   `import { loadBundle } from ${JSON.stringify(builtPath('src/os/bundle.ts'))}
   import { methods } from ${JSON.stringify(builtPath('src/rpc/protos.ts'))}
-  export const { builtinRegistry, copyConfigs, CopyRun, copyVersions, externalRegistry, unlessMissing } =
+  export const { builtinRegistry, copyConfigs, copyId, CopyRun, copyVersions, externalRegistry, unlessMissing } =
     loadBundle(new URL('${FILE}', bundleUrl)).exports(methods)`
 )
 

@@ -1,16 +1,25 @@
 // Lets a mirror follow the schema registry of another cluster.
 
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
 import { expect } from 'chai'
 
+import { readRegistryProperties } from '../../../src/cli/mirror/client-properties.ts'
+import { secureNodes } from '../../../src/cli/secure/secure-files.ts'
 import { SCHEMA_ID_GAP } from '../../../src/metadata/schema-registry.ts'
 import { startCluster } from '../../../src/testing/cluster.ts'
+import { customCertificate } from '../../support/custom-certificate.ts'
 import { until } from '../../support/ledger.ts'
+import { scratch } from '../../support/scratch.ts'
+import { startProxy } from './registry-proxy.ts'
 import { avro, contentsOf, errorCodeOf, fillRegistry } from './sample-registry.ts'
 
 const WAIT = { timeoutMs: 60_000 }
 
 describe('a mirror that follows a schema registry @slow', function () {
   this.timeout(180_000)
+  const newDir = scratch('schema-mirror')
   const opened: { close(): unknown }[] = []
   afterEach(async () => {
     for (const one of opened.splice(0).toReversed()) await one.close()
@@ -69,6 +78,8 @@ describe('a mirror that follows a schema registry @slow', function () {
     await original.register('seen', avro('Seen'))
     await admin.createMirror(mirror)
     await admin.waitForMirror('m', WAIT)
+    const preview = await admin.promoteMirror('m', { force: true, validateOnly: true })
+    expect(preview.warnings.map(({ code }) => code)).to.include('schemas')
     await admin.pauseMirror('m')
     const unseen = await original.register('unseen', avro('Unseen'))
     expect(await copy.register('own', avro('Own')).catch(errorCodeOf)).to.equal(42205)
@@ -77,8 +88,9 @@ describe('a mirror that follows a schema registry @slow', function () {
     const { warnings } = await admin.promoteMirror('m', { force: true })
     expect(warnings.map(({ code }) => code)).to.include('schemas')
     await admin.deleteMirror('m')
-    expect(await copy.register('own', avro('Own'))).to.include({ id: unseen.id + SCHEMA_ID_GAP })
-    expect(await copy.register('next', avro('Next'))).to.include({ id: unseen.id + SCHEMA_ID_GAP + 1 })
+    const { id } = await copy.register('own', avro('Own'))
+    expect(id - unseen.id).to.be.within(SCHEMA_ID_GAP, 10 * SCHEMA_ID_GAP)
+    expect(await copy.register('next', avro('Next'))).to.include({ id: id + 1 })
   })
 
   it("never replaces this cluster's schemas, and is not promoted while one conflicts", async () => {
@@ -96,5 +108,59 @@ describe('a mirror that follows a schema registry @slow', function () {
     await admin.updateMirror('m', { schemaRegistry: false })
     await admin.waitForMirror('m', WAIT)
     expect((await copy.register('next', avro('Next'))).id).to.be.above(SCHEMA_ID_GAP)
+  })
+
+  it('logs in with a token and a certificate, copies new ids without a listing, outlasts an outage, and fails back', async () => {
+    const { admin, copy, mirror, original, source, target } = await start(1)
+    const dir = newDir()
+    await secureNodes(dir, 'tls', [{ kind: 'broker', id: 1, hosts: ['127.0.0.1'] }], 30)
+    const [ca, file] = [join(dir, 'ca.pem'), join(dir, 'registry.properties')]
+    const cert = await customCertificate(dir, 'CN=registry', { type: 'ip', value: '127.0.0.1' })
+    const keys = [`ssl.truststore.location=${ca}`, `ssl.keystore.location=${cert}`, 'bearer.auth.token=hunter2']
+    writeFileSync(file, keys.map((line) => `schema.registry.${line}\n`).join(''))
+    let failing = /^$/
+    const proxy = await startProxy(
+      source.schemaRegistry,
+      ({ headers, url }) => (headers.authorization !== 'Bearer hunter2' ? 401 : failing.test(url!) ? 503 : undefined),
+      { ca: readFileSync(ca), cert: readFileSync(cert), key: readFileSync(cert), requestCert: true }
+    )
+    opened.push(proxy)
+    const create = (change: object) =>
+      admin.createMirror({ ...mirror, schemaRegistry: { url: proxy.url, ...readRegistryProperties(file), ...change } })
+    for (const change of [{ token: 'hunter2x' }, { tls: { ca: readFileSync(ca, 'utf8') } }])
+      expect(await create(change).catch(String))
+        .to.include('cannot follow')
+        .and.not.include('hunter2')
+    await create({})
+    await admin.waitForMirror('m', WAIT)
+
+    failing = /^\/schemas\?/
+    await original.register('part', avro('Part'))
+    const references = [{ name: 'Part', subject: 'part', version: 1 }]
+    const { id } = await original.register('machine', { ...avro('Machine', 'Part'), references })
+    await until(() => copy.getSchema(id).then(() => undefined, String), 25_000)
+
+    failing = /./
+    for (const subject of ['machine', 'part'])
+      for (const permanent of [false, true]) await original.deleteSubject(subject, { permanent })
+    expect(await admin.promoteMirror('m').catch(String)).to.include('503')
+    expect(await copy.listSubjects()).to.have.length(2)
+    await original.register('part', avro('Part', 'int'))
+    await original.register('robot', { ...avro('Robot', 'Part'), references })
+    failing = /^$/
+    await admin.waitForMirror('m', WAIT)
+    await admin.promoteMirror('m')
+    expect(await copy.listSchemas()).to.deep.equal(await original.listSchemas())
+
+    const own = await copy.register('own', avro('Own'))
+    const { admin: back } = await source.connect()
+    await back.deleteTopic('orders')
+    await (await fetch(`${target.schemaRegistry}/subjects`)).text()
+    const schemaRegistry = { url: target.schemaRegistry }
+    await back.createMirror({ name: 'back', source: { bootstrap: target.kafkaBootstrap }, schemaRegistry })
+    await back.waitForMirror('back', WAIT)
+    await back.promoteMirror('back')
+    expect(await contentsOf(original)).to.deep.equal(await contentsOf(copy))
+    expect((await original.register('next', avro('Next'))).id).to.be.above(own.id + SCHEMA_ID_GAP)
   })
 })

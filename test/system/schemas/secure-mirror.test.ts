@@ -10,6 +10,7 @@ import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile } from '../../../src/client/index.ts'
 import { createAcls, deleteAcls, describeAcls } from '../../../src/kafka/messages/access-messages.ts'
 import { RESOURCE_TYPES } from '../../../src/metadata/acl.ts'
+import { SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { scratch } from '../../support/scratch.ts'
 import { PASSWORD, RequestSender, SETTINGS } from '../../unit/src/access/callers.ts'
 import { run } from '../../unit/src/cli/fake-process.ts'
@@ -83,6 +84,23 @@ describe('schemas in secured clusters @slow', function () {
     expect((await admin.listAcls()).map(({ resourceName }) => resourceName)).to.deep.equal(['orders-value'])
     expect(JSON.stringify(await admin.listHistory())).to.include('SUBJECT orders-value')
     expect(await admin.removeAcls({ principal: 'User:viewer' })).to.have.length(1)
+  })
+
+  it("keeps the registry's topic from a user who may do anything with all topics", async () => {
+    const { admin, ca, cluster, schemas } = await start(true)
+    await schemas.register('classified', avro('Classified'))
+    await admin.addAcls([allow('viewer', 'ALL', 'TOPIC', '*'), allow('viewer', 'ALL', 'GROUP', '*')])
+    const weir = await connect({ bootstrap: cluster.bootstrap, tls: { ca }, user: 'viewer', password: PASSWORD })
+    opened.push(weir)
+    const [topic, topics] = [SCHEMAS_TOPIC, [SCHEMAS_TOPIC]]
+    const attempts: (() => Promise<unknown>)[] = [
+      () => weir.consumer({ topics, from: 'start' }).poll(30_000),
+      () => weir.search({ topic }),
+      () => weir.worker({ topics, group: 'g' }, () => undefined).closed,
+      () => weir.admin.alterConfigs({ scope: 'topic', name: topic }, { set: { 'min.insync.replicas': '1' } }),
+      () => weir.schemas.getVersion('classified', 1)
+    ]
+    for (const attempt of attempts) expect(await attempt().catch(String), String(attempt)).to.include('not authorized')
   })
 
   it('follows a registry with the permissions of an import, and reveals no secret or subject', async () => {

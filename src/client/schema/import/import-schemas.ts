@@ -52,7 +52,11 @@ export async function importSchemas(
   }
   if (mode === 'IMPORT') {
     const text = 'the target was already in IMPORT mode, as after an import that was killed'
-    run.warn('mode', { subject: '' }, `${text}; run \`weir schema config --mode READWRITE\` so that clients can register schemas`)
+    run.warn(
+      'mode',
+      { subject: '' },
+      `${text}; run \`weir schema config --mode READWRITE\` so that clients can register schemas`
+    )
   }
   return run.result
 }

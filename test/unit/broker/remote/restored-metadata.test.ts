@@ -6,17 +6,22 @@ import { recordCodec } from '../../../../broker/group/group-record-codec.ts'
 import type { GroupRecord } from '../../../../broker/group/group-records.ts'
 import { GroupRepairs } from '../../../../broker/remote/restore/group-repairs.ts'
 import { metadataSteps } from '../../../../broker/remote/restore/metadata-steps.ts'
+import { planRestore as planBucketRestore } from '../../../../broker/remote/restore/restore-plan.ts'
 import { planRestore } from '../../../../controller/quorum/quorum-restore.ts'
 import { imageAfter } from '../../../../controller/state/config-commands.ts'
 import type { BeginRestore, ImportRestored } from '../../../../controller/state/restore-commands.ts'
 import type { RestorePoint } from '../../../../src/archive/backup/point.ts'
 import { decodeRecord, splitRecords } from '../../../../src/metadata/codec.ts'
+import { EMPTY_IMAGE } from '../../../../src/metadata/image.ts'
+import { mirrorRecord } from '../../../../src/metadata/mirror-records.ts'
+import { NO_SECRETS } from '../../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../../src/metadata/records.ts'
 import { epochCeiling, UNKNOWN_END } from '../../../../src/metadata/restore.ts'
 import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { setBaseOffset } from '../../../../src/records/batch.ts'
 import { buildBatch, buildControlBatch } from '../../../../src/records/builder.ts'
 import { StateCluster } from '../../controller/state/cluster.ts'
+import { MIRROR } from '../../src/metadata/samples.ts'
 
 const EPOCH_BASE = 500_000_000
 const placement = { seed: 1, partitionsMax: 5_000, defaults: { partitions: 1, replicationFactor: 3 } }
@@ -233,5 +238,18 @@ describe('the repairs of restored groups', () => {
     }
     const [repair] = repairsOf([batch({ kind: 'classicGroup', group: 'g', value })])
     expect(repair!.value).to.deep.include({ generation: 5, members: [], leader: null, currentStateTimestamp: NOW_MS })
+  })
+})
+
+describe("the plan for restoring a standby's backup", () => {
+  it('warns that schemas may be missing if a mirror followed a registry', () => {
+    const followed = { url: 'https://a.invalid', username: '', ca: '', cert: '', secrets: NO_SECRETS }
+    const warned = [undefined, followed].map((registry) => {
+      const image = imageAfter(new StateCluster().image, [mirrorRecord({ ...MIRROR, registry })])
+      const point: Partial<RestorePoint> = { image, partitions: new Map() }
+      const { warnings } = planBucketRestore(point as RestorePoint, [], { image: EMPTY_IMAGE, enforcesAcls: false })
+      return warnings.some(({ code }) => code === 'schemas')
+    })
+    expect(warned).to.deep.equal([false, true])
   })
 })
