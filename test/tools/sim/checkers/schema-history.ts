@@ -64,11 +64,12 @@ export class SchemaHistory {
   /** `listing` must have all versions of the registry, including the soft-deleted ones. */
   sawListing(listing: readonly SchemaVersion[], beganMs: number): void {
     const { fail } = this.#options
-    const [keys, names] = [new Set(listing.map(keyOf)), new Set(listing.map(nameOf))]
+    const keys = new Set(listing.map(keyOf))
+    const live = new Set(listing.filter(({ deleted }) => deleted !== true).map(nameOf))
     for (const one of listing) {
       this.sawVersion(one, beganMs)
-      const missing = one.references.find((target) => !names.has(nameOf(target)))
-      if (missing !== undefined) fail(`Y7: ${keyOf(one)} references ${nameOf(missing)}, which does not exist`)
+      const missing = one.references.find((target) => live.has(nameOf(one)) && !live.has(nameOf(target)))
+      if (missing !== undefined) fail(`Y7: ${keyOf(one)} references ${nameOf(missing)}, which is deleted`)
     }
     for (const [key, known] of this.#versions) {
       if (keys.has(key) || !this.#mustExist(known, beganMs)) continue

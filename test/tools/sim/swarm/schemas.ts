@@ -95,9 +95,7 @@ export class SchemaWorkload {
     const old = cluster.leaderOf(SCHEMAS_TOPIC)
     const [stale, current] = [this.#clientOf(old), this.#clientOf(cluster.brokers.find((node) => node !== old)!)]
     await this.#register(stale, 's-highest', recordWith('highest', 'int'))
-      .then(async (highest) => {
-        for (const permanent of [false, true]) await this.#delete(stale, highest, permanent)
-      })
+      .then((highest) => this.#remove(stale, highest))
       .catch(note)
     cluster.split([old.name], [...cluster.machines.keys()])
     await expectSuccess(this.#swarm, () => this.#register(current, 's-next', recordWith('next', 'int')))
@@ -169,11 +167,10 @@ export class SchemaWorkload {
     const { note, world } = this.#swarm
     const registry = this.#anyClient(random)
     const target = await this.#register(registry, `s-${step}`, recordWith(step, 'int', 'Part'))
-    await this.#delete(registry, target, false)
     const references = [{ name: 'Part', subject: target.subject, version: target.version }]
     await Promise.all([
       this.#register(registry, 's-referrers', { ...recordWith(step, 'Part'), references }).catch(note),
-      world.sleep(random.below(15)).then(() => this.#delete(registry, target, true).catch(note))
+      world.sleep(random.below(15)).then(() => this.#remove(registry, target).catch(note))
     ])
   }
 
@@ -198,6 +195,10 @@ export class SchemaWorkload {
     const acknowledge = this.#history.deleting(target, permanent)
     await registry.deleteVersion(target.subject, target.version, { permanent })
     acknowledge()
+  }
+
+  async #remove(registry: SchemaRegistry, target: SchemaVersion): Promise<void> {
+    for (const permanent of [false, true]) await this.#delete(registry, target, permanent)
   }
 
   async #list(registry: SchemaRegistry, beganMs: number): Promise<void> {
