@@ -12,8 +12,8 @@ export interface EncodeOptions {
 
 export interface NamedValue {
   readonly value: SchemaValue
-  /** The full name of the value's Protobuf message. */
-  readonly messageName: string
+  /** The full name of the value's Protobuf message. Absent if the payload fits several equally well. */
+  readonly messageName?: string
 }
 
 /** A valid schema. A payload is everything after the schema id, which for Protobuf includes the message indexes. */

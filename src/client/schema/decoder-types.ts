@@ -11,7 +11,7 @@ export interface DecodedSchema {
   /** Undefined if the record identifies its schema by a GUID. */
   readonly schemaId: number | undefined
   readonly type: SchemaType
-  /** Protobuf: the full name of the value's message type. */
+  /** Protobuf: the full name of the value's message type, unless the payload fits several. */
   readonly messageName?: string
 }
 

@@ -75,7 +75,11 @@ export function decodePayload(
   const [result, ...others] = complete.length > 0 ? complete : results
   if (!result) throw failure
   const rival = others.find(({ value }) => !isDeepStrictEqual(value, result.value))
-  if (!rival) return { value: result.value, messageName: result.type.typeName }
+  if (!rival)
+    return {
+      value: result.value,
+      ...(others.every(({ type }) => type === result.type) && { messageName: result.type.typeName })
+    }
   const cause =
     readings[0]!.start > 0
       ? 'serializers disagree on whether maps count in message indexes'

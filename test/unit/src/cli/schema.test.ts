@@ -186,6 +186,9 @@ describe('schemas on the command line @slow', function () {
     expect((await weir('produce empty --jsonl --key-schema events --schema protobuf', decoded, 2)).err).to.include(
       'no message "p.Refunded"'
     )
+    const { id } = await client.schemas.getVersion('events')
+    const withoutIndexes = await produce('--whole-file', Uint8Array.of(0, 0, 0, 0, id, 8, 1))
+    expect(await decode(withoutIndexes, '--format json')).to.include(`"valueSchema":{"id":${id},"type":"PROTOBUF"}`)
   })
 
   it('names the option or command that corrects a common mistake', async () => {
