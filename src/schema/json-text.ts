@@ -1,5 +1,5 @@
-// Reads and prints JSON without losing digits or keys. The lossless-json package does not suit schemas: it has no
-// limits, reorders numeric keys and treats the key `__proto__` as the prototype.
+// Reads and prints JSON without losing digits or keys. The lossless-json package reorders numeric keys, which are part
+// of a schema's identity, has no limits, and needs 31 MB of heap for a string of 1 MB.
 
 import { Buffer } from 'node:buffer'
 import { types } from 'node:util'
@@ -12,13 +12,16 @@ import { Decimal, type SchemaValue, setField, Timestamp } from './value.ts'
 export type JsonNode = null | boolean | string | Decimal | JsonNode[] | JsonMap
 export type JsonMap = Map<string, JsonNode>
 
+/** A node whose children are already converted. */
+type ShallowNode<T> = null | boolean | string | Decimal | T[] | Map<string, T>
+
 /** Reads the text of a schema, or throws an `InvalidSchemaError`. */
 export function readSchemaJson(text: string, { allowComments = false } = {}): JsonNode {
   if (text.length > MAX_SCHEMA_LENGTH) {
     throw new InvalidSchemaError(`the schema has ${text.length} characters, and the limit is ${MAX_SCHEMA_LENGTH}`)
   }
   try {
-    return new JsonReader(text, MAX_SCHEMA_DEPTH, allowComments).read()
+    return new JsonReader<JsonNode>(text, (node) => node, MAX_SCHEMA_DEPTH, allowComments).read()
   } catch (error) {
     throw error instanceof InvalidValueError ? new InvalidSchemaError(error.message) : error
   }
@@ -26,21 +29,26 @@ export function readSchemaJson(text: string, { allowComments = false } = {}): Js
 
 /** Reads a row or a payload as `toValue` converts it, or throws an `InvalidValueError`. */
 export function readJson(text: string): SchemaValue {
-  return toValue(new JsonReader(text, MAX_VALUE_DEPTH, false).read())
+  return new JsonReader(text, toValue).read()
 }
 
 /** Prints a payload on one line, and keeps the order of its keys and the spelling of its numbers. */
 export function compactJson(text: string): string {
-  return printJson(new JsonReader(text, MAX_VALUE_DEPTH, false).read())
+  return new JsonReader(text, toText).read()
+}
+
+function toText(node: ShallowNode<string>): string {
+  if (Array.isArray(node)) return `[${node.join(',')}]`
+  if (!(node instanceof Map)) return printJson(node)
+  return `{${Array.from(node, ([key, text]) => `${JSON.stringify(key)}:${text}`).join(',')}}`
 }
 
 /** Converts to plain objects and numbers. A number that would lose digits becomes a `bigint` or a `Decimal`. */
-export function toValue(node: JsonNode): SchemaValue {
+function toValue(node: ShallowNode<SchemaValue>): SchemaValue {
   if (node instanceof Decimal) return toExactNumber(node)
-  if (Array.isArray(node)) return node.map(toValue)
   if (!(node instanceof Map)) return node
   const object: Record<string, SchemaValue> = {}
-  for (const [key, value] of node) setField(object, key, toValue(value))
+  for (const [key, value] of node) setField(object, key, value)
   return object
 }
 
@@ -67,26 +75,29 @@ export function printJson(value: SchemaValue | JsonNode): string {
 const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
 const COMMENT = /\/\/.*|\/\*[\s\S]*?\*\//y
 
-class JsonReader {
+/** Converts each node as soon as it is complete, so that a payload is never in memory as two trees. */
+class JsonReader<T> {
   readonly #text: string
+  readonly #convert: (node: ShallowNode<T>) => T
   readonly #maxDepth: number
   readonly #allowComments: boolean
   #position = 0
   #items = 0
 
-  constructor(text: string, maxDepth: number, allowComments: boolean) {
+  constructor(text: string, convert: (node: ShallowNode<T>) => T, maxDepth = MAX_VALUE_DEPTH, allowComments = false) {
     this.#text = text
+    this.#convert = convert
     this.#maxDepth = maxDepth
     this.#allowComments = allowComments
   }
 
-  read(): JsonNode {
+  read(): T {
     const node = this.#readNode(0)
     if (this.#peek() !== undefined) throw this.#syntaxError('the end of the text')
-    return node
+    return this.#convert(node)
   }
 
-  #readNode(depth: number): JsonNode {
+  #readNode(depth: number): ShallowNode<T> {
     if (depth > this.#maxDepth)
       throw new InvalidValueError(`JSON nesting exceeds the limit of ${this.#maxDepth} levels`)
     if (++this.#items > MAX_VALUE_ITEMS)
@@ -100,23 +111,24 @@ class JsonReader {
     return literal === 'true' || literal === 'false' ? literal === 'true' : new Decimal(literal)
   }
 
-  #readArray(depth: number): JsonNode[] {
-    const items: JsonNode[] = []
+  #readArray(depth: number): T[] {
+    const items: T[] = []
     while (!this.#accept(']')) {
       if (items.length > 0 && !this.#accept(',')) throw this.#syntaxError('"," or "]"')
-      items.push(this.#readNode(depth))
+      items.push(this.#convert(this.#readNode(depth)))
     }
-    return items
+    // An array that has grown keeps room for at least 17 items, and its copy does not.
+    return items.slice()
   }
 
-  #readObject(depth: number): JsonMap {
-    const entries: JsonMap = new Map()
+  #readObject(depth: number): Map<string, T> {
+    const entries = new Map<string, T>()
     while (!this.#accept('}')) {
       if (entries.size > 0 && !this.#accept(',')) throw this.#syntaxError('"," or "}"')
       if (this.#peek() !== '"') throw this.#syntaxError('a key in double quotes')
       const key = this.#readString()
       if (!this.#accept(':')) throw this.#syntaxError('":"')
-      entries.set(key, this.#readNode(depth))
+      entries.set(key, this.#convert(this.#readNode(depth)))
     }
     return entries
   }

@@ -147,8 +147,15 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   )
 }
 
+const MAX_ARRAY_INDEX = 2 ** 32 - 2
+
 /** Sets an own property, even if its name is `__proto__`. */
 export function setField<T>(object: Record<string, T>, name: string, value: T): void {
+  // V8 allocates an array of 12 KB for the key "1000", unless the object has ever had a huge index.
+  if (name.charAt(0) <= '9' && !(MAX_ARRAY_INDEX in object)) {
+    object[MAX_ARRAY_INDEX] = value
+    Reflect.deleteProperty(object, MAX_ARRAY_INDEX)
+  }
   if (name !== '__proto__') object[name] = value
   else Object.defineProperty(object, name, { value, enumerable: true, writable: true, configurable: true })
 }

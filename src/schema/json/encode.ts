@@ -3,6 +3,7 @@
 import { Buffer } from 'node:buffer'
 import { types } from 'node:util'
 
+import { getOrCreate } from '../../base/maps.ts'
 import { describeValue, toBoolean, toDecimal, toTimestamp, toInteger } from '../convert.ts'
 import { InvalidValueError, quote } from '../errors.ts'
 import { printJson, readJson, type JsonMap, type JsonNode } from '../json-text.ts'
@@ -87,9 +88,19 @@ function convertRow(schema: SchemaNode, validator: Validator, row: JsonMap): Jso
 /** An open object would accept the column `ID` as an untyped extra property next to its `id`. */
 function rejectMisspelling(column: string, parts: readonly SchemaNode[]): void {
   const folded = column.trim().toLowerCase()
-  const meant = parts.flatMap((part) => [...part.properties.keys()]).find((name) => name.toLowerCase() === folded)
+  const meant = parts.map((part) => foldedNamesOf(part).get(folded)).find((name) => name !== undefined)
   if (meant !== undefined)
     throw new InvalidValueError(`the column ${quote(column)} is not a property; rename it to ${quote(meant)}`)
+}
+
+const foldedNames = new WeakMap<SchemaNode, Map<string, string>>()
+
+function foldedNamesOf(node: SchemaNode): ReadonlyMap<string, string> {
+  return getOrCreate(
+    foldedNames,
+    node,
+    () => new Map([...node.properties.keys()].map((name) => [name.toLowerCase(), name]))
+  )
 }
 
 /** In an integer column, `2.000` may mean 2000, and `9.00720E+15` has been rounded by a spreadsheet. */

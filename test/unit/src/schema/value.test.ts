@@ -1,5 +1,7 @@
 // Tests the value model of the schema formats and its JSON form.
 
+import { execFileSync } from 'node:child_process'
+
 import { expect } from 'chai'
 import * as fc from 'fast-check'
 
@@ -8,6 +10,23 @@ import { printJson, readJson, readSchemaJson } from '../../../../src/schema/json
 import { Decimal, Timestamp } from '../../../../src/schema/value.ts'
 
 describe('schema values', () => {
+  it('reads many tiny objects and numeric keys with a small heap @slow', () => {
+    const module = new URL('../../../../src/schema/json-text.js', import.meta.url)
+    const script = `import(process.argv[1]).then(({ compactJson, readJson }) => {
+      readJson('[' + '{"1000":0},'.repeat(20_000) + '0]')
+      const text = '[' + '{},'.repeat(330_000) + '0]'
+      process.stdout.write([readJson(text), compactJson(text)].map(({ length }) => length).join())
+    })`
+    expect(
+      execFileSync(process.execPath, ['--max-old-space-size=64', '-e', script, module.href], { encoding: 'utf8' })
+    ).to.equal('330001,990003')
+  }).timeout(120_000)
+
+  it('keeps every numeric key', () => {
+    const text = '{"1":1,"4294967294":2,"3":3,"":{"4":4}}'
+    expect(readJson(text)).to.deep.equal(JSON.parse(text))
+  })
+
   it('prints times as Date does', () => {
     fc.assert(
       fc.property(fc.date({ noInvalidDate: true }), (date) => {
