@@ -143,12 +143,6 @@ export class RegistryRouter {
     }
     const tooOld = checkFeatureLevel(image(), SCHEMA_REGISTRY_LEVEL, 'the schema registry')
     if (tooOld !== undefined) throw new Rejection('notPermitted', `${tooOld.message}; ${tooOld.hint}`)
-    if (image().topicIdByName.has(SCHEMAS_TOPIC)) {
-      throw new Rejection(
-        'notPermitted',
-        `a client has created the topic ${SCHEMAS_TOPIC}, whose name is now reserved; copy its records and delete it`
-      )
-    }
   }
 
   async #callLocal(call: RegistryCall): Promise<RegistryResponse> {

@@ -1,4 +1,4 @@
-// Encodes and decodes the records of `__weir_schemas`. The layout is in docs/internals/storage-formats.md.
+// Encodes and decodes the records of `__weir~schemas`. The layout is in docs/internals/storage-formats.md.
 //
 // Only values have a format version. A key has exactly one spelling, or compaction could bring back what was deleted.
 

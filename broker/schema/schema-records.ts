@@ -1,4 +1,4 @@
-// The records of `__weir_schemas`. Each one holds the whole state of its key, so compaction loses nothing.
+// The records of `__weir~schemas`. Each one holds the whole state of its key, so compaction loses nothing.
 
 import type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '../../src/schema/types.ts'
 import type { SchemaBody } from './schema-body.ts'

@@ -10,7 +10,7 @@ import { topicByName, type ConfigEntries, type MetadataImage, type TopicImage } 
 import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
-import { isInternalTopic, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { partitionChange } from './partition-change.ts'
 import type { Placement } from './placement.ts'
 import { startReassignment } from './reassignment-commands.ts'
@@ -18,8 +18,6 @@ import type { ReplicaCapacity } from './replica-capacity.ts'
 
 /** If a client created an ordinary topic under an internal name, returns that topic. The internal topic replaces it. */
 export function replacedTopic(image: MetadataImage, name: string): TopicImage | undefined {
-  // This name was free in earlier releases, so the topic may have a user's records.
-  if (name === SCHEMAS_TOPIC) return undefined
   return isInternalTopic(name) && coordinatorTopic(image, name) === undefined ? topicByName(image, name) : undefined
 }
 

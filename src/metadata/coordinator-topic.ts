@@ -2,7 +2,7 @@
 // compacted, so the latest state for each key is retained indefinitely.
 
 import { topicByName, type MetadataImage, type TopicImage } from './image.ts'
-import { DEAD_JOBS_TOPIC, isInternalTopic, SCHEMAS_TOPIC } from './topic-name.ts'
+import { DEAD_JOBS_TOPIC, isInternalTopic } from './topic-name.ts'
 
 export const COORDINATOR_POLICY = { key: 'cleanup.policy', value: 'compact' } as const
 
@@ -18,7 +18,6 @@ export function internalPolicy(name: string): { readonly key: string; readonly v
  */
 export function coordinatorTopic(image: MetadataImage, name: string): TopicImage | undefined {
   const topic = isInternalTopic(name) ? topicByName(image, name) : undefined
-  if (name === SCHEMAS_TOPIC && topic?.partitions.length !== 1) return undefined
   const policy = topic && image.configs.topics.get(topic.id)?.get(COORDINATOR_POLICY.key)
   return policy === internalPolicy(name).value ? topic : undefined
 }

@@ -9,8 +9,8 @@ export const OFFSETS_TOPIC = '__consumer_offsets'
 export const TRANSACTIONS_TOPIC = '__transaction_state'
 /** The internal topic that stores the copies of dead jobs that no dead-letter topic has. */
 export const DEAD_JOBS_TOPIC = '__weir_dead_jobs'
-/** The internal topic that stores the schema registry. */
-export const SCHEMAS_TOPIC = '__weir_schemas'
+/** The internal topic that stores the schema registry. Because of the `~`, no user's topic can have this name. */
+export const SCHEMAS_TOPIC = '__weir~schemas'
 /** The name by which Kafka's tools refer to the metadata log, which is not a topic. */
 export const METADATA_TOPIC = '__cluster_metadata'
 /** The topics in which brokers store their own state. They create them with dedicated settings. */
@@ -34,6 +34,7 @@ export function internalTopicFault(name: string): Fault {
 
 /** Returns an error if `name` is not a valid topic name. */
 export function topicNameFault(name: string): Fault | undefined {
+  if (name === SCHEMAS_TOPIC) return undefined
   if (/^[A-Za-z0-9._-]+$/.test(name) && name.length <= LENGTH_MAX && name !== '.' && name !== '..') return undefined
   return fault(
     'INVALID_TOPIC_EXCEPTION',

@@ -235,7 +235,7 @@ export function retainedTopicId(name: string): string | undefined {
   return name.slice(name.lastIndexOf('.') + 1, name.lastIndexOf('-'))
 }
 
-const PARTITION_DIR = /^([A-Za-z0-9._-]+)-(0|[1-9]\d{0,9})$/
+const PARTITION_DIR = /^((?:__weir~)?[A-Za-z0-9._-]+)-(0|[1-9]\d{0,9})$/
 const SUFFIXED_DIR = /^(.+)\.[0-9a-f]{32}-(delete|stray|retained)$/
 
 /**

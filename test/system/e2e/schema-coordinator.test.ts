@@ -29,6 +29,15 @@ describe("the schema registry's coordinator @slow", () => {
     await untilInSync()
   })
 
+  it('reserves no name that a topic of an earlier release can have', async () => {
+    const { weir } = fixture
+    expect(SCHEMAS_TOPIC).not.to.match(/^[\w.-]+$/)
+    const name = '__weir_schemas'
+    await weir.admin.createTopic({ name })
+    await weir.producer().send({ topic: name, key: 'k', value: 'v' })
+    await weir.admin.deleteTopic(name)
+  })
+
   it('protects its topic from clients', async () => {
     const { weir } = fixture
     const set = { 'cleanup.policy': 'delete' }

@@ -111,8 +111,6 @@ describe("the schema registry's consistency", () => {
     expect(fixture.image).to.equal(NO_TOPIC)
     fixture.controllerImage = { ...NO_TOPIC, featureLevel: 2 }
     expect(await outcome(admin.register('s', A))).to.match(/^42205 .*feature level 3/)
-    fixture.controllerImage = imageWithTopic(1, 'delete')
-    expect(await outcome(admin.register('s', A))).to.match(/^42205 .*reserved/)
     fixture.config['schema.registry.listen'] = ''
     expect(await outcome(admin.checkCompatibility('s', A))).to.match(/^42205 .*schema.registry.listen/)
   })

@@ -26,13 +26,13 @@ export const TOPIC_ID = 'a'.repeat(32)
 export const NO_TOPIC: MetadataImage = { ...EMPTY_IMAGE, offset: 1, featureLevel: 3 }
 const ADMIN = { type: 'User', name: 'admin' }
 
-export function imageWithTopic(leader = 1, policy = 'compact'): MetadataImage {
+export function imageWithTopic(leader = 1): MetadataImage {
   const topic = { id: TOPIC_ID, name: SCHEMAS_TOPIC, partitions: [{ leader }] } as unknown as TopicImage
   return {
     ...NO_TOPIC,
     topics: new Map([[TOPIC_ID, topic]]),
     topicIdByName: new Map([[SCHEMAS_TOPIC, TOPIC_ID]]),
-    configs: { ...NO_TOPIC.configs, topics: new Map([[TOPIC_ID, new Map([['cleanup.policy', policy]])]]) }
+    configs: { ...NO_TOPIC.configs, topics: new Map([[TOPIC_ID, new Map([['cleanup.policy', 'compact']])]]) }
   }
 }
 
