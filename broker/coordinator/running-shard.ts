@@ -152,6 +152,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     const { index, leaderEpoch, logStartOffset } = this.#partition
     const startMs = clock.monotonicMs()
     let offset = logStartOffset
+    if (this.#shard.resume !== undefined) offset = (await this.#shard.resume()) ?? offset
     let records = 0
     let isReported = false
     while (this.#state === 'loading' && offset < this.#partition.logEndOffset) {

@@ -12,6 +12,8 @@ import type { Clock, Logger, Metrics, Random, Timers } from '../../src/ports.ts'
  * shards that have replayed the same records are equivalent. All other state, such as pending requests, may be lost.
  */
 export interface Shard<R> {
+  /** Adopts a state that was replayed earlier, if there is one, and resolves with the offset at which loading resumes. */
+  resume?(): Promise<number | undefined>
   /** Applies one record. Records are replayed in log order. */
   replay(record: R, offset: number): void
   /** Applies a record that takes effect when its transaction commits. Needed only if the topic has transactions. */

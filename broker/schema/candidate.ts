@@ -3,8 +3,9 @@
 import { byText } from '../../src/base/compare.ts'
 import { throwIf } from '../../src/base/error-code.ts'
 import type { RegisterSchemaRequest } from '../../src/rpc/messages.ts'
+import { InvalidSchemaError } from '../../src/schema/errors.ts'
 import { SCHEMA_TYPES, type SchemaReference, type SchemaSource, type SchemaType } from '../../src/schema/types.ts'
-import { fingerprintOf, type PinnedReference } from './fingerprint.ts'
+import { fingerprintOf, isVerbatim, VERBATIM, type PinnedReference } from './fingerprint.ts'
 import { pinReferences, resolveReferences } from './references.ts'
 import type { RegistryState } from './registry-state.ts'
 import { Rejection } from './rejection.ts'
@@ -23,12 +24,22 @@ export interface Candidate extends SchemaContent {
   readonly source: SchemaSource
 }
 
+interface CandidateOptions {
+  /** The id under which the schema is imported. */
+  readonly id?: number | undefined
+  /** Imports the text as it is if the parser rejects it. */
+  readonly verbatim?: boolean | undefined
+  /** The request also concerns soft-deleted versions. */
+  readonly deleted?: boolean
+}
+
 export async function parseCandidate(
   scope: RequestScope,
   { normalize, schema, subject }: Pick<RegisterSchemaRequest, 'normalize' | 'schema' | 'subject'>,
-  isImport = false
+  { deleted = false, id: importId, verbatim = false }: CandidateOptions = {}
 ): Promise<Candidate> {
   const { access, principal, state } = scope
+  const isImport = importId !== undefined
   if (schema === null || schema.text === '') throw new Rejection('invalidSchema', 'the schema is empty')
   const type = schema.type === '' ? 'AVRO' : parseChoice('invalidSchema', 'schema type', SCHEMA_TYPES, schema.type)
   const given = pinReferences(scope, type, schema.references)
@@ -38,11 +49,25 @@ export async function parseCandidate(
   const sorted = [...new Map(given.map((one) => [one.name, one])).values()].sort((a, b) => byText(a.name, b.name))
   const references = isNormalized ? sorted : given
   // The parser's messages can quote any schema that it receives.
-  const resolved = resolveReferences(state, references, (name) =>
+  const resolved = resolveReferences(scope, references, (name) =>
     throwIf(access.authorize(principal, 'readSubject', name))
   )
   const source = { schemaType: type, schema: schema.text, references: resolved }
-  const { canonical, defect, inlined, normalized } = await scope.parser().parse(source)
+  const exact = fingerprintOf(type, schema.text, given)
+  const unparsed = { type, text: schema.text, references: given, fingerprint: exact, defect: undefined, isNormalized, source }
+  // Producers mostly send the stored text of a version, and need not wait for the parser then.
+  const ids = state.idsOf(exact)
+  const knownId = isImport
+    ? ids.find((id) => id === importId)
+    : state.versionsOf(subject).find((one) => ids.includes(one.id) && (deleted || !one.deleted))?.id
+  const known = knownId === undefined ? undefined : state.schemas.get(knownId)!.body
+  if (known !== undefined && (!isNormalized || isVerbatim(known))) return { ...unparsed, equivalence: known.equivalence }
+  const summary = await scope.parser().parse(source, scope.requester).catch((error: unknown) => {
+    if (isImport && verbatim && error instanceof InvalidSchemaError) return undefined
+    throw error
+  })
+  if (summary === undefined) return { ...unparsed, equivalence: VERBATIM }
+  const { canonical, defect, inlined, normalized } = summary
   const text = isNormalized ? normalized : canonical
   const fingerprint = fingerprintOf(type, text, references)
   // Java's serializers send an Avro schema with the referenced types expanded.
@@ -63,7 +88,7 @@ export function findCandidate(
   allowsEquivalent: boolean
 ): VersionRecord | undefined {
   const same = versions.findLast(({ id }) => schemas.get(id)!.body.fingerprint === candidate.fingerprint)
-  if (same !== undefined || !allowsEquivalent) return same
+  if (same !== undefined || !allowsEquivalent || isVerbatim(candidate)) return same
   const wanted = referenceSet(candidate.references)
   return versions.findLast(({ id }) => {
     const { body, references } = schemas.get(id)!

@@ -2,6 +2,7 @@
 
 import type { CheckSchemaRequest, CheckSchemaResponse } from '../../src/rpc/messages.ts'
 import { checkDefect, findCandidate, parseCandidate, type Candidate } from './candidate.ts'
+import { isVerbatim } from './fingerprint.ts'
 import { checkLive, storedSource } from './references.ts'
 import { isLive } from './registry-state.ts'
 import { Rejection, versionText } from './rejection.ts'
@@ -26,7 +27,7 @@ export async function checkSchema(scope: RequestScope, request: CheckSchemaReque
   return { error: null, compatible: messages.length === 0, messages }
 }
 
-/** Explains the newest of `versions` that the candidate conflicts with. The caller must hold the subject's lock. */
+/** Explains the newest of `versions` that the candidate conflicts with. */
 export async function findIncompatibilities(
   scope: RequestScope,
   candidate: Candidate,
@@ -40,17 +41,24 @@ export async function findIncompatibilities(
   )
   const isLenient = compatibilityPolicy === 'LENIENT'
   for (const old of level.endsWith('_TRANSITIVE') ? versions.toReversed() : versions.slice(-1)) {
+    // A check has no lock, so that readers cannot delay writers. The version may have been deleted in the meantime.
+    if (state.version(old)?.id !== old.id) continue
     if (findCandidate(state, [old], candidate, false) !== undefined) continue
+    if (isVerbatim(state.schemas.get(old.id)!.body)) {
+      return [`version ${old.version} was imported verbatim and cannot be compared; delete it, or set the level to NONE`]
+    }
     const subjects = [old.subject]
-    const previous = storedSource(state, old.id, (subject) => subjects.push(subject))
+    const release = scope.lease.mark()
+    const previous = storedSource(scope, old.id, (subject) => subjects.push(subject))
     const messages: string[] = []
     for (const direction of directions) {
-      const found = await scope.parser().check({ schema: candidate.source, previous, direction, isLenient })
+      const found = await scope.parser().check({ schema: candidate.source, previous, direction, isLenient }, scope.requester)
       const verdict = `not ${direction} compatible with version ${old.version}`
       for (const { path, problem, remedy } of found) {
         messages.push(`${path === '' ? '' : `${path}: `}${problem} (${verdict}); ${remedy}`)
       }
     }
+    release()
     if (messages.length === 0) continue
     // The messages name the fields of the old version and of its references.
     return subjects.every((subject) => access.isAuthorized(principal, 'readSubject', subject))

@@ -20,3 +20,10 @@ export function digestOf(value: unknown): string {
 export function fingerprintOf(type: SchemaType, text: string, references: readonly PinnedReference[]): string {
   return digestOf([type, text, references.map(({ id, name, subject, version }) => [name, subject, version, id])])
 }
+
+/** Takes the place of the second fingerprint in a schema that could not be parsed. */
+export const VERBATIM = '\0'.repeat(DIGEST_BYTES)
+
+export function isVerbatim({ equivalence }: { readonly equivalence: string }): boolean {
+  return equivalence === VERBATIM
+}

@@ -48,6 +48,7 @@ export async function listVersions(
   const start = parsePageToken(request.pageToken)
   const versions: SchemaVersion[] = []
   let bytes = 0
+  let skipped = request.pageToken === '' ? (request.offset ?? 0) : 0
   for await (const subject of selectSubjects(scope, request, start.subject)) {
     if (!access.isAuthorized(principal, action, subject)) continue
     const matching = state
@@ -55,13 +56,14 @@ export async function listVersions(
       .filter((one) => (id === undefined || one.id === id) && isSelected(request, one.deleted))
     for (const one of latestOnly ? matching.slice(-1) : matching) {
       if (subject === start.subject && one.version < start.version) continue
+      if (skipped-- > 0) continue
       if (versions.length === PAGE_ITEMS || bytes >= PAGE_BYTES) {
         return { error: null, versions, nextPageToken: `${one.version} ${subject}` }
       }
       const { body, references, type } = state.schemas.get(one.id)!
       if (withSchemas) bytes += schemaBytes(body.textBytes, references)
       versions.push(
-        describeVersion(one, withSchemas ? storedDefinition(state, one.id) : { type, text: '', references: [] })
+        describeVersion(one, withSchemas ? storedDefinition(scope, one.id) : { type, text: '', references: [] })
       )
     }
   }

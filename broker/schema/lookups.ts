@@ -1,6 +1,6 @@
 // Finds one schema: by id, by subject and version, or by its text.
 
-import { WeirError } from '../../src/base/error-code.ts'
+import { throwIf, WeirError } from '../../src/base/error-code.ts'
 import type {
   GetSchemaRequest,
   GetSchemaResponse,
@@ -12,6 +12,7 @@ import type {
 } from '../../src/rpc/messages.ts'
 import { quote } from '../../src/schema/errors.ts'
 import { findCandidate, parseCandidate } from './candidate.ts'
+import { isVerbatim } from './fingerprint.ts'
 import { storedSource } from './references.ts'
 import { isLive, type RegistryState } from './registry-state.ts'
 import { Rejection, subjectNotFound, versionText } from './rejection.ts'
@@ -19,9 +20,9 @@ import type { RequestScope } from './request-scope.ts'
 import type { VersionRecord } from './schema-records.ts'
 import { checkVersion, LATEST } from './validation.ts'
 
-export async function getSchema(scope: RequestScope, { id, serialized }: GetSchemaRequest): Promise<GetSchemaResponse> {
+export async function getSchema(scope: RequestScope, { id, ...format }: GetSchemaRequest): Promise<GetSchemaResponse> {
   authorizeId(scope, id)
-  return { error: null, schema: await formatDefinition(scope, id, serialized) }
+  return { error: null, schema: await formatDefinition(scope, id, format) }
 }
 
 export async function getVersion(
@@ -29,18 +30,18 @@ export async function getVersion(
   request: GetSchemaVersionRequest
 ): Promise<SchemaVersionResponse> {
   const found = requireVersion(scope.state, request, request.deleted)
-  return { error: null, version: describeVersion(found, await formatDefinition(scope, found.id, request.serialized)) }
+  return { error: null, version: describeVersion(found, await formatDefinition(scope, found.id, request)) }
 }
 
 export async function lookupSchema(scope: RequestScope, request: LookupSchemaRequest): Promise<SchemaVersionResponse> {
   const { state } = scope
-  const { deleted, serialized, subject } = request
+  const { deleted, subject } = request
   requireSubject(state, subject, deleted)
-  const candidate = await parseCandidate(scope, request)
+  const candidate = await parseCandidate(scope, request, { deleted })
   const versions = state.versionsOf(subject)
   const found = findCandidate(state, deleted ? versions : versions.filter(isLive), candidate, true)
   if (found === undefined) throw new Rejection('schemaNotFound', `schema not found in subject ${quote(subject)}`)
-  return { error: null, version: describeVersion(found, await formatDefinition(scope, found.id, serialized)) }
+  return { error: null, version: describeVersion(found, await formatDefinition(scope, found.id, request)) }
 }
 
 /** Returns all versions of a subject. Unless `mayBeDeleted`, one of them must be live. */
@@ -81,15 +82,25 @@ function authorizeId({ access, principal, state }: RequestScope, id: number): vo
   })
 }
 
-export function storedDefinition({ schemas }: RegistryState, id: number): SchemaDefinition {
-  const { body, references, type } = schemas.get(id)!
-  return { type, text: body.text, references }
+export function storedDefinition({ lease, state }: RequestScope, id: number): SchemaDefinition {
+  const { body, references, type } = state.schemas.get(id)!
+  return { type, text: lease.textOf(body), references }
 }
 
-async function formatDefinition(scope: RequestScope, id: number, isSerialized: boolean): Promise<SchemaDefinition> {
-  const definition = storedDefinition(scope.state, id)
-  if (!isSerialized || definition.type !== 'PROTOBUF') return definition
-  return { ...definition, text: await scope.parser().serialize(storedSource(scope.state, id)) }
+async function formatDefinition(
+  scope: RequestScope,
+  id: number,
+  { resolved = false, serialized }: Pick<GetSchemaRequest, 'resolved' | 'serialized'>
+): Promise<SchemaDefinition> {
+  const { access, principal, requester, state } = scope
+  const { body, references, type } = state.schemas.get(id)!
+  const isResolved = resolved && type === 'AVRO' && references.length > 0
+  if (!isResolved && !(serialized && type === 'PROTOBUF')) return storedDefinition(scope, id)
+  const source = storedSource(scope, id, (subject) => {
+    // A resolved schema contains its references, and the parser's error for a verbatim one can quote them.
+    if (isResolved || isVerbatim(body)) throwIf(access.authorize(principal, 'readSubject', subject))
+  })
+  return { type, text: await scope.parser().serialize(source, requester), references }
 }
 
 export function describeVersion(

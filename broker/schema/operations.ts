@@ -32,7 +32,7 @@ export interface RegistryResponse {
 
 /**
  * - `readId` returns something immutable. `read` returns something that can change.
- * - `check` reads under the subject's lock.
+ * - `check` is a read that fails if the registry is not enabled.
  * - `put` is an idempotent change, which creates the registry if necessary.
  * - `delete` is a change that needs a receipt to be repeatable.
  */

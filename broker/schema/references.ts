@@ -53,7 +53,7 @@ export function checkLive(state: RegistryState, references: readonly SchemaRefer
 
 /** Lists dependencies first. If a name occurs twice, its first occurrence counts. `onSubject` may throw to deny. */
 export function resolveReferences(
-  state: RegistryState,
+  { lease, state }: RequestScope,
   direct: readonly SchemaReference[],
   onSubject?: (subject: string) => void
 ): readonly ResolvedReference[] {
@@ -73,16 +73,16 @@ export function resolveReferences(
       )
     }
     for (const next of references) visit(next)
-    resolved.push({ name: reference.name, schema: body.text })
+    resolved.push({ name: reference.name, schema: lease.textOf(body) })
   }
   for (const reference of direct) visit(reference)
   return resolved
 }
 
 /** A version must currently have the id. */
-export function storedSource(state: RegistryState, id: number, onSubject?: (subject: string) => void): SchemaSource {
-  const { body, references, type } = state.schemas.get(id)!
-  return { schemaType: type, schema: body.text, references: resolveReferences(state, references, onSubject) }
+export function storedSource(scope: RequestScope, id: number, onSubject?: (subject: string) => void): SchemaSource {
+  const { body, references, type } = scope.state.schemas.get(id)!
+  return { schemaType: type, schema: scope.lease.textOf(body), references: resolveReferences(scope, references, onSubject) }
 }
 
 function targetOf(state: RegistryState, reference: SchemaReference): VersionRecord {

@@ -11,13 +11,13 @@ import { findIncompatibilities } from './compatibility.ts'
 import { assignId } from './id-assignment.ts'
 import { describeVersion, storedDefinition } from './lookups.ts'
 import { checkLive, checkPinned } from './references.ts'
-import { isLive, schemaBytes } from './registry-state.ts'
+import { entryBytes, ID_BYTES, isLive, schemaBytes } from './registry-state.ts'
 import { Rejection, versionText } from './rejection.ts'
 import type { RequestScope } from './request-scope.ts'
 import { SchemaBody } from './schema-body.ts'
 import { GLOBAL, type RegistryRecord, type VersionRecord } from './schema-records.ts'
 import { checkWritable, effectiveConfig, effectiveMode, isFromMirror } from './settings.ts'
-import { checkCapacity, checkSchemaSize, checkVersion, INT32_MAX, LATEST } from './validation.ts'
+import { checkCapacity, checkMemory, checkSchemaSize, checkVersion, INT32_MAX, LATEST } from './validation.ts'
 
 /** Bounds the work of one request, which may scan or delete all versions of its subject. */
 const SUBJECT_VERSIONS_MAX = 10_000
@@ -31,7 +31,7 @@ export async function registerSchema(
   // Confluent's clients send -1 for "no id".
   const id = (request.id ?? -1) < 0 ? undefined : request.id
   if (version !== 0) checkVersion(version)
-  const candidate = await parseCandidate(scope, request, id !== undefined)
+  const candidate = await parseCandidate(scope, request, { id, verbatim: request.verbatim })
   const live = state.versionsOf(subject).filter(isLive)
   const eligible = (version === LATEST ? live.slice(-1) : live).filter(
     (one) => (id === undefined || one.id === id) && (version <= 0 || one.version === version)
@@ -39,7 +39,7 @@ export async function registerSchema(
   // Like Confluent's registry, compare Avro schemas by their structure even without normalization.
   const existing = findCandidate(state, eligible, candidate, candidate.isNormalized || candidate.type === 'AVRO')
   if (existing !== undefined)
-    return { error: null, version: describeVersion(existing, storedDefinition(state, existing.id)) }
+    return { error: null, version: describeVersion(existing, storedDefinition(scope, existing.id)) }
   return id === undefined ? addVersion(scope, request, candidate) : importVersion(scope, request, candidate, id)
 }
 
@@ -80,7 +80,7 @@ async function addVersion(
   if (request.version > 0 && request.version !== version) {
     throw new Rejection('invalidSchema', `cannot register ${versionText(request)}: the next version is ${version}`)
   }
-  const knownId = state.idOf(candidate.fingerprint)
+  const [knownId] = state.idsOf(candidate.fingerprint)
   const { id, records } =
     knownId === undefined ? assignId(state, scope.image(), scope.clock.wallMs()) : { id: knownId, records: [] }
   // The new version replaces a soft-deleted one of the same schema.
@@ -139,7 +139,9 @@ function writeVersion(
   const { text, type } = candidate
   const references = candidate.references.map(({ id: _id, ...reference }) => reference)
   const records = [...others]
+  let addedBytes = state.schemas.has(id) ? 0 : ID_BYTES
   if (state.version(target) === undefined) {
+    addedBytes += entryBytes(subject)
     checkCapacity(scope, 'schema.registry.max.versions', state.versionCount + 1, 'versions')
     if (state.versionsOf(subject).length >= SUBJECT_VERSIONS_MAX) {
       throw new Rejection(
@@ -152,10 +154,10 @@ function writeVersion(
   if (!state.hasText(id)) {
     // The stored text can be longer than the given one, and clients must be able to send it back.
     checkSchemaSize(scope, text, references)
-    const body = SchemaBody.of(candidate)
-    checkCapacity(scope, 'schema.registry.max.bytes', state.bytes + schemaBytes(body.textBytes, references), 'bytes')
-    records.push({ kind: 'schema', id, type, references, body })
+    addedBytes += schemaBytes(Buffer.byteLength(text), references)
   }
+  checkMemory(scope, addedBytes)
+  if (!state.hasText(id)) records.push({ kind: 'schema', id, type, references, body: SchemaBody.of(candidate) })
   const record: VersionRecord = { kind: 'version', ...target, deleted: false, registeredMs: Math.floor(clock.wallMs()) }
   return scope.write([...records, record], {
     error: null,

@@ -26,6 +26,8 @@ import { RegistryState } from './registry-state.ts'
 import { Rejection } from './rejection.ts'
 import type { RegistryDependencies, RequestScope } from './request-scope.ts'
 import { GLOBAL, type RegistryRecord } from './schema-records.ts'
+import type { RegistryStandby } from './standby.ts'
+import { TextBudget, type TextLease } from './text-budget.ts'
 
 /** Keeps a batch below 1 MiB even with the longest subject. Only the deletion of a subject needs several batches. */
 const BATCH_RECORDS = 500
@@ -42,13 +44,15 @@ export interface RegistryCall {
 }
 
 export class RegistryShard implements Shard<RegistryRecord> {
-  readonly state = new RegistryState()
+  state = new RegistryState()
   readonly metadataChanged = noop
   readonly #log: RegistryLog
   readonly #deps: RegistryDependencies
+  readonly #standby: RegistryStandby | undefined
   readonly #locks = new Map<string, { readonly queue: SerialQueue; waiters: number }>()
   #phase: 'loading' | 'serving' | 'stopped' = 'loading'
   #replayed = 0
+  readonly #texts = new TextBudget()
   /** Stays true if an append throws, after which the state may differ from the log. */
   #isAppending = false
   #unreadableOffset: number | undefined
@@ -57,9 +61,16 @@ export class RegistryShard implements Shard<RegistryRecord> {
   /** The ids that were written since loading and may be uncommitted, each with the value of `#replayed` at the time. */
   readonly #uncommittedIds = new Map<number, number>()
 
-  constructor(log: RegistryLog, deps: RegistryDependencies) {
+  constructor(log: RegistryLog, deps: RegistryDependencies, standby?: RegistryStandby) {
     this.#log = log
     this.#deps = deps
+    this.#standby = standby
+  }
+
+  async resume(): Promise<number | undefined> {
+    const replayed = await this.#standby?.takeOver()
+    this.state = replayed?.state ?? this.state
+    return replayed?.offset
   }
 
   replay(record: RegistryRecord, offset: number): void {
@@ -84,23 +95,32 @@ export class RegistryShard implements Shard<RegistryRecord> {
   async handle(call: RegistryCall): Promise<Result<RegistryResponse>> {
     const writes: ShardWrite[] = []
     let result: Result<RegistryResponse>
+    const { access } = this.#deps
+    // Without users, requests for different subjects most likely come from different applications.
+    const owner = access.isEnforced ? principalText(call.caller.principal) : (call.request.subject ?? GLOBAL)
+    const lease = this.#texts.open(owner)
     try {
-      const response = await this.#run(call, writes).catch((error: unknown) =>
-        rejectionResponse(call.operation, asRejection(error))
-      )
+      const response = await this.#run(call, writes, owner, lease).catch(async (error: unknown) => {
+        // A former leader may not know the subject through which the caller can read the id.
+        if (call.operation.kind === 'readId' && error instanceof WeirError && !error.retriable)
+          valueOf(await this.#log.readBarrier())
+        return rejectionResponse(call.operation, asRejection(error))
+      })
       await this.#awaitCommit(call, response, writes)
       result = ok(response)
     } catch (error) {
       if (this.#isAppending) throw error
       if (!(error instanceof WeirError)) this.#deps.onInternalError(error, { method: call.operation.method.path })
       result = errFrom(error instanceof WeirError ? error.fault() : INTERNAL_ERROR)
+    } finally {
+      lease.release()
     }
     if (writes.some(({ isAppended }) => isAppended) || (result.ok && result.value.error !== null))
       this.#audit(call, result)
     return result
   }
 
-  async #run(call: RegistryCall, writes: ShardWrite[]): Promise<RegistryResponse> {
+  async #run(call: RegistryCall, writes: ShardWrite[], owner: string, lease: TextLease): Promise<RegistryResponse> {
     const { caller, operation, request } = call
     const { access, clock } = this.#deps
     admit(access, caller.principal, operation, request)
@@ -127,6 +147,8 @@ export class RegistryShard implements Shard<RegistryRecord> {
       ...this.#deps,
       state: this.state,
       principal: caller.principal,
+      lease,
+      requester: { owner, checkWanted },
       parser: () => {
         checkWanted()
         return this.#deps.parser()
@@ -148,7 +170,7 @@ export class RegistryShard implements Shard<RegistryRecord> {
         return response
       }
     }
-    if (operation.kind === 'read' || operation.kind === 'readId') return operation.run(scope, request)
+    if (operation.kind !== 'put' && operation.kind !== 'delete') return operation.run(scope, request)
     return await this.#withLock(request.subject ?? GLOBAL, async () => {
       const receipt = receiptKey === undefined ? undefined : this.state.receiptOf(receiptKey)
       return receipt === undefined

@@ -3,7 +3,7 @@
 
 import { getOrCreate } from '../../src/base/maps.ts'
 import type { RegistryMode, SchemaReference } from '../../src/schema/types.ts'
-import { hashCodeOf } from './schema-body.ts'
+import { hashCodeOf, type SchemaBody } from './schema-body.ts'
 import type {
   GapsRecord,
   ReceiptRecord,
@@ -16,6 +16,10 @@ import type {
 const RECEIPT_SLOTS = 1_024
 /** The approximate memory of a reference besides its names. */
 const REFERENCE_BYTES = 128
+/** The approximate memory of an id, which is kept forever. */
+export const ID_BYTES = 300
+/** Slabs are repacked whenever this much text has been deleted. */
+export const REPACK_BYTES = 4 * 1024 * 1024
 
 type VersionKey = Pick<VersionRecord, 'subject' | 'version'>
 
@@ -26,9 +30,10 @@ export class RegistryState {
   gaps: GapsRecord = { kind: 'gaps', skips: 0, lossEpoch: -1 }
   highestId = 0
   versionCount = 0
-  /** The sum of `schemaBytes` over all schemas. */
+  /** The approximate memory of all ids, schemas, versions, configurations and modes. */
   bytes = 0
   nextReceiptSlot = 0
+  #releasedBytes = 0
   /** The versions of each subject in ascending order. */
   readonly #subjects = new Map<string, VersionRecord[]>()
   /** Built by the first listing, so that a failover does not wait for the sort. */
@@ -58,12 +63,12 @@ export class RegistryState {
     return this.#uses.get(id)
   }
 
-  /** Returns the lowest id of a schema that has not been permanently deleted. An import can give it several. */
-  idOf(fingerprint: string): number | undefined {
+  /** Returns the ids of a schema that has not been permanently deleted, lowest first. An import can give it several. */
+  idsOf(fingerprint: string): readonly number[] {
     const ids = [...this.#idsByHashCode.get(hashCodeOf(fingerprint))].filter(
       (id) => this.schemas.get(id)!.body.fingerprint === fingerprint
     )
-    return ids.length === 0 ? undefined : ids.reduce((a, b) => Math.min(a, b))
+    return ids.sort((a, b) => a - b)
   }
 
   /** Returns the versions whose schemas directly reference `target`. */
@@ -103,12 +108,10 @@ export class RegistryState {
         this.#putVersion(record, undefined)
         break
       case 'config':
-        if (record.config === undefined) this.configs.delete(record.subject)
-        else this.configs.set(record.subject, record.config)
+        this.#putSetting(this.configs, record.subject, record.config)
         break
       case 'mode':
-        if (record.mode === undefined) this.modes.delete(record.subject)
-        else this.modes.set(record.subject, record.mode)
+        this.#putSetting(this.modes, record.subject, record.mode)
         break
       case 'gaps':
         this.gaps = record
@@ -129,6 +132,20 @@ export class RegistryState {
     return lost
   }
 
+  #putSetting<T>(settings: Map<string, T>, subject: string, value: T | undefined): void {
+    if (settings.delete(subject)) this.bytes -= entryBytes(subject)
+    if (value === undefined) return
+    settings.set(subject, value)
+    this.bytes += entryBytes(subject)
+  }
+
+  #release(body: SchemaBody): void {
+    this.#releasedBytes += body.release()
+    if (this.#releasedBytes < REPACK_BYTES) return
+    this.#releasedBytes = 0
+    for (const schema of this.schemas.values()) schema.body.repack()
+  }
+
   #putSchema(schema: SchemaRecord): void {
     const { id } = schema
     const previous = this.schemas.get(id)
@@ -138,6 +155,8 @@ export class RegistryState {
       for (const reference of previous.references) this.#referrers.delete(keyOf(reference), id)
     }
     this.schemas.set(id, schema)
+    if (previous === undefined) this.bytes += ID_BYTES
+    else this.#release(previous.body)
     this.highestId = Math.max(this.highestId, id)
     if (schema.body.textBytes === 0) return
     this.bytes += schemaBytes(schema.body.textBytes, schema.references)
@@ -155,12 +174,14 @@ export class RegistryState {
       versions.splice(at, 1)
       this.#uses.delete(previous.id, previous)
       this.versionCount--
+      this.bytes -= entryBytes(subject)
     }
     if (record !== undefined) {
       if (isNewest) versions.push(record)
       else versions.splice(at, 0, record)
       this.#uses.add(record.id, record)
       this.versionCount++
+      this.bytes += entryBytes(subject)
     }
     if (versions.length > 0) return
     this.#subjects.delete(subject)
@@ -174,6 +195,11 @@ export class RegistryState {
 
 export function isLive({ deleted }: VersionRecord): boolean {
   return !deleted
+}
+
+/** Returns the approximate memory of a version, a configuration or a mode. */
+export function entryBytes(subject: string): number {
+  return 250 + 2 * subject.length
 }
 
 /** Returns the size of a schema as the limits count it. */

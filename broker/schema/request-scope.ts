@@ -5,9 +5,10 @@ import type { Principal } from '../../src/base/principal.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Ports } from '../../src/ports.ts'
-import type { SchemaParser } from '../../src/schema/parser/port.ts'
+import type { Requester, SchemaParser } from '../../src/schema/parser/port.ts'
 import type { RegistryState } from './registry-state.ts'
 import type { RegistryRecord } from './schema-records.ts'
+import type { TextLease } from './text-budget.ts'
 
 export interface RegistryDependencies extends Pick<Ports, 'clock' | 'logger' | 'onInternalError' | 'timers'> {
   readonly access: Access
@@ -21,6 +22,8 @@ export interface RequestScope extends RegistryDependencies {
   /** May contain uncommitted changes. The response is held back until they are committed. */
   readonly state: RegistryState
   readonly principal: Principal
+  readonly lease: TextLease
+  readonly requester: Requester
   /** Appends and applies the records, and returns `response`. Check their preconditions in the same tick. */
   readonly write: <Res>(records: readonly RegistryRecord[], response: Res) => Res
 }

@@ -9,6 +9,8 @@ const SHARED_BYTES_MAX = 2 * 1024
 
 let slab = Buffer.alloc(0)
 let slabUsed = 0
+/** The slabs that contain a released body. A single small body would keep such a slab in memory. */
+const fragmented = new WeakSet<Buffer>()
 
 export interface SchemaContent {
   /** Identifies the schema. See `fingerprintOf`. */
@@ -21,8 +23,8 @@ export interface SchemaContent {
 
 export class SchemaBody implements SchemaContent {
   readonly textBytes: number
-  readonly #buffer: Buffer
-  readonly #start: number
+  #buffer: Buffer
+  #start: number
 
   /** Copies `bytes`: both fingerprints, then the text in UTF-8. */
   constructor(bytes: Uint8Array) {
@@ -61,6 +63,21 @@ export class SchemaBody implements SchemaContent {
   /** Equals `hashCodeOf(this.fingerprint)`. */
   get hashCode(): number {
     return this.#buffer.readInt32BE(this.#start)
+  }
+
+  /** Marks the body as no longer stored, and returns the bytes that it wastes until its neighbors are repacked. */
+  release(): number {
+    const { length } = this.bytes
+    if (length > SHARED_BYTES_MAX) return 0
+    fragmented.add(this.#buffer)
+    return length
+  }
+
+  repack(): void {
+    if (!fragmented.has(this.#buffer)) return
+    const moved = new SchemaBody(this.bytes)
+    this.#buffer = moved.#buffer
+    this.#start = moved.#start
   }
 
   withoutText(): SchemaBody {

@@ -18,12 +18,13 @@ import {
   type CompatibilityLevel,
   type RegistryMode
 } from '../../src/schema/types.ts'
-import { isLive, type RegistryState } from './registry-state.ts'
+import { entryBytes, isLive, type RegistryState } from './registry-state.ts'
 import { Rejection, type RejectionReason } from './rejection.ts'
 import type { RequestScope } from './request-scope.ts'
 import { GLOBAL, type RegistryConfig, type RegistryRecord } from './schema-records.ts'
-import { checkCapacity, parseChoice } from './validation.ts'
+import { checkCapacity, checkMemory, parseChoice } from './validation.ts'
 
+const CONFIG_FIELDS: ReadonlySet<string> = new Set(['compatibility', 'normalize', 'compatibilityPolicy'])
 const POLICIES = ['STRICT', 'LENIENT'] as const
 
 export type EffectiveConfig = RegistryConfig & { readonly compatibility: CompatibilityLevel }
@@ -81,8 +82,11 @@ export function setConfig(scope: RequestScope, request: SetSchemaConfigRequest):
       : { compatibilityPolicy: parseChoice('invalidConfig', 'compatibility policy', POLICIES, policy) })
   }
   checkWritable(scope, subject)
-  if (!configs.has(subject)) checkCapacity(scope, 'schema.registry.max.versions', configs.size + 1, 'configurations')
-  const config = { ...configs.get(subject), ...change }
+  checkRoom(scope, configs, subject, 'configurations')
+  const unknown = request.clear.find((field) => !CONFIG_FIELDS.has(field))
+  if (unknown !== undefined) throw new Rejection('invalidConfig', `cannot clear the unknown field ${quote(unknown)}`)
+  const kept = Object.entries(configs.get(subject) ?? {}).filter(([field]) => !request.clear.includes(field))
+  const config: RegistryConfig = { ...Object.fromEntries(kept), ...change }
   return scope.write([{ kind: 'config', subject, config }], { error: null, config: change })
 }
 
@@ -116,7 +120,7 @@ export function setMode(scope: RequestScope, request: SetSchemaModeRequest): Sch
       `${ownerText(subject)} is not empty; use force=true to enter IMPORT mode anyway`
     )
   }
-  if (!state.modes.has(subject)) checkCapacity(scope, 'schema.registry.max.versions', state.modes.size + 1, 'modes')
+  checkRoom(scope, state.modes, subject, 'modes')
   return scope.write([{ kind: 'mode', subject, mode }], { error: null, mode })
 }
 
@@ -132,6 +136,13 @@ export function configRemoval({ configs }: RegistryState, subject: string): read
 
 export function modeRemoval({ modes }: RegistryState, subject: string): readonly RegistryRecord[] {
   return modes.has(subject) ? [{ kind: 'mode', subject, mode: undefined }] : []
+}
+
+/** The global settings can be changed even if the registry is full. */
+function checkRoom(scope: RequestScope, settings: ReadonlyMap<string, unknown>, subject: string, noun: string): void {
+  if (subject === GLOBAL || settings.has(subject)) return
+  checkCapacity(scope, 'schema.registry.max.versions', settings.size + 1, noun)
+  checkMemory(scope, entryBytes(subject))
 }
 
 /** The result always has a level, because clients expect one. */

@@ -53,6 +53,10 @@ export function checkSchemaSize({ config }: RequestScope, text: string, referenc
   throw new Rejection('tooLarge', `the schema has ${bytes} bytes, more than schema.registry.max.schema.bytes=${max}`)
 }
 
+export function checkMemory(scope: RequestScope, addedBytes: number): void {
+  if (addedBytes > 0) checkCapacity(scope, 'schema.registry.max.bytes', scope.state.bytes + addedBytes, 'bytes')
+}
+
 /** Rejects a change after which the registry would have `count` of `noun`, if that exceeds `factor` × the setting. */
 export function checkCapacity(
   { config }: RequestScope,

@@ -79,7 +79,7 @@ export function createCoordinators(
     producerIds
   })
   const barrier = new MetadataBarrier({ calls: adminCalls, clock, timers, image })
-  const schemas = createSchemaRegistry(config, ports, membership, {
+  const schemas = createSchemaRegistry(config, ports, membership, replicas, {
     access,
     catchUp: () => barrier.catchUp(NODE),
     createTopic: (): Promise<void> => internalTopics.ensure(SCHEMAS_TOPIC)

@@ -3,21 +3,23 @@
 import { assert } from '../../src/base/assert.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import { MIB } from '../../src/config/key.ts'
-import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
+import { COORDINATOR_POLICY, coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { Ports } from '../../src/ports.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
 import { CoordinatorRuntime } from '../coordinator/runtime.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { RegistryRouter, type RegistryRouterDependencies } from '../schema/registry-router.ts'
 import { RegistryShard } from '../schema/registry-shard.ts'
 import { registryCodec } from '../schema/schema-record-codec.ts'
 import type { RegistryRecord } from '../schema/schema-records.ts'
+import { RegistryStandby } from '../schema/standby.ts'
 import type { ClusterMembership } from './membership.ts'
 
 export interface SchemaRegistryParts {
   readonly runtime: CoordinatorRuntime<RegistryRecord, RegistryShard>
   readonly router: RegistryRouter
-  /** Stops the parser process. */
+  /** Stops the standby and the parser process. */
   close(): void
 }
 
@@ -25,6 +27,7 @@ export function createSchemaRegistry(
   config: BrokerConfig,
   ports: Ports,
   { brokerCalls, brokerId, image, metadata }: ClusterMembership,
+  replicas: ReplicaManager,
   parts: Pick<RegistryRouterDependencies, 'access' | 'catchUp' | 'createTopic'>
 ): SchemaRegistryParts {
   const { clock, logger, metrics, onInternalError, random, timers } = ports
@@ -37,6 +40,13 @@ export function createSchemaRegistry(
     return opened
   }
   const deps = { access: parts.access, clock, timers, logger, onInternalError, config, image, parser }
+  let isClosed = false
+  const topic = () => (isClosed ? undefined : coordinatorTopic(image(), SCHEMAS_TOPIC))
+  const standby = new RegistryStandby({
+    ...deps,
+    log: () => replicas.partition(topic()?.id ?? '', 0)?.log,
+    warmParser: () => opened?.warm()
+  })
   const runtime: SchemaRegistryParts['runtime'] = new CoordinatorRuntime({
     topic: SCHEMAS_TOPIC,
     brokerId,
@@ -52,10 +62,16 @@ export function createSchemaRegistry(
     get writeTimeoutMs() {
       return config['offsets.commit.timeout.ms']
     },
-    newShard: (context) => new RegistryShard(context, deps)
+    newShard: (context) => new RegistryShard(context, deps, standby)
   })
   const router = new RegistryRouter({ ...deps, ...parts, brokerId, random, brokerCalls, runtime })
-  metadata.subscribe(() => Promise.resolve(router.metadataChanged()))
+  metadata.subscribe(() => {
+    router.metadataChanged()
+    const partition = topic()?.partitions[0]
+    if (partition?.replicas.includes(brokerId) === true) standby.setRole(partition.leader === brokerId ? 'leader' : 'follower')
+    else standby.setRole('none')
+    return Promise.resolve()
+  })
   metrics.onScrape((samples) => {
     samples.add(
       'weir_schema_subjects',
@@ -70,7 +86,12 @@ export function createSchemaRegistry(
       runtime.sum(({ state }) => state.bytes)
     )
   })
-  return { runtime, router, close: () => opened?.close() }
+  const close = () => {
+    isClosed = true
+    standby.setRole('none')
+    opened?.close()
+  }
+  return { runtime, router, close }
 }
 
 export function schemasTopic(config: BrokerConfig): MissingTopic {

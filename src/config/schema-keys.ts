@@ -62,8 +62,8 @@ export const SCHEMA_KEYS = {
     unit: 'bytes',
     min: 1_024,
     max: 4_096 * MIB,
-    default: 256 * MIB,
-    doc: "The maximum total size of all schemas, which the registry's coordinator keeps in memory"
+    default: 128 * MIB,
+    doc: "The maximum memory for all schemas, versions and configurations, on each replica of the registry's topic"
   },
   'schema.registry.max.versions': {
     ...LIMIT,

@@ -110,7 +110,7 @@ export const BROKER_METRICS: readonly MetricRow[] = [
   ),
   gauge('weir_schema_subjects', "Number of subjects in the schema registry. 0 except on the registry's coordinator."),
   gauge('weir_schema_versions', 'Number of versions of these subjects, as schema.registry.max.versions counts them.'),
-  gauge('weir_schema_bytes', 'Size of their schemas in bytes, as schema.registry.max.bytes counts it.'),
+  gauge('weir_schema_bytes', 'Memory of the registry in bytes, as schema.registry.max.bytes counts it.'),
   gauge('weir_transactions_open', 'Number of open or completing transactions that this broker coordinates.'),
   gauge('weir_transaction_oldest_open_ms', 'Age of the oldest of these transactions in milliseconds, or 0.'),
   gauge(

@@ -33,6 +33,8 @@ export interface ParsedSchema {
   readonly defect?: string | undefined
   /** Protobuf: the FileDescriptorProto in base64. */
   readonly serialized?: string
+  /** Avro: returns the canonical text with the referenced types expanded. */
+  resolve?(): string
   /**
    * Decodes a payload that was written with this schema, or throws an `InvalidValueError`. Avro converts the value to
    * the `reader` schema, if there is one. Protobuf requires the type `messageName`, if there is one.

@@ -56,20 +56,20 @@ export function builtinRegistry(callBroker: BrokerCall, random?: Random): Builti
     convert: (version: wire.SchemaVersion) => Item
   ) => {
     const fetchPage = (pageToken: string) =>
-      call(schemas.listSchemaVersions, { ...ALL_VERSIONS, ...selection, pageToken })
+      call(schemas.listSchemaVersions, { ...ALL_VERSIONS, ...selection, offset: range.offset ?? 0, pageToken })
     return selectRange(
       pagesOf(fetchPage, ({ versions }) => versions.map(convert)),
-      range
+      { limit: range.limit }
     )
   }
 
   const checked = withRegistryChecks({
-    async register(subject, schema, { id, normalize = false, version = 0 } = {}) {
-      const request = { subject, schema: toWire(schema), normalize, version, ...withoutNulls({ id }) }
+    async register(subject, schema, { id, normalize = false, verbatim, version = 0 } = {}) {
+      const request = { subject, schema: toWire(schema), normalize, version, ...withoutNulls({ id, verbatim }) }
       return versionOf((await call(schemas.registerSchema, request)).version!)
     },
     async lookup(subject, schema, { deleted = false, format, normalize = false } = {}) {
-      const request = { subject, schema: toWire(schema), normalize, deleted, serialized: format === 'serialized' }
+      const request = { subject, schema: toWire(schema), normalize, deleted, ...formatOf(format) }
       return versionOf((await call(schemas.lookupSchema, request)).version!)
     },
     async checkCompatibility(subject, schema, { normalize = false, version = 0 } = {}) {
@@ -78,10 +78,10 @@ export function builtinRegistry(callBroker: BrokerCall, random?: Random): Builti
       return { isCompatible: compatible, messages }
     },
     async getSchema(id, { format } = {}) {
-      return schemaOf(id, (await call(schemas.getSchema, { id, serialized: format === 'serialized' })).schema!)
+      return schemaOf(id, (await call(schemas.getSchema, { id, ...formatOf(format) })).schema!)
     },
     async getVersion(subject, version = 'latest', { deleted = false, format } = {}) {
-      const request = { subject, version: versionNumber(version), deleted, serialized: format === 'serialized' }
+      const request = { subject, version: versionNumber(version), deleted, ...formatOf(format) }
       return versionOf((await call(schemas.getSchemaVersion, request)).version!)
     },
     listSubjects({ deleted = false, deletedOnly = false, subjectPrefix: prefix = '', ...range } = {}) {
@@ -116,8 +116,9 @@ export function builtinRegistry(callBroker: BrokerCall, random?: Random): Builti
       return configOf(await call(schemas.getSchemaConfig, { ...withoutNulls({ subject }), defaultToGlobal }))
     },
     async setConfig({ compatibility, compatibilityPolicy, normalize }, { subject } = {}) {
-      const config = withoutNulls({ compatibility, compatibilityPolicy, normalize })
-      await call(schemas.setSchemaConfig, { ...withoutNulls({ subject }), config })
+      const change = { compatibility, compatibilityPolicy, normalize }
+      const clear = Object.entries(change).flatMap(([field, value]) => (value === null ? [field] : []))
+      await call(schemas.setSchemaConfig, { ...withoutNulls({ subject }), config: withoutNulls(change), clear })
     },
     async deleteConfig({ subject } = {}) {
       return configOf(await call(schemas.deleteSchemaConfig, once(withoutNulls({ subject }))))
@@ -145,6 +146,10 @@ async function* pagesOf<Page extends { readonly nextPageToken: string }, Item>(
     yield itemsOf(page)
     token = page.nextPageToken
   } while (token !== '')
+}
+
+function formatOf(format: string | undefined): Pick<wire.GetSchemaRequest, 'resolved' | 'serialized'> {
+  return { serialized: format === 'serialized', resolved: format === 'resolved' }
 }
 
 function versionNumber(version: VersionSelector): number {

@@ -50,9 +50,9 @@ export function externalRegistry(options: ExternalRegistryOptions): ExternalRegi
 
 function restMethods(rest: RestConnection): RegistryMethods {
   return {
-    async register(subject, schema, { id, normalize, version } = {}) {
+    async register(subject, schema, { id, normalize, verbatim, version } = {}) {
       const body = { ...bodyOf(schema), id, version }
-      const response = readFields(await rest.request('POST', versionsPath(subject), { normalize }, body))
+      const response = readFields(await rest.request('POST', versionsPath(subject), { normalize, verbatim }, body))
       const registered = readVersion({ ...body, ...response, subject, version: response['version'] ?? version ?? 0 })
       if (registered.version > 0) return registered
       // Many servers return only the id.

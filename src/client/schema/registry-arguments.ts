@@ -85,6 +85,7 @@ const options = shape<Record<string, unknown>>(
     latestOnly: BOOLEAN,
     permanent: BOOLEAN,
     defaultToGlobal: BOOLEAN,
+    verbatim: BOOLEAN,
     force: BOOLEAN
   },
   { unknownKeys: 'reject' }

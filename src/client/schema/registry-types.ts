@@ -62,8 +62,11 @@ interface Normalize {
 }
 
 interface Format {
-  /** With `'serialized'`, a Protobuf schema is returned as a FileDescriptorProto in base64. */
-  readonly format?: 'serialized' | undefined
+  /**
+   * With `'serialized'`, a Protobuf schema is returned as a FileDescriptorProto in base64. With `'resolved'`, an Avro
+   * schema is returned with the referenced types expanded.
+   */
+  readonly format?: 'serialized' | 'resolved' | undefined
 }
 
 interface Scope {
@@ -95,6 +98,8 @@ export interface SubjectListOptions extends SchemaListOptions {
 export interface RegisterOptions extends Normalize {
   /** The id to assign. Requires the mode IMPORT. */
   readonly id?: number | undefined
+  /** With `id`, Weir's registry stores the text as it is if it cannot parse it. */
+  readonly verbatim?: boolean | undefined
   /** The version to assign. Requires the mode IMPORT. */
   readonly version?: number | undefined
 }
@@ -148,8 +153,8 @@ export interface SchemaRegistry {
   /** Resolves with the deleted version. */
   deleteVersion(subject: string, version: VersionSelector, options?: Permanent): Promise<number>
   getConfig(options?: Inherited): Promise<RegistryConfig>
-  /** Changes the given values, and keeps the others. */
-  setConfig(config: RegistryConfig, options?: Scope): Promise<void>
+  /** Changes the given values, and keeps the others. Null removes a value. */
+  setConfig(config: { readonly [Field in keyof RegistryConfig]: RegistryConfig[Field] | null }, options?: Scope): Promise<void>
   /** Resolves with the previous configuration. */
   deleteConfig(options?: Scope): Promise<RegistryConfig>
   getMode(options?: Inherited): Promise<RegistryMode>

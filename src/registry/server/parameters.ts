@@ -44,8 +44,11 @@ export function flagsOf<Name extends string>({ query }: RouteRequest, ...names: 
   >
 }
 
-export function formatOf({ query }: RouteRequest): { readonly format: 'serialized' | undefined } {
-  return { format: query.get('format')?.toLowerCase() === 'serialized' ? 'serialized' : undefined }
+export function formatOf({ query }: RouteRequest): { readonly format: 'serialized' | 'resolved' | undefined } {
+  const format = query.get('format')?.toLowerCase()
+  if (format === 'ignore_extensions') throw registryError(400, `format=${format} is not supported`, 'omit the format')
+  // Confluent's server also ignores the formats that it does not know.
+  return { format: format === 'serialized' || format === 'resolved' ? format : undefined }
 }
 
 /** A limit below 1 means no limit. */

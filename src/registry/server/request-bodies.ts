@@ -1,7 +1,7 @@
-// Converts the JSON bodies of Confluent's API into the SDK's arguments. Unknown fields are ignored, and null means absent.
+// Converts the JSON bodies of Confluent's API into the SDK's arguments. Unknown fields are ignored.
 
 import { registryError } from '../../client/schema/registry-error.ts'
-import type { RegisterOptions, RegistryConfig, SchemaDefinition } from '../../client/schema/registry-types.ts'
+import type { RegisterOptions, SchemaDefinition, SchemaRegistry } from '../../client/schema/registry-types.ts'
 import { ApiError } from '../../http/server/api-error.ts'
 import {
   asObject,
@@ -59,9 +59,12 @@ export function schemaOf(request: RouteRequest): { readonly schema: SchemaDefini
   }
 }
 
-export function configOf(request: RouteRequest): RegistryConfig {
-  const { compatibility, compatibilityPolicy, normalize } = bodyOf(request, CONFIG, 42203)
-  return { compatibility, compatibilityPolicy, normalize }
+/** Null clears a field. */
+export function configOf(request: RouteRequest): Parameters<SchemaRegistry['setConfig']>[0] {
+  const values = bodyOf(request, CONFIG, 42203)
+  const body = request.body() as Readonly<Record<string, unknown>>
+  const field = <Name extends keyof typeof CONFIG>(name: Name) => (body[name] === null ? null : values[name])
+  return { compatibility: field('compatibility'), compatibilityPolicy: field('compatibilityPolicy'), normalize: field('normalize') }
 }
 
 export function modeOf(request: RouteRequest): RegistryMode {

@@ -2,7 +2,6 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-import { Semaphore } from '../../base/async.ts'
 import { canonicalHost } from '../../base/principal.ts'
 import { registryError, SchemaRegistryError } from '../../client/schema/registry-error.ts'
 import { asApiError } from '../../http/server/api-error.ts'
@@ -12,6 +11,7 @@ import type { RegistrySettings } from '../messages.ts'
 import { rejectWebPages } from './browser-guard.ts'
 import { Exchange } from './exchange.ts'
 import type { Logins } from './logins.ts'
+import { RequestSlots } from './request-slots.ts'
 import { findRoute } from './router.ts'
 
 const REQUESTS_MAX = 4_096
@@ -36,7 +36,7 @@ interface HandlerDependencies {
 export class RequestHandler {
   readonly #deps: HandlerDependencies
   /** Separate limits keep listings and slow registrations from delaying the lookups of consumers. */
-  readonly #slots = { read: new Semaphore(64), write: new Semaphore(32), listing: new Semaphore(8) }
+  readonly #slots = { read: new RequestSlots(96, 48), write: new RequestSlots(96, 24), listing: new RequestSlots(8, 4) }
   readonly #budget = { bytes: 0 }
   #requestCount = 0
 
@@ -80,7 +80,7 @@ export class RequestHandler {
     const body = method === 'POST' || method === 'PUT' ? await exchange.readBody() : () => ({})
     const user = settings.isSecure ? { name, host: canonicalHost(client.peer) } : undefined
     const kind = route.isListing === true ? 'listing' : route.method === 'GET' ? 'read' : 'write'
-    await this.#slots[kind].run(async () => {
+    await this.#slots[kind].run(name || client.peer, async () => {
       const { schemas: registry } = await connections.use(user, finished)
       await exchange.send(await route.handle({ registry, clusterId: settings.clusterId, path, query, body }))
     })

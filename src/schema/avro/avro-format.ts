@@ -32,6 +32,10 @@ export class AvroSchema implements ParsedSchema {
     this.defect = defect
   }
 
+  resolve(): string {
+    return printSchema(this.root, new Set(), 'canonical')
+  }
+
   decode(payload: Uint8Array, reader: AvroSchema = this): SchemaValue {
     return decode(
       getOrCreate(this.#resolutions, reader, () => resolve(reader.root, this.root)),

@@ -29,17 +29,24 @@ export interface SchemaCheck {
   readonly isLenient?: boolean | undefined
 }
 
+export interface Requester {
+  /** The parser's time and its queue are shared fairly between owners. */
+  readonly owner: string
+  /** Throws if the result is no longer needed. */
+  readonly checkWanted: () => void
+}
+
 /**
  * A request rejects with `InvalidSchemaError` if a schema is invalid or needs too much time or memory, and with
  * `ParserUnavailableError` if it can be retried.
  */
 export interface SchemaParser {
-  parse(source: SchemaSource): Promise<SchemaSummary>
+  parse(source: SchemaSource, requester?: Requester): Promise<SchemaSummary>
   /** Resolves with an empty list if the schemas are compatible. Schemas of different types never are. */
-  check(check: SchemaCheck): Promise<readonly Incompatibility[]>
-  /** Resolves with a Protobuf schema's descriptor in base64, or with the canonical text of any other schema. */
-  serialize(source: SchemaSource): Promise<string>
-  /** Starts the parser in the background, so that the next request does not wait for that. */
+  check(check: SchemaCheck, requester?: Requester): Promise<readonly Incompatibility[]>
+  /** Resolves with a Protobuf schema's descriptor in base64, an Avro schema with its references expanded, or the text. */
+  serialize(source: SchemaSource, requester?: Requester): Promise<string>
+  /** Starts the parser in the background or keeps it running, so that the next request does not wait for that. */
   warm(): void
   /** Stops the parser, and rejects all pending and later requests. */
   close(): void

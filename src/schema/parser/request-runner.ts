@@ -20,7 +20,7 @@ export class RequestRunner {
     try {
       if (request.kind === 'check') return this.#check(format, request)
       const parsed = this.#parse(format, request.schema)
-      if (request.kind === 'serialize') return parsed.serialized ?? parsed.canonical
+      if (request.kind === 'serialize') return parsed.serialized ?? parsed.resolve?.() ?? parsed.canonical
       return {
         canonical: parsed.canonical,
         normalized: parsed.normalized,

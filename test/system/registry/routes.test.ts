@@ -30,6 +30,12 @@ describe("the schema registry's REST API", () => {
     for (const [line, body] of Object.entries(expected)) expect(await call(line), line).to.deep.equal(body)
   }
 
+  it('clears a configuration field that is null', async () => {
+    await call('PUT /config/cleared', { compatibility: 'NONE', normalize: true })
+    await call('PUT /config/cleared', { compatibility: null })
+    expect(await call('GET /config/cleared')).to.deep.equal({ compatibilityLevel: 'BACKWARD', normalize: true })
+  })
+
   it('registers a schema, and finds it by id, version and text', async () => {
     const id = await register('find', { schema: '{ "type": "string" }' })
     const schema = { schemaType: 'AVRO', schema: '"string"' }

@@ -96,6 +96,7 @@ describe("the schema registry's consistency", () => {
     await admin.register('A', A)
     fixture.confirmLeadership = () => DEPOSED
     expect(await finalOutcome(admin.getSchema(2))).to.match(/^5.*deposed/)
+    expect(await finalOutcome(fixture.grant('READ', 'B').getSchema(1))).to.match(/^5.*deposed/)
     fixture.image = NO_TOPIC
     fixture.controllerImage = undefined
     expect(await finalOutcome(admin.getSchema(1))).to.match(/^5.*no controller/)

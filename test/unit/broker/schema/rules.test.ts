@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { ID_BYTES } from '../../../../broker/schema/registry-state.ts'
 import { SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { methods } from '../../../../src/rpc/protos.ts'
 import { loadFormat } from '../../../../src/schema/load-format.ts'
@@ -105,7 +106,7 @@ describe("the schema registry's rules", () => {
     await purge('s')
     expect(await outcome(admin.getSchema(1))).to.match(/^40403/)
     expect(await outcome(admin.getConfig({ subject: 's' }))).to.match(/^40408/)
-    expect(fixture.shard.state).to.include({ bytes: 0, versionCount: 0, subjectCount: 0 })
+    expect(fixture.shard.state).to.include({ bytes: ID_BYTES, versionCount: 0, subjectCount: 0 })
   })
 
   it('keep a referenced version as long as its referrer resolves', async () => {
@@ -173,6 +174,37 @@ describe("the schema registry's rules", () => {
     }
   })
 
+  it('import a schema that cannot be parsed only on request, and find it again', async () => {
+    const broken = { schema: '{"type": "unknown"}' }
+    await admin.setMode('IMPORT')
+    expect(await outcome(admin.register('s', broken, { id: 5 }))).to.match(/^42201/)
+    await admin.register('s', broken, { id: 5, verbatim: true })
+    expect(await outcome(admin.register('s', { schema: '{}' }, { id: 5, verbatim: true }))).to.match(/^42205/)
+    await admin.deleteMode()
+    fixture.failOver()
+    expect(await admin.register('s', broken)).to.include({ id: 5, ...broken })
+    expect(await admin.lookup('s', broken, { normalize: true })).to.include({ id: 5 })
+    expect(await outcome(admin.register('t', broken, { verbatim: true }))).to.match(/^42201/)
+    expect(await outcome(admin.register('s', A))).to.match(/^40901 .*verbatim/)
+  })
+
+  it('let a reader register only what the subject already has', async () => {
+    await admin.register('s', A)
+    const alice = fixture.grant('READ', 's')
+    expect(await alice.register('s', A)).to.include({ id: 1, version: 1 })
+    for (const schema of [record('A', 'n:int?'), { schema: '{' }])
+      expect(await outcome(alice.register('s', schema))).to.match(/^40301 .*WRITE/)
+    await admin.deleteSubject('s')
+    expect(await outcome(alice.register('s', A))).to.match(/^40301/)
+  })
+
+  it('resolve references only for a user who may read them', async () => {
+    await admin.register('A', A)
+    const { id } = await admin.register('B', referrer('B', 'A'))
+    expect(await outcome(fixture.grant('READ', 'B').getSchema(id, { format: 'resolved' }))).to.match(/^40301/)
+    expect((await fixture.grant('READ', 'A').getSchema(id, { format: 'resolved' })).schema).to.include(A.schema)
+  })
+
   it('list every item once across pages, and delete a subject across batches', async () => {
     await admin.register('a', A)
     await admin.listSubjects()
@@ -186,6 +218,7 @@ describe("the schema registry's rules", () => {
     expect(subjects).to.deep.equal(numbers.map((number) => `b${number}`).sort())
     expect(await fixture.time.result(admin.listSchemas())).to.have.length(3_001)
     expect(await admin.listUsages(1)).to.have.length(3_001)
+    expect(await admin.listVersions('c', { offset: 200, limit: 1_100 })).to.deep.equal(numbers.slice(200, 1_300))
     expect(await admin.listVersions('c')).to.deep.equal(numbers)
     await purge('c')
     expect(await admin.listSubjects({ subjectPrefix: 'c', deleted: true })).to.deep.equal([])

@@ -4,9 +4,13 @@
 export interface GetSchemaRequest {
   'id'?: (number);
   'serialized'?: (boolean);
+  'resolved'?: (boolean);
+  '_resolved'?: "resolved";
 }
 
 export interface GetSchemaRequest__Output {
   'id': (number);
   'serialized': (boolean);
+  'resolved'?: (boolean);
+  '_resolved'?: "resolved";
 }

@@ -6,6 +6,8 @@ export interface GetSchemaVersionRequest {
   'version'?: (number);
   'deleted'?: (boolean);
   'serialized'?: (boolean);
+  'resolved'?: (boolean);
+  '_resolved'?: "resolved";
 }
 
 export interface GetSchemaVersionRequest__Output {
@@ -13,4 +15,6 @@ export interface GetSchemaVersionRequest__Output {
   'version': (number);
   'deleted': (boolean);
   'serialized': (boolean);
+  'resolved'?: (boolean);
+  '_resolved'?: "resolved";
 }

@@ -1,5 +1,6 @@
 // Original file: proto/schemas.proto
 
+import type { Long } from '@grpc/proto-loader';
 
 export interface ListSchemaVersionsRequest {
   'subject'?: (string);
@@ -10,8 +11,10 @@ export interface ListSchemaVersionsRequest {
   'latestOnly'?: (boolean);
   'withSchemas'?: (boolean);
   'pageToken'?: (string);
+  'offset'?: (number | string | Long);
   '_subject'?: "subject";
   '_id'?: "id";
+  '_offset'?: "offset";
 }
 
 export interface ListSchemaVersionsRequest__Output {
@@ -23,6 +26,8 @@ export interface ListSchemaVersionsRequest__Output {
   'latestOnly': (boolean);
   'withSchemas': (boolean);
   'pageToken': (string);
+  'offset'?: (number);
   '_subject'?: "subject";
   '_id'?: "id";
+  '_offset'?: "offset";
 }

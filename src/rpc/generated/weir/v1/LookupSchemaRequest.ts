@@ -8,6 +8,8 @@ export interface LookupSchemaRequest {
   'normalize'?: (boolean);
   'deleted'?: (boolean);
   'serialized'?: (boolean);
+  'resolved'?: (boolean);
+  '_resolved'?: "resolved";
 }
 
 export interface LookupSchemaRequest__Output {
@@ -16,4 +18,6 @@ export interface LookupSchemaRequest__Output {
   'normalize': (boolean);
   'deleted': (boolean);
   'serialized': (boolean);
+  'resolved'?: (boolean);
+  '_resolved'?: "resolved";
 }

@@ -8,7 +8,9 @@ export interface RegisterSchemaRequest {
   'normalize'?: (boolean);
   'id'?: (number);
   'version'?: (number);
+  'verbatim'?: (boolean);
   '_id'?: "id";
+  '_verbatim'?: "verbatim";
 }
 
 export interface RegisterSchemaRequest__Output {
@@ -17,5 +19,7 @@ export interface RegisterSchemaRequest__Output {
   'normalize': (boolean);
   'id'?: (number);
   'version': (number);
+  'verbatim'?: (boolean);
   '_id'?: "id";
+  '_verbatim'?: "verbatim";
 }

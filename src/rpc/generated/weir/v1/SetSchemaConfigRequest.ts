@@ -5,11 +5,13 @@ import type { SchemaConfig as _weir_v1_SchemaConfig, SchemaConfig__Output as _we
 export interface SetSchemaConfigRequest {
   'subject'?: (string);
   'config'?: (_weir_v1_SchemaConfig | null);
+  'clear'?: (string)[];
   '_subject'?: "subject";
 }
 
 export interface SetSchemaConfigRequest__Output {
   'subject'?: (string);
   'config': (_weir_v1_SchemaConfig__Output | null);
+  'clear': (string)[];
   '_subject'?: "subject";
 }

@@ -26,7 +26,7 @@ function scripted() {
   const children: (ChildEvents<ChildMessage> & { isKilled: boolean })[] = []
   const parser = new ParserProcess(
     () => ({ timeoutMs: 100, heapMb: 64 }),
-    time,
+    { clock: time, timers: time },
     (_, events) => {
       const child = { ...events, isKilled: false }
       children.push(child)
@@ -64,9 +64,10 @@ describe('ParserProcess', () => {
   })
 
   it('retries once in a new child, and does not blame the schema for a kill', async () => {
-    const { children, request } = scripted()
+    const { time, children, request } = scripted()
     const results = Promise.all([request(), request()])
     children[0]!.message({ kind: 'done', result: '' })
+    await time.advance(0)
     for (const [index, signal] of ['SIGABRT', 'SIGKILL'].entries()) {
       children[index]!.message({ kind: 'started' })
       children[index]!.exit(signal, '')
@@ -81,6 +82,25 @@ describe('ParserProcess', () => {
     parser.close()
     for (const result of await Promise.all([...pending, request()])) expect(result).to.include('is closed')
     expect(time.pending).to.equal(0)
+  })
+
+  it("runs a series of quick requests ahead of another owner's slow ones, and skips abandoned ones", async () => {
+    const { time, children, parser } = scripted()
+    const request = (owner: string, checkWanted: () => void = noop) =>
+      parser.serialize(json('{}'), { owner, checkWanted }).catch(String)
+    const slow = Array.from({ length: MAX_QUEUED_REQUESTS }, () => request('slow'))
+    const abandoned = request('gone', () => expect.fail('abandoned'))
+    const quick = request('quick').then(async (first) => [first, await request('quick')])
+    for (const [turn, durationMs] of [90, 1, 1].entries()) {
+      children[0]!.message({ kind: 'started' })
+      await time.advance(durationMs)
+      children[0]!.message({ kind: 'done', result: turn })
+      await time.advance(0)
+    }
+    parser.close()
+    expect(await quick).to.deep.equal([1, 2])
+    expect(await abandoned).to.include('abandoned')
+    expect(await slow.at(-1)).to.include('overloaded')
   })
 
   it('bounds the queued text and every wait', async () => {
