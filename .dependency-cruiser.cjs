@@ -214,7 +214,7 @@ module.exports = {
       ports,
       keys,
       'src/schema/(errors|parser/port)[.]ts$',
-      'src/(access|base|metadata|rpc)/'
+      'src/(access|base|metadata|records|rpc)/'
     ),
     only('broker/group/', 'broker/coordinator/', ports, 'src/(access|base|kafka|records|metadata)/'),
     only(

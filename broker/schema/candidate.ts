@@ -4,6 +4,7 @@ import { byText } from '../../src/base/compare.ts'
 import { throwIf } from '../../src/base/error-code.ts'
 import type { RegisterSchemaRequest } from '../../src/rpc/messages.ts'
 import { InvalidSchemaError } from '../../src/schema/errors.ts'
+import { ParserLimitError } from '../../src/schema/parser/port.ts'
 import { SCHEMA_TYPES, type SchemaReference, type SchemaSource, type SchemaType } from '../../src/schema/types.ts'
 import { fingerprintOf, isVerbatim, VERBATIM, type PinnedReference } from './fingerprint.ts'
 import { pinReferences, resolveReferences } from './references.ts'
@@ -63,7 +64,7 @@ export async function parseCandidate(
   const known = knownId === undefined ? undefined : state.schemas.get(knownId)!.body
   if (known !== undefined && (!isNormalized || isVerbatim(known))) return { ...unparsed, equivalence: known.equivalence }
   const summary = await scope.parser().parse(source, scope.requester).catch((error: unknown) => {
-    if (isImport && verbatim && error instanceof InvalidSchemaError) return undefined
+    if (isImport && verbatim && error instanceof InvalidSchemaError && !(error instanceof ParserLimitError)) return undefined
     throw error
   })
   if (summary === undefined) return { ...unparsed, equivalence: VERBATIM }

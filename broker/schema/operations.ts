@@ -11,7 +11,7 @@ import { checkSchema } from './compatibility.ts'
 import { deleteSubject, deleteVersion } from './deletion.ts'
 import { listReferrers, listSubjects, listVersions } from './listings.ts'
 import { getSchema, getVersion, lookupSchema } from './lookups.ts'
-import { registerSchema } from './registration.ts'
+import { registerAsReader, registerSchema } from './registration.ts'
 import type { Rejection } from './rejection.ts'
 import type { RequestScope } from './request-scope.ts'
 import { deleteConfig, deleteMode, getConfig, getMode, setConfig, setMode } from './settings.ts'
@@ -76,6 +76,17 @@ export const OPERATIONS: ReadonlyMap<string, Operation> = new Map([
   define(schemas.setSchemaMode, 'put', setMode, 'alterSubjectConfigs', 'alterRegistry'),
   define(schemas.deleteSchemaMode, 'delete', deleteMode, 'alterSubjectConfigs', 'alterRegistry')
 ])
+
+const [, REGISTER_AS_READER] = define(schemas.registerSchema, 'read', registerAsReader, 'readSubject')
+
+export function operationFor(access: Access, principal: Principal, path: string, { subject }: RegistryRequest): Operation {
+  if (subject !== undefined) checkSubject(subject)
+  const isReader =
+    path === schemas.registerSchema.path &&
+    !access.isAuthorized(principal, 'writeSubject', subject) &&
+    access.isAuthorized(principal, 'readSubject', subject)
+  return isReader ? REGISTER_AS_READER : OPERATIONS.get(path)!
+}
 
 /** Throws if the request's subject is invalid or the caller lacks the operation's permission. */
 export function admit(

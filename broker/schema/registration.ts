@@ -5,11 +5,11 @@
 
 import { throwIf, weirError } from '../../src/base/error-code.ts'
 import type { RegisterSchemaRequest, SchemaVersionResponse } from '../../src/rpc/messages.ts'
-import { quote } from '../../src/schema/errors.ts'
+import { InvalidSchemaError, quote } from '../../src/schema/errors.ts'
 import { checkDefect, findCandidate, parseCandidate, type Candidate } from './candidate.ts'
 import { findIncompatibilities } from './compatibility.ts'
 import { assignId } from './id-assignment.ts'
-import { describeVersion, storedDefinition } from './lookups.ts'
+import { describeVersion, requireSubject, storedDefinition } from './lookups.ts'
 import { checkLive, checkPinned } from './references.ts'
 import { entryBytes, ID_BYTES, isLive, schemaBytes } from './registry-state.ts'
 import { Rejection, versionText } from './rejection.ts'
@@ -26,6 +26,29 @@ export async function registerSchema(
   scope: RequestScope,
   request: RegisterSchemaRequest
 ): Promise<SchemaVersionResponse> {
+  const { candidate, id, response } = await findRegistered(scope, request)
+  if (response !== undefined) return response
+  return id === undefined ? addVersion(scope, request, candidate) : importVersion(scope, request, candidate, id)
+}
+
+/** Handles the registration of a user who has only READ. Serializers register every schema and import that they use. */
+export async function registerAsReader(scope: RequestScope, request: RegisterSchemaRequest): Promise<SchemaVersionResponse> {
+  try {
+    requireSubject(scope.state, request.subject, false)
+    const { response } = await findRegistered(scope, request)
+    if (response !== undefined) return response
+  } catch (error) {
+    if (!(error instanceof Rejection || error instanceof InvalidSchemaError)) throw error
+  }
+  throwIf(scope.access.authorize(scope.principal, 'writeSubject', request.subject))
+  throw weirError('COORDINATOR_NOT_AVAILABLE', 'the ACLs changed during the request', 'retry')
+}
+
+/** `response` is set if the subject already has the schema. */
+async function findRegistered(
+  scope: RequestScope,
+  request: RegisterSchemaRequest
+): Promise<{ candidate: Candidate; id: number | undefined; response: SchemaVersionResponse | undefined }> {
   const { state } = scope
   const { subject, version } = request
   // Confluent's clients send -1 for "no id".
@@ -38,9 +61,8 @@ export async function registerSchema(
   )
   // Like Confluent's registry, compare Avro schemas by their structure even without normalization.
   const existing = findCandidate(state, eligible, candidate, candidate.isNormalized || candidate.type === 'AVRO')
-  if (existing !== undefined)
-    return { error: null, version: describeVersion(existing, storedDefinition(scope, existing.id)) }
-  return id === undefined ? addVersion(scope, request, candidate) : importVersion(scope, request, candidate, id)
+  const response = existing && { error: null, version: describeVersion(existing, storedDefinition(scope, existing.id)) }
+  return { candidate, id, response }
 }
 
 async function addVersion(

@@ -11,7 +11,7 @@ import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { retryAtCoordinator, type RoutedCaller } from '../cluster/coordinator-routing.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { callShardAsync } from '../coordinator/shard-calls.ts'
-import { admit, OPERATIONS, rejectionResponse, type RegistryRequest, type RegistryResponse } from './operations.ts'
+import { admit, operationFor, OPERATIONS, rejectionResponse, type RegistryRequest, type RegistryResponse } from './operations.ts'
 import { RegistryShard, type RegistryCall, type RegistryLog } from './registry-shard.ts'
 import { Rejection } from './rejection.ts'
 import type { RegistryDependencies } from './request-scope.ts'
@@ -61,11 +61,12 @@ export class RegistryRouter {
       operation.kind === 'delete' ? this.#withRequestId(given as RegistryRequest) : (given as RegistryRequest)
     const caller = { forwarded, principal, signal, timeoutMs: Math.min(timeoutMs, TIMEOUT_MAX_MS) }
     const release = this.#reserve(request.schema?.text.length ?? 0)
+    const current = () => operationFor(this.#deps.access, principal, method.path, request)
     try {
       // The broker that forwarded a request is responsible for retrying it.
-      if (forwarded !== undefined) return (await this.#callLocal({ operation, request, caller })) as Res
+      if (forwarded !== undefined) return (await this.#callLocal({ operation: current(), request, caller })) as Res
       return (await retryAtCoordinator(this.#deps, caller, (rest) =>
-        this.#attempt({ operation, request, caller: { ...caller, ...rest } })
+        this.#attempt({ operation: current(), request, caller: { ...caller, ...rest } })
       )) as Res
     } catch (error) {
       if (!(error instanceof Rejection)) throw error

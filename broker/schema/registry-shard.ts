@@ -100,12 +100,9 @@ export class RegistryShard implements Shard<RegistryRecord> {
     const owner = access.isEnforced ? principalText(call.caller.principal) : (call.request.subject ?? GLOBAL)
     const lease = this.#texts.open(owner)
     try {
-      const response = await this.#run(call, writes, owner, lease).catch(async (error: unknown) => {
-        // A former leader may not know the subject through which the caller can read the id.
-        if (call.operation.kind === 'readId' && error instanceof WeirError && !error.retriable)
-          valueOf(await this.#log.readBarrier())
-        return rejectionResponse(call.operation, asRejection(error))
-      })
+      const response = await this.#run(call, writes, owner, lease).catch((error: unknown) =>
+        rejectionResponse(call.operation, asRejection(error))
+      )
       await this.#awaitCommit(call, response, writes)
       result = ok(response)
     } catch (error) {
@@ -170,13 +167,23 @@ export class RegistryShard implements Shard<RegistryRecord> {
         return response
       }
     }
-    if (operation.kind !== 'put' && operation.kind !== 'delete') return operation.run(scope, request)
+    if (operation.kind !== 'put' && operation.kind !== 'delete') return this.#read(call, scope)
     return await this.#withLock(request.subject ?? GLOBAL, async () => {
       const receipt = receiptKey === undefined ? undefined : this.state.receiptOf(receiptKey)
       return receipt === undefined
         ? await operation.run(scope, request)
         : (JSON.parse(receipt.response) as RegistryResponse)
     })
+  }
+
+  async #read({ operation, request }: RegistryCall, scope: RequestScope): Promise<RegistryResponse> {
+    try {
+      return await operation.run(scope, request)
+    } catch (error) {
+      // A former leader may not know the version that would authorize the request, and clients do not retry a denial.
+      if (error instanceof WeirError && !error.retriable) valueOf(await this.#log.readBarrier())
+      throw error
+    }
   }
 
   *#append(records: readonly RegistryRecord[]): Generator<ShardWrite> {

@@ -25,7 +25,7 @@ const TEXT = text(MAX_SCHEMA_LENGTH)
 const NUMBER = integer(-1, INT32_MAX)
 
 const SCHEMA = {
-  schema: TEXT,
+  schema: optional(TEXT),
   schemaType: keyword(SCHEMA_TYPES),
   references: optional(listOf(openObject({ name: TEXT, subject: TEXT, version: NUMBER }), MAX_REFERENCES), []),
   id: optional(NUMBER, -1),
@@ -38,6 +38,8 @@ const SCHEMA = {
 
 const CONFIG = {
   compatibility: keyword(COMPATIBILITY_LEVELS),
+  // GET uses this name, so users send it back.
+  compatibilityLevel: keyword(COMPATIBILITY_LEVELS),
   compatibilityPolicy: keyword(['STRICT', 'LENIENT']),
   normalize: optional(boolean),
   alias: unsupported,
@@ -52,6 +54,7 @@ const CONFIG = {
 
 export function schemaOf(request: RouteRequest): { readonly schema: SchemaDefinition } & RegisterOptions {
   const { id, references, schema, schemaType: type, version } = bodyOf(request, SCHEMA, 42201)
+  if (schema === undefined) throw registryError(42201, 'schema is missing', 'send {"schema":"<the schema as a string>"}')
   return {
     schema: { type, schema, references: references.map((one) => ({ ...one, subject: unqualified(one.subject) })) },
     id: id < 0 ? undefined : id,
@@ -64,7 +67,7 @@ export function configOf(request: RouteRequest): Parameters<SchemaRegistry['setC
   const values = bodyOf(request, CONFIG, 42203)
   const body = request.body() as Readonly<Record<string, unknown>>
   const field = <Name extends keyof typeof CONFIG>(name: Name) => (body[name] === null ? null : values[name])
-  return { compatibility: field('compatibility'), compatibilityPolicy: field('compatibilityPolicy'), normalize: field('normalize') }
+  return { compatibility: values.compatibility ?? values.compatibilityLevel ?? field('compatibility'), compatibilityPolicy: field('compatibilityPolicy'), normalize: field('normalize') }
 }
 
 export function modeOf(request: RouteRequest): RegistryMode {

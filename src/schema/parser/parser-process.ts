@@ -8,6 +8,7 @@ import { InvalidSchemaError } from '../errors.ts'
 import type { Incompatibility, SchemaSource } from '../types.ts'
 import type { ChildMessage, ParentMessage, ParserRequest } from './messages.ts'
 import {
+  ParserLimitError,
   ParserUnavailableError,
   type Requester,
   type SchemaCheck,
@@ -266,5 +267,5 @@ function overloaded(reason: string): Error {
 }
 
 function overLimit(limit: string, setting: string): Error {
-  return new InvalidSchemaError(`processing the schema needs more than ${limit}; simplify it, or raise ${setting}`)
+  return new ParserLimitError(`processing the schema needs more than ${limit}; simplify it, or raise ${setting}`)
 }

@@ -1,5 +1,6 @@
 // The port through which a broker parses and compares schemas without loading a parser library.
 
+import { InvalidSchemaError } from '../errors.ts'
 import type { Incompatibility, SchemaSource } from '../types.ts'
 
 export interface SchemaParserLimits {
@@ -54,6 +55,9 @@ export interface SchemaParser {
 
 /** Creates a parser, which starts on first use. `limits` is called whenever a limit is needed. */
 export type OpenSchemaParser = (limits: () => SchemaParserLimits) => SchemaParser
+
+/** The schema needs too much time or memory. It may be valid with higher limits, or on an idle machine. */
+export class ParserLimitError extends InvalidSchemaError {}
 
 /** The parser is overloaded, was closed or could not start. The schema is not at fault. */
 export class ParserUnavailableError extends Error {

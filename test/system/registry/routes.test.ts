@@ -31,7 +31,8 @@ describe("the schema registry's REST API", () => {
   }
 
   it('clears a configuration field that is null', async () => {
-    await call('PUT /config/cleared', { compatibility: 'NONE', normalize: true })
+    await call('PUT /config/cleared', { compatibilityLevel: 'NONE', normalize: true })
+    expect(await call('GET /config/cleared')).to.include({ compatibilityLevel: 'NONE' })
     await call('PUT /config/cleared', { compatibility: null })
     expect(await call('GET /config/cleared')).to.deep.equal({ compatibilityLevel: 'BACKWARD', normalize: true })
   })

@@ -63,6 +63,14 @@ describe('importing a schema registry @slow', function () {
     expect(await target.register('new', avro('New'))).to.include({ id: 7 })
   })
 
+  it('copies schemas that it cannot parse, with a warning', async () => {
+    const broken = changed((one) => ({ ...one, schema: `?${one.schema}` }))
+    const { problems, warnings } = await importSchemas(broken, target)
+    expect(problems).to.deep.equal([])
+    expect(warnings[0]!.message).to.include('copied verbatim')
+    expect(await importSchemas(broken, target)).to.deep.equal(UNCHANGED)
+  })
+
   it('restores the mode after an interruption, reserves the remaining ids, and continues', async () => {
     const abort = new AbortController()
     const onProgress = (done: number) => {
@@ -117,11 +125,11 @@ describe('importing a schema registry @slow', function () {
     for (const subject of ['orders', 'part']) expect((await target.getVersion(subject, 1)).schema).to.include('Own')
   })
 
-  it('reports contexts, rules and invalid schemas, and copies the rest', async () => {
+  it('reports contexts, rules and oversized schemas, and copies the rest', async () => {
     const unusual: SchemaRegistry = {
       ...changed((one) => ({
         ...one,
-        ...(one.id === 4 && { schema: '{' }),
+        ...(one.id === 4 && { schema: ' '.repeat(1_100_000) }),
         ...(one.id === 2 && { unsupported: ['ruleSet'] })
       })),
       listSubjects: async (options) => [...(await source.listSubjects(options)), ':.other:orders']

@@ -16,8 +16,8 @@ export const SCHEMA_MUTANTS: readonly Mutant[] = [
   }),
   mutant(741, 'the registry reads without confirming its leadership', 'Y3, Y4', {
     file: SHARD,
-    find: 'this.#log.readBarrier()',
-    replace: 'this.#log.awaitReplication()'
+    find: ': this.#log.readBarrier()',
+    replace: ': this.#log.awaitReplication()'
   }),
   mutant(742, 'a new coordinator derives the next schema id from the ids in use', 'Y1', {
     file: SHARD,

@@ -13,6 +13,7 @@ import {
   type ListedVersion
 } from './inventory.ts'
 
+const INVALID_SCHEMA = 42201
 const STILL_REFERENCED = 42206
 
 export interface CopiedVersions {
@@ -152,7 +153,14 @@ class VersionCopier {
     await prepareTarget?.()
     // The source has deleted the version permanently, and used its number again.
     if (existing !== undefined && existing.id !== id) await this.#purge(existing)
-    const copy = await target.register(subject, { type, schema, references }, { id, version })
+    const definition = { type, schema, references }
+    const copy = await target.register(subject, definition, { id, version }).catch(async (error: unknown) => {
+      if (!(error instanceof SchemaRegistryError && error.errorCode === INVALID_SCHEMA)) throw error
+      // Records carry the id, and their consumers have parsers of their own.
+      const stored = await target.register(subject, definition, { id, version, verbatim: true })
+      this.#run.warn('unsupported', original, `it is copied verbatim, and Weir cannot decode its records: ${error.message}`)
+      return stored
+    })
     if (copy.id !== id || copy.version !== version) {
       return `the target has this schema as version ${copy.version} with id ${copy.id}`
     }
