@@ -55,18 +55,31 @@ export async function parseCandidate(
   )
   const source = { schemaType: type, schema: schema.text, references: resolved }
   const exact = fingerprintOf(type, schema.text, given)
-  const unparsed = { type, text: schema.text, references: given, fingerprint: exact, defect: undefined, isNormalized, source }
+  const unparsed = {
+    type,
+    text: schema.text,
+    references: given,
+    fingerprint: exact,
+    defect: undefined,
+    isNormalized,
+    source
+  }
   // Producers mostly send the stored text of a version, and need not wait for the parser then.
   const ids = state.idsOf(exact)
   const knownId = isImport
     ? ids.find((id) => id === importId)
     : state.versionsOf(subject).find((one) => ids.includes(one.id) && (deleted || !one.deleted))?.id
   const known = knownId === undefined ? undefined : state.schemas.get(knownId)!.body
-  if (known !== undefined && (!isNormalized || isVerbatim(known))) return { ...unparsed, equivalence: known.equivalence }
-  const summary = await scope.parser().parse(source, scope.requester).catch((error: unknown) => {
-    if (isImport && verbatim && error instanceof InvalidSchemaError && !(error instanceof ParserLimitError)) return undefined
-    throw error
-  })
+  if (known !== undefined && (!isNormalized || isVerbatim(known)))
+    return { ...unparsed, equivalence: known.equivalence }
+  const summary = await scope
+    .parser()
+    .parse(source, scope.requester)
+    .catch((error: unknown) => {
+      if (isImport && verbatim && error instanceof InvalidSchemaError && !(error instanceof ParserLimitError))
+        return undefined
+      throw error
+    })
   if (summary === undefined) return { ...unparsed, equivalence: VERBATIM }
   const { canonical, defect, inlined, normalized } = summary
   const text = isNormalized ? normalized : canonical

@@ -45,14 +45,18 @@ export async function findIncompatibilities(
     if (state.version(old)?.id !== old.id) continue
     if (findCandidate(state, [old], candidate, false) !== undefined) continue
     if (isVerbatim(state.schemas.get(old.id)!.body)) {
-      return [`version ${old.version} was imported verbatim and cannot be compared; delete it, or set the level to NONE`]
+      return [
+        `version ${old.version} was imported verbatim and cannot be compared; delete it, or set the level to NONE`
+      ]
     }
     const subjects = [old.subject]
     const release = scope.lease.mark()
     const previous = storedSource(scope, old.id, (subject) => subjects.push(subject))
     const messages: string[] = []
     for (const direction of directions) {
-      const found = await scope.parser().check({ schema: candidate.source, previous, direction, isLenient }, scope.requester)
+      const found = await scope
+        .parser()
+        .check({ schema: candidate.source, previous, direction, isLenient }, scope.requester)
       const verdict = `not ${direction} compatible with version ${old.version}`
       for (const { path, problem, remedy } of found) {
         messages.push(`${path === '' ? '' : `${path}: `}${problem} (${verdict}); ${remedy}`)

@@ -79,7 +79,12 @@ export const OPERATIONS: ReadonlyMap<string, Operation> = new Map([
 
 const [, REGISTER_AS_READER] = define(schemas.registerSchema, 'read', registerAsReader, 'readSubject')
 
-export function operationFor(access: Access, principal: Principal, path: string, { subject }: RegistryRequest): Operation {
+export function operationFor(
+  access: Access,
+  principal: Principal,
+  path: string,
+  { subject }: RegistryRequest
+): Operation {
   if (subject !== undefined) checkSubject(subject)
   const isReader =
     path === schemas.registerSchema.path &&

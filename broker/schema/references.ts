@@ -82,7 +82,11 @@ export function resolveReferences(
 /** A version must currently have the id. */
 export function storedSource(scope: RequestScope, id: number, onSubject?: (subject: string) => void): SchemaSource {
   const { body, references, type } = scope.state.schemas.get(id)!
-  return { schemaType: type, schema: scope.lease.textOf(body), references: resolveReferences(scope, references, onSubject) }
+  return {
+    schemaType: type,
+    schema: scope.lease.textOf(body),
+    references: resolveReferences(scope, references, onSubject)
+  }
 }
 
 function targetOf(state: RegistryState, reference: SchemaReference): VersionRecord {

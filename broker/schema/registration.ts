@@ -32,7 +32,10 @@ export async function registerSchema(
 }
 
 /** Handles the registration of a user who has only READ. Serializers register every schema and import that they use. */
-export async function registerAsReader(scope: RequestScope, request: RegisterSchemaRequest): Promise<SchemaVersionResponse> {
+export async function registerAsReader(
+  scope: RequestScope,
+  request: RegisterSchemaRequest
+): Promise<SchemaVersionResponse> {
   try {
     requireSubject(scope.state, request.subject, false)
     const { response } = await findRegistered(scope, request)

@@ -11,7 +11,14 @@ import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { retryAtCoordinator, type RoutedCaller } from '../cluster/coordinator-routing.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { callShardAsync } from '../coordinator/shard-calls.ts'
-import { admit, operationFor, OPERATIONS, rejectionResponse, type RegistryRequest, type RegistryResponse } from './operations.ts'
+import {
+  admit,
+  operationFor,
+  OPERATIONS,
+  rejectionResponse,
+  type RegistryRequest,
+  type RegistryResponse
+} from './operations.ts'
 import { RegistryShard, type RegistryCall, type RegistryLog } from './registry-shard.ts'
 import { Rejection } from './rejection.ts'
 import type { RegistryDependencies } from './request-scope.ts'

@@ -29,7 +29,12 @@ export interface ReplicaLog {
   readonly logStartOffset: number
   readonly highWatermark: number
   readonly logEndOffset: number
-  read(request: { offset: number; endOffset: number; maxBytes: number; atLeastOneBatch: true }): LogRead | Promise<LogRead>
+  read(request: {
+    offset: number
+    endOffset: number
+    maxBytes: number
+    atLeastOneBatch: true
+  }): LogRead | Promise<LogRead>
 }
 
 interface StandbyDependencies extends Pick<Ports, 'logger' | 'onInternalError' | 'timers'> {

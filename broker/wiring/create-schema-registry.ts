@@ -68,7 +68,8 @@ export function createSchemaRegistry(
   metadata.subscribe(() => {
     router.metadataChanged()
     const partition = topic()?.partitions[0]
-    if (partition?.replicas.includes(brokerId) === true) standby.setRole(partition.leader === brokerId ? 'leader' : 'follower')
+    if (partition?.replicas.includes(brokerId) === true)
+      standby.setRole(partition.leader === brokerId ? 'leader' : 'follower')
     else standby.setRole('none')
     return Promise.resolve()
   })

@@ -154,7 +154,10 @@ export interface SchemaRegistry {
   deleteVersion(subject: string, version: VersionSelector, options?: Permanent): Promise<number>
   getConfig(options?: Inherited): Promise<RegistryConfig>
   /** Changes the given values, and keeps the others. Null removes a value. */
-  setConfig(config: { readonly [Field in keyof RegistryConfig]: RegistryConfig[Field] | null }, options?: Scope): Promise<void>
+  setConfig(
+    config: { readonly [Field in keyof RegistryConfig]: RegistryConfig[Field] | null },
+    options?: Scope
+  ): Promise<void>
   /** Resolves with the previous configuration. */
   deleteConfig(options?: Scope): Promise<RegistryConfig>
   getMode(options?: Inherited): Promise<RegistryMode>

@@ -54,7 +54,8 @@ const CONFIG = {
 
 export function schemaOf(request: RouteRequest): { readonly schema: SchemaDefinition } & RegisterOptions {
   const { id, references, schema, schemaType: type, version } = bodyOf(request, SCHEMA, 42201)
-  if (schema === undefined) throw registryError(42201, 'schema is missing', 'send {"schema":"<the schema as a string>"}')
+  if (schema === undefined)
+    throw registryError(42201, 'schema is missing', 'send {"schema":"<the schema as a string>"}')
   return {
     schema: { type, schema, references: references.map((one) => ({ ...one, subject: unqualified(one.subject) })) },
     id: id < 0 ? undefined : id,
@@ -67,7 +68,11 @@ export function configOf(request: RouteRequest): Parameters<SchemaRegistry['setC
   const values = bodyOf(request, CONFIG, 42203)
   const body = request.body() as Readonly<Record<string, unknown>>
   const field = <Name extends keyof typeof CONFIG>(name: Name) => (body[name] === null ? null : values[name])
-  return { compatibility: values.compatibility ?? values.compatibilityLevel ?? field('compatibility'), compatibilityPolicy: field('compatibilityPolicy'), normalize: field('normalize') }
+  return {
+    compatibility: values.compatibility ?? values.compatibilityLevel ?? field('compatibility'),
+    compatibilityPolicy: field('compatibilityPolicy'),
+    normalize: field('normalize')
+  }
 }
 
 export function modeOf(request: RouteRequest): RegistryMode {

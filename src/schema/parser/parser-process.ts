@@ -69,7 +69,11 @@ export class ParserProcess implements SchemaParser {
   #timer: Timer | undefined
   #isClosed = false
 
-  constructor(limits: () => SchemaParserLimits, { clock, timers }: { clock: Clock; timers: Timers }, start: StartParser) {
+  constructor(
+    limits: () => SchemaParserLimits,
+    { clock, timers }: { clock: Clock; timers: Timers },
+    start: StartParser
+  ) {
     this.#clock = clock
     this.#limits = limits
     this.#timers = timers
@@ -118,10 +122,13 @@ export class ParserProcess implements SchemaParser {
 
   /** An owner's requests count twice, so it leaves as much of the queue to the others as it takes. */
   #checkRoom(requester: Requester | undefined): void {
-    const own = requester === undefined ? [] : [...this.#queue].filter((job) => job.requester?.owner === requester.owner)
+    const own =
+      requester === undefined ? [] : [...this.#queue].filter((job) => job.requester?.owner === requester.owner)
     const characters = own.reduce((sum, job) => sum + job.characters, this.#queuedCharacters)
     if (this.#queue.size + own.length < MAX_QUEUED_REQUESTS && characters < MAX_QUEUED_CHARACTERS) return
-    throw overloaded(`its queue holds ${MAX_QUEUED_REQUESTS} requests or ${MAX_QUEUED_CHARACTERS} characters, and half of that per user`)
+    throw overloaded(
+      `its queue holds ${MAX_QUEUED_REQUESTS} requests or ${MAX_QUEUED_CHARACTERS} characters, and half of that per user`
+    )
   }
 
   #dequeue(job: Job): Job {

@@ -158,7 +158,11 @@ class VersionCopier {
       if (!(error instanceof SchemaRegistryError && error.errorCode === INVALID_SCHEMA)) throw error
       // Records carry the id, and their consumers have parsers of their own.
       const stored = await target.register(subject, definition, { id, version, verbatim: true })
-      this.#run.warn('unsupported', original, `it is copied verbatim, and Weir cannot decode its records: ${error.message}`)
+      this.#run.warn(
+        'unsupported',
+        original,
+        `it is copied verbatim, and Weir cannot decode its records: ${error.message}`
+      )
       return stored
     })
     if (copy.id !== id || copy.version !== version) {

@@ -23,7 +23,10 @@ export const SUBJECT_ROUTES: readonly Route[] = [
   route('POST', `${SUBJECT}/versions`, async (r) => {
     const { schema, ...numbers } = schemaOf(r)
     const { format } = formatOf(r)
-    const added = await r.registry.register(subjectOf(r), schema, { ...numbers, ...flagsOf(r, 'normalize', 'verbatim') })
+    const added = await r.registry.register(subjectOf(r), schema, {
+      ...numbers,
+      ...flagsOf(r, 'normalize', 'verbatim')
+    })
     const shown = format === undefined ? added : await r.registry.getSchema(added.id, { format })
     return { id: added.id, version: added.version, ...schemaBody(shown) }
   }),

@@ -18,7 +18,11 @@ describe("the schema registry's resources", () => {
     config['schema.registry.max.bytes'] = 4_000
     const [first, subject] = ['a'.repeat(1_000), 'b'.repeat(1_000)]
     await admin.register(first, A)
-    const requests = [admin.register(subject, A), admin.setConfig({}, { subject }), admin.setMode('READONLY', { subject })]
+    const requests = [
+      admin.register(subject, A),
+      admin.setConfig({}, { subject }),
+      admin.setMode('READONLY', { subject })
+    ]
     for (const result of await Promise.all(requests.map(outcome))) expect(result).to.match(/^42205 .*max.bytes/)
     for (const permanent of [false, true]) await admin.deleteSubject(first, { permanent })
     await admin.register(subject, A)
@@ -28,7 +32,8 @@ describe("the schema registry's resources", () => {
     const state = new RegistryState()
     for (let id = 0; id < (3 * REPACK_BYTES) / 1_900; id++) {
       const body = SchemaBody.of({ fingerprint: digestOf(id), equivalence: digestOf(id), text: 'x'.repeat(1_900) })
-      for (const one of [body, body.withoutText()]) state.apply({ kind: 'schema', id, type: 'AVRO', references: [], body: one })
+      for (const one of [body, body.withoutText()])
+        state.apply({ kind: 'schema', id, type: 'AVRO', references: [], body: one })
     }
     const slabs = new Set(Array.from(state.schemas.values(), ({ body }) => body.bytes.buffer))
     expect([...slabs].reduce((sum, { byteLength }) => sum + byteLength, 0)).to.be.below(1.5 * REPACK_BYTES)

@@ -18,7 +18,14 @@ class FakeLog implements ReplicaLog {
 
   append(subject: string): void {
     const builder = new BatchBuilder()
-    const record = registryCodec.encode({ kind: 'version', subject, version: 1, id: 1, deleted: false, registeredMs: 0 })
+    const record = registryCodec.encode({
+      kind: 'version',
+      subject,
+      version: 1,
+      id: 1,
+      deleted: false,
+      registeredMs: 0
+    })
     builder.append({ ...record, headers: [], timestamp: 0 })
     const batch = Buffer.from(builder.build({}))
     batch.writeInt32BE(this.logEndOffset++, 4)
