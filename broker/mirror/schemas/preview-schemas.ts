@@ -1,6 +1,6 @@
 // Checks that a mirror can follow a schema registry, without changing anything.
 
-import { withTimeout } from '../../../src/base/async.ts'
+import { withTimeout, yieldToEventLoop } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { printable } from '../../../src/base/printable.ts'
 import type { MirrorRegistry } from '../../../src/metadata/mirror.ts'
@@ -17,7 +17,8 @@ export async function previewSchemas(
 ): Promise<SchemaFindings> {
   const { builtinRegistry, CopyRun, copyVersions } = await import('./registry-client.ts')
   const source = await openSourceRegistry(registry)
-  const run = new CopyRun({ source, target: builtinRegistry(deps.callRegistry), isReplica: false, dryRun: true })
+  const pause = () => yieldToEventLoop(deps.timers)
+  const run = new CopyRun({ source, target: builtinRegistry(deps.callRegistry), isReplica: false, dryRun: true, pause })
   const late = () => weirError('REQUEST_TIMED_OUT', `the comparison did not finish within ${waitMs} ms`)
   const read = await resultOf(withTimeout(deps.timers, copyVersions(run), waitMs, late)).finally(() => source.close())
   // A client would take the original code for a failure of this cluster.

@@ -2,6 +2,7 @@
 // id after the highest one, and copies it. Comparisons find all other changes. They list both registries, which can take
 // long, so they run beside the probes: at intervals, on request, and when a probe fails.
 
+import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { isRetriable, weirError, WeirError } from '../../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { ManagedMirror } from '../manager/managed-mirror.ts'
@@ -79,7 +80,7 @@ export class SchemaFollower {
 
   async #compare(): Promise<void> {
     const { builtinRegistry, copyConfigs, CopyRun, copyVersions } = await import('./registry-client.ts')
-    const { callRegistry, clock } = this.#managed.deps
+    const { callRegistry, clock, timers } = this.#managed.deps
     const { registry } = this.#managed.mirror()
     const source = (this.#source ??= await openSourceRegistry(registry!, this.#closing.signal))
     const startMs = clock.monotonicMs()
@@ -88,7 +89,7 @@ export class SchemaFollower {
     this.#isRequested = this.#isStale = false
     const target = builtinRegistry(callRegistry)
     const options = { source, target, isReplica: true, equivalents: this.#equivalents, signal: this.#closing.signal }
-    const versions = new CopyRun(options)
+    const versions = new CopyRun({ ...options, pause: () => yieldToEventLoop(timers) })
     const copied = await copyVersions(versions)
     this.#hasConflict = versions.result.problems.some(({ code }) => code === 'conflict')
     this.#nextId = Math.max(this.#nextId ?? 0, copied.lastId + 1)

@@ -16,6 +16,8 @@ export interface CopyOptions extends ImportOptions {
   readonly isReplica: boolean
   /** Called before each registration. */
   readonly prepareTarget?: () => Promise<void>
+  /** Yields to the event loop. Versions that are the same need no request, so comparing many would block a broker. */
+  readonly pause?: () => Promise<void>
   /** For each digest at the source, that of the same schema at the target. Keeping it saves requests in later passes. */
   readonly equivalents?: Map<string, string>
 }

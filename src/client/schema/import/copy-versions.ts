@@ -15,6 +15,7 @@ import {
 
 const INVALID_SCHEMA = 42201
 const STILL_REFERENCED = 42206
+const VERSIONS_PER_PAUSE = 1_000
 
 export interface CopiedVersions {
   /** The source's subjects that have no problem. */
@@ -26,17 +27,20 @@ export interface CopiedVersions {
 }
 
 export async function copyVersions(run: CopyRun): Promise<CopiedVersions> {
-  const { isReplica, onProgress, source, target } = run.options
+  const { isReplica, onProgress, pause, source, target } = run.options
   const originals = await readInventory(run, source)
   const copies = await readInventory(run, target)
+  await pause?.()
   const copier = new VersionCopier(run, originals, copies)
   const local = [...copies.values()].filter(({ id, isDeleted, key }) => !isDeleted && originals.get(key)?.id !== id)
   // A soft deletion keeps the ids of copied records readable, and can be undone if the source has only lost its data.
   if (isReplica) await copier.softDelete(local)
+  await pause?.()
   const byId = [...originals.values()].sort((a, b) => a.id - b.id || a.version - b.version)
   // The highest id comes first, so that the target assigns none of the source's ids if the pass is interrupted.
   const ordered = inReferenceOrder([...byId.slice(-1), ...byId.slice(0, -1)])
   for (const [index, original] of ordered.entries()) {
+    if (index % VERSIONS_PER_PAUSE === 0) await pause?.()
     await run.attempt('rejected', original, () => copier.copy(original))
     onProgress?.(index + 1, ordered.length)
   }
