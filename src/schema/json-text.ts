@@ -27,9 +27,16 @@ export function readSchemaJson(text: string, { allowComments = false } = {}): Js
   }
 }
 
-/** Reads a row or a payload as `toValue` converts it, or throws an `InvalidValueError`. */
+/** Reads a payload as `toValue` converts it, or throws an `InvalidValueError`. */
 export function readJson(text: string): SchemaValue {
   return new JsonReader(text, toValue).read()
+}
+
+/** Like `readJson`, for an encoder. A number keeps its spelling, because `19.90` and `19.9` differ in their scale. */
+export function readInputJson(text: string): SchemaValue {
+  return new JsonReader<SchemaValue>(text, (node) =>
+    node instanceof Decimal && /[.e]/i.test(node.text) ? node : toValue(node)
+  ).read()
 }
 
 /** Prints a payload on one line, and keeps the order of its keys and the spelling of its numbers. */

@@ -2,7 +2,7 @@
 
 import { weirError } from '../../base/error-code.ts'
 import { InvalidValueError } from '../../schema/errors.ts'
-import { readJson } from '../../schema/json-text.ts'
+import { readInputJson } from '../../schema/json-text.ts'
 import { writeFrame } from './framing.ts'
 import type { RegisteredSchema, SchemaRegistry } from './registry-types.ts'
 import { SchemaLoader, type LoadedSchema } from './schema-loader.ts'
@@ -47,7 +47,7 @@ function serializerOf<T>(id: number, loaded: LoadedSchema, messageName: string |
     schemaId: id,
     type,
     serialize: converting(encodeNullable),
-    serializeJson: converting((json: string) => encodeNullable(readJson(json))),
+    serializeJson: converting((json: string) => encodeNullable(readInputJson(json))),
     serializeCells: converting((cells: object) => encode(cells, true)),
     forMessage: (name) => serializerOf(id, loaded, name)
   }

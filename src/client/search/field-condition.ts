@@ -1,6 +1,7 @@
 // Parses a condition on a JSON field, such as `user.id=42` or `items[*].price>=9.99`.
 
 import { weirError, type WeirError } from '../../base/error-code.ts'
+import { parseTime, type Time } from '../../schema/times.ts'
 import { compareDecimals, parseDecimal, parseNumericText, type Decimal } from './decimal.ts'
 import {
   isString,
@@ -13,7 +14,6 @@ import {
 } from './json-fields.ts'
 import type { SearchWarning } from './search-types.ts'
 import { foldCase, unicodeForms } from './text-forms.ts'
-import { parseTime, type Time } from './times.ts'
 
 const CONDITION_BYTES_MAX = 1024
 const PATH_STEPS_MAX = 32

@@ -5,7 +5,7 @@ import { types } from 'node:util'
 
 import { describeValue, toBoolean, toBytes, toFloat, toInteger } from '../convert.ts'
 import { InvalidValueError } from '../errors.ts'
-import { readJson } from '../json-text.ts'
+import { readInputJson } from '../json-text.ts'
 import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
 import { Decimal, getField, isObject } from '../value.ts'
 import {
@@ -163,7 +163,7 @@ function convertCell(type: AvroType, cell: string): unknown {
   const kind = jsonKindOf(type)
   if (kind === 'boolean') return toBoolean(cell) ?? cell
   if (kind === 'number') return Decimal.parse(cell) ?? cell
-  return kind === 'array' || kind === 'object' ? readJson(cell) : cell
+  return kind === 'array' || kind === 'object' ? readInputJson(cell) : cell
 }
 
 /** UTF-8 cannot represent an unpaired surrogate. */

@@ -6,7 +6,7 @@ import { types } from 'node:util'
 import { getOrCreate } from '../../base/maps.ts'
 import { describeValue, toBoolean, toDecimal, toTimestamp, toInteger } from '../convert.ts'
 import { InvalidValueError, quote } from '../errors.ts'
-import { printJson, readJson, type JsonMap, type JsonNode } from '../json-text.ts'
+import { printJson, readInputJson, type JsonMap, type JsonNode } from '../json-text.ts'
 import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
 import { Decimal, isObject } from '../value.ts'
 import { commonKinds, KINDS, possibleParts, withParts, type SchemaNode } from './schema-node.ts'
@@ -115,7 +115,7 @@ function readingsOf(cell: string): JsonNode[] {
   if (cell === '') return [null, '']
   try {
     const parsed =
-      toBoolean(cell) ?? toDecimal(cell) ?? (/^(null$|[[{])/.test(cell) ? toJsonNode(readJson(cell)) : undefined)
+      toBoolean(cell) ?? toDecimal(cell) ?? (/^(null$|[[{])/.test(cell) ? toJsonNode(readInputJson(cell)) : undefined)
     return parsed === undefined ? [cell] : [cell, parsed]
   } catch (error) {
     if (error instanceof InvalidValueError) return [cell]

@@ -7,7 +7,7 @@ import { type BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
 
 import { describeValue } from '../convert.ts'
 import { InvalidValueError, quote } from '../errors.ts'
-import { readJson } from '../json-text.ts'
+import { readInputJson } from '../json-text.ts'
 import { isObject } from '../value.ts'
 import { type Field, fieldsOf, isGroup, isImplicit, isRequired, valuesOf } from './fields.ts'
 import { type Scalar, scalarOf, SCALARS, type ScalarValue } from './scalars.ts'
@@ -50,7 +50,7 @@ export class Encoder {
     // Equal keys must have equal bytes, since they choose the partition.
     for (const { field, item } of [...given.values()].sort((a, b) => a.field.number - b.field.number)) {
       this.#traversal.enter(field.name)
-      this.#field(field, isCsvRow && typeof item === 'string' && hasJsonCells(field) ? readJson(item) : item)
+      this.#field(field, isCsvRow && typeof item === 'string' && hasJsonCells(field) ? readInputJson(item) : item)
       this.#traversal.leave()
     }
   }

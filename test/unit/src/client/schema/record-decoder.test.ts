@@ -242,6 +242,20 @@ describe('the serializer', () => {
     expect(String(await failureOf(createSerializer(registry, { id: 1 })))).to.include('has rules')
   })
 
+  it('keeps the scale of a decimal in JSON text', async () => {
+    const fields = [{ name: 'd', type: { type: 'bytes', logicalType: 'big-decimal' } }]
+    for (const [type, schema] of Object.entries({
+      AVRO: JSON.stringify({ type: 'record', name: 'R', fields }),
+      PROTOBUF: 'syntax = "proto3"; message M { confluent.type.Decimal d = 1; }',
+      JSON: '{}'
+    })) {
+      const { registry, show } = setUp(() => ({ type, schema }))
+      const { serializeJson } = await createSerializer(registry, { id: 1 })
+      for (const json of ['{"d":-19.90}', '{"d":250.00}', '{"d":1e3}'])
+        expect(await show(serializeJson(json))).to.equal(json)
+    }
+  })
+
   it('rejects ambiguous options before it contacts the registry', async () => {
     const { lookups, registry } = setUp(() => INT)
     for (const options of [{}, { id: 1, ...INT }, { topic: 't', isKey: true }, { subjectStrategy: 'record' }]) {

@@ -122,7 +122,6 @@ describe('Avro records', () => {
       const schema = parse(record('R', field('x', ['null', type])))
       return printJson(schema.decode(schema.encode({ x }, { fromText: true })))
     }
-    const millis = { type: 'long', logicalType: 'timestamp-millis' }
     for (const [type, cell] of [
       ['int', '2.000'],
       ['long', '9.0072E+15'],

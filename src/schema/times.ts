@@ -1,6 +1,6 @@
 // Reads the dates, times and durations in conditions and fields, so that their spelling does not affect a comparison.
 
-import { Timestamp } from '../../schema/value.ts'
+import { Timestamp } from './value.ts'
 
 const CHARACTERS_MAX = 50
 const TIME_START = /^[+-]?\d+[-:]\d/
