@@ -41,7 +41,7 @@ export type Capability =
  * Starts a client program. `env` holds the settings for a secure cluster (see test/system/interop/clients/README.md).
  */
 type ClientStarter = (bootstrap: string, env?: Environment) => ClientProgram
-type Environment = Readonly<Record<string, string>>
+export type Environment = Readonly<Record<string, string>>
 export type ClientLookup = { readonly start: ClientStarter } | { readonly missing: string }
 
 export interface Client {
@@ -53,7 +53,7 @@ export interface Client {
   readonly find: () => Promise<ClientLookup>
 }
 
-const folder = (name: string) => `test/system/interop/clients/${name}`
+export const folder = (name: string) => `test/system/interop/clients/${name}`
 
 function found(
   installed: Installed,

@@ -106,7 +106,7 @@ export class ClientError extends Error {
   }
 }
 
-type CommandResponse = { readonly ok: unknown } | { readonly error: number; readonly message: string }
+export type CommandResponse = { readonly ok: unknown } | { readonly error: number; readonly message: string }
 
 export class ClientProgram {
   readonly #process: LineProcess

@@ -154,7 +154,7 @@ type Configs struct {
 type Done struct{}
 
 // Serve processes commands until standard input is closed. codeOf maps an error to its Kafka error code, or to -1.
-func Serve(run func(Command) (any, error), codeOf func(error) int) {
+func Serve[C any](run func(C) (any, error), codeOf func(error) int) {
 	in := bufio.NewReaderSize(os.Stdin, 1<<20)
 	out := json.NewEncoder(os.Stdout)
 	for {
@@ -162,7 +162,7 @@ func Serve(run func(Command) (any, error), codeOf func(error) int) {
 		if err != nil {
 			return
 		}
-		var command Command
+		var command C
 		if err := json.Unmarshal(line, &command); err != nil {
 			panic(err)
 		}
