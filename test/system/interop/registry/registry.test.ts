@@ -8,7 +8,7 @@ import { expect } from 'chai'
 
 import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../../src/client/index.ts'
-import { createSerializer } from '../../../../src/client/schema/index.ts'
+import { createSerializer, externalRegistry } from '../../../../src/client/schema/index.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { builtPath, repoPath } from '../../../support/paths.ts'
 import { isSelected, type Environment } from '../clients.ts'
@@ -47,6 +47,11 @@ describe('interop: schema registry clients', function () {
     before(async () => {
       cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free', secure, schemaRegistry: true, logLevel: 'warn' })
       weir = await connect(secure ? readClientFile(cluster.clientFile!) : { bootstrap: cluster.bootstrap })
+      // The registry's processes start on first use, which can exceed franz-go's 5 s timeout on an overloaded machine.
+      const tls = secure ? readClientFile(cluster.clientFile!).tls : undefined
+      const registry = externalRegistry({ url: cluster.schemaRegistries, tls, timeoutMs: COMMAND_MS })
+      for (const { file, ...schema } of PLACES) await registry.register(`first-use-${file}`, schema)
+      registry.close()
     })
     after(async () => {
       await weir?.close()
