@@ -57,7 +57,11 @@ export async function checkExchange(
 }
 
 /** Changes the type of the field `id`. The client must report the conflict, and no version may be added. */
-export async function checkIncompatibleChange({ weir, writer }: Parties, subject: string, sample: Sample): Promise<void> {
+export async function checkIncompatibleChange(
+  { weir, writer }: Parties,
+  subject: string,
+  sample: Sample
+): Promise<void> {
   const id = await writer.registry.register(subject, sample)
   const changed = { ...sample, schema: sample.schema.replace(/long|int64|integer/, 'string') }
   expect(String(await failureOf(writer.registry.register(subject, changed)))).to.match(/^Error: 409(01)?: .*\bid\b/)

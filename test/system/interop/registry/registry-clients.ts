@@ -36,8 +36,7 @@ export interface Programs {
 }
 
 export type RegistryClientLookup =
-  | { readonly start: (url: string, bootstrap: string, env: Environment) => Programs }
-  | { readonly missing: string }
+  { readonly start: (url: string, bootstrap: string, env: Environment) => Programs } | { readonly missing: string }
 
 function node(name: string, script: string, ...lacks: readonly SampleName[]): RegistryClient {
   return {
@@ -63,10 +62,18 @@ export const REGISTRY_CLIENTS: readonly RegistryClient[] = [
     lacks: [],
     install: () => installPython(REQUIREMENTS),
     start: (directory, args, env) =>
-      new LineProcess(join(directory, 'bin', 'python'), ['-B', repoPath(folder('registry-python'), 'client.py'), ...args], env)
+      new LineProcess(
+        join(directory, 'bin', 'python'),
+        ['-B', repoPath(folder('registry-python'), 'client.py'), ...args],
+        env
+      )
   },
-  // It registers descriptors, but does not count their map entries in message indexes.
-  { ...node('@confluentinc/schemaregistry', 'confluent.cjs'), needsText: ['protobuf-nested-after-map'] },
+  {
+    // Its deserializer does not find its own copy of confluent/type/decimal.proto.
+    ...node('@confluentinc/schemaregistry', 'confluent.cjs', 'protobuf-decimal'),
+    // It registers descriptors, but does not count their map entries in message indexes.
+    needsText: ['protobuf-nested-after-map']
+  },
   // It has no message indexes and no built-in imports.
   node(
     '@kafkajs/confluent-schema-registry',
@@ -74,7 +81,8 @@ export const REGISTRY_CLIENTS: readonly RegistryClient[] = [
     'protobuf-second-message',
     'protobuf-nested-message',
     'protobuf-nested-after-map',
-    'protobuf-timestamp', 'protobuf-decimal'
+    'protobuf-timestamp',
+    'protobuf-decimal'
   ),
   {
     name: 'franz-go',

@@ -15,7 +15,12 @@ import { isSelected, type Environment } from '../clients.ts'
 import { run, skip, tailOf } from '../external-program.ts'
 import { Results } from '../results.ts'
 import { checkExchange, checkIncompatibleChange, type Parties } from './registry-checks.ts'
-import { findRegistryClient, REGISTRY_CLIENTS, type RegistryClient, type RegistryClientLookup } from './registry-clients.ts'
+import {
+  findRegistryClient,
+  REGISTRY_CLIENTS,
+  type RegistryClient,
+  type RegistryClientLookup
+} from './registry-clients.ts'
 import { PLACES, SAMPLES, type Sample, type SampleName } from './samples.ts'
 
 const INSTALL_MS = 600_000
@@ -45,7 +50,14 @@ describe('interop: schema registry clients', function () {
   /** Gives the current suite its own cluster. */
   function useCluster(secure: boolean): void {
     before(async () => {
-      cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free', secure, schemaRegistry: true, logLevel: 'warn' })
+      cluster = await LocalCluster.start({
+        controllers: 1,
+        brokers: 1,
+        port: 'free',
+        secure,
+        schemaRegistry: true,
+        logLevel: 'warn'
+      })
       weir = await connect(secure ? readClientFile(cluster.clientFile!) : { bootstrap: cluster.bootstrap })
       // The registry's processes start on first use, which can exceed franz-go's 5 s timeout on an overloaded machine.
       const tls = secure ? readClientFile(cluster.clientFile!).tls : undefined
@@ -71,7 +83,9 @@ describe('interop: schema registry clients', function () {
     })
     after(async () => {
       if ('missing' in found.get(client)!) return
-      await Promise.all([parties.writer, parties.reader].flatMap(({ registry, kafka }) => [registry.close(), kafka.close()]))
+      await Promise.all(
+        [parties.writer, parties.reader].flatMap(({ registry, kafka }) => [registry.close(), kafka.close()])
+      )
     })
   }
 
@@ -81,7 +95,11 @@ describe('interop: schema registry clients', function () {
   }
 
   async function command(...args: readonly string[]): Promise<void> {
-    const result = await run(process.execPath, [builtPath('src/cli/main.ts'), ...args, '--client', cluster.clientFile!], { timeoutMs: COMMAND_MS })
+    const result = await run(
+      process.execPath,
+      [builtPath('src/cli/main.ts'), ...args, '--client', cluster.clientFile!],
+      { timeoutMs: COMMAND_MS }
+    )
     expect(result.code, tailOf(result)).to.equal(0)
   }
 
@@ -110,11 +128,13 @@ describe('interop: schema registry clients', function () {
             for (const [name, sample] of Object.entries(SAMPLES) as [SampleName, Sample][]) {
               if (sample.type !== order.type || client.lacks.includes(name)) continue
               for (const first of ['client', 'sdk'] as const) {
- if (first === 'client' && client.needsText?.includes(name) === true) continue
-                it(`exchanges ${name}, first registered by the ${first}`, () => checkExchange(parties, newTopic(), sample, first))
+                if (first === 'client' && client.needsText?.includes(name) === true) continue
+                it(`exchanges ${name}, first registered by the ${first}`, () =>
+                  checkExchange(parties, newTopic(), sample, first))
               }
             }
-            it('reports an incompatible change with its field', () => checkIncompatibleChange(parties, `${newTopic()}-value`, order))
+            it('reports an incompatible change with its field', () =>
+              checkIncompatibleChange(parties, `${newTopic()}-value`, order))
           })
         }
       })

@@ -5,6 +5,7 @@ package main
 import (
 	"encoding/json"
 	"math/big"
+	"slices"
 	"time"
 
 	"github.com/bufbuild/protocompile"
@@ -58,22 +59,35 @@ func parseProtobuf(schema sr.Schema) linker.File {
 	return must(compiler.Compile(ctx, "root.proto"))[0]
 }
 
+// declaredMessages returns what message indexes count in a schema's text, where maps have no entry types.
+func declaredMessages(parent protoreflect.Descriptor) (declared []protoreflect.Descriptor) {
+	all := parent.(interface {
+		Messages() protoreflect.MessageDescriptors
+	}).Messages()
+	for i := range all.Len() {
+		if !all.Get(i).IsMapEntry() {
+			declared = append(declared, all.Get(i))
+		}
+	}
+	return declared
+}
+
 func encodeProtobuf(schema sr.Schema, name string, text []byte) (indexes []int, payload []byte) {
 	descriptor := parseProtobuf(schema).FindDescriptorByName(protoreflect.FullName(name))
 	message := dynamicpb.NewMessage(descriptor.(protoreflect.MessageDescriptor))
 	check(protojson.Unmarshal(text, message))
 	for ; descriptor.Parent() != nil; descriptor = descriptor.Parent() {
-		indexes = append([]int{descriptor.Index()}, indexes...)
+		indexes = slices.Insert(indexes, 0, slices.Index(declaredMessages(descriptor.Parent()), descriptor))
 	}
 	return indexes, must(proto.Marshal(message))
 }
 
 func decodeProtobuf(schema sr.Schema, indexes []int, payload []byte) []byte {
-	descriptor := parseProtobuf(schema).Messages().Get(indexes[0])
-	for _, index := range indexes[1:] {
-		descriptor = descriptor.Messages().Get(index)
+	var descriptor protoreflect.Descriptor = parseProtobuf(schema)
+	for _, index := range indexes {
+		descriptor = declaredMessages(descriptor)[index]
 	}
-	message := dynamicpb.NewMessage(descriptor)
+	message := dynamicpb.NewMessage(descriptor.(protoreflect.MessageDescriptor))
 	check(proto.Unmarshal(payload, message))
 	return must(protojson.Marshal(message))
 }
