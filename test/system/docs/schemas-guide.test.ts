@@ -32,6 +32,8 @@ async function useExternalRegistry(cluster: OperatedCluster, step: Step): Promis
   const { schemas } = await source.connect()
   await schemas.setMode('IMPORT')
   await schemas.register('legacy-value', { schema: '"string"' }, { id: 700, version: 3 })
+  // The first connection starts the REST process, which on a busy machine can outlast a command's timeout.
+  expect(await (await fetch(`${source.schemaRegistry}/subjects`)).json()).to.deep.equal(['legacy-value'])
   const replace = { [EXAMPLE_URL]: source.schemaRegistry }
   expect(await step(/list --registry/, { replace })).to.equal('SUBJECT\nlegacy-value\n')
   const clientFile = exampleUnder('Using an external registry')
