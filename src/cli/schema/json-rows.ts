@@ -3,7 +3,7 @@
 
 import type { RecordPart } from '../../client/schema/decoder-types.ts'
 import { InvalidValueError } from '../../schema/errors.ts'
-import { printJson, readJson } from '../../schema/json-text.ts'
+import { printJson, readInputJson } from '../../schema/json-text.ts'
 import type { SchemaObject } from '../../schema/value.ts'
 import { UsageError } from '../parse.ts'
 import { keyFromJson, type KeyField } from '../records/key-field.ts'
@@ -45,7 +45,7 @@ export function parseRecordRow(text: string, encoded: EncodedParts, onMissingVal
 /** The path must exist. */
 function extractJson(text: string, path: readonly string[]): Uint8Array {
   try {
-    return Buffer.from(printJson(path.reduce((value, name) => (value as SchemaObject)[name]!, readJson(text))))
+    return Buffer.from(printJson(path.reduce((value, name) => (value as SchemaObject)[name]!, readInputJson(text))))
   } catch (error) {
     throw error instanceof InvalidValueError ? new UsageError(error.message) : error
   }
