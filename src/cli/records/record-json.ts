@@ -2,6 +2,7 @@
 // `{"base64": "…"}`. `produce --jsonl` reads what `consume --format json` prints.
 
 import type { DecodedRecord, DecodeResult, RecordPart } from '../../client/schema/decoder-types.ts'
+import { errorMember, schemaMember } from '../../client/schema/part-members.ts'
 import type { ConsumedRecord, OutgoingRecord } from '../../client/types.ts'
 import { nearest } from '../../base/spelling.ts'
 import type { OutputBuffer } from './output-buffer.ts'
@@ -91,11 +92,9 @@ export function formatDecodedLine(record: ConsumedRecord, decoded: DecodedRecord
 }
 
 function partMembers(name: RecordPart, bytes: Uint8Array | null, part: DecodeResult): string {
-  if (part.status === 'decoded')
-    return `"${name}":${part.json},${membersOf({ [`${name}Schema`]: { id: part.schemaId, type: part.type, message: part.messageName } })}`
-  const error =
-    part.status === 'failed' ? { code: part.problem, schemaId: part.schemaId, message: part.reason } : undefined
-  return membersOf({ [name]: bytesToJson(bytes), [`${name}Error`]: error })
+  if (part.status === 'decoded') return `"${name}":${part.json},${schemaMember(name, part)}`
+  const raw = membersOf({ [name]: bytesToJson(bytes) })
+  return part.status === 'failed' ? `${raw},${errorMember(name, part)}` : raw
 }
 
 function membersOf(object: object): string {

@@ -5,6 +5,7 @@
 import { isUtf8 } from 'node:buffer'
 
 import type { FoundPart, RecordPart } from '../../../client/schema/decoder-types.ts'
+import { errorMember, schemaMember } from '../../../client/schema/part-members.ts'
 import type { FoundRecord, SearchResult, SearchWarning } from '../../../client/types.ts'
 import type { Clock } from '../../../ports.ts'
 import type { ErrorBody } from '../../api/responses.ts'
@@ -91,12 +92,11 @@ function* linesOf(records: readonly FoundRecord[]): Generator<string> {
 function* membersOf(name: RecordPart, bytes: Uint8Array | null, part: FoundPart | undefined): Generator<string> {
   yield `,"${name}":`
   if (part?.status === 'decoded') {
-    yield `${part.json},"${name}Schema":${JSON.stringify({ id: part.schemaId, type: part.type })}`
+    yield `${part.json},${schemaMember(name, part)}`
     return
   }
   yield* jsonOf(bytes)
-  if (part === undefined) return
-  yield `,"${name}Error":${JSON.stringify({ code: part.problem, schemaId: part.schemaId, message: part.reason })}`
+  if (part !== undefined) yield `,${errorMember(name, part)}`
 }
 
 function* jsonOf(bytes: Uint8Array | null): Generator<string> {
