@@ -211,7 +211,7 @@ async function assessLoss(inquiry: Inquiry): Promise<Measurement> {
 async function assessCopies(inquiry: Inquiry): Promise<Measurement> {
   const { manager } = inquiry
   const measured = await measure(inquiry)
-  const problems = [...measured.problems, ...measured.topics.flatMap(lossesOf)]
+  const problems = [...measured.problems, ...measured.topics.flatMap(lossesOf), ...splitTransactions(measured)]
   const groups = isHalted(measured) ? undefined : await copyFinalGroups(inquiry, measured)
   if (groups !== undefined && groups.fault === undefined) {
     return { ...measured, problems: [...problems, ...checkGroups(groups), ...groupWarnings(groups)] }
@@ -221,6 +221,13 @@ async function assessCopies(inquiry: Inquiry): Promise<Measurement> {
   const text = `offsets that groups committed ${period} may be missing, so consumers may receive records again`
   const earlier = lastGroups ? [...groupProblems(lastGroups.report), ...groupWarnings(lastGroups.report)] : []
   return { ...measured, problems: [...problems, problem('groups', text), ...earlier] }
+}
+
+/** A partition that lags may lack all of a transaction's records, so none has to be open. */
+function splitTransactions({ topics }: Measurement): MirrorProblem[] {
+  if (topics.every((topic) => lagOf(topic) === 0)) return []
+  const text = 'if producers use transactions, one may be committed in some partitions and missing from others'
+  return [problem('transaction', text)]
 }
 
 function lossesOf(topic: MeasuredTopic): MirrorProblem[] {
