@@ -108,6 +108,11 @@ export class RetainedLogs {
     return readMissedMarkers(this.#deps, `${this.#deps.dir}/${nameOf(replica)}`)
   }
 
+  /** Adds another replica's markers to those of an open log. Rejects with DiskError. */
+  addMissedMarkers(replica: ReplicaId, markers: readonly StoredMarker[]): Promise<void> {
+    return addMissedMarkers(this.#deps, `${this.#deps.dir}/${nameOf(replica)}`, markers)
+  }
+
   #markUnmoved(replica: ReplicaId): void {
     getOrCreate(this.#unmoved, nameOf(replica), () => new Map<string, ReplicaId>()).set(replica.topicId, replica)
   }

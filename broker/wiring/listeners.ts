@@ -27,6 +27,7 @@ import { workService, type WorkService } from '../listener/grpc/work-service.ts'
 import type { KafkaListener } from '../listener/kafka/connections.ts'
 import { kafkaListener } from '../listener/kafka/handlers.ts'
 import { capConnections, maxOpenSegmentFiles } from '../log/directory/file-budget.ts'
+import { serveMissedMarkers } from '../replica/recovery/lost-outcomes.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { UsageMeter } from '../replica/status/usage-meter.ts'
 import { advertisedAddresses, type BrokerAddresses, type FindLocalHost } from './advertised-addresses.ts'
@@ -351,6 +352,9 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
     ...forNodesOnly('controller', () => undefined, [peers.votersHandler]),
     ...forNodesOnly('broker', ({ open }: Partial<ReplicaRequest>) => open?.replicaId, [
       ...replication,
+      unary(methods.replica.readMissedMarkers, ({ partition, topicId }) =>
+        serveMissedMarkers(backends.logs.retained, replicas.partition(topicId, partition))
+      ),
       unary(methods.replica.syncShareStates, async (request) => valueOf(await syncShareStates(groups, request))),
       unary(methods.replica.copyGroups, (request) => copyGroups(groups, request)),
       unary(methods.replica.requestPermits, async (request) =>

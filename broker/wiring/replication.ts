@@ -10,6 +10,7 @@ import type { LogManager } from '../log/log-manager.ts'
 import type { RecompressBatch } from '../replica/produce/batch-recompression.ts'
 import { reportDiscardedReplicas } from '../replica/deleted-replicas.ts'
 import { FailedReplicas } from '../replica/recovery/failed-replicas.ts'
+import { outcomePreparation } from '../replica/recovery/lost-outcomes.ts'
 import { IsrUpdates } from '../replica/replication/isr-updates.ts'
 import { MoveReports } from '../replica/status/move-reports.ts'
 import { ProducerRepairs } from '../replica/recovery/producer-repairs.ts'
@@ -132,6 +133,18 @@ function createRepairs(
     readProducers: (id, request) =>
       brokerCalls.call(id, methods.replica.readProducers, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS })
   })
+  replicas.preparations.all.push(
+    outcomePreparation({
+      brokerId,
+      clock,
+      timers,
+      logger,
+      image,
+      retained: logs.retained,
+      readMissedMarkers: (id, request) =>
+        brokerCalls.call(id, methods.replica.readMissedMarkers, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS })
+    })
+  )
   logs.onCorruption = (hosted) => {
     repairs.add(hosted)
     producerRepairs.add(hosted)

@@ -1,8 +1,10 @@
 // Fences transaction markers and appends them to a leader's log, without waiting for replication.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../../src/base/producer-id-and-epoch.ts'
 import type { Clock } from '../../../src/ports.ts'
 import type { MissedMarker } from '../../../src/metadata/records.ts'
+import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
 import { buildControlBatch } from '../../../src/records/builder.ts'
 import { NO_COORDINATOR_EPOCH } from '../../../src/records/record.ts'
 import type { Partition } from '../partition.ts'
@@ -77,7 +79,25 @@ export function appendMissedMarkers(clock: Clock, partition: Partition, markers:
   })
 }
 
-export function checkFencing({ index, log, topic }: Partition, marker: TransactionMarkerRequest): Fault | undefined {
+/**
+ * Returns an error if the producer has an open transaction of an earlier epoch, whose marker a recovery of the metadata
+ * has lost. A later transaction must neither join nor decide it.
+ */
+export function checkLostOutcome(
+  { index, leaderEpoch, log, topic }: Partition,
+  { producerEpoch, producerId }: ProducerIdAndEpoch
+): Fault | undefined {
+  if (leaderEpoch < RECOVERY_GAP || !log.producers.transactions.has(producerId)) return undefined
+  if (producerEpoch <= (log.producers.find(producerId)?.epoch ?? producerEpoch)) return undefined
+  return fault(
+    'INVALID_TXN_STATE',
+    `an earlier transaction of producer ${producerId} hangs in ${topic}-${index}, and its outcome is unknown`,
+    `if it committed elsewhere, save its records; then run \`weir transaction abort ${producerId} --partition ${topic}:${index}\``
+  )
+}
+
+export function checkFencing(partition: Partition, marker: TransactionMarkerRequest): Fault | undefined {
+  const { index, log, topic } = partition
   const producer = log.producers.find(marker.producerId)
   if (producer !== undefined && marker.producerEpoch < producer.epoch) {
     return fault(
@@ -93,5 +113,8 @@ export function checkFencing({ index, log, topic }: Partition, marker: Transacti
         `${producer.coordinatorEpoch} in ${topic}-${index}`
     )
   }
-  return undefined
+  const producerEpoch = marker.producerEpoch - Number(marker.raisesEpoch)
+  const lost = checkLostOutcome(partition, { producerId: marker.producerId, producerEpoch })
+  // The marker's own transaction has no records here, and its coordinator does not retry this code.
+  return lost && { ...lost, code: ErrorCode.INVALID_PRODUCER_EPOCH }
 }

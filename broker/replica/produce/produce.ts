@@ -24,6 +24,7 @@ import { compressionLevel, RECOMPRESSION_QUEUE_MAX } from './batch-recompression
 import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'
 import type { PartitionLeader } from '../partition-leader.ts'
 import type { Partition } from '../partition.ts'
+import { checkLostOutcome } from './marker-append.ts'
 import type { Waiter } from '../purgatory.ts'
 import type { ConversionFault } from './record-conversion.ts'
 import type { AddOrVerifyPartition, TransactionName } from './transaction-admission.ts'
@@ -256,7 +257,9 @@ function verifyTransaction(append: Append): StageResult {
     )
   }
   const topicPartition = { topic: partition.topic, topicId: partition.topicId, partition: partition.index }
-  const verify = () => deps.addOrVerifyPartition(transaction, producer, topicPartition)
+  // The previous transaction's marker may still be on its way until the coordinator has accepted this one.
+  const verify = async () =>
+    (await deps.addOrVerifyPartition(transaction, producer, topicPartition)) ?? checkLostOutcome(partition, producer)
   const resume = suspend(append)
   const admit = pending.boundary.guard((error: Fault | undefined) => {
     if (error === undefined) return resume(undefined)

@@ -15,6 +15,7 @@ import type { CommitOffsetsResponse as _weir_v1_CommitOffsetsResponse, CommitOff
 import type { CommittedOffset as _weir_v1_CommittedOffset, CommittedOffset__Output as _weir_v1_CommittedOffset__Output } from './weir/v1/CommittedOffset.ts';
 import type { CommittedPartition as _weir_v1_CommittedPartition, CommittedPartition__Output as _weir_v1_CommittedPartition__Output } from './weir/v1/CommittedPartition.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
+import type { CopiedMarker as _weir_v1_CopiedMarker, CopiedMarker__Output as _weir_v1_CopiedMarker__Output } from './weir/v1/CopiedMarker.ts';
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from './weir/v1/CopyGroupsRequest.ts';
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from './weir/v1/CopyGroupsResponse.ts';
 import type { CutBackupRequest as _weir_v1_CutBackupRequest, CutBackupRequest__Output as _weir_v1_CutBackupRequest__Output } from './weir/v1/CutBackupRequest.ts';
@@ -105,6 +106,8 @@ import type { QueuesClient as _weir_v1_QueuesClient, QueuesDefinition as _weir_v
 import type { QuorumHint as _weir_v1_QuorumHint, QuorumHint__Output as _weir_v1_QuorumHint__Output } from './weir/v1/QuorumHint.ts';
 import type { ReadCopyRequest as _weir_v1_ReadCopyRequest, ReadCopyRequest__Output as _weir_v1_ReadCopyRequest__Output } from './weir/v1/ReadCopyRequest.ts';
 import type { ReadCopyResponse as _weir_v1_ReadCopyResponse, ReadCopyResponse__Output as _weir_v1_ReadCopyResponse__Output } from './weir/v1/ReadCopyResponse.ts';
+import type { ReadMissedMarkersRequest as _weir_v1_ReadMissedMarkersRequest, ReadMissedMarkersRequest__Output as _weir_v1_ReadMissedMarkersRequest__Output } from './weir/v1/ReadMissedMarkersRequest.ts';
+import type { ReadMissedMarkersResponse as _weir_v1_ReadMissedMarkersResponse, ReadMissedMarkersResponse__Output as _weir_v1_ReadMissedMarkersResponse__Output } from './weir/v1/ReadMissedMarkersResponse.ts';
 import type { ReadProducersRequest as _weir_v1_ReadProducersRequest, ReadProducersRequest__Output as _weir_v1_ReadProducersRequest__Output } from './weir/v1/ReadProducersRequest.ts';
 import type { ReadProducersResponse as _weir_v1_ReadProducersResponse, ReadProducersResponse__Output as _weir_v1_ReadProducersResponse__Output } from './weir/v1/ReadProducersResponse.ts';
 import type { Rebalance as _weir_v1_Rebalance, Rebalance__Output as _weir_v1_Rebalance__Output } from './weir/v1/Rebalance.ts';
@@ -186,6 +189,7 @@ export interface ProtoGrpcType {
       CommittedOffset: MessageTypeDefinition<_weir_v1_CommittedOffset, _weir_v1_CommittedOffset__Output>
       CommittedPartition: MessageTypeDefinition<_weir_v1_CommittedPartition, _weir_v1_CommittedPartition__Output>
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
+      CopiedMarker: MessageTypeDefinition<_weir_v1_CopiedMarker, _weir_v1_CopiedMarker__Output>
       CopyGroupsRequest: MessageTypeDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsRequest__Output>
       CopyGroupsResponse: MessageTypeDefinition<_weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsResponse__Output>
       CutBackupRequest: MessageTypeDefinition<_weir_v1_CutBackupRequest, _weir_v1_CutBackupRequest__Output>
@@ -278,6 +282,8 @@ export interface ProtoGrpcType {
       QuorumHint: MessageTypeDefinition<_weir_v1_QuorumHint, _weir_v1_QuorumHint__Output>
       ReadCopyRequest: MessageTypeDefinition<_weir_v1_ReadCopyRequest, _weir_v1_ReadCopyRequest__Output>
       ReadCopyResponse: MessageTypeDefinition<_weir_v1_ReadCopyResponse, _weir_v1_ReadCopyResponse__Output>
+      ReadMissedMarkersRequest: MessageTypeDefinition<_weir_v1_ReadMissedMarkersRequest, _weir_v1_ReadMissedMarkersRequest__Output>
+      ReadMissedMarkersResponse: MessageTypeDefinition<_weir_v1_ReadMissedMarkersResponse, _weir_v1_ReadMissedMarkersResponse__Output>
       ReadProducersRequest: MessageTypeDefinition<_weir_v1_ReadProducersRequest, _weir_v1_ReadProducersRequest__Output>
       ReadProducersResponse: MessageTypeDefinition<_weir_v1_ReadProducersResponse, _weir_v1_ReadProducersResponse__Output>
       Rebalance: MessageTypeDefinition<_weir_v1_Rebalance, _weir_v1_Rebalance__Output>

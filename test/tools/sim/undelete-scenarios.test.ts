@@ -90,6 +90,23 @@ function transactionRunner({ until, weir }: BucketScenario) {
   }
 }
 
+/** Ends a transaction while its topic is deleted and b1 is down. b1 leads after a recovery that has missed both. */
+async function loseOutcome(s: Awaited<ReturnType<typeof actionsOf>>, replicas: number[], isCommitted: boolean) {
+  await s.create([], replicas)
+  const run = transactionRunner(s)
+  await run('a', true)
+  const backup = decodeBackup((await s.admin.backupQuorum()).data, 'the backup')
+  await run('first', isCommitted, async () => {
+    s.cluster.node('b1').losePower()
+    await s.admin.deleteTopic('t')
+  })
+  await s.world.sleep(3_000)
+  await replaceQuorum(s.cluster, backup)
+  await s.until(() => s.cluster.isFullyUp)
+  expect(s.cluster.leaderOf('t').name).to.equal('b1')
+  return run
+}
+
 describe('undelete scenarios', () => {
   test('records, settings and offsets return after a power loss', async (s) => {
     const topicId = await s.create(['a', 'b'])
@@ -261,7 +278,35 @@ describe('undelete scenarios', () => {
       },
       { isChecked: false, hasChangingQuorum: true }
     )
+
+    test(
+      `a leader that was down learns of ${isCommitted ? 'a commit' : 'an abort'} that a recovery has lost`,
+      async (s) => {
+        const run = await loseOutcome(s, [1, 2, 3], isCommitted)
+        await run('later', !isCommitted)
+        expect(await s.read()).to.deep.equal(['a', isCommitted ? 'first' : 'later'])
+      },
+      { isChecked: false, hasChangingQuorum: true }
+    )
   }
+
+  test(
+    'a later transaction does not decide one whose outcome no replica has',
+    async (s) => {
+      await loseOutcome(s, [1], false)
+      const commit = () =>
+        s.weir.producer({ transactionalId: 'p' }).transaction((one) => one.send({ topic: 't', value: 'later' }))
+      expect(await commit().then(() => 'committed', String)).to.include('its outcome is unknown')
+      await s.world.sleep(2_000)
+      const { log } = s.cluster.node('b1').broker!.replicas.partition(s.cluster.image!.topicIdByName.get('t')!, 0)!
+      const { producerId } = await s.admin.describeTransaction('p')
+      expect(log.producers.transactions.has(producerId)).to.equal(true)
+      await s.admin.abortHangingTransaction({ topic: 't', partition: 0 }, producerId)
+      await commit()
+      expect(await s.read()).to.deep.equal(['a', 'later'])
+    },
+    { isChecked: false, hasChangingQuorum: true }
+  )
 
   test(
     'a coordinator that has not seen the topic yet still stores the outcome',

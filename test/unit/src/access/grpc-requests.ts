@@ -256,6 +256,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'BrokerLink/FailReplicas': of({ brokerId: 1, brokerEpoch: 0, replicas: [] }),
   'Replica/FetchStream': of({ open: { replicaId: 1, brokerEpoch: 0 } }),
   'Replica/ReadCopy': of({ topicId: '', partition: 0, offset: 0, endOffset: 1, leaderEpoch: 0 }),
+  'Replica/ReadMissedMarkers': of({ topicId: '', partition: 0 }),
   'Replica/ReadProducers': of({ topicId: '', partition: 0, offset: 0 }),
   'Replica/AllowCompaction': of({ topic: '', topicId: '', partition: 0, endOffset: 0 }),
   'Replica/ListDelayingQueues': of({ offsetsPartitions: [] }),

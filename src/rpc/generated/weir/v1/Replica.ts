@@ -29,6 +29,8 @@ import type { PingResponse as _weir_v1_PingResponse, PingResponse__Output as _we
 import type { QuorumHint as _weir_v1_QuorumHint, QuorumHint__Output as _weir_v1_QuorumHint__Output } from '../../weir/v1/QuorumHint.ts';
 import type { ReadCopyRequest as _weir_v1_ReadCopyRequest, ReadCopyRequest__Output as _weir_v1_ReadCopyRequest__Output } from '../../weir/v1/ReadCopyRequest.ts';
 import type { ReadCopyResponse as _weir_v1_ReadCopyResponse, ReadCopyResponse__Output as _weir_v1_ReadCopyResponse__Output } from '../../weir/v1/ReadCopyResponse.ts';
+import type { ReadMissedMarkersRequest as _weir_v1_ReadMissedMarkersRequest, ReadMissedMarkersRequest__Output as _weir_v1_ReadMissedMarkersRequest__Output } from '../../weir/v1/ReadMissedMarkersRequest.ts';
+import type { ReadMissedMarkersResponse as _weir_v1_ReadMissedMarkersResponse, ReadMissedMarkersResponse__Output as _weir_v1_ReadMissedMarkersResponse__Output } from '../../weir/v1/ReadMissedMarkersResponse.ts';
 import type { ReadProducersRequest as _weir_v1_ReadProducersRequest, ReadProducersRequest__Output as _weir_v1_ReadProducersRequest__Output } from '../../weir/v1/ReadProducersRequest.ts';
 import type { ReadProducersResponse as _weir_v1_ReadProducersResponse, ReadProducersResponse__Output as _weir_v1_ReadProducersResponse__Output } from '../../weir/v1/ReadProducersResponse.ts';
 import type { RelayRequest as _weir_v1_RelayRequest, RelayRequest__Output as _weir_v1_RelayRequest__Output } from '../../weir/v1/RelayRequest.ts';
@@ -168,6 +170,15 @@ export interface ReplicaClient extends grpc.Client {
   readCopy(argument: _weir_v1_ReadCopyRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReadCopyResponse__Output>): grpc.ClientUnaryCall;
   readCopy(argument: _weir_v1_ReadCopyRequest, callback: grpc.requestCallback<_weir_v1_ReadCopyResponse__Output>): grpc.ClientUnaryCall;
   
+  ReadMissedMarkers(argument: _weir_v1_ReadMissedMarkersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReadMissedMarkersResponse__Output>): grpc.ClientUnaryCall;
+  ReadMissedMarkers(argument: _weir_v1_ReadMissedMarkersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ReadMissedMarkersResponse__Output>): grpc.ClientUnaryCall;
+  ReadMissedMarkers(argument: _weir_v1_ReadMissedMarkersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReadMissedMarkersResponse__Output>): grpc.ClientUnaryCall;
+  ReadMissedMarkers(argument: _weir_v1_ReadMissedMarkersRequest, callback: grpc.requestCallback<_weir_v1_ReadMissedMarkersResponse__Output>): grpc.ClientUnaryCall;
+  readMissedMarkers(argument: _weir_v1_ReadMissedMarkersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReadMissedMarkersResponse__Output>): grpc.ClientUnaryCall;
+  readMissedMarkers(argument: _weir_v1_ReadMissedMarkersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ReadMissedMarkersResponse__Output>): grpc.ClientUnaryCall;
+  readMissedMarkers(argument: _weir_v1_ReadMissedMarkersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReadMissedMarkersResponse__Output>): grpc.ClientUnaryCall;
+  readMissedMarkers(argument: _weir_v1_ReadMissedMarkersRequest, callback: grpc.requestCallback<_weir_v1_ReadMissedMarkersResponse__Output>): grpc.ClientUnaryCall;
+  
   ReadProducers(argument: _weir_v1_ReadProducersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReadProducersResponse__Output>): grpc.ClientUnaryCall;
   ReadProducers(argument: _weir_v1_ReadProducersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ReadProducersResponse__Output>): grpc.ClientUnaryCall;
   ReadProducers(argument: _weir_v1_ReadProducersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReadProducersResponse__Output>): grpc.ClientUnaryCall;
@@ -276,6 +287,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   ReadCopy: grpc.handleUnaryCall<_weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse>;
   
+  ReadMissedMarkers: grpc.handleUnaryCall<_weir_v1_ReadMissedMarkersRequest__Output, _weir_v1_ReadMissedMarkersResponse>;
+  
   ReadProducers: grpc.handleUnaryCall<_weir_v1_ReadProducersRequest__Output, _weir_v1_ReadProducersResponse>;
   
   RelayJobs: grpc.handleBidiStreamingCall<_weir_v1_RelayRequest__Output, _weir_v1_RelayResponse>;
@@ -311,6 +324,7 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   ListShareJobs: MethodDefinition<_weir_v1_ListShareJobsRequest, _weir_v1_ListShareJobsResponse, _weir_v1_ListShareJobsRequest__Output, _weir_v1_ListShareJobsResponse__Output>
   Ping: MethodDefinition<_weir_v1_PingRequest, _weir_v1_PingResponse, _weir_v1_PingRequest__Output, _weir_v1_PingResponse__Output>
   ReadCopy: MethodDefinition<_weir_v1_ReadCopyRequest, _weir_v1_ReadCopyResponse, _weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse__Output>
+  ReadMissedMarkers: MethodDefinition<_weir_v1_ReadMissedMarkersRequest, _weir_v1_ReadMissedMarkersResponse, _weir_v1_ReadMissedMarkersRequest__Output, _weir_v1_ReadMissedMarkersResponse__Output>
   ReadProducers: MethodDefinition<_weir_v1_ReadProducersRequest, _weir_v1_ReadProducersResponse, _weir_v1_ReadProducersRequest__Output, _weir_v1_ReadProducersResponse__Output>
   RelayJobs: MethodDefinition<_weir_v1_RelayRequest, _weir_v1_RelayResponse, _weir_v1_RelayRequest__Output, _weir_v1_RelayResponse__Output>
   RequestPermits: MethodDefinition<_weir_v1_RequestPermitsRequest, _weir_v1_RequestPermitsResponse, _weir_v1_RequestPermitsRequest__Output, _weir_v1_RequestPermitsResponse__Output>
