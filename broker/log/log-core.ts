@@ -3,7 +3,7 @@
 
 import { SerialQueue } from '../../src/base/async.ts'
 import type { Metrics } from '../../src/ports.ts'
-import type { StoredHead, TierState } from '../../src/storage/tier-state.ts'
+import type { StoredHead, TierRoot, TierState } from '../../src/storage/tier-state.ts'
 import { LogCompaction, type LogCompactionDependencies } from './compaction/log-compaction.ts'
 import type { FreeSpace } from './directory/free-space.ts'
 import { Durability, type DurabilityDependencies } from './durability.ts'
@@ -33,8 +33,10 @@ export interface PartitionLogDependencies
   readonly tailBudget: TailBudget
   readonly remote?: {
     readonly openRemote: OpenRemoteRecords | undefined
-    readonly isRemoteReadable?: (key: string) => boolean | undefined
+    readonly checkRemote?: (root: TierRoot) => Promise<void>
   }
+  /** The tier head that is durable in the replica state. */
+  readonly storedHead: () => StoredHead | undefined
   /** Called when `LogIntegrity.reset` has made the stored damage obsolete. */
   readonly onIntegrityReset: () => void
   readonly space: Pick<FreeSpace, 'isFull' | 'admitAppend' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'>

@@ -9,6 +9,8 @@ import type { CleanupGuard, HostedLog } from './hosted-log.ts'
 const CHANGED_CHECKS = 32
 /** Each call to `checkFiles` also checks this many logs in round-robin order, whether or not they have changed. */
 const ROUTINE_CHECKS = 8
+/** This many tiered logs check the bucket at once, and then share a checkpoint. */
+const TIER_CHECKS = 64
 
 export class LogMaintenance {
   createGuard: () => CleanupGuard = () => () => Promise.resolve(Infinity)
@@ -25,6 +27,9 @@ export class LogMaintenance {
   readonly #expiryMs = new Map<HostedLog, number>()
   /** The earliest time in `#expiryMs`. */
   #firstExpiryMs = Infinity
+  /** The tiered logs that wait for a check of the bucket before they delete segments. */
+  readonly #unconfirmed = new Set<HostedLog>()
+  #isConfirming = false
 
   constructor(ports: { readonly clock: Clock; readonly timers: Timers }) {
     this.#ports = ports
@@ -47,6 +52,7 @@ export class LogMaintenance {
 
   remove(hosted: HostedLog): void {
     this.#changed.delete(hosted)
+    this.#unconfirmed.delete(hosted)
     for (const logs of [this.#all, this.#unchecked, this.#compactable, this.#retentionDue, this.#expiryMs]) {
       logs.delete(hosted)
     }
@@ -86,7 +92,7 @@ export class LogMaintenance {
     const guard = this.createGuard()
     const limits = new Map<HostedLog, number>()
     const findLimit = async (hosted: HostedLog) => {
-      // A tiered log deletes only copies here. Its leader applies the holds when it moves the log start offset.
+      // See `#deleteCopies`. The leader applies the holds when it moves the log start offset.
       if (hosted.log.retention.isTiered) return 0
       const { expiredOffset, holds } = hosted.log.retention
       // The holds stop making way if nothing has expired, as after retention has been raised again.
@@ -101,11 +107,31 @@ export class LogMaintenance {
     await forEachYielding(this.#ports.timers, due, 1, async (hosted) => {
       this.#retentionDue.delete(hosted)
       await hosted.log.retention.apply(limits.get(hosted) ?? 0)
-      const { expiryMs } = hosted.log.retention
+      const { expiryMs, hasExpiredCopies } = hosted.log.retention
+      if (hasExpiredCopies) this.#unconfirmed.add(hosted)
       if (expiryMs < Infinity && this.#all.has(hosted)) this.#expiryMs.set(hosted, expiryMs)
       else this.#expiryMs.delete(hosted)
       this.#firstExpiryMs = Math.min(this.#firstExpiryMs, expiryMs)
     })
+    // A slow bucket must not delay the retention of other logs.
+    if (!this.#isConfirming) void this.#deleteCopies()
+  }
+
+  /** Applies local retention to tiered logs, right after the bucket has shown that it still has their tiers. */
+  async #deleteCopies(): Promise<void> {
+    this.#isConfirming = true
+    while (this.#unconfirmed.size > 0) {
+      const next = firstOf(this.#unconfirmed, TIER_CHECKS)
+      for (const hosted of next) this.#unconfirmed.delete(hosted)
+      const logs = next.map(({ log }) => log).filter(({ isOpen }) => isOpen)
+      const checked = await Promise.all(logs.map(async (log) => ({ log, end: await log.tier.confirm() })))
+      for (const step of ['advanceStart', 'apply'] as const) {
+        await forEachYielding(this.#ports.timers, checked, 1, async ({ end, log }) => {
+          if (end > 0 && log.retention.isTiered) await log.retention[step](end)
+        })
+      }
+    }
+    this.#isConfirming = false
   }
 }
 

@@ -14,6 +14,7 @@ import {
   type Timers
 } from '../../src/ports.ts'
 import { parsePartitionDir, partitionDirName } from '../../src/storage/file-names.ts'
+import type { TierRoot } from '../../src/storage/tier-state.ts'
 import { openDataDirectory, type DataDirectory } from './directory/data-directory.ts'
 import { isLogDir, type PartitionDirs } from './directory/partition-dirs.ts'
 import { maxOpenSegmentFiles } from './directory/file-budget.ts'
@@ -119,8 +120,8 @@ export class LogManager {
   onCorruption: ((hosted: HostedLog) => void) | undefined
   /** Gives the logs access to the bucket. */
   openRemote: OpenRemoteRecords | undefined
-  /** Whether the archive of an object can be read, or undefined if that has not been checked. */
-  isRemoteReadable: (key: string) => boolean | undefined = () => true
+  /** Reads a tier's root and its archive's identity, never from a cache. Rejects with ObjectStoreError. */
+  checkRemote: (root: TierRoot) => Promise<void> = () => Promise.resolve()
 
   private constructor(options: LogManagerOptions, opened: DataDirectory) {
     const { names } = opened
@@ -388,6 +389,10 @@ export class LogManager {
       saveLogStart: () => this.#checkpointer.saveLogStart(hosted),
       saveCheckpoints: () => this.#checkpointer.save(),
       saveReplicaState: () => this.#checkpointer.saveReplicaState(),
+      storedHead: () => {
+        const stored = this.#opened.checkpoints.boundsOf(name)
+        return stored.topicId === topicId ? stored.tier?.head : undefined
+      },
       onIntegrityReset: () => {
         this.#changed(hosted)
         void this.#trySaveReplicaState()

@@ -44,6 +44,11 @@ export class LogRetention {
     return this.#core.config.localRetention !== undefined || this.#tier.endOffset >= 0
   }
 
+  /** True if the last check has kept uploaded segments that are past the local retention. */
+  get hasExpiredCopies(): boolean {
+    return this.isTiered && this.#isPostponed
+  }
+
   /** The offset up to which `apply` would delete. Undefined if a limit makes no difference at this time. */
   get expiredOffset(): number | undefined {
     const { logStartOffset, segments } = this.#core
@@ -67,12 +72,13 @@ export class LogRetention {
 
   /**
    * Removes old segments based on age, size and the log start offset. Their files are deleted after
-   * `file.delete.delay.ms`, or immediately if disk space is low. Only then are records from `limit` on deleted.
+   * `file.delete.delay.ms`, or immediately if disk space is low. Only then are records from `limit` on deleted,
+   * and never those of a tiered log.
    */
   apply(limit = Infinity): Promise<void> {
     const core = this.#core
     return core.runExclusive(async () => {
-      if (this.isTiered) await this.#tier.store()
+      if (this.isTiered && limit > 0) await this.#tier.store()
       const nowMs = core.deps.clock.wallMs()
       core.producers.expire(nowMs - core.config.producerIdExpirationMs)
       for (const segment of core.segments.all) if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
@@ -181,16 +187,18 @@ export class LogRetention {
     return count
   }
 
+  /** Counts the segments before `end` that are past the local retention. */
+  #countCopies(input: RetentionInput, end: number): number {
+    const { localRetention = NO_LIMITS } = this.#core.config
+    const highWatermark = Math.max(Math.min(input.highWatermark, end), input.logStartOffset)
+    return segmentsToDelete({ ...input, ...localRetention, highWatermark })
+  }
+
   #countDeletable(input: RetentionInput, limit: number): number {
     if (this.isTiered) {
-      const { localRetention = NO_LIMITS } = this.#core.config
-      this.#isPostponed = this.#tier.isInDoubt
-      const uploadedEnd = Math.min(input.highWatermark, this.#tier.replaceableEnd)
-      return segmentsToDelete({
-        ...input,
-        ...localRetention,
-        highWatermark: Math.max(uploadedEnd, input.logStartOffset)
-      })
+      const replaceable = this.#countCopies(input, Math.min(limit, this.#tier.replaceableEnd))
+      this.#isPostponed = replaceable < this.#countCopies(input, this.#tier.uploadedEnd)
+      return replaceable
     }
     const count = segmentsToDelete(input)
     const end = this.#endOf(count)

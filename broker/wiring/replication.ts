@@ -142,7 +142,10 @@ function createRepairs(
       image,
       retained: logs.retained,
       readMissedMarkers: (id, request) =>
-        brokerCalls.call(id, methods.replica.readMissedMarkers, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS })
+        brokerCalls.call(id, methods.replica.readMissedMarkers, request, {
+          principal: NODE,
+          timeoutMs: COPY_TIMEOUT_MS
+        })
     })
   )
   logs.onCorruption = (hosted) => {

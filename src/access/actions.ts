@@ -228,7 +228,7 @@ export const ACTIONS = {
     'Replica/CopyGroups',
     'Replica/ReadCopy',
     'Replica/ReadProducers',
-'Replica/ReadMissedMarkers',
+    'Replica/ReadMissedMarkers',
     'Replica/InspectShares',
     'Replica/InspectRestore',
     'Replica/CutBackup',

@@ -28,8 +28,11 @@ export interface DataDir {
   readonly logger: Logger
 }
 
-/** A lower bound for the log start offset on disk, and upper bounds for the other offsets. */
-type StoredBounds = Pick<ReplicaRecord, 'recoveryPoint' | 'highWatermark' | 'clearOffset' | 'logStartOffset'>
+/** A lower bound for the log start offset and the tier on disk, and upper bounds for the other offsets. */
+type StoredBounds = Pick<
+  ReplicaRecord,
+  'recoveryPoint' | 'highWatermark' | 'clearOffset' | 'logStartOffset' | 'topicId' | 'tier'
+>
 
 export class Checkpoints {
   readonly #deps: DataDir
@@ -133,6 +136,7 @@ export class Checkpoints {
     for (const { name, record = EMPTY_RECORD } of changed) {
       const bounds = this.boundsOf(name)
       this.#bounds.set(name, {
+        ...bounds,
         recoveryPoint: Math.max(bounds.recoveryPoint, record.recoveryPoint),
         highWatermark: Math.max(bounds.highWatermark, record.highWatermark),
         clearOffset: Math.max(bounds.clearOffset, record.clearOffset),

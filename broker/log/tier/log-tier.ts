@@ -3,7 +3,7 @@
 // The records in [logStartOffset, localStartOffset) exist only in the bucket. A head that does not account for them is
 // ignored, so outdated or rolled-back metadata never moves the log start offset.
 
-import { DiskError } from '../../../src/ports.ts'
+import { DiskError, ObjectStoreError } from '../../../src/ports.ts'
 import type { StoredHead, TierState } from '../../../src/storage/tier-state.ts'
 import type { LogCore } from '../log-core.ts'
 import { readUploaded } from './tiered-reads.ts'
@@ -14,12 +14,10 @@ const COPY_BYTES = 1024 * 1024
 
 export class LogTier {
   readonly #core: LogCore
-  /** True once the replica state has a head with records. Later ones are saved with the local start that needs them. */
-  #isStored: boolean
+  #isUnreadable = false
 
   constructor(core: LogCore) {
     this.#core = core
-    this.#isStored = this.endOffset >= 0
   }
 
   /** The newest committed head that this replica knows. It is newer than the metadata's after a rollback. */
@@ -68,7 +66,6 @@ export class LogTier {
     // Batches are cached by offset, and the offsets of a discarded tier are no longer final.
     if (head.discardedOffset !== this.head?.discardedOffset) core.remote = undefined
     core.tierHead = head
-    this.#isStored &&= head.root !== undefined
     this.#followHeadStart()
     core.deps.onChange()
   }
@@ -96,18 +93,34 @@ export class LogTier {
     this.#core.advanceLogStart(this.#startOf(this.head!) ?? 0)
   }
 
-  /** True while the tier's archive cannot be read. The local segments may then be the only copies. */
-  get isInDoubt(): boolean {
-    const [root, { remote, space }] = [this.head?.root, this.#core.deps]
-    if (root === undefined || remote?.isRemoteReadable === undefined) return false
-    // A full disk does not wait for the first check, which a fenced broker never makes.
-    return !(remote.isRemoteReadable(root.key) ?? space.isFull)
+  /** The local records before this offset are in the tier too. */
+  get uploadedEnd(): number {
+    return this.endOffset >= 0 && this.contains(this.head!) ? this.endOffset : 0
   }
 
-  /** The local records before this offset can be read from the bucket instead, even after a crash. */
+  /** The local records before this offset can be read from the bucket instead, even after a crash and a rollback. */
   get replaceableEnd(): number {
-    if (this.isInDoubt) return 0
-    return this.#isStored && this.endOffset >= 0 && this.contains(this.head!) ? this.endOffset : 0
+    const stored = this.#core.deps.storedHead()
+    if (stored?.root === undefined || stored.discardedOffset !== this.head?.discardedOffset) return 0
+    return this.contains(stored) ? Math.min(stored.endOffset, this.uploadedEnd) : 0
+  }
+
+  /** Resolves with `uploadedEnd` if the bucket has the tier right now, and otherwise with 0. */
+  async confirm(): Promise<number> {
+    const { head, uploadedEnd } = this
+    if (uploadedEnd === 0) return 0
+    const { logger, partition, remote, topic } = this.#core.deps
+    try {
+      await remote?.checkRemote?.(head!.root!)
+      this.#isUnreadable = false
+      return uploadedEnd
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError)) throw error
+      const fields = { topic, partition, reason: error.message }
+      if (!this.#isUnreadable) logger.warn('keeping local segments, because their tier is unreadable', fields)
+      this.#isUnreadable = true
+      return 0
+    }
   }
 
   /** Reads the bucket's copy of the first batches of a range, if it has one. Rejects with RemoteReadError. */
@@ -118,16 +131,15 @@ export class LogTier {
     return bytes.length > 0 ? bytes : undefined
   }
 
-  /** Stores the first head. A disk error postpones that, and with it the deletion of local segments. */
+  /** Stores the head. A disk error postpones that, and with it the deletion of local segments. */
   async store(): Promise<void> {
     const { deps } = this.#core
-    if (this.#isStored || this.endOffset < 0 || !deps.epochJournal.isEnabled) return
+    if (this.replaceableEnd === this.uploadedEnd) return
+    deps.onChange()
     try {
       await deps.saveReplicaState()
-      this.#isStored = this.endOffset >= 0
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      deps.onChange()
     }
   }
 

@@ -54,7 +54,10 @@ async function copyFrom(deps: LostOutcomeDependencies, run: PreparationRun, peer
       if (!(error instanceof WeirError || error instanceof NetworkError)) throw error
       if (deps.clock.monotonicMs() >= deadlineMs) {
         const fields = { topic, partition, replica: peer, reason: error.message }
-        return deps.logger.warn('failed to ask a replica for transaction outcomes that a recovery may have lost', fields)
+        return deps.logger.warn(
+          'failed to ask a replica for transaction outcomes that a recovery may have lost',
+          fields
+        )
       }
     }
     await sleep(deps.timers, RETRY_MS)

@@ -471,6 +471,33 @@ describe('losses in a remote tier', () => {
     }, UNCHECKED)
   )
 
+  for (const fault of ['is emptied', 'hangs']) {
+    it(
+      `stop local retention at once, and no other retention, if the bucket ${fault}`,
+      scenario(
+        async ({ cluster, head, logOf, offload, read, send, set, store, until, weir, world }) => {
+          await set({ 'local.retention.bytes': '-2' })
+          await send(VALUES)
+          await until(() => head().endOffset === logOf().segments.all.at(-1)!.baseOffset)
+          const objects = [...store.objects]
+          const heal = store.inject({ kind: 'hang', affects: () => fault === 'hangs' })
+          store.objects.clear()
+          await set(CONFIGS)
+          await world.sleep(2_000)
+          await weir.admin.createTopic({ name: 'plain', assignment: [[1]], configs: { 'retention.ms': '1' } })
+          await weir.producer().send({ topic: 'plain', value: 'expired' })
+          await until(async () => (await weir.admin.offsets('plain', 'start'))[0]!.offset === 1, 3_000)
+          for (const name of ['b1', 'b2']) expect(logOf(cluster.node(name)).localLogStartOffset).to.equal(0)
+          expect(await read()).to.deep.equal(VALUES)
+          for (const [url, bytes] of objects) store.objects.set(url, bytes)
+          heal()
+          await offload()
+        },
+        { ...UNCHECKED, brokerConfig: { 'remote.upload.interval.ms': '30000', 'remote.storage.timeout.ms': '20000' } }
+      )
+    )
+  }
+
   it(
     'cannot come from deleting an archive that the status calls unused',
     scenario(async ({ offload, read, store, until, weir, world }) => {
@@ -510,14 +537,15 @@ describe('losses in a remote tier', () => {
   }
 
   it(
-    'are reported if a full disk, a crash and a rollback leave no copy of the newest head',
+    'cannot come from a full disk, a crash and a rollback',
     scenario(
-      async ({ cluster, offload, read, store, until, untilNotice, weir, world }) => {
+      async ({ cluster, head, offload, read, send, store, until, weir, world }) => {
         await offload(VALUES)
         const backup = decodeBackup((await weir.admin.backupQuorum()).data, 'the backup')
         const heal = store.inject({ kind: 'denied', affects: ({ url }) => !/\/tier\/|identity$/.test(url) })
         for (const { disk } of cluster.brokers) disk.failNext('write', /replica-state/, 'ENOSPC', false)
-        await offload(MORE)
+        await send(MORE)
+        await until(() => head().endOffset > VALUES.length)
         await world.sleep(2_000)
         for (const node of cluster.brokers) {
           node.losePower()
@@ -526,10 +554,8 @@ describe('losses in a remote tier', () => {
         heal()
         await replaceQuorum(cluster, backup)
         await until(() => cluster.brokers.every(({ isServing }) => isServing))
-        await untilNotice('data loss: offsets 30 to 59')
-        await weir.admin.trimPartition(PARTITION, 60)
         await offload(['last'])
-        expect(await read()).to.deep.equal(['last'])
+        expect(await read()).to.deep.equal([...VALUES, ...MORE, 'last'])
       },
       { ...UNCHECKED, hasChangingQuorum: true }
     )

@@ -108,6 +108,7 @@ export async function createLogFixture(
     onCorruption: () => {},
     lowerRecoveryPoint: () => Promise.resolve(),
     saveLogStart: () => Promise.resolve(),
+    storedHead: () => undefined,
     saveReplicaState: () => Promise.resolve(),
     onIntegrityReset: () => {},
     saveCheckpoints: () => Promise.resolve(),

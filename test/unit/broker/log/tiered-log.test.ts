@@ -75,12 +75,14 @@ describe('a tiered log', () => {
     }
   })
 
-  it('frees a full disk without losing its start', async () => {
+  it('frees a full disk up to its stored head, without losing its start', async () => {
     const before = await offloaded()
-    before.fixture.disk.failNext('write', /replica-state/, 'ENOSPC')
-    await before.offload(headAt(8))
-    const node = await TieredLog.boot(await before.stop('power loss'), { tierHead: headAt(8) })
-    expect(node.offsets).to.deep.equal([0, 8, 10])
+    before.log.tier.setHead(headAt(8))
+    await before.wait(before.log.tier.store())
+    for (let write = 0; write < 8; write++) before.fixture.disk.failNext('write', /replica-state/, 'ENOSPC')
+    await before.offload(headAt(10))
+    const node = await TieredLog.boot(await before.stop('power loss'))
+    expect([node.offsets, node.log.tier.head]).to.deep.equal([[0, 8, 10], headAt(8)])
     await node.expectHistory(0, 10)
   })
 

@@ -283,7 +283,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Replica/FetchStream',
   'Replica/ReadCopy',
   'Replica/ReadProducers',
-'Replica/ReadMissedMarkers',
+  'Replica/ReadMissedMarkers',
   'Replica/InspectShares',
   'Replica/InspectRestore',
   'Replica/CutBackup',
