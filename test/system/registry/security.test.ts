@@ -131,6 +131,8 @@ describe("the schema registry's REST API with security", () => {
       const subject = `secret-${index}`
       const body = { schema: `{"type":"fixed","name":"F${index}","size":1}`, compatibility: 'NONE', mode: 'READWRITE' }
       const { id } = await schemas.register(subject, { schema: body.schema })
+      // Registering a schema that the subject already has needs only READ.
+      if (operation === 'WRITE') body.schema = '"int"'
       await schemas.setConfig({ compatibility: 'NONE' }, { subject })
       await schemas.setMode('READWRITE', { subject })
       const line = route.replace(':subject', subject).replace(':version', '1').replace(':id', String(id))
