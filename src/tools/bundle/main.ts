@@ -27,6 +27,11 @@ const ownModules: Plugin = {
   }
 }
 
+/** V8 stores a whole script with two bytes per character if a single one needs that. esbuild does not escape comments. */
+function toAscii(script: string): string {
+  return script.replaceAll(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
 /** Writes the bundle for one kind of node, and resolves with its input files. */
 async function writeBundle(kind: string): Promise<readonly string[]> {
   const { metafile, outputFiles } = await build({
@@ -51,7 +56,7 @@ async function writeBundle(kind: string): Promise<readonly string[]> {
     write: false,
     logLevel: 'warning'
   })
-  replaceFile(join(TO, `${kind}.js`), outputFiles[0]!.text)
+  replaceFile(join(TO, `${kind}.js`), toAscii(outputFiles[0]!.text))
   return Object.keys(metafile.inputs)
 }
 
