@@ -12,7 +12,7 @@ import { recordAt } from '../coordinator/latest-records.ts'
 import { RegistryState } from './registry-state.ts'
 import { registryCodec } from './schema-record-codec.ts'
 
-export const POLL_MS = 1_000
+export const POLL_MS = 250
 const RETRY_MS = 10_000
 const READ_BYTES = 256 * 1024
 /** The start of a batch, with its offset, length, leader epoch and checksum. */

@@ -11,15 +11,16 @@ import type { FilledRegistry } from './filled-registry.ts'
 
 const KILLS = reduced(5)
 const GOAL = { against: ['limit', 1_000], goal: '≤ 1' } as const
-/** Lets the previous victim finish starting. */
-const QUIET_MS = 500
+/** The pause before a kill. The previous victim, which usually takes over, replays the log during that time. */
+const PAUSES_MS = { 'a kill': 4_000, 'a kill right after a restart': 500 }
 
-export async function failoverRows(...registries: readonly FilledRegistry[]): Promise<Row[]> {
+export async function failoverRows(registry: FilledRegistry): Promise<Row[]> {
   const rows: Row[] = []
-  for (const registry of registries) {
+  let number = registry.ids.length
+  for (const [event, pauseMs] of Object.entries(PAUSES_MS)) {
     const delays: number[] = []
-    for (let kill = 0; kill < KILLS; kill++) delays.push(await timeFailover(registry, registry.ids.length + 2 * kill))
-    const label = `${registry.name}: registration after a kill`
+    for (let kill = 0; kill < KILLS; kill++, number += 2) delays.push(await timeFailover(registry, number, pauseMs))
+    const label = `${registry.name}: registration after ${event}`
     rows.push(
       { label: `${label}, median of ${KILLS}, ms`, value: median(delays), ...GOAL },
       { label: `${label}, maximum, ms`, value: Math.max(...delays), ...GOAL }
@@ -29,10 +30,10 @@ export async function failoverRows(...registries: readonly FilledRegistry[]): Pr
 }
 
 /** Registers the schemas `number` and `number + 1`. */
-async function timeFailover({ cluster, weir }: FilledRegistry, number: number): Promise<number> {
+async function timeFailover({ cluster, weir }: FilledRegistry, number: number, pauseMs: number): Promise<number> {
   // The first connection to a broker starts its HTTP host process, which is not part of a failover.
   await Promise.all(cluster.schemaRegistries.map((url) => register(url, number)))
-  await sleep(QUIET_MS)
+  await sleep(pauseMs)
   const coordinator = await settledCoordinator(cluster, weir)
   const survivor = cluster.schemaRegistries[cluster.brokers.findIndex((node) => node !== coordinator)]!
   const beganMs = performance.now()

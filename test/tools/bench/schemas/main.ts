@@ -16,14 +16,15 @@ const IDLE_VARIANTS = { 'registry off': {}, 'registry unused': { schemaRegistry:
 
 const selected = selectParts(['idle', 'lookup', 'failover'])
 
-/** Lookups and failovers share the two clusters. */
-function compareSizes(): Promise<Row[]> {
-  return withRegistry(DIR, 100, (small) =>
+/** Lookups and failovers share the large cluster. The followers of the tiny one have no parser process yet. */
+async function compareSizes(): Promise<Row[]> {
+  const rows = await withRegistry(DIR, 100, (small) =>
     withRegistry(DIR, reduced(100_000), async (large) => [
       ...(selected.includes('lookup') ? await lookupRows(small, large, process.env['PEER']) : []),
-      ...(selected.includes('failover') ? await failoverRows(small, large) : [])
+      ...(selected.includes('failover') ? await failoverRows(large) : [])
     ])
   )
+  return selected.includes('failover') ? [...rows, ...(await withRegistry(DIR, 20, failoverRows))] : rows
 }
 
 await runParts(DIR, [...new Set(selected.map((name) => (name === 'idle' ? name : 'sizes')))], (name) =>
