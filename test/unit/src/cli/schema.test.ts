@@ -170,6 +170,15 @@ describe('schemas on the command line @slow', function () {
       await weir('produce empty --jsonl --schema json', line, 2)
   })
 
+  it('keeps the scale of a Protobuf decimal with --jsonl', async () => {
+    await weir(
+      'schema register price -',
+      'syntax = "proto3"; import "confluent/type/decimal.proto"; message Price { confluent.type.Decimal total = 1; }'
+    )
+    const topic = await produce('--jsonl --schema price', '{"value":{"total":19.90}}')
+    expect(await decode(topic)).to.equal('{"total":19.90}\n')
+  })
+
   it('keeps the Protobuf message of each key and value that it copies', async () => {
     await weir(
       'schema register events -',
