@@ -2,9 +2,11 @@
 
 import { expect } from 'chai'
 
+import { metadata } from '../../../src/kafka/messages/cluster-messages.ts'
 import { SCHEMA_ID_GAP } from '../../../src/metadata/schema-registry.ts'
 import { SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
+import { KafkaClient } from '../../support/kafka-client.ts'
 import { until } from '../../support/ledger.ts'
 import { outcome, record } from '../../unit/broker/schema/registry-fixture.ts'
 
@@ -36,6 +38,18 @@ describe("the schema registry's coordinator @slow", () => {
     await weir.admin.createTopic({ name })
     await weir.producer().send({ topic: name, key: 'k', value: 'v' })
     await weir.admin.deleteTopic(name)
+  })
+
+  it("omits its topic from Kafka's list of all topics, because kafka-configs fails on the name", async () => {
+    const client = await KafkaClient.connect(fixture.cluster.kafkaBootstrap[0]!)
+    try {
+      const named = await client.send(metadata, 9, { topics: [{ name: SCHEMAS_TOPIC }] })
+      expect(named.topics[0]!.partitions).to.have.length(1)
+      const all = await client.send(metadata, 9, { topics: null })
+      expect(all.topics.map(({ name }) => name)).not.to.include(SCHEMAS_TOPIC)
+    } finally {
+      client.close()
+    }
   })
 
   it('protects its topic from clients', async () => {
