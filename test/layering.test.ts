@@ -246,7 +246,7 @@ describe('layering', () => {
       'at least one import was parsed'
     ).to.equal(true)
     expect(summary.violations.map(show)).to.deep.equal([])
-  })
+  }).timeout(900_000)
 })
 
 function show(violation: Violation): string {

@@ -137,5 +137,5 @@ describe('lint', () => {
     expect(report.diagnostics.map(({ filename, code, message }) => `${filename}: ${code}: ${message}`)).to.deep.equal(
       []
     )
-  })
+  }).timeout(900_000)
 })

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 
 import { formatDecodedLine } from '../../../src/cli/records/record-json.ts'
+import { externalRegistry } from '../../../src/client/schema/external-registry.ts'
 import { createDecoder } from '../../../src/client/schema/record-decoder.ts'
 import type { JobRow, JobRows } from '../../../src/console/api/queues.ts'
 import type { ListedRecord, SearchRequest, SearchResponse } from '../../../src/console/api/records.ts'
@@ -187,10 +188,20 @@ describe("the console's schemas and decoded records @slow", () => {
 
   it('decodes with an external registry, and shows raw records while its credentials are unusable', async () => {
     const file = join(fixture.dir, 'credentials')
+    const url = fixture.cluster.broker(1).schemaRegistry
+    // The first connection starts the registry's process, which on a busy machine outlasts the console's timeout.
+    const external = externalRegistry({
+      url,
+      user: 'READ',
+      password: passwordOf('READ'),
+      tls: { ca: fixture.ca },
+      timeoutMs: 60_000
+    })
+    await external.getSchema(1).finally(() => external.close())
     const other = await consoleCluster({
       topics: [{ name: 'orders', partitions: 1 }],
       brokerConfig: {
-        'schema.registry.url': fixture.cluster.broker(1).schemaRegistry,
+        'schema.registry.url': url,
         'schema.registry.ca.file': fixture.ca,
         'schema.registry.credentials.file': file
       }
@@ -204,7 +215,8 @@ describe("the console's schemas and decoded records @slow", () => {
         .to.contain('USER:PASSWORD')
         .and.not.to.contain('secret')
       writeFileSync(file, `READ:${passwordOf('READ')}\n`)
-      expect(await decoded()).to.include({ json: orderJson('external') })
+      const part = await decoded()
+      expect(part, JSON.stringify(part)).to.include({ json: orderJson('external') })
       expect(await subjects(other.client(), '')).to.deep.equal([])
     } finally {
       await other.close()
