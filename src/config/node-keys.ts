@@ -3,8 +3,8 @@
 import { ADDRESS, FOREVER, MIB, NODE_ID_MAX, type KeyTable } from './key.ts'
 import { OAUTH_KEYS } from './oauth-keys.ts'
 
-const PATH_FORMAT = 'a path, with ~ and $HOME written out, because Weir does not expand them'
-const PATH_OR_NONE = /^(?![~$])[^\0]*$/
+export const PATH_FORMAT = 'a path, with ~ and $HOME written out, because Weir does not expand them'
+export const PATH_OR_NONE = /^(?![~$])[^\0]*$/
 const SASL_MECHANISMS = new RegExp(
   '^$|^(M)( *, *(M))*$'.replaceAll('M', 'PLAIN|SCRAM-SHA-256|SCRAM-SHA-512|OAUTHBEARER')
 )

@@ -1,7 +1,7 @@
 // The broker settings of the schema registry.
 
 import { MIB, type KeyTable } from './key.ts'
-import { ADDRESS_OR_OFF } from './node-keys.ts'
+import { ADDRESS_OR_OFF, PATH_FORMAT, PATH_OR_NONE } from './node-keys.ts'
 
 const LIMIT = { type: 'int', dynamic: true, clusterWide: true, featureLevel: 3 } as const
 
@@ -26,11 +26,15 @@ export const SCHEMA_KEYS = {
   'schema.registry.credentials.file': {
     type: 'text',
     default: '',
+    form: PATH_OR_NONE,
+    expected: PATH_FORMAT,
     doc: 'A file that contains USER:PASSWORD for schema.registry.url'
   },
   'schema.registry.ca.file': {
     type: 'text',
     default: '',
+    form: PATH_OR_NONE,
+    expected: PATH_FORMAT,
     doc: "A PEM file with the CA certificates of schema.registry.url. By default, Node's CA certificates are used"
   },
   'schema.registry.max.schema.bytes': {
