@@ -146,6 +146,7 @@ const STRINGS: readonly SampleRule[] = [
   [/schema\.text$/, Object.values(SCHEMA_TEXTS).flat()],
   [/\.compatibility$/, COMPATIBILITY_LEVELS],
   [/\.compatibilityPolicy$/, ['STRICT', 'LENIENT']],
+  [/SetSchemaConfig:clear$/, ['normalize', 'compatibilityPolicy', 'compatibility']],
   [/^(Schemas\/|PUT \/mode).*mode$/, REGISTRY_MODES],
   [/^Schemas\/.*(prefix|pageToken)$/, ['', 't']],
   [/votersHash$/, ['1']],
