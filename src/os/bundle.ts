@@ -2,7 +2,7 @@
 // cache requires the same permissions as replacing the script. If that directory is not writable, the script is
 // compiled at every startup.
 
-import { createHash } from 'node:crypto'
+import { createHash, type Hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
@@ -29,20 +29,32 @@ export interface Bundle {
 export function loadBundle(url: URL): Bundle {
   const filename = fileURLToPath(url)
   const cacheFile = `${filename}.${process.version}-${process.arch}.cache`
-  const source = readFileSync(filename)
-  const cachedData = readCache(cacheFile, source)
-  const script = new Script(`(function (module, require, bundleUrl) {${source.toString()}\n})`, {
-    filename,
-    ...(cachedData === undefined ? {} : { cachedData })
-  })
+  const { script, sourceHash } = compile(filename, cacheFile)
   const module = { exports: {} }
   const run = script.runInThisContext() as (module: object, require: unknown, bundleUrl: string) => void
   run(module, createRequire(url), url.href)
   return {
     exports: module.exports,
     isCached: script.cachedDataRejected === false,
-    saveCache: () => writeCache(cacheFile, source, script)
+    saveCache: () => writeCache(cacheFile, sourceHash, script)
   }
+}
+
+/**
+ * The files' contents take several megabytes, and must be unreachable before the script runs. They would otherwise stay
+ * in memory until the next full garbage collection.
+ */
+function compile(filename: string, cacheFile: string): { readonly script: Script; readonly sourceHash: Hash } {
+  const source = readFileSync(filename)
+  const sourceHash = createHash('sha256').update(source)
+  const cachedData = readCache(cacheFile, sourceHash)
+  // Concatenating strings would leave a second copy of the source on the heap.
+  const wrapped = Buffer.concat([Buffer.from('(function (module, require, bundleUrl) {'), source, Buffer.from('\n})')])
+  const script = new Script(wrapped.toString(), {
+    filename,
+    ...(cachedData === undefined ? {} : { cachedData })
+  })
+  return { script, sourceHash }
 }
 
 /** Saves the cache after a delay, once the startup code has been compiled. Does not keep the process alive. */
@@ -56,28 +68,28 @@ export function saveCacheSoon(bundle: Bundle): void {
  * Returns the digest that is stored at the start of the cache file. The digest is needed because V8 validates only the
  * source length, and would run a stale or corrupt cache.
  */
-function digestOf(source: Buffer, code: Buffer): Buffer {
-  return createHash('sha256').update(source).update(code).digest()
+function digestOf(sourceHash: Hash, code: Buffer): Buffer {
+  return sourceHash.copy().update(code).digest()
 }
 
-function readCache(path: string, source: Buffer): Buffer | undefined {
+function readCache(path: string, sourceHash: Hash): Buffer | undefined {
   try {
     const bytes = readFileSync(path)
     const code = bytes.subarray(DIGEST_BYTES)
-    return digestOf(source, code).equals(bytes.subarray(0, DIGEST_BYTES)) ? code : undefined
+    return digestOf(sourceHash, code).equals(bytes.subarray(0, DIGEST_BYTES)) ? code : undefined
   } catch (error) {
     if (errnoOf(error) === undefined) throw error
     return undefined
   }
 }
 
-async function writeCache(path: string, source: Buffer, script: Script): Promise<void> {
+async function writeCache(path: string, sourceHash: Hash, script: Script): Promise<void> {
   const temporary = `${path}.${process.pid}`
   try {
     // Create the file first, to skip the expensive serialization if the directory is not writable.
     await writeFile(temporary, '', { mode: 0o644 })
     const code = script.createCachedData()
-    await writeFile(temporary, [digestOf(source, code), code])
+    await writeFile(temporary, [digestOf(sourceHash, code), code])
     await rename(temporary, path)
   } catch (error) {
     if (errnoOf(error) === undefined) throw error
