@@ -8,7 +8,7 @@ import { fault, type Fault } from '../base/error-code.ts'
 import { RELEASE_VERSION, UNREPORTED_RELEASE, type NodeRelease } from '../base/release.ts'
 
 /** The oldest release that supports each level, starting at level 1. To add a level, append its release. */
-const FIRST_RELEASES: readonly string[] = ['0.2', '0.3', '0.4']
+const FIRST_RELEASES: readonly string[] = ['0.2', '0.3', '0.4', '0.5']
 
 /** The level of a cluster that has no feature level record, and of a node that does not report its level. */
 export const OLDEST_FEATURE_LEVEL = UNREPORTED_RELEASE.featureLevel
@@ -26,6 +26,9 @@ export const SUBJECT_ACL_LEVEL = 3
 
 /** The level at which every broker can coordinate the schema registry and protects its topic. */
 export const SCHEMA_REGISTRY_LEVEL = 3
+
+/** The level at which every broker serves the gRPC `Records` service: `Publish` and `Subscribe`. */
+export const RECORDS_SERVICE_LEVEL = 4
 
 /** The release that this node reports. */
 export const OWN_RELEASE: NodeRelease = { version: RELEASE_VERSION, featureLevel: NEWEST_FEATURE_LEVEL }
