@@ -186,7 +186,7 @@ export interface SharePartitionStatus extends ShareCounts {
   readonly limitFault?: Fault | undefined
 }
 
-/** `QueuePartition` in proto/queues.proto describes the fields. */
+/** `QueuePartition` in queues.proto describes the fields. */
 export interface DeliveryStatus {
   readonly sinceDeliveryMs: number
   readonly rateLimited: boolean

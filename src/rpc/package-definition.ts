@@ -1,4 +1,4 @@
-// Loads the descriptors of proto/*.proto for the reflection service. Only servers import this file.
+// Loads the descriptors of proto/weir/v1 for the reflection service. Only servers import this file.
 
 import { loadSync, type PackageDefinition } from '@grpc/proto-loader'
 

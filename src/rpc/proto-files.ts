@@ -9,18 +9,18 @@ import protobuf from 'protobufjs'
 import { assert } from '../base/assert.ts'
 
 export const PROTO_FILES = [
-  'data.proto',
-  'groups.proto',
-  'admin.proto',
-  'queues.proto',
-  'transactions.proto',
-  'mirrors.proto',
-  'backups.proto',
-  'schemas.proto',
-  'node.proto',
-  'link.proto',
-  'replica.proto',
-  'raft.proto'
+  'weir/v1/data.proto',
+  'weir/v1/groups.proto',
+  'weir/v1/admin.proto',
+  'weir/v1/queues.proto',
+  'weir/v1/transactions.proto',
+  'weir/v1/mirrors.proto',
+  'weir/v1/backups.proto',
+  'weir/v1/schemas.proto',
+  'weir/v1/node.proto',
+  'weir/v1/internal/link.proto',
+  'weir/v1/internal/replica.proto',
+  'weir/v1/internal/raft.proto'
 ]
 
 /**

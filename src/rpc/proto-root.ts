@@ -1,4 +1,4 @@
-// The parsed proto/*.proto files. The build inlines the result into this module, so bundles do not need proto/.
+// The parsed proto/weir/v1 files. The build inlines the result into this module, so bundles do not need proto/.
 
 import { parseProtos } from './proto-files.ts'
 

@@ -1,4 +1,4 @@
-// Creates a `Method` for each RPC in proto/*.proto.
+// Creates a `Method` for each RPC in proto/weir/v1.
 
 import type protobuf from 'protobufjs'
 import type { MethodDefinition } from '@grpc/proto-loader'

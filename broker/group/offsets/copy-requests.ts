@@ -1,4 +1,4 @@
-// The requests with which a mirror's manager stores the source's offsets. proto/replica.proto describes the fields.
+// The requests with which a mirror's manager stores the source's offsets. replica.proto describes the fields.
 
 export interface CopyRound {
   readonly mirror: string

@@ -46,7 +46,7 @@ export interface SharePartitionState extends TopicPartition {
   readonly isAdded?: boolean
 }
 
-/** A partition leader's request to open, write or confirm a state. proto/replica.proto describes the fields. */
+/** A partition leader's request to open, write or confirm a state. replica.proto describes the fields. */
 export interface ShareStateUpdate {
   readonly topicId: string
   readonly partition: number

@@ -38,7 +38,8 @@ function offsetOf(bytes: Uint8Array): number {
 
 describe('protocol', () => {
   it('has a method for every RPC in proto/, with its path and kind', () => {
-    const declared = readdirSync('proto').flatMap((file) => {
+    const files = readdirSync('proto').filter((file) => file.endsWith('.proto'))
+    const declared = files.flatMap((file) => {
       const text = readFileSync(`proto/${file}`, 'utf8')
       const [, service] = /^service (\w+)/m.exec(text) ?? []
       return [...text.matchAll(/^ {2}rpc (\w+)\((stream )?/gm)].map(
