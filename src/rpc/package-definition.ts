@@ -1,4 +1,6 @@
-// Loads the descriptors of proto/weir/v1 for the reflection service. Only servers import this file.
+// Loads the descriptors of proto/*.proto for the reflection service. Only servers import this file.
+
+import { basename } from 'node:path'
 
 import { loadSync, type PackageDefinition } from '@grpc/proto-loader'
 
@@ -6,5 +8,7 @@ import { PROTO_DIRECTORY, PROTO_FILES } from './proto-files.ts'
 
 /** Loads Weir's .proto files and those in `others`, preserving field names. Reads the files on every call. */
 export function packageDefinition(others: readonly string[] = []): PackageDefinition {
-  return loadSync([...PROTO_FILES, ...others], { includeDirs: [PROTO_DIRECTORY], keepCase: true })
+  // The loader merges a package into one file, which would get the Go and Java options of the last source.
+  const flatCopies = PROTO_FILES.map((file) => basename(file))
+  return loadSync([...flatCopies, ...others], { includeDirs: [PROTO_DIRECTORY], keepCase: true })
 }

@@ -1,4 +1,4 @@
-// Original file: proto/replica.proto
+// Original file: proto/weir/v1/internal/replica.proto
 
 
 export interface DelayingQueue {

@@ -1,4 +1,4 @@
-// Original file: proto/mirrors.proto
+// Original file: proto/weir/v1/mirrors.proto
 
 
 export interface DeleteMirrorResponse {

@@ -1,4 +1,4 @@
-// Original file: proto/data.proto
+// Original file: proto/weir/v1/data.proto
 
 
 export interface DescribeReplicasRequest {

@@ -1,4 +1,4 @@
-// Original file: proto/backups.proto
+// Original file: proto/weir/v1/backups.proto
 
 
 export interface EarlierArchive {

@@ -1,4 +1,4 @@
-// Original file: proto/groups.proto
+// Original file: proto/weir/v1/groups.proto
 
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'

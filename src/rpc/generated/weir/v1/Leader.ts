@@ -1,4 +1,4 @@
-// Original file: proto/common.proto
+// Original file: proto/weir/v1/common.proto
 
 
 export interface Leader {

@@ -1,4 +1,4 @@
-// Original file: proto/transactions.proto
+// Original file: proto/weir/v1/transactions.proto
 
 
 export interface ListTransactionsRequest {

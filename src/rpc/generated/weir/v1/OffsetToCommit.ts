@@ -1,4 +1,4 @@
-// Original file: proto/groups.proto
+// Original file: proto/weir/v1/groups.proto
 
 import type { Long } from '@grpc/proto-loader';
 

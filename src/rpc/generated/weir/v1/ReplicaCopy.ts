@@ -1,4 +1,4 @@
-// Original file: proto/link.proto
+// Original file: proto/weir/v1/internal/link.proto
 
 import type { Long } from '@grpc/proto-loader';
 

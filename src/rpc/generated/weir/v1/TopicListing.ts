@@ -1,4 +1,4 @@
-// Original file: proto/admin.proto
+// Original file: proto/weir/v1/admin.proto
 
 
 export interface TopicListing {
