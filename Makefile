@@ -43,6 +43,9 @@ NODES := 24.22.3 26.12.1
 NODE_PACKAGE = node-$(shell node -p 'process.platform + "-" + process.arch')
 NODE_BINARIES = $(foreach version,$(NODES),.cache/node-$(version)/node_modules/$(NODE_PACKAGE)/bin/node)
 
+BUF_VERSION := 1.76.0
+BUF := .cache/buf-$(BUF_VERSION)/node_modules/.bin/buf
+
 C8_VERSION := 10.1.3
 C8 := .cache/c8-$(C8_VERSION)/node_modules/.bin/c8
 
@@ -53,7 +56,7 @@ DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller p
 TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
-.PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
+.PHONY: build test test-slow e2e lint verify fix proto proto-check proto-breaking demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
 	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas schema-verdicts
 
@@ -141,6 +144,13 @@ proto-check: node_modules/.package-lock.json
 	@$(call PROTO_MESSAGES,.cache/generated)
 	@diff -r $(GENERATED) .cache/generated \
 		|| { echo '$(GENERATED) does not match proto/: run `make proto`'; exit 1; }
+
+$(BUF):
+	npm install --prefix .cache/buf-$(BUF_VERSION) --no-save --no-package-lock --no-audit --no-fund @bufbuild/buf@$(BUF_VERSION)
+
+# Checks with `buf breaking` that proto/ is compatible with every release.
+proto-breaking: proto-check $(BUF)
+	@.ci/proto-breaking $(BUF)
 
 # Streams data through a six-node cluster, kills a leader, and verifies that nothing was lost.
 demo: build
