@@ -31,8 +31,8 @@ const SCHEMA_SETTING_CHANGES = [
 ]
 
 export const ACTIONS = {
-  produce: on('TOPIC', 'WRITE', 'Produce', 'Data/Produce', 'Data/ProduceStream'),
-  fetch: on('TOPIC', 'READ', 'Fetch', 'Data/Fetch', 'Data/FetchStream'),
+  produce: on('TOPIC', 'WRITE', 'Produce', 'Data/Produce', 'Data/ProduceStream', 'Records/Publish'),
+  fetch: on('TOPIC', 'READ', 'Fetch', 'Data/Fetch', 'Data/FetchStream', 'Records/Subscribe'),
   findOffsets: on(
     'TOPIC',
     'DESCRIBE',
@@ -61,7 +61,8 @@ export const ACTIONS = {
     'LeaveGroup',
     'ConsumerGroupHeartbeat',
     'ShareGroupHeartbeat',
-    'Groups/Join'
+    'Groups/Join',
+    'Records/Subscribe'
   ),
   work: { also: ['fetch'], ...on('GROUP', 'READ', 'ShareFetch', 'ShareAcknowledge', 'Queues/Work') },
   redriveQueue: { also: ['fetch'], ...on('GROUP', 'READ', 'Queues/RedriveQueue') },
@@ -222,6 +223,7 @@ export const ACTIONS = {
     'BrokerLink/FailReplicas',
     'Replica/FetchStream',
     'Replica/KnownEpoch',
+    'Replica/AppendPublished',
     'Replica/RelayJobs',
     'Replica/WorkerHeartbeat',
     'Replica/RequestPermits',

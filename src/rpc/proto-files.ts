@@ -10,6 +10,7 @@ import { assert } from '../base/assert.ts'
 
 export const PROTO_FILES = [
   'weir/v1/data.proto',
+  'weir/v1/records.proto',
   'weir/v1/groups.proto',
   'weir/v1/admin.proto',
   'weir/v1/queues.proto',

@@ -16,6 +16,7 @@ import type { MirrorsDefinition } from './generated/weir/v1/Mirrors.ts'
 import type { NodeDefinition } from './generated/weir/v1/Node.ts'
 import type { QueuesDefinition } from './generated/weir/v1/Queues.ts'
 import type { RaftDefinition } from './generated/weir/v1/Raft.ts'
+import type { RecordsDefinition } from './generated/weir/v1/Records.ts'
 import type { ReplicaDefinition } from './generated/weir/v1/Replica.ts'
 import type { SchemasDefinition } from './generated/weir/v1/Schemas.ts'
 import type { TransactionsDefinition } from './generated/weir/v1/Transactions.ts'
@@ -34,6 +35,7 @@ const PACKAGE = 'weir.v1'
  */
 const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
   ProduceRequest: ['partitions', 'batch'],
+  AppendPublishedRequest: ['partitions', 'batch'],
   FetchStreamResponse: ['partitions', 'batches'],
   ReplicaResponse: ['partitions', 'batches']
 }
@@ -45,6 +47,8 @@ const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
  */
 const CLAMPED: ReadonlySet<string> = new Set([
   'ProduceRequest',
+  'PublishRequest',
+  'SubscribeRequest',
   'FetchRequest',
   'FetchStreamRequest',
   'ListOffsetsRequest',
@@ -119,6 +123,7 @@ function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
 
 export const methods = Object.freeze({
   data: methodsOf<DataDefinition>('Data'),
+  records: methodsOf<RecordsDefinition>('Records'),
   groups: methodsOf<GroupsDefinition>('Groups'),
   queues: methodsOf<QueuesDefinition>('Queues'),
   admin: methodsOf<AdminDefinition>('Admin'),

@@ -5,6 +5,8 @@ import type { AllowCompactionRequest as _weir_v1_AllowCompactionRequest, AllowCo
 import type { AllowCompactionResponse as _weir_v1_AllowCompactionResponse, AllowCompactionResponse__Output as _weir_v1_AllowCompactionResponse__Output } from './weir/v1/AllowCompactionResponse.ts';
 import type { AlterJobResponse as _weir_v1_AlterJobResponse, AlterJobResponse__Output as _weir_v1_AlterJobResponse__Output } from './weir/v1/AlterJobResponse.ts';
 import type { AlterShareJobRequest as _weir_v1_AlterShareJobRequest, AlterShareJobRequest__Output as _weir_v1_AlterShareJobRequest__Output } from './weir/v1/AlterShareJobRequest.ts';
+import type { AppendPublishedRequest as _weir_v1_AppendPublishedRequest, AppendPublishedRequest__Output as _weir_v1_AppendPublishedRequest__Output } from './weir/v1/AppendPublishedRequest.ts';
+import type { AppendPublishedResponse as _weir_v1_AppendPublishedResponse, AppendPublishedResponse__Output as _weir_v1_AppendPublishedResponse__Output } from './weir/v1/AppendPublishedResponse.ts';
 import type { AssignedPartition as _weir_v1_AssignedPartition, AssignedPartition__Output as _weir_v1_AssignedPartition__Output } from './weir/v1/AssignedPartition.ts';
 import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as _weir_v1_BackupProblem__Output } from './weir/v1/BackupProblem.ts';
 import type { BackupsClient as _weir_v1_BackupsClient, BackupsDefinition as _weir_v1_BackupsDefinition } from './weir/v1/Backups.ts';
@@ -97,6 +99,8 @@ import type { PingRequest as _weir_v1_PingRequest, PingRequest__Output as _weir_
 import type { PingResponse as _weir_v1_PingResponse, PingResponse__Output as _weir_v1_PingResponse__Output } from './weir/v1/PingResponse.ts';
 import type { ProbeBucketRequest as _weir_v1_ProbeBucketRequest, ProbeBucketRequest__Output as _weir_v1_ProbeBucketRequest__Output } from './weir/v1/ProbeBucketRequest.ts';
 import type { ProbeBucketResponse as _weir_v1_ProbeBucketResponse, ProbeBucketResponse__Output as _weir_v1_ProbeBucketResponse__Output } from './weir/v1/ProbeBucketResponse.ts';
+import type { PublishedBatch as _weir_v1_PublishedBatch, PublishedBatch__Output as _weir_v1_PublishedBatch__Output } from './weir/v1/PublishedBatch.ts';
+import type { PublishedResult as _weir_v1_PublishedResult, PublishedResult__Output as _weir_v1_PublishedResult__Output } from './weir/v1/PublishedResult.ts';
 import type { QueueCounts as _weir_v1_QueueCounts, QueueCounts__Output as _weir_v1_QueueCounts__Output } from './weir/v1/QueueCounts.ts';
 import type { QueueJob as _weir_v1_QueueJob, QueueJob__Output as _weir_v1_QueueJob__Output } from './weir/v1/QueueJob.ts';
 import type { QueuePartition as _weir_v1_QueuePartition, QueuePartition__Output as _weir_v1_QueuePartition__Output } from './weir/v1/QueuePartition.ts';
@@ -179,6 +183,8 @@ export interface ProtoGrpcType {
       AllowCompactionResponse: MessageTypeDefinition<_weir_v1_AllowCompactionResponse, _weir_v1_AllowCompactionResponse__Output>
       AlterJobResponse: MessageTypeDefinition<_weir_v1_AlterJobResponse, _weir_v1_AlterJobResponse__Output>
       AlterShareJobRequest: MessageTypeDefinition<_weir_v1_AlterShareJobRequest, _weir_v1_AlterShareJobRequest__Output>
+      AppendPublishedRequest: MessageTypeDefinition<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedRequest__Output>
+      AppendPublishedResponse: MessageTypeDefinition<_weir_v1_AppendPublishedResponse, _weir_v1_AppendPublishedResponse__Output>
       AssignedPartition: MessageTypeDefinition<_weir_v1_AssignedPartition, _weir_v1_AssignedPartition__Output>
       BackupProblem: MessageTypeDefinition<_weir_v1_BackupProblem, _weir_v1_BackupProblem__Output>
       Backups: SubtypeConstructor<typeof grpc.Client, _weir_v1_BackupsClient> & { service: _weir_v1_BackupsDefinition }
@@ -273,6 +279,8 @@ export interface ProtoGrpcType {
       PingResponse: MessageTypeDefinition<_weir_v1_PingResponse, _weir_v1_PingResponse__Output>
       ProbeBucketRequest: MessageTypeDefinition<_weir_v1_ProbeBucketRequest, _weir_v1_ProbeBucketRequest__Output>
       ProbeBucketResponse: MessageTypeDefinition<_weir_v1_ProbeBucketResponse, _weir_v1_ProbeBucketResponse__Output>
+      PublishedBatch: MessageTypeDefinition<_weir_v1_PublishedBatch, _weir_v1_PublishedBatch__Output>
+      PublishedResult: MessageTypeDefinition<_weir_v1_PublishedResult, _weir_v1_PublishedResult__Output>
       QueueCounts: MessageTypeDefinition<_weir_v1_QueueCounts, _weir_v1_QueueCounts__Output>
       QueueJob: MessageTypeDefinition<_weir_v1_QueueJob, _weir_v1_QueueJob__Output>
       QueuePartition: MessageTypeDefinition<_weir_v1_QueuePartition, _weir_v1_QueuePartition__Output>

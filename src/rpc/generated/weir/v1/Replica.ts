@@ -6,6 +6,8 @@ import type { AllowCompactionRequest as _weir_v1_AllowCompactionRequest, AllowCo
 import type { AllowCompactionResponse as _weir_v1_AllowCompactionResponse, AllowCompactionResponse__Output as _weir_v1_AllowCompactionResponse__Output } from '../../weir/v1/AllowCompactionResponse.ts';
 import type { AlterJobResponse as _weir_v1_AlterJobResponse, AlterJobResponse__Output as _weir_v1_AlterJobResponse__Output } from '../../weir/v1/AlterJobResponse.ts';
 import type { AlterShareJobRequest as _weir_v1_AlterShareJobRequest, AlterShareJobRequest__Output as _weir_v1_AlterShareJobRequest__Output } from '../../weir/v1/AlterShareJobRequest.ts';
+import type { AppendPublishedRequest as _weir_v1_AppendPublishedRequest, AppendPublishedRequest__Output as _weir_v1_AppendPublishedRequest__Output } from '../../weir/v1/AppendPublishedRequest.ts';
+import type { AppendPublishedResponse as _weir_v1_AppendPublishedResponse, AppendPublishedResponse__Output as _weir_v1_AppendPublishedResponse__Output } from '../../weir/v1/AppendPublishedResponse.ts';
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from '../../weir/v1/CopyGroupsRequest.ts';
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from '../../weir/v1/CopyGroupsResponse.ts';
 import type { CutBackupRequest as _weir_v1_CutBackupRequest, CutBackupRequest__Output as _weir_v1_CutBackupRequest__Output } from '../../weir/v1/CutBackupRequest.ts';
@@ -69,6 +71,11 @@ export interface ReplicaClient extends grpc.Client {
   alterShareJob(argument: _weir_v1_AlterShareJobRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
   alterShareJob(argument: _weir_v1_AlterShareJobRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
   alterShareJob(argument: _weir_v1_AlterShareJobRequest, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
+  
+  AppendPublished(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedResponse__Output>;
+  AppendPublished(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedResponse__Output>;
+  appendPublished(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedResponse__Output>;
+  appendPublished(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedResponse__Output>;
   
   CopyGroups(argument: _weir_v1_CopyGroupsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
   CopyGroups(argument: _weir_v1_CopyGroupsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
@@ -263,6 +270,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   AlterShareJob: grpc.handleUnaryCall<_weir_v1_AlterShareJobRequest__Output, _weir_v1_AlterJobResponse>;
   
+  AppendPublished: grpc.handleBidiStreamingCall<_weir_v1_AppendPublishedRequest__Output, _weir_v1_AppendPublishedResponse>;
+  
   CopyGroups: grpc.handleUnaryCall<_weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse>;
   
   CutBackup: grpc.handleUnaryCall<_weir_v1_CutBackupRequest__Output, _weir_v1_CutBackupResponse>;
@@ -312,6 +321,7 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
 export interface ReplicaDefinition extends grpc.ServiceDefinition {
   AllowCompaction: MethodDefinition<_weir_v1_AllowCompactionRequest, _weir_v1_AllowCompactionResponse, _weir_v1_AllowCompactionRequest__Output, _weir_v1_AllowCompactionResponse__Output>
   AlterShareJob: MethodDefinition<_weir_v1_AlterShareJobRequest, _weir_v1_AlterJobResponse, _weir_v1_AlterShareJobRequest__Output, _weir_v1_AlterJobResponse__Output>
+  AppendPublished: MethodDefinition<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedResponse, _weir_v1_AppendPublishedRequest__Output, _weir_v1_AppendPublishedResponse__Output>
   CopyGroups: MethodDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse__Output>
   CutBackup: MethodDefinition<_weir_v1_CutBackupRequest, _weir_v1_CutBackupResponse, _weir_v1_CutBackupRequest__Output, _weir_v1_CutBackupResponse__Output>
   FetchStream: MethodDefinition<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse, _weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse__Output>

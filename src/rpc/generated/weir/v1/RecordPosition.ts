@@ -1,0 +1,13 @@
+// Original file: proto/weir/v1/records.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface RecordPosition {
+  'partition'?: (number);
+  'offset'?: (number | string | Long);
+}
+
+export interface RecordPosition__Output {
+  'partition': (number);
+  'offset': (number);
+}

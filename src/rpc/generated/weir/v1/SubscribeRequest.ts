@@ -1,0 +1,14 @@
+// Original file: proto/weir/v1/records.proto
+
+import type { SubscribeOpen as _weir_v1_SubscribeOpen, SubscribeOpen__Output as _weir_v1_SubscribeOpen__Output } from '../../weir/v1/SubscribeOpen.ts';
+import type { Long } from '@grpc/proto-loader';
+
+export interface SubscribeRequest {
+  'open'?: (_weir_v1_SubscribeOpen | null);
+  'ack'?: (number | string | Long);
+}
+
+export interface SubscribeRequest__Output {
+  'open': (_weir_v1_SubscribeOpen__Output | null);
+  'ack': (number);
+}
