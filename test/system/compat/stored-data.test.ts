@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 import { execFileSync } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { partitionDirs, verifyPartition } from '../../../src/cli/log/log-verify.ts'
@@ -51,6 +51,8 @@ describe('data stored by earlier releases', () => {
           controllers: 3,
           brokers: 3,
           data,
+          bucket: bucketIn(data),
+          schemaRegistry: true,
           port: 'free',
           brokerConfig: KEEP_EVERYTHING
         })
@@ -133,6 +135,7 @@ describe('data stored by earlier releases', () => {
           controllers: 3,
           brokers: 3,
           data: cluster.data,
+          bucket: bucketIn(cluster.data),
           port: 'free',
           secure: true,
           brokerConfig: WITH_ACLS,
@@ -144,6 +147,10 @@ describe('data stored by earlier releases', () => {
     })
   }
 })
+
+function bucketIn(data: string): { readonly url: string } | undefined {
+  return existsSync(`${data}/bucket`) ? { url: `file://${data}/bucket` } : undefined
+}
 
 /**
  * Sends a batch to partition 0 of topic `rich`. The producer id, epoch, sequence and record count are copied from the

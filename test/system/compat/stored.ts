@@ -1,8 +1,11 @@
 // Lists the data of a cluster as lines of text. Two clusters store the same data if their listings are equal.
 
+import { JOB_QUEUE_LEVEL } from '../../../broker/group/share/delivery-state.ts'
 import { ErrorCode } from '../../../src/base/error-code.ts'
+import { JOB_STATES } from '../../../src/base/job-state.ts'
 import type { Weir } from '../../../src/client/types.ts'
 import { formatRecordLine } from '../../../src/cli/records/record-json.ts'
+import { SCHEMA_REGISTRY_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { systemClock } from '../../../src/os/system.ts'
 import {
   baseOffset,
@@ -35,16 +38,19 @@ export interface StoredBatch {
 
 /**
  * Lists the data of a cluster: explicitly set topic and broker settings, replica assignments, batches, records and
- * producers. Instead of the internal topics, it lists the groups and transactions that those topics store.
+ * producers. Instead of the internal topics, it lists the groups, transactions, jobs and schemas that they store.
  */
 export async function storedLines(weir: Weir): Promise<string[]> {
-  const { clusterId } = await weir.admin.describeCluster()
+  const { clusterId, featureLevel = 1 } = await weir.admin.describeCluster()
   const topics = (await weir.admin.listTopics()).filter(({ internal }) => !internal)
   const parts = await Promise.all([
     brokerLines(weir),
     coordinatorLines(weir),
     queueLines(weir),
     accessLines(weir),
+    lossLines(weir),
+    ...(featureLevel >= JOB_QUEUE_LEVEL ? [jobLines(weir)] : []),
+    ...(featureLevel >= SCHEMA_REGISTRY_LEVEL ? [schemaLines(weir)] : []),
     ...topics.map(({ name }) => topicLines(weir, name))
   ])
   return [`cluster ${clusterId}`, ...parts.flat()].sort()
@@ -89,6 +95,33 @@ async function queueLines({ admin }: Weir): Promise<string[]> {
   const queues = await Promise.all((await admin.listQueues()).map(({ group }) => admin.describeQueue(group)))
   const fields = ['deadLetterTopic', 'partitions', 'topic', 'partition', 'startOffset', 'ready', 'dead']
   return queues.map((queue) => `queue ${queue.group} ${JSON.stringify(queue, fields)}`)
+}
+
+async function jobLines({ admin }: Weir): Promise<string[]> {
+  const fields = ['topic', 'partition', 'offset', 'state', 'attempts', 'lastError', 'dueAt']
+  const lines: string[] = []
+  for (const { group } of await admin.listQueues()) {
+    for (const state of JOB_STATES) {
+      const { jobs } = await admin.listJobs(group, { state })
+      lines.push(...jobs.map((job) => `job ${group} ${JSON.stringify(job, fields)}`))
+    }
+  }
+  return lines
+}
+
+async function schemaLines({ schemas }: Weir): Promise<string[]> {
+  const fields = ['subject', 'version', 'id', 'type', 'schema', 'references', 'name', 'deleted']
+  const lines = (await schemas.listSchemas({ deleted: true })).map((one) => `schema ${JSON.stringify(one, fields)}`)
+  for (const subject of await schemas.listSubjects()) {
+    const scope = { subject, defaultToGlobal: true }
+    lines.push(`subject ${subject} ${(await schemas.getConfig(scope)).compatibility} ${await schemas.getMode(scope)}`)
+  }
+  return lines
+}
+
+async function lossLines({ admin }: Weir): Promise<string[]> {
+  const fields = ['topic', 'partition', 'leaderEpoch', 'fromOffset', 'toOffset', 'brokerId', 'cause']
+  return (await admin.listDataLosses()).losses.map((loss) => `loss ${JSON.stringify(loss, fields)}`)
 }
 
 async function accessLines({ admin }: Weir): Promise<string[]> {

@@ -1,15 +1,18 @@
 // Generates compile-time assertions that this build's types are compatible with those of an earlier release.
 
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
+import { builtPath } from '../../support/paths.ts'
 import type { CompilerError } from './compile.ts'
+import { TYPE_ENTRIES } from './take/types.ts'
 
-const ENTRIES = { weir: 'client/index.d.ts', 'weir/testing': 'testing/cluster.d.ts' } as const
 /** Union types that occur only in results, so later releases may add values to them. */
 const GROWING = /: (ErrorName|NodeState);/g
 /** Union types whose documentation announces more values. They may gain values, but must keep the earlier ones. */
-const EXTENSIBLE = ['FindingCode', 'HealthProblemCode', 'HistoryCause', 'HistoryType']
+const EXTENSIBLE = ['FindingCode', 'HealthNoticeCode', 'HealthProblemCode', 'HistoryCause', 'HistoryType']
+/** Classes with private members, whose instances a custom `Network` receives and passes on but cannot create. */
+const PASSED_ON = /^export declare class (ClientMemory|Lease|MemoryBudget|MemoryPool) /gm
 
 const METHOD = /^( {4})(\w+)(?=[(<])/gm
 
@@ -18,12 +21,13 @@ export function typeChecks(types: string, directory: string): (complaint: Compil
   for (const file of readdirSync(types, { recursive: true, encoding: 'utf8' })) {
     if (!file.endsWith('.d.ts')) continue
     mkdirSync(dirname(join(directory, 'then', file)), { recursive: true })
-    writeFileSync(join(directory, 'then', file), comparable(readFileSync(join(types, file), 'utf8')))
+    writeFileSync(join(directory, 'then', file), comparable(file, readFileSync(join(types, file), 'utf8')))
   }
-  const checks = Object.entries(ENTRIES).flatMap(([name, entry], index) =>
+  const entries = Object.entries(TYPE_ENTRIES).filter(([, entry]) => existsSync(join(types, entry)))
+  const checks = entries.flatMap(([name, entry], index) =>
     [...checksOf(types, entry, index)].map(([what, code]) => ({ what: `${what} of '${name}'`, code }))
   )
-  const imports = Object.entries(ENTRIES).flatMap(([name, entry], index) => [
+  const imports = entries.flatMap(([name, entry], index) => [
     `import * as now${index} from '${name}'`,
     `import type * as then${index} from ${JSON.stringify(`./then/${entry.replace('.d.ts', '.js')}`)}`
   ])
@@ -38,11 +42,14 @@ export function typeChecks(types: string, directory: string): (complaint: Compil
 
 /**
  * Rewrites declarations for structural comparison. Methods become function properties, because TypeScript checks method
- * parameters bivariantly. Private members are removed, because they make each class a distinct type.
+ * parameters bivariantly. Private members are removed, because they make each class a distinct type. An
+ * instance of a `PASSED_ON` class belongs to the current class, and must still have its earlier members.
  */
-function comparable(declarations: string): string {
+function comparable(file: string, declarations: string): string {
+  const current = JSON.stringify(builtPath(`src/${file.replace('.d.ts', '.js')}`))
   let text = declarations
     .replaceAll(/^ +#private;\n/gm, '')
+    .replace(PASSED_ON, `export type $1 = import(${current}).$1 & Earlier$1;\ndeclare class Earlier$1 `)
     .replace(GROWING, ': string;')
     .replace(new RegExp(`^export type (${EXTENSIBLE.join('|')}) = `, 'gm'), "$&import('weir').$1 | ")
   for (const { index, 0: head, 1: indent, 2: name } of [...text.matchAll(METHOD)].toReversed()) {
@@ -77,12 +84,12 @@ function* checksOf(types: string, entry: string, index: number): Generator<reado
     const plain = name.replace(/<.*/, '')
     yield [
       `a member of ${plain}`,
-      `export type Keys${plain} = All<Exclude<keyof ${then}.${name}, keyof ${now}.${name}>>`
+      `export type Keys${index}${plain} = All<Exclude<keyof ${then}.${name}, keyof ${now}.${name}>>`
     ]
     if (EXTENSIBLE.includes(name)) {
       yield [`a value of ${name}`, `export type Values${name} = All<Exclude<${then}.${name}, ${now}.${name}>>`]
     }
-    yield [`type ${plain}`, `export type Fits${plain} = All<Fits<${then}.${name}, ${now}.${name}>>`]
+    yield [`type ${plain}`, `export type Fits${index}${plain} = All<Fits<${then}.${name}, ${now}.${name}>>`]
   }
 }
 
@@ -99,7 +106,9 @@ function exportedTypes(types: string, entry: string): string[] {
 }
 
 function reexported(declarations: string): string[] {
-  return [...declarations.matchAll(/^export (?:type )?\{ (.+) \} from/gm)].flatMap(([, names]) => names!.split(', '))
+  return [...declarations.matchAll(/^export (?:type )?\{ (.+) \} from/gm)].flatMap(([, names]) =>
+    names!.replaceAll('type ', '').split(', ')
+  )
 }
 
 function isFunction(name: string): boolean {

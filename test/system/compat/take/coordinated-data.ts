@@ -30,6 +30,7 @@ export async function fillCoordinated(weir: Weir): Promise<void> {
 export async function fillAcls(weir: Weir): Promise<string[]> {
   await weir.admin.addAcls([
     { principal: 'User:alice', operation: 'READ', resourceType: 'TOPIC', resourceName: 'ri', patternType: 'PREFIXED' },
+    { principal: 'User:alice', operation: 'READ', resourceType: 'SUBJECT', resourceName: 'order' },
     {
       principal: 'User:alice',
       operation: 'ALL',

@@ -1,15 +1,18 @@
 // Fills a cluster of a given release with every kind of stored data, and archives its data directories.
 
 import { spawnSync } from 'node:child_process'
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import type { CodecName, NewTopic, OutgoingRecord, Producer, Weir } from '../../../../src/client/types.ts'
 import { makeTempDir } from '../../../support/paths.ts'
 import { storedLines, topicLines } from '../stored.ts'
 import { fillAcls, fillCoordinated } from './coordinated-data.ts'
+import { fillJobs } from './job-data.ts'
+import { startMirrorSource } from './mirror-source.ts'
 import { fillQueue } from './queue-data.ts'
 import { stopProcess, type Release, type UpDocument } from './release.ts'
+import { fillSchemas } from './schema-data.ts'
 import { until } from './until.ts'
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
@@ -33,6 +36,15 @@ const TOPICS: readonly NewTopic[] = [
     configs: { ...SMALL, 'message.timestamp.type': 'LogAppendTime' }
   },
   { name: 'page-cache', partitions: 1, replicationFactor: 3, configs: { ...SMALL, 'flush.mode': 'replicated' } },
+  // Broker 3 is killed last, which makes it an eligible leader replica.
+  { name: 'strict', assignment: [[1, 3]], configs: { ...SMALL, 'min.insync.replicas': '2' } },
+  { name: 'lost', assignment: [[1]], configs: SMALL },
+  {
+    name: 'tiered',
+    partitions: 1,
+    replicationFactor: 3,
+    configs: { ...SMALL, 'remote.storage.enable': 'true', 'local.retention.bytes': '2048' }
+  },
   { name: 'trimmed', partitions: 1, replicationFactor: 3, configs: SMALL },
   { name: 'again', partitions: 2, replicationFactor: 3, configs: SMALL },
   { name: 'gone', partitions: 2, replicationFactor: 3, configs: SMALL },
@@ -54,8 +66,11 @@ const TOPICS: readonly NewTopic[] = [
 /** Writes the archive `data.tar.gz` and its expected listing `data.txt` to the directory `into`. */
 export async function recordData(release: Release, port: number, into: string): Promise<void> {
   const dir = makeTempDir('compat-data')
+  // The metadata names the bucket's first location, which must not be the data directory.
+  const bucket = makeTempDir('compat-bucket')
   try {
-    const lines = await filled(release, port, dir.path)
+    const lines = await filled(release, port, dir.path, bucket.path)
+    cpSync(bucket.path, join(dir.path, 'bucket'), { recursive: true })
     clean(dir.path)
     const packed = spawnSync('tar', [
       '--sort=name',
@@ -75,6 +90,7 @@ export async function recordData(release: Release, port: number, into: string): 
     writeFileSync(join(into, 'data.txt'), `${lines.join('\n')}\n`)
   } finally {
     dir.remove()
+    bucket.remove()
   }
 }
 
@@ -82,10 +98,12 @@ export async function recordData(release: Release, port: number, into: string): 
  * Fills the cluster with data. The cluster is started three times, so that the controllers' metadata ends up in
  * snapshots, LevelDB tables and logs.
  */
-async function filled(release: Release, port: number, data: string): Promise<string[]> {
-  const settings = ['--data', data, '--port', String(port)]
+async function filled(release: Release, port: number, data: string, bucket: string): Promise<string[]> {
+  const settings = ['--data', data, '--port', String(port), '--bucket', bucket]
   await onCluster(release, [...settings, '--brokers', '4'], fill)
   rmSync(join(data, 'broker-4'), { recursive: true })
+  // The cluster records this as a data loss.
+  rmSync(join(data, 'broker-1', 'lost-0'), { recursive: true })
   // ACLs can be created and listed only in a secure cluster. Its certificates and keys are not archived.
   const acls = await onCluster(release, [...settings, '--secure'], fillAcls)
   rmSync(join(data, 'secure'), { recursive: true })
@@ -99,6 +117,8 @@ async function onCluster<T>(
 ): Promise<T> {
   const up = await release.up(args, {
     WEIR_RAFT_SNAPSHOT_ENTRIES: '30',
+    WEIR_LOG_RETENTION_CHECK_INTERVAL_MS: '1000',
+    WEIR_REMOTE_UPLOAD_INTERVAL_MS: '5000',
     WEIR_LOG_CLEANER_BACKOFF_MS: '100',
     ...(args.includes('--secure') ? { WEIR_SUPER_USERS: 'User:admin' } : {})
   })
@@ -128,6 +148,7 @@ async function fill(weir: Weir, document: UpDocument): Promise<void> {
   }
   await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { set: { 'delete.topic.enable': 'true' } })
   await weir.admin.alterConfigs({ scope: 'broker', name: '2' }, { set: { 'log.cleanup.policy': 'delete' } })
+  await fillMirrored(weir)
   await produceAll(weir)
   await weir.admin.deleteTopic('gone')
   await weir.admin.deleteTopic('again')
@@ -136,6 +157,22 @@ async function fill(weir: Weir, document: UpDocument): Promise<void> {
   await weir.admin.trimPartition({ topic: 'trimmed', partition: 0 }, 100)
   await fillCoordinated(weir)
   await fillQueue(weir)
+  await fillJobs(weir)
+  await fillSchemas(weir)
+  await until(
+    'records are only in the bucket',
+    async () => (await weir.admin.describeTier('tiered'))[0]!.localStartOffset > 0
+  )
+  await until('the backup is current', async () => (await weir.admin.describeBackup()).current)
+}
+
+/** The mirror is deleted, because a cluster that opens the sample would otherwise connect to the source's old port. */
+async function fillMirrored({ admin }: Weir): Promise<void> {
+  await using source = await startMirrorSource()
+  await admin.createMirror({ name: 'old', source: { bootstrap: source.kafkaBootstrap } })
+  await admin.waitForMirror('old', { timeoutMs: WAIT_MS })
+  await until('the mirror is promoted', async () => (await admin.promoteMirror('old')).promoted)
+  await admin.deleteMirror('old')
 }
 
 /**
@@ -157,6 +194,10 @@ async function crash(weir: Weir, document: UpDocument, release: Release): Promis
     kill(document, 3, 'SIGKILL')
     await send(producer, 'rich', 6, 'without broker 3')
     await producer.close()
+    await until(
+      'broker 3 is eligible',
+      async () => (await weir.admin.listPartitions(['strict']))[0]!.eligible?.includes(3) === true
+    )
     return [...before.filter((line) => !isOf(line, 'rich')), ...(await topicLines(weir, 'rich'))].sort()
   } finally {
     await stopProcess(second, 'SIGTERM')

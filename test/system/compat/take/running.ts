@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { apiVersions } from '../../../../src/kafka/messages/cluster-messages.ts'
 import { KafkaClient } from '../../../support/kafka-client.ts'
 import { builtPath } from '../../../support/paths.ts'
+import { startMirrorSource } from './mirror-source.ts'
 import type { Release, UpDocument } from './release.ts'
 
 const HTTP_PATHS = ['/metrics', '/health', '/status', '/nowhere']
@@ -137,7 +138,12 @@ export async function commandOutput(
     .trimEnd()
     .split('\n')
     .filter((command) => command !== omitted)
-  const placed = (word: string) => word.replace('$BROKER_DIR', document.brokers[0]!.dir).replace('$SAMPLE', directory)
+  await using source = commands.some((command) => command.includes('$SOURCE')) ? await startMirrorSource() : undefined
+  const placed = (word: string) =>
+    word
+      .replace('$BROKER_DIR', document.brokers[0]!.dir)
+      .replace('$SAMPLE', directory)
+      .replace('$SOURCE', () => source!.kafkaBootstrap.join())
   const args = commands.map((command) => [
     ...command.split(' ').slice(1).map(placed),
     '--format',

@@ -5,11 +5,18 @@ import { join, posix } from 'node:path'
 
 import type { Release } from './release.ts'
 
+/** The declaration file of each import path, relative to dist/src. An earlier release may lack some. */
+export const TYPE_ENTRIES = {
+  weir: 'client/index.d.ts',
+  'weir/schemas': 'client/schema/index.d.ts',
+  'weir/testing': 'testing/cluster.d.ts'
+}
+
 /** Returns the content of each declaration file, keyed by its path relative to dist/src. */
 export function typeFiles(release: Release): ReadonlyMap<string, string> {
   const sources = join(release.root, 'dist/src')
   const texts = new Map<string, string>()
-  const queue = ['client/index.d.ts', 'testing/cluster.d.ts']
+  const queue = Object.values(TYPE_ENTRIES)
   for (const file of queue) {
     if (texts.has(file) || !existsSync(join(sources, file))) continue
     const text = readFileSync(join(sources, file), 'utf8')

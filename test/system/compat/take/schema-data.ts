@@ -1,0 +1,17 @@
+// Fills a cluster's schema registry, which format version 4 added.
+
+import type { Weir } from '../../../../src/client/types.ts'
+
+const avro = (name: string, type: string) => JSON.stringify({ type: 'record', name, fields: [{ name: 'id', type }] })
+
+/** Leaves a schema of each type, a reference, a deleted version, and a subject with its own compatibility and mode. */
+export async function fillSchemas({ schemas }: Weir): Promise<void> {
+  for (const type of ['int', 'long']) await schemas.register('order', { schema: avro('Order', type) })
+  await schemas.deleteVersion('order', 1)
+  const references = [{ name: 'Order', subject: 'order', version: 2 }]
+  await schemas.register('refund', { schema: avro('Refund', 'Order'), references })
+  await schemas.register('user', { type: 'PROTOBUF', schema: 'syntax = "proto3"; message User { string name = 1; }' })
+  await schemas.register('note', { type: 'JSON', schema: '{"type":"string"}' })
+  await schemas.setConfig({ compatibility: 'FULL' }, { subject: 'user' })
+  await schemas.setMode('READONLY', { subject: 'user' })
+}
