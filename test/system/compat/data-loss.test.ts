@@ -54,7 +54,8 @@ describe('a loss of records before an upgrade is finalized @slow', () => {
       await restart(built.directory)
       await write(weir, 't', 1)
       await forceSnapshot()
-      if (from.featureLevel > 1) expect(JSON.stringify(await admin.listHistory())).to.contain('from=0 to=2')
+      if (from.featureLevel === 2) expect(JSON.stringify(await admin.listHistory())).to.contain('from=0 to=2')
+      if (from.featureLevel > 2) expect((await admin.listDataLosses()).losses).to.deep.equal(losses)
 
       await restart(undefined)
       expect((await admin.listDataLosses()).losses).to.deep.equal(losses)

@@ -150,7 +150,7 @@ function testMixedReleases(from: EarlierRelease): void {
       expect(reasons.flatMap(({ partitions }) => partitions)).to.deep.include({ topic: 'single', partition: 0 })
       await weir.admin.deleteTopic('single')
       expect(await weir.admin.canStop(9).catch(String)).to.contain('broker 9 is not registered')
-      expect(await weir.admin.drainHost('127.0.0.1').catch(String)).to.contain('needs release 0.4')
+      if (level < 3) expect(await weir.admin.drainHost('127.0.0.1').catch(String)).to.contain('needs release 0.4')
       for (const options of [{ allowDowntime: true }, { controller: true }]) {
         await until(async () => (await weir.admin.canStop(1, options)).reasons[0]?.message, WAIT_MS)
       }

@@ -53,7 +53,7 @@ const OVERHEAD_MS = 7_000
 const JOURNAL_BYTES = [0, 8, 32, 32, 256, 256, 256, 512 * 1024, 512 * 1024, 512 * 1024].map((kib) => kib * 1024)
 
 /** The values of initial.feature.level, where 0 selects the newest level. */
-const INITIAL_LEVELS = [1, 2, 0, 0, 0, 0, 0, 0, 0, 0]
+const INITIAL_LEVELS = [1, 2, 3, 0, 0, 0, 0, 0, 0, 0]
 
 export const FAST_SCRUB = { 'log.scrub.interval.ms': '6000', 'log.scrub.bytes.per.second': String(2 ** 28) }
 

@@ -4,6 +4,7 @@
 import { expect } from 'chai'
 
 import { ANONYMOUS } from '../../../src/base/principal.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { NetworkError, unary, type ForwardedCaller } from '../../../src/ports.ts'
 import type { ConfigResource } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -341,7 +342,7 @@ describe('admin service', () => {
         address: 'c1:1',
         active: true,
         nearlyFull: false,
-        maxFeatureLevel: 3
+        maxFeatureLevel: NEWEST_FEATURE_LEVEL
       })
       first!.kill()
       await fixture.time.advance(50)

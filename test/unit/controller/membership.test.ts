@@ -7,6 +7,7 @@ import { recoverQuorum } from '../../../controller/quorum/quorum-recovery.ts'
 import { connect } from '../../../src/client/index.ts'
 import { loadConfig } from '../../../src/config/config.ts'
 import { BROKER_KEYS } from '../../../src/config/keys.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { unary } from '../../../src/ports.ts'
 import type { JoinStatus } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -182,7 +183,7 @@ describe('controller membership', () => {
       [2, 'c2:1', /^INCONSISTENT_CLUSTER_ID.*has cluster.id other, expected c/],
       [7, 'c3:1', /is controller 3, not controller 7/],
       [4, 'c4:1', /running without quorum.join/],
-      [6, 'c6:1', /supports feature levels up to 1, but the cluster is at level 3/],
+      [6, 'c6:1', new RegExp(`supports feature levels up to 1, but the cluster is at level ${NEWEST_FEATURE_LEVEL}`)],
       [9, 'c9:1', /has the data of a different quorum/],
       [8, 'c8:1', /^BROKER_NOT_AVAILABLE.*controller 8 at c8:1/],
       [1, 'c3:1', /^DUPLICATE_VOTER.*at c1:1/],
