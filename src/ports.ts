@@ -4,6 +4,7 @@
 // deterministic implementations for the simulator (test/tools/sim). The same code runs on all of them.
 
 import { shareClass } from './base/shared-class.ts'
+import type { Fault } from './base/error-code.ts'
 import type { ResponsePart } from './base/file-range.ts'
 import type { Principal } from './base/principal.ts'
 import type { ClientMemory } from './base/memory/client-memory.ts'
@@ -351,8 +352,12 @@ export interface MessageStream<Out, In> {
   send(message: Out, whenSent?: () => void): boolean
   /** Half-closes the stream. `send` must not be called afterwards, and the peer receives `end`. */
   end(): void
-  /** Aborts the stream immediately. The peer receives `close` with an error, and this end also receives `close`. */
-  destroy(reason: string): void
+  /**
+   * Aborts the stream. The peer receives `close` with an error, and this end also receives `close`. With a string, the
+   * queued messages are discarded. If a server passes a Fault, they are written first, and the call ends with the gRPC
+   * status of the fault. The client's error then has the corresponding WeirError as its cause.
+   */
+  destroy(reason: string | Fault): void
   /**
    * Registers the handlers. Must be called exactly once, in the same tick in which the stream was accepted or opened.
    */

@@ -4,7 +4,13 @@ import { assert } from '../base/assert.ts'
 import { writeInt16, writeInt32 } from '../base/int64.ts'
 import { BATCH_HEADER_BYTES, CONTROL_BIT, TRANSACTIONAL_BIT, writeBatchHeader } from './batch.ts'
 import type { CompressionCodec } from './compression.ts'
-import { RecordWriter, recordSizeUpperBound, type NewRecord, type RecordParts } from './record-writer.ts'
+import {
+  RecordWriter,
+  recordSizeUpperBound,
+  type NewRecord,
+  type RecordParts,
+  type RecordRanges
+} from './record-writer.ts'
 
 export { recordSizeUpperBound, type NewRecord, type RecordParts }
 
@@ -66,6 +72,13 @@ export class BatchBuilder {
   appendParts(parts: RecordParts, headers: NewRecord['headers'], timestamp: number): void {
     const base = this.#baseFor(timestamp)
     this.#writer.appendParts(parts, headers, timestamp - base, this.#count)
+    this.#added(base, timestamp)
+  }
+
+  /** Like `appendParts`, but also takes the headers as ranges. */
+  appendRanges(record: RecordRanges, timestamp: number): void {
+    const base = this.#baseFor(timestamp)
+    this.#writer.appendRanges(record, timestamp - base, this.#count)
     this.#added(base, timestamp)
   }
 

@@ -28,15 +28,20 @@ const VARINT_BYTES_MAX = 5
 /** A UTF-16 code unit takes at most three bytes in UTF-8. */
 const UTF8_BYTES_MAX = 3
 
+/** Returns an upper bound for the bytes that records and headers add to their keys and values. */
+export function recordOverheadBound(records: number, headers: number): number {
+  return records * OVERHEAD_BYTES_MAX + headers * 2 * VARINT_BYTES_MAX
+}
+
 /** Returns an upper bound for the uncompressed size of a record, excluding the batch header. */
 export function recordSizeUpperBound(
   key: Uint8Array | null,
   value: Uint8Array | null,
   headers: readonly RecordHeader[]
 ): number {
-  let size = OVERHEAD_BYTES_MAX + lengthOf(key) + lengthOf(value)
+  let size = recordOverheadBound(1, headers.length) + lengthOf(key) + lengthOf(value)
   for (const header of headers) {
-    size += 2 * VARINT_BYTES_MAX + UTF8_BYTES_MAX * header.key.length + lengthOf(header.value)
+    size += UTF8_BYTES_MAX * header.key.length + lengthOf(header.value)
   }
   return size
 }
@@ -48,6 +53,16 @@ export interface RecordParts {
   readonly keyEnd: number
   readonly valueStart: number
   readonly valueEnd: number
+}
+
+export const HEADER_RANGE_NUMBERS = 4
+
+/** A record whose headers are also ranges of `bytes`. */
+export interface RecordRanges extends RecordParts {
+  /** The start and end of each header's key, then of its value. Several records may share this table. */
+  readonly headerRanges: readonly number[]
+  readonly firstHeader: number
+  readonly headerCount: number
 }
 
 export class RecordWriter {
@@ -67,7 +82,11 @@ export class RecordWriter {
    * Appends a record. Throws RangeError if `timestampDelta` is not a safe integer or the record exceeds 2^31−1 bytes.
    */
   append({ headers, key, value }: NewRecord, timestampDelta: number, offsetDelta: number): void {
-    const size = bodyBytes(timestampDelta, offsetDelta, nullableBytes(key) + nullableBytes(value), headers)
+    const size = bodyBytes(
+      timestampDelta,
+      offsetDelta,
+      nullableBytes(key) + nullableBytes(value) + headersBytes(headers)
+    )
     const to = this.#reserve(size)
     let at = putStart(to, this.#at, size, timestampDelta, offsetDelta)
     at = putNullable(to, at, key)
@@ -81,14 +100,30 @@ export class RecordWriter {
     const size = bodyBytes(
       timestampDelta,
       offsetDelta,
-      partBytes(keyStart, keyEnd) + partBytes(valueStart, valueEnd),
-      headers
+      partBytes(keyStart, keyEnd) + partBytes(valueStart, valueEnd) + headersBytes(headers)
     )
     const to = this.#reserve(size)
     let at = putStart(to, this.#at, size, timestampDelta, offsetDelta)
     at = putPart(to, at, bytes, keyStart, keyEnd)
     at = putPart(to, at, bytes, valueStart, valueEnd)
     this.#at = putHeaders(to, at, headers)
+  }
+
+  /** Like `appendParts`, but needs no objects for the headers either. */
+  appendRanges(record: RecordRanges, timestampDelta: number, offsetDelta: number): void {
+    const { bytes, headerCount, headerRanges: ranges, keyEnd, keyStart, valueEnd, valueStart } = record
+    const first = record.firstHeader * HEADER_RANGE_NUMBERS
+    const end = first + headerCount * HEADER_RANGE_NUMBERS
+    let dataBytes = partBytes(keyStart, keyEnd) + partBytes(valueStart, valueEnd) + varintBytes(headerCount)
+    for (let range = first; range < end; range += 2) dataBytes += partBytes(ranges[range]!, ranges[range + 1]!)
+    const size = bodyBytes(timestampDelta, offsetDelta, dataBytes)
+    const to = this.#reserve(size)
+    let at = putStart(to, this.#at, size, timestampDelta, offsetDelta)
+    at = putPart(to, at, bytes, keyStart, keyEnd)
+    at = putPart(to, at, bytes, valueStart, valueEnd)
+    at = putVarint(to, at, headerCount)
+    for (let range = first; range < end; range += 2) at = putPart(to, at, bytes, ranges[range]!, ranges[range + 1]!)
+    this.#at = at
   }
 
   /**
@@ -175,15 +210,10 @@ function putVarlong(to: Uint8Array, at: number, value: number): number {
   return end + 1
 }
 
-/** Returns the size of a record without its length field. `dataBytes` is the encoded size of the key and value. */
-function bodyBytes(
-  timestampDelta: number,
-  offsetDelta: number,
-  dataBytes: number,
-  headers: readonly RecordHeader[]
-): number {
+/** Returns the size of a record without its length field. `dataBytes` covers the encoded key, value and headers. */
+function bodyBytes(timestampDelta: number, offsetDelta: number, dataBytes: number): number {
   if (!Number.isSafeInteger(timestampDelta)) throw new RangeError(`timestamp delta ${timestampDelta} is out of range`)
-  const size = 1 + varlongBytes(timestampDelta) + varintBytes(offsetDelta) + dataBytes + headersBytes(headers)
+  const size = 1 + varlongBytes(timestampDelta) + varintBytes(offsetDelta) + dataBytes
   if (size > 0x7fffffff) throw new RangeError(`record of ${size} bytes exceeds the limit of 2^31−1 bytes`)
   return size
 }

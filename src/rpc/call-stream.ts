@@ -1,11 +1,13 @@
 // Implements `MessageStream` (ordering, backpressure and lifecycle) on top of a transport. The transport is one end of
 // a gRPC call or one end of a direct connection.
 
-import { status } from '@grpc/grpc-js'
+import { status, type StatusObject } from '@grpc/grpc-js'
 
 import { assert } from '../base/assert.ts'
+import type { Fault } from '../base/error-code.ts'
 import type { TransferMemory } from '../base/memory/transfer-memory.ts'
 import { NetworkError, type MessageStream, type StreamHandlers } from '../ports.ts'
+import { statusOfFault } from './grpc-status.ts'
 
 /** `send` returns false when more than this many bytes are buffered. */
 const HIGH_WATER_BYTES = 1024 * 1024
@@ -33,6 +35,8 @@ export interface StreamTransport {
   /** Half-closes this side of the stream. Called only after all writes have completed. */
   finish(): void
   abort(code: status, reason: string): void
+  /** Terminates the call with an error status, after the messages that have been written. Only a server has it. */
+  readonly reject?: (status: StatusObject) => void
   /** Called when the buffer of a received message is no longer in use and may be freed. */
   release?(bytes: Uint8Array): void
   /** Called when one of the stream's handlers throws. */
@@ -108,8 +112,13 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
     this.#write()
   }
 
-  destroy(reason: string): void {
-    this.#fail(status.ABORTED, 'CANCELLED', reason)
+  destroy(reason: string | Fault): void {
+    if (typeof reason === 'string') return this.#fail(status.ABORTED, 'CANCELLED', reason)
+    if (this.#transport.reject === undefined || this.#isClosed) return this.destroy(reason.message)
+    const unsent = this.#queue.splice(0)
+    this.#closeLocally('CANCELLED', reason.message)
+    for (const message of unsent) this.#writeMessage(message)
+    this.#transport.reject(statusOfFault(reason))
   }
 
   handle(handlers: StreamHandlers<In>): void {
@@ -180,16 +189,19 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
 
   #write(): void {
     while (this.#queue.length > 0 && (this.#inflightBytes === 0 || this.#inflightBytes < this.#transport.windowBytes)) {
-      const { parts, size, whenSent } = this.#queue.shift()!
-      this.#inflightBytes += size
-      this.#transport.write(parts, () => {
-        if (whenSent !== undefined) this.#call(whenSent)
-        this.#written(size)
-      })
+      this.#writeMessage(this.#queue.shift()!)
     }
     if (!this.#sendEnded || this.#finished || this.#bufferedBytes > 0) return
     this.#finished = true
     this.#transport.finish()
+  }
+
+  #writeMessage({ parts, size, whenSent }: QueuedMessage): void {
+    this.#inflightBytes += size
+    this.#transport.write(parts, () => {
+      if (whenSent !== undefined) this.#call(whenSent)
+      this.#written(size)
+    })
   }
 
   #written(size: number): void {
@@ -210,9 +222,13 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
 
   #fail(toPeer: status, code: NetworkError['code'], reason: string): void {
     if (this.#isClosed) return
+    this.#closeLocally(code, reason)
+    this.#transport.abort(toPeer, reason)
+  }
+
+  #closeLocally(code: NetworkError['code'], reason: string): void {
     this.#isClosed = true
     this.#queue.length = 0
-    this.#transport.abort(toPeer, reason)
     // Deliver `close` in a microtask, so that a handler that destroys its own stream is not re-entered.
     const error = new NetworkError(code, `${this.#codec.path} was aborted locally: ${reason}`)
     queueMicrotask(() => {

@@ -3,7 +3,9 @@
 import protobuf from 'protobufjs'
 
 import type { Steps } from '../ports.ts'
-import { CONVERSION, decodeStepwise, type DecodeLimits } from './stepwise-decoder.ts'
+import type { WithEncodedRecords } from './record-encoder.ts'
+import { RECORDS_FIELD } from './record-fields.ts'
+import { CONVERSION, decodeStepwise, isRecordList, type DecodeLimits } from './stepwise-decoder.ts'
 import { BoundedReader, WireReader } from './wire-reader.ts'
 
 /** A message up to this size is decoded in one step. Such a message is too small to exceed the limit on elements. */
@@ -43,6 +45,8 @@ export interface Codec {
   readonly encodeInSteps: (message: unknown, hasLargeItems: boolean) => Steps<Uint8Array> | undefined
   /** Decodes incrementally, enforcing `limits`. Returns undefined for a small message. */
   readonly decodeInSteps: (bytes: Uint8Array, limits: DecodeLimits) => Steps<unknown> | undefined
+  /** Like `decodeInSteps` for a message of any size, but each list of records becomes a `RecordIndex`. */
+  readonly decodeIndexed: (bytes: Uint8Array, limits: DecodeLimits) => Steps<unknown>
 }
 
 export interface CodecOptions {
@@ -64,11 +68,11 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
     if (bytes.length <= SCRATCH_BYTES_MAX) scratch = writer
     return bytes
   }
-  function* decodeInSteps(bytes: Uint8Array, limits: DecodeLimits): Steps<unknown> {
+  function* decodeInSteps(bytes: Uint8Array, limits: DecodeLimits, indexesRecords = false): Steps<unknown> {
     try {
       const message =
-        decodeOrdinary(type, bytes, clamps) ??
-        ((yield* decodeStepwise(type, new WireReader(bytes, clamps), limits)) as MessageFields)
+        (indexesRecords ? undefined : decodeOrdinary(type, bytes, clamps)) ??
+        ((yield* decodeStepwise(type, new WireReader(bytes, clamps), limits, indexesRecords)) as MessageFields)
       checkEnums?.(message)
       if (isForwarded) {
         received.set(message, bytes)
@@ -99,7 +103,22 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
       )
       return list === undefined ? undefined : encodeInSlices(encode, message as MessageFields, list)
     },
-    decodeInSteps: (bytes, limits) => (bytes.length <= STEP_BYTES ? undefined : decodeInSteps(bytes, limits))
+    decodeInSteps: (bytes, limits) => (bytes.length <= STEP_BYTES ? undefined : decodeInSteps(bytes, limits)),
+    decodeIndexed: (bytes, limits) => decodeInSteps(bytes, limits, true)
+  }
+}
+
+/** Extends the generated encoders of the types in `namespace` that can carry encoded records. Call it only once. */
+export function enableEncodedRecords(namespace: protobuf.Namespace): void {
+  for (const type of namespace.nestedArray) {
+    if (!(type instanceof protobuf.Type)) continue
+    if (!type.fieldsArray.some((field) => field.id === RECORDS_FIELD && isRecordList(field))) continue
+    const encodeFields = type.setup().encode.bind(type)
+    type.encode = (message, ...rest) => {
+      const writer = encodeFields(message, ...rest)
+      const { encodedRecords } = message as WithEncodedRecords
+      return encodedRecords === undefined ? writer : writer.raw(encodedRecords)
+    }
   }
 }
 

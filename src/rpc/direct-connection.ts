@@ -180,7 +180,11 @@ export class DirectConnection {
       this.#waiting.push(() => {
         events.end()
       })
-    else if (kind === frameKind.failure) events.failure(payload)
+    else if (kind === frameKind.failure) {
+      // A failure overtakes earlier messages only while the stream is paused.
+      if (this.#waiting.length > 0) this.#deliver()
+      events.failure(payload)
+    }
   }
 
   #deliver(): void {

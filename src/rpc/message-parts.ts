@@ -3,11 +3,12 @@
 import protobuf from 'protobufjs'
 
 import { codecOf, type Codec } from './codec.ts'
+import type { WithEncodedRecords } from './record-encoder.ts'
 
 const LENGTH_DELIMITED = 2
 const EMPTY = new Uint8Array(0)
 
-type MessageFields = Readonly<Record<string, unknown>>
+type MessageFields = Readonly<Record<string, unknown>> & WithEncodedRecords
 
 /**
  * A message with less record data than this is encoded by the general-purpose encoder, which is faster at that size.
@@ -25,7 +26,7 @@ export function bulkCodecOf(codec: Codec, type: protobuf.Type, items: string, bu
     encode: (message) => {
       const fields = message as MessageFields
       const bytes = (fields[items] as readonly MessageFields[]).reduce(
-        (sum, one) => sum + ((one[bulk] as Uint8Array | undefined)?.length ?? 0),
+        (sum, one) => sum + ((one[bulk] as Uint8Array | undefined)?.length ?? 0) + (one.encodedRecords?.length ?? 0),
         0
       )
       return bytes < BULK_BYTES ? codec.encode(message) : Buffer.concat(parts(fields))
@@ -36,7 +37,7 @@ export function bulkCodecOf(codec: Codec, type: protobuf.Type, items: string, bu
 /**
  * Returns an encoder for messages of `type` that does not copy their bulk data. The `items` argument is the name of a
  * repeated field. The `bulk` argument is the name of the field that holds the data in each item. The concatenated parts
- * equal the output of `codecOf`, except for field order.
+ * equal the output of `codecOf`, except for field order. An item's `encodedRecords` are not copied either.
  */
 export function partsEncoder(
   type: protobuf.Type,
@@ -58,10 +59,12 @@ export function partsEncoder(
     for (const one of message[items] as readonly MessageFields[]) {
       const data = (one[bulk] as Uint8Array | undefined) ?? EMPTY
       const hasData = data.length > 0
-      const rest = item.encode(hasData ? { ...one, [bulk]: EMPTY } : one)
+      const records = one.encodedRecords ?? EMPTY
+      const withoutData = hasData ? { ...one, [bulk]: EMPTY } : one
+      const rest = item.encode(records.length > 0 ? { ...withoutData, encodedRecords: EMPTY } : withoutData)
       const dataHead = hasData ? head(bulkField, data.length) : EMPTY
-      const length = rest.length + dataHead.length + data.length
-      parts.push(Buffer.concat([head(itemsField, length), rest, dataHead]), data)
+      const length = rest.length + dataHead.length + data.length + records.length
+      parts.push(Buffer.concat([head(itemsField, length), rest, dataHead]), data, records)
     }
     return parts.filter((part) => part.length > 0)
   }

@@ -4,8 +4,8 @@ import type protobuf from 'protobufjs'
 import type { MethodDefinition } from '@grpc/proto-loader'
 
 import { assert } from '../base/assert.ts'
-import type { Method } from '../ports.ts'
-import { codecOf, type Codec } from './codec.ts'
+import type { Method, Steps } from '../ports.ts'
+import { codecOf, enableEncodedRecords, type Codec } from './codec.ts'
 import { bulkCodecOf, partsEncoder } from './message-parts.ts'
 import type { AdminDefinition } from './generated/weir/v1/Admin.ts'
 import type { BackupsDefinition } from './generated/weir/v1/Backups.ts'
@@ -23,11 +23,14 @@ import type { TransactionsDefinition } from './generated/weir/v1/Transactions.ts
 import type { Message } from './message.ts'
 import type { FetchStreamResponse } from './messages.ts'
 import { protoRoot as root } from './proto-root.ts'
+import type { Indexed } from './record-index.ts'
 import { replicaResponseEncoder } from './replica-response-parts.ts'
 import { runSteps } from './steps.ts'
 import { NO_LIMITS, REQUEST_LIMITS } from './stepwise-decoder.ts'
 
 const PACKAGE = 'weir.v1'
+
+enableEncodedRecords(root.lookup(PACKAGE) as protobuf.Namespace)
 
 /**
  * The location of the record data in each message type that contains records. For example, the data of a ProduceRequest
@@ -36,6 +39,7 @@ const PACKAGE = 'weir.v1'
 const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
   ProduceRequest: ['partitions', 'batch'],
   AppendPublishedRequest: ['partitions', 'batch'],
+  FetchResponse: ['partitions', 'batches'],
   FetchStreamResponse: ['partitions', 'batches'],
   ReplicaResponse: ['partitions', 'batches']
 }
@@ -136,6 +140,21 @@ export const methods = Object.freeze({
   replica: methodsOf<ReplicaDefinition>('Replica'),
   raft: methodsOf<RaftDefinition>('Raft')
 })
+
+/** Returns the variant of `method` for a handler that receives each list of records as a `RecordIndex`. */
+export function withIndexedRecords<Req, Res>(method: Method<Req, Res>): Method<Indexed<Req>, Res> {
+  const rpc = root.lookup(method.path.replaceAll('/', '.')) as protobuf.Method
+  const { decodeIndexed } = codecs.get(rpc.resolvedRequestType!)!
+  const decodeRequest = (bytes: Uint8Array) => decodeIndexed(bytes, REQUEST_LIMITS) as Steps<Indexed<Req>>
+  return {
+    ...method,
+    encodeRequest: () => {
+      throw new TypeError(`${method.path}: a request with indexed records cannot be sent`)
+    },
+    decodeRequest: (bytes) => runSteps(decodeRequest(bytes)),
+    inSteps: { ...method.inSteps!, decodeRequest }
+  }
+}
 
 const partsOf = (name: string) => partsEncoder(root.lookupType(`${PACKAGE}.${name}`), ...BULK[name]!)
 

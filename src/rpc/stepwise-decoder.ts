@@ -1,9 +1,11 @@
 // Decodes a large protobuf message incrementally. A list element can be as small as one or two bytes on the wire, yet
 // decoding it takes about 100 bytes of memory and up to a microsecond. The decoders that protobufjs generates cannot be
-// suspended, so this module walks the descriptors instead and produces the same result.
+// suspended, so this module walks the descriptors instead and produces the same result. It can also index lists of
+// records instead of decoding them.
 
 import protobuf from 'protobufjs'
 
+import { RecordIndex, type DecodeBudget } from './record-index.ts'
 import type { WireReader } from './wire-reader.ts'
 
 /** The maximum number of elements in a request. Repeated-field items, unknown fields and duplicate fields all count. */
@@ -25,7 +27,6 @@ const FIELDS_PER_STEP = 16_384
 /** Decoding this many bytes of a string takes about as long as decoding one field. */
 const FIELD_BYTES = 64
 const LENGTH_DELIMITED = 2
-const START_GROUP = 3
 
 /**
  * Conversion options that produce plain objects with every field set: defaults, empty arrays, and null for an absent
@@ -50,6 +51,8 @@ type ScalarMethod = 'bool' | 'bytes' | 'double' | 'int32' | 'int64' | 'stringVer
 interface MessagePlan {
   readonly type: protobuf.Type
   readonly byId: readonly (FieldPlan | undefined)[]
+  /** The name of the type's `repeated Record` field, if it has one. */
+  readonly recordList: string | undefined
 }
 
 /** A message or packed list that is currently being decoded. */
@@ -85,49 +88,70 @@ function planOf(type: protobuf.Type): MessagePlan {
             : (scalar as ScalarMethod)
     }
   }
-  plans.set(type, { type, byId })
-  return { type, byId }
+  const plan = { type, byId, recordList: type.fieldsArray.find(isRecordList)?.name }
+  plans.set(type, plan)
+  return plan
+}
+
+export function isRecordList(field: protobuf.Field): boolean {
+  return field.repeated && field.resolve().resolvedType?.fullName === '.weir.v1.Record'
 }
 
 const NO_FIELDS = {} as protobuf.Message
 
-/** Decodes a message. Throws if it is malformed or exceeds `limits`, counting the elements of nested messages too. */
+/**
+ * Decodes a message. Throws if it is malformed or exceeds `limits`, counting the elements of nested messages too. With
+ * `indexesRecords`, each list of records becomes a `RecordIndex`.
+ */
 export function* decodeStepwise(
   type: protobuf.Type,
   reader: WireReader,
-  limits: DecodeLimits
+  limits: DecodeLimits,
+  indexesRecords = false
 ): Generator<void, unknown> {
-  const message = type.toObject(NO_FIELDS, CONVERSION)
-  const root = { plan: planOf(type), message, end: reader.len, packed: undefined, seen: 0 }
-  const decoder = new Decoder(reader, root, limits.stringBytes)
-  for (;;) {
-    const isDone = decoder.step()
-    if (decoder.elements > limits.elements) {
-      throw new RangeError(`more than ${limits.elements} elements in one request: send smaller requests`)
-    }
-    if (isDone) return message
-    yield
-  }
+  const decoder = new Decoder(planOf(type), reader, limits, indexesRecords)
+  while (!decoder.step()) yield
+  return decoder.message
 }
 
-class Decoder {
-  elements = 0
+class Decoder implements DecodeBudget {
+  readonly message: DecodedFields
+  fieldsLeft = 0
   readonly #reader: WireReader
   /** The stack of open messages, innermost last. The reader's limit is set to the end of the innermost message. */
   readonly #open: OpenMessage[]
-  readonly #stringBytesMax: number
-  #fieldsLeft = 0
+  readonly #limits: DecodeLimits
+  readonly #indexesRecords: boolean
+  #elements = 0
+  /** The index whose last record is incomplete. While it is set, the reader's limit is the end of that record. */
+  #openIndex: RecordIndex | undefined
 
-  constructor(reader: WireReader, root: OpenMessage, stringBytesMax: number) {
-    this.#stringBytesMax = stringBytesMax
+  constructor(plan: MessagePlan, reader: WireReader, limits: DecodeLimits, indexesRecords: boolean) {
+    this.#limits = limits
     this.#reader = reader
-    this.#open = [root]
+    this.#indexesRecords = indexesRecords
+    this.message = this.#createMessage(plan)
+    this.#open = [{ plan, message: this.message, end: reader.len, packed: undefined, seen: 0 }]
+  }
+
+  addElement(): void {
+    if (++this.#elements <= this.#limits.elements) return
+    throw new RangeError(`more than ${this.#limits.elements} elements in one request: send smaller requests`)
+  }
+
+  addString(bytes: number): void {
+    if (bytes > this.#limits.stringBytes) {
+      throw new RangeError(`a string of ${bytes} bytes exceeds the limit of ${this.#limits.stringBytes}`)
+    }
+    this.fieldsLeft -= Math.floor(bytes / FIELD_BYTES)
   }
 
   /** Decodes the next group of fields. Returns true when the message is complete. */
   step(): boolean {
     const reader = this.#reader
-    for (this.#fieldsLeft = FIELDS_PER_STEP; this.#fieldsLeft > 0; this.#fieldsLeft--) {
+    for (this.fieldsLeft = FIELDS_PER_STEP; this.fieldsLeft > 0; this.fieldsLeft--) {
+      if (this.#openIndex?.readFields(reader, this) === false) return false
+      this.#openIndex = undefined
       const open = this.#open[this.#open.length - 1]
       if (open === undefined) return true
       if (reader.pos > open.end) throw new RangeError(`a field extends past the end of ${open.plan.type.name}`)
@@ -137,7 +161,7 @@ class Decoder {
       } else if (open.packed === undefined) {
         this.#readField(open)
       } else {
-        this.elements++
+        this.addElement()
         this.#readValue(open.message, open.packed)
       }
     }
@@ -150,16 +174,16 @@ class Decoder {
     const id = tag >>> 3
     const wireType = tag & 7
     const field = open.plan.byId[id]
-    if (field === undefined || field.isRepeated || (open.seen & (1 << id)) !== 0) this.elements++
+    if (field === undefined || field.isRepeated || (open.seen & (1 << id)) !== 0) this.addElement()
     if (field !== undefined) open.seen |= 1 << id
     if (field?.wireType === wireType) {
-      this.#readValue(open.message, field)
+      if (this.#indexesRecords && field.name === open.plan.recordList)
+        this.#enterRecord(open.message[field.name] as RecordIndex)
+      else this.#readValue(open.message, field)
     } else if (field?.isRepeated === true && wireType === LENGTH_DELIMITED) {
       this.#enter(open.plan, open.message, field)
     } else {
-      // Groups have no length prefix, so they cannot be skipped incrementally. proto3 does not use them.
-      if (wireType === START_GROUP) throw new RangeError(`field ${id} uses the unsupported group wire type`)
-      reader.skipType(wireType, 0, id)
+      reader.skipField(tag)
     }
   }
 
@@ -169,7 +193,7 @@ class Decoder {
       value = this.#readScalar(content)
     } else {
       // A duplicate of a singular message field is merged into the first occurrence.
-      value = (isRepeated ? undefined : message[name]) ?? content.type.toObject(NO_FIELDS, CONVERSION)
+      value = (isRepeated ? undefined : message[name]) ?? this.#createMessage(content)
       this.#enter(content, value as DecodedFields, undefined)
     }
     if (isRepeated) (message[name] as unknown[]).push(value)
@@ -181,19 +205,24 @@ class Decoder {
     const reader = this.#reader
     if (method !== 'stringVerify') return reader[method]()
     const start = reader.pos
-    const bytes = reader.size()
-    if (bytes > this.#stringBytesMax) {
-      throw new RangeError(`a string of ${bytes} bytes exceeds the limit of ${this.#stringBytesMax}`)
-    }
-    this.#fieldsLeft -= Math.floor(bytes / FIELD_BYTES)
+    this.addString(reader.size())
     reader.pos = start
     return reader.stringVerify()
   }
 
+  #createMessage({ recordList, type }: MessagePlan): DecodedFields {
+    const message = type.toObject(NO_FIELDS, CONVERSION)
+    if (this.#indexesRecords && recordList !== undefined) message[recordList] = new RecordIndex(this.#reader.buf)
+    return message
+  }
+
   #enter(plan: MessagePlan, message: DecodedFields, packed: FieldPlan | undefined): void {
-    const reader = this.#reader
-    const end = reader.size() + reader.pos
-    if (end > reader.len) throw new RangeError(`a field extends ${end - reader.len} bytes past the end of its message`)
-    this.#open.push({ plan, message, end, packed, seen: 0 })
+    this.#open.push({ plan, message, end: this.#reader.fieldEnd(), packed, seen: 0 })
+  }
+
+  #enterRecord(index: RecordIndex): void {
+    this.#reader.len = this.#reader.fieldEnd()
+    index.addRecord()
+    this.#openIndex = index
   }
 }

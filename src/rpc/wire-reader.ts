@@ -7,6 +7,7 @@ import { clampInt64 } from '../base/int64.ts'
 
 const TWO_28 = 2 ** 28
 const TWO_56 = 2 ** 56
+const START_GROUP = 3
 
 /**
  * A reader that returns `bytes` fields as views of the input. A caller can copy such a view with `slice`, because it is
@@ -20,6 +21,20 @@ export class WireReader extends protobuf.Reader {
     super(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength))
     this.discardUnknown = true
     this.#clamps = clamps
+  }
+
+  /** Reads the length prefix of a field, and returns the position after the field. */
+  fieldEnd(): number {
+    const end = this.size() + this.pos
+    if (end > this.len) throw new RangeError(`a field extends ${end - this.len} bytes past the end of its message`)
+    return end
+  }
+
+  /** Skips the value of an unknown field whose tag has been read. */
+  skipField(tag: number): void {
+    // Groups have no length prefix, so they cannot be skipped incrementally. proto3 does not use them.
+    if ((tag & 7) === START_GROUP) throw new RangeError(`field ${tag >>> 3} uses the unsupported group wire type`)
+    this.skipType(tag & 7, 0, tag >>> 3)
   }
 
   // The base class declares the return type as Long, but the code that protobufjs generates also accepts a number.

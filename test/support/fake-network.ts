@@ -3,7 +3,7 @@
 // A cut link silently drops all messages in both directions, so calls time out and stream buffers fill up. When the
 // link is healed, any stream that lost a message is reset, as a TCP connection would be.
 
-import { WeirError, weirError } from '../../src/base/error-code.ts'
+import { WeirError, weirError, type Fault } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
 import {
   NetworkError,
@@ -204,6 +204,7 @@ class FakePeer implements Peer {
         stream.hasLostMessage = true
         return
       }
+      stream.servedMethod = handler.method
       handler.run(stream.server, {
         principal: ANONYMOUS,
         peer: this.#from,
@@ -278,7 +279,7 @@ class UnaryCall extends ClientConnection {
         timeoutMs: this.#caller.timeoutMs,
         signal: this.#aborted.signal
       }
-      handler.run(method.decodeRequest(request) as never, caller).then(
+      handler.run(handler.method.decodeRequest(request), caller).then(
         (response) => {
           this.#respond(undefined, method.encodeResponse(response))
         },
@@ -328,6 +329,8 @@ class FakeStream extends ClientConnection {
   readonly server: StreamEndpoint
   readonly #ended: () => void
   hasLostMessage = false
+  /** The handler's variant of the method, which may decode requests differently. */
+  servedMethod: AnyMethod | undefined
 
   constructor(network: FakeNetwork, nodes: readonly [string, string], method: AnyMethod, ended: () => void) {
     super()
@@ -349,7 +352,7 @@ class FakeStream extends ClientConnection {
       path,
       isServer: true,
       encode: (message) => method.encodeResponse(message),
-      decode: (bytes) => method.decodeRequest(bytes)
+      decode: (bytes) => (this.servedMethod ?? method).decodeRequest(bytes)
     })
     network.register(this)
   }
@@ -386,12 +389,15 @@ interface EndpointOptions {
   decode(bytes: Uint8Array): unknown
 }
 
+/** A message, a half-close, or the error with which the server ends the stream. */
+type StreamItem = Uint8Array | 'end' | WeirError
+
 class StreamEndpoint implements MessageStream<unknown, unknown> {
   readonly #stream: FakeStream
   readonly #options: EndpointOptions
   #handlers: StreamHandlers<unknown> | undefined
   /** The items sent from this endpoint and not yet delivered, in order. 'end' is always the last item. */
-  readonly #queue: { readonly item: Uint8Array | 'end'; readonly arrivesMs: number }[] = []
+  readonly #queue: { readonly item: StreamItem; readonly arrivesMs: number }[] = []
   #queuedBytes = 0
   #full = false
   #ended = false
@@ -421,8 +427,14 @@ class StreamEndpoint implements MessageStream<unknown, unknown> {
     this.#transmit('end')
   }
 
-  destroy(reason: string): void {
-    if (!this.#closed) this.#stream.close(new NetworkError('CANCELLED', reason))
+  destroy(reason: string | Fault): void {
+    if (this.#closed) return
+    if (typeof reason === 'string') return this.#stream.close(new NetworkError('CANCELLED', reason))
+    if (!this.#options.isServer) return this.destroy(reason.message)
+    const unsent = this.#queue.splice(0)
+    this.close(new NetworkError('CANCELLED', reason.message))
+    this.#queue.push(...unsent)
+    this.#transmit(new WeirError(reason))
   }
 
   handle(handlers: StreamHandlers<unknown>): void {
@@ -449,7 +461,7 @@ class StreamEndpoint implements MessageStream<unknown, unknown> {
     })
   }
 
-  #transmit(item: Uint8Array | 'end'): void {
+  #transmit(item: StreamItem): void {
     const { network } = this.#stream
     this.#queue.push({ item, arrivesMs: network.time.monotonicMs() + network.latencyMs })
     network.arrival(() => {
@@ -466,7 +478,7 @@ class StreamEndpoint implements MessageStream<unknown, unknown> {
 
   #deliver(): void {
     const other = this.#stream.other(this)
-    if (this.#closed || other.#handlers === undefined || other.#paused) return
+    if (other.#closed || other.#handlers === undefined || other.#paused) return
     const [next] = this.#queue
     if (next === undefined || next.arrivesMs > this.#stream.network.time.monotonicMs()) return
     if (this.#stream.cut) {
@@ -475,6 +487,10 @@ class StreamEndpoint implements MessageStream<unknown, unknown> {
     }
     this.#queue.shift()
     const { item } = next
+    if (item instanceof WeirError) {
+      const text = `${this.#options.path} was rejected: ${item.name}: ${item.message}`
+      return this.#stream.close(new NetworkError('UNAVAILABLE', text, item))
+    }
     if (item === 'end') {
       other.#handlers.end?.()
       // As in gRPC, the whole stream closes when the server ends its side.
@@ -483,7 +499,7 @@ class StreamEndpoint implements MessageStream<unknown, unknown> {
     }
     this.#queuedBytes -= item.length
     other.#handlers.message(other.#options.decode(item))
-    if (this.#full && this.#queuedBytes < this.#stream.network.highWaterBytes / 2) {
+    if (this.#full && !this.#closed && this.#queuedBytes < this.#stream.network.highWaterBytes / 2) {
       this.#full = false
       this.#handlers?.drain?.()
     }

@@ -22,11 +22,10 @@ import type {
   ListOffsetsRequest,
   ListOffsetsResponse,
   ListOffsetsResult,
-  ProducePartition as WirePartition,
-  ProduceRequest as WireProduce,
   ProduceResponse
 } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { methods, withIndexedRecords } from '../../../src/rpc/protos.ts'
+import type { WithEncodedRecords } from '../../../src/rpc/record-encoder.ts'
 import { fetch, quotaBytesMax, type FetchDependencies } from '../../replica/fetch/fetch.ts'
 import { lookUpOffset } from '../../replica/fetch/list-offsets.ts'
 import { checkNotAborted, readPacer } from '../../replica/fetch/read-pacer.ts'
@@ -40,7 +39,7 @@ import { topicMaxDelayMs } from '../../share/delay-limit.ts'
 import { serveFetchStream } from './fetch-stream-handler.ts'
 import { ProduceStreamQueue } from './produce-stream-queue.ts'
 import { describeMetadata } from './metadata-view.ts'
-import { ProduceIntake, sizeOf, timeoutOf } from './produce-intake.ts'
+import { ProduceIntake, sizeOf, timeoutOf, type IndexedProduce } from './produce-intake.ts'
 import { QuotaWaits, WAITING_BYTES_MAX } from './quota-waits.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 
@@ -68,8 +67,10 @@ export function dataService(deps: DataServiceDependencies): readonly Handler[] {
   const intake = new ProduceIntake(deps)
   const decodings = new TaskQueue(deps.timers)
   return [
-    unary(methods.data.produce, (request, caller) => serveProduce(deps, waits, intake, request, caller)),
-    stream(methods.data.produceStream, (incoming, caller) => {
+    unary(withIndexedRecords(methods.data.produce), (request, caller) =>
+      serveProduce(deps, waits, intake, request, caller)
+    ),
+    stream(withIndexedRecords(methods.data.produceStream), (incoming, caller) => {
       serveProduceStream(deps, intake, caller, incoming)
     }),
     unary(methods.data.fetch, (request, caller) => serveFetch(deps, waits, decodings, request, caller)),
@@ -83,7 +84,7 @@ export function dataService(deps: DataServiceDependencies): readonly Handler[] {
 
 // ---- produce ----------------------------------------------------------------------------------------------
 
-function checkProduce(request: WireProduce): Fault | undefined {
+function checkProduce(request: IndexedProduce): Fault | undefined {
   if (request.partitions.length === 0 || request.partitions.length > PARTITIONS_MAX) {
     return fault(
       'INVALID_REQUEST',
@@ -100,7 +101,7 @@ async function serveProduce(
   deps: DataServiceDependencies,
   waits: QuotaWaits,
   intake: ProduceIntake,
-  request: WireProduce,
+  request: IndexedProduce,
   caller: Caller
 ): Promise<ProduceResponse> {
   const malformed = checkProduce(request)
@@ -125,7 +126,11 @@ async function serveProduce(
   return outcomes === undefined ? rejectAboveQuota(deps, request, caller) : responseTo(request, outcomes)
 }
 
-function rejectAboveQuota({ quotas }: DataServiceDependencies, request: WireProduce, caller: Caller): ProduceResponse {
+function rejectAboveQuota(
+  { quotas }: DataServiceDependencies,
+  request: IndexedProduce,
+  caller: Caller
+): ProduceResponse {
   const quota = 'producer_byte_rate'
   const status = statusOf(
     fault(
@@ -148,11 +153,14 @@ function rejectAboveQuota({ quotas }: DataServiceDependencies, request: WireProd
   }
 }
 
-function responseTo({ partitions }: WireProduce, outcomes: readonly ProduceOutcome[]): ProduceResponse {
+function responseTo({ partitions }: IndexedProduce, outcomes: readonly ProduceOutcome[]): ProduceResponse {
   return { partitions: outcomes.map((outcome, index) => toWire(partitions[index]!, outcome)) }
 }
 
-function toWire(requested: WirePartition, outcome: ProduceOutcome): ProduceResponse['partitions'][number] {
+function toWire(
+  requested: IndexedProduce['partitions'][number],
+  outcome: ProduceOutcome
+): ProduceResponse['partitions'][number] {
   return {
     topic: requested.topic,
     partition: requested.partition,
@@ -164,7 +172,7 @@ function toWire(requested: WirePartition, outcome: ProduceOutcome): ProduceRespo
   }
 }
 
-type ProduceServerStream = MessageStream<ProduceResponse, WireProduce>
+type ProduceServerStream = MessageStream<ProduceResponse, IndexedProduce>
 
 interface InFlightProduce {
   response: ProduceResponse | undefined
@@ -212,7 +220,7 @@ function serveProduceStream(
   incoming.handle({
     message: (request) => {
       const malformed = checkProduce(request)
-      if (malformed !== undefined) return incoming.destroy(malformed.message)
+      if (malformed !== undefined) return incoming.destroy(malformed)
       const slot: InFlightProduce = { response: undefined, bytes: sizeOf(request) }
       if (!slots.push(slot))
         return incoming.destroy(`too many in-flight produce requests (limit ${STREAM_REQUESTS_MAX})`)
@@ -310,7 +318,7 @@ async function serveFetch(
     lease?.release()
   }
   // `fetch` has already charged the stored bytes to the quota, so charge only the extra bytes from decoding.
-  const expansion = (decoder?.bytes ?? 0) - storedBytes
+  const expansion = (decoder?.payloadBytes ?? 0) - storedBytes
   if (expansion > 0) deps.quotas.record(caller, quota, expansion)
   return { partitions }
 }
@@ -343,7 +351,7 @@ function* decodedResult(
   requested: FetchPartition,
   outcome: FetchOutcome,
   decoder: RecordDecoder
-): Decoding<FetchResult> {
+): Decoding<FetchResult & WithEncodedRecords> {
   const read = yield* decoder.decode(withoutAborted(outcome.parts, outcome.aborted), {
     from: requested.offset,
     nextOffset: outcome.nextOffset,
@@ -352,7 +360,7 @@ function* decodedResult(
   return {
     ...emptyResult(requested, outcome),
     status: statusOf(outcome.fault ?? read.fault),
-    records: read.records,
+    encodedRecords: read.encodedRecords,
     nextOffset: read.nextOffset
   }
 }

@@ -2,12 +2,13 @@
 // new records up to the high watermark. An error cancels the affected subscription, and the client then resubscribes at
 // the current leader.
 
-import type { Fault } from '../../../src/base/error-code.ts'
+import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { TaskQueue } from '../../../src/base/task-queue.ts'
 import { streamBoundary, type ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Caller, MessageStream } from '../../../src/ports.ts'
 import type { FetchPartition, FetchResult, FetchStreamRequest, FetchStreamResponse } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
+import type { WithEncodedRecords } from '../../../src/rpc/record-encoder.ts'
 import { withoutAborted } from '../../replica/fetch/committed-batches.ts'
 import { consumerPolicy, quotaBytesMax, type FetchDependencies } from '../../replica/fetch/fetch.ts'
 import { authorizeAndFindLeader, leadershipFault } from '../../replica/lookup.ts'
@@ -102,7 +103,10 @@ function open(
     openRequest.creditBytes > CREDIT_BYTES_MAX
   ) {
     incoming.destroy(
-      `the first message must be a FetchStreamOpen with credit_bytes between ${CREDIT_BYTES_MIN} and ${CREDIT_BYTES_MAX}`
+      fault(
+        'INVALID_REQUEST',
+        `the first message must be a FetchStreamOpen with credit_bytes between ${CREDIT_BYTES_MIN} and ${CREDIT_BYTES_MAX}`
+      )
     )
     return undefined
   }
@@ -146,7 +150,7 @@ function open(
    */
   const chargeDecoded = (push: Push): Push => {
     const hadCredit = credit.bytes > 0
-    const expansion = (push.decoded?.bytes ?? 0) - push.bytes.length
+    const expansion = (push.decoded?.payloadBytes ?? 0) - push.bytes.length
     credit.bytes -= expansion
     if (expansion > 0) deps.quotas.record(caller, 'consumer_byte_rate', expansion)
     if (!hadCredit && credit.bytes > 0) session.replenished()
@@ -183,9 +187,12 @@ function handleMessage(
     const { subscription, partition } = message.subscribe
     if (partition === null || partition === undefined || consumer.session.size >= SUBSCRIPTIONS_MAX) {
       incoming.destroy(
-        partition === null || partition === undefined
-          ? 'a subscription must specify a partition'
-          : `too many subscriptions on one stream (limit ${SUBSCRIPTIONS_MAX})`
+        fault(
+          'INVALID_REQUEST',
+          partition === null || partition === undefined
+            ? 'a subscription must specify a partition'
+            : `too many subscriptions on one stream (limit ${SUBSCRIPTIONS_MAX})`
+        )
       )
       return
     }
@@ -246,10 +253,10 @@ function errorResult(
 }
 
 /** Converts a push to a fetch result, with decoded records if `push.decoded` is set and stored batches otherwise. */
-function toFetchResult(deps: FetchDependencies, push: Push): FetchResult {
+function toFetchResult(deps: FetchDependencies, push: Push): FetchResult & WithEncodedRecords {
   const { subscription, code, bytes, decoded } = push
   const { partition } = subscription
-  const read = decoded ?? { records: [], nextOffset: subscription.offset, fault: undefined }
+  const read = decoded ?? { nextOffset: subscription.offset, fault: undefined }
   return {
     topic: partition.topic,
     partition: partition.index,
@@ -257,7 +264,8 @@ function toFetchResult(deps: FetchDependencies, push: Push): FetchResult {
     status: statusOf(code === 0 ? read.fault : (push.fault ?? subscriptionError(deps, subscription, code))),
     highWatermark: partition.log.highWatermark,
     logStartOffset: partition.log.logStartOffset,
-    records: read.records,
+    records: [],
+    encodedRecords: decoded?.encodedRecords,
     batches: decoded === undefined ? bytes : NO_BYTES,
     nextOffset: read.nextOffset
   }

@@ -1,6 +1,7 @@
 // Serves the `Groups.Join` gRPC stream. It passes incoming messages to a `StreamMember`, and sends that member's
 // messages to the client.
 
+import { fault } from '../../../src/base/error-code.ts'
 import { streamBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
 import type { Caller, MessageStream } from '../../../src/ports.ts'
 import type { JoinRequest, JoinResponse } from '../../../src/rpc/messages.ts'
@@ -18,7 +19,7 @@ export function serveJoinStream(
 ): void {
   const boundary = streamBoundary(deps, methods.groups.join.path, incoming)
   const stream: MemberStream = {
-    send: ({ fault, ...update }) => incoming.send({ ...update, status: statusOf(fault) }),
+    send: ({ fault: error, ...update }) => incoming.send({ ...update, status: statusOf(error) }),
     end: () => {
       incoming.end()
     }
@@ -33,7 +34,9 @@ export function serveJoinStream(
       } else if (member !== undefined && typeof heartbeat === 'number') {
         member.heartbeat(heartbeat)
       } else {
-        incoming.destroy('expected `join` as the first message, followed only by `confirm` or `heartbeat`')
+        incoming.destroy(
+          fault('INVALID_REQUEST', 'expected `join` as the first message, followed only by `confirm` or `heartbeat`')
+        )
       }
     },
     drain: () => {

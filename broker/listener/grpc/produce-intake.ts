@@ -6,7 +6,8 @@ import { yieldToEventLoop, noop } from '../../../src/base/async.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Caller, Timers } from '../../../src/ports.ts'
-import type { ProducePartition as WirePartition, ProduceRequest, WireRecord } from '../../../src/rpc/messages.ts'
+import type { ProduceRequest } from '../../../src/rpc/messages.ts'
+import type { Indexed } from '../../../src/rpc/record-index.ts'
 import {
   produce,
   type ProduceDependencies,
@@ -30,6 +31,9 @@ const COMPRESSED_BYTES_PER_WORK = INLINE_COMPRESSION_BYTES_MAX / WORK_PER_TURN
 /** The fixed cost of initializing a compressor, in units of work. */
 const COMPRESSION_WORK = 50
 
+export type IndexedProduce = Indexed<ProduceRequest>
+type WirePartition = IndexedProduce['partitions'][number]
+
 type ProduceCallback = (outcomes: ProduceOutcome[]) => void
 
 /** The requests on one connection that have not been appended yet. */
@@ -43,21 +47,20 @@ interface ProduceBacklog {
   readonly turnWork: number
 }
 
-export function timeoutOf({ timeoutMs }: ProduceRequest): number {
+export function timeoutOf({ timeoutMs }: IndexedProduce): number {
   return timeoutMs === 0 ? DEFAULT_TIMEOUT_MS : timeoutMs
 }
 
 /** Estimates the size of a request in bytes, before compression. */
-export function sizeOf(request: ProduceRequest): number {
+export function sizeOf(request: IndexedProduce): number {
   let bytes = 64
   for (const wire of request.partitions) bytes += partitionBytes(wire)
   return bytes
 }
 
 function partitionBytes({ batch, records }: WirePartition): number {
-  let bytes = 64 + (batch?.length ?? 0)
-  for (const record of records?.records ?? []) bytes += 64 + 2 * record.headers.length + payloadBytes(record)
-  return bytes
+  const { count = 0, totalHeaders = 0, totalPayloadBytes = 0 } = records?.records ?? {}
+  return 64 + (batch?.length ?? 0) + 64 * count + 2 * totalHeaders + totalPayloadBytes
 }
 
 export class ProduceIntake {
@@ -74,7 +77,7 @@ export class ProduceIntake {
    */
   start(
     caller: Caller,
-    request: ProduceRequest,
+    request: IndexedProduce,
     boundary: Pick<ErrorBoundary, 'spawn'>,
     report: ProduceCallback,
     whenAppended = noop
@@ -125,7 +128,7 @@ export class ProduceIntake {
    */
   async #appendInTurns(
     caller: Caller,
-    request: ProduceRequest,
+    request: IndexedProduce,
     {
       isLarge,
       nowMs,
@@ -163,7 +166,11 @@ export class ProduceIntake {
       await pace(partitionWork(wire) + (isLarge ? FILE_CREATION_WORK : 0))
       const batch = !isRecords(content)
         ? content
-        : await batchFromManyRecords(content, recompress, (record) => pace(recordWork(record, isCompressed)))
+        : await batchFromManyRecords(content, recompress, (index) =>
+            pace(
+              conversionWork(1 + content.records.headerCount(index), content.records.payloadBytes(index), isCompressed)
+            )
+          )
       converted.push(withBatch(wire, batch))
     }
     if (isLarge) await yieldToEventLoop(timers)
@@ -173,7 +180,7 @@ export class ProduceIntake {
 
   #append(
     { forwarded, principal }: Caller,
-    request: ProduceRequest,
+    request: IndexedProduce,
     partitions: readonly ProducePartition[],
     done: ProduceCallback
   ): void {
@@ -208,15 +215,13 @@ function pacer(timers: Timers, endTurn: () => void): (work: number) => Promise<v
   }
 }
 
-function workOf({ partitions }: ProduceRequest): number {
+function workOf({ partitions }: IndexedProduce): number {
   let work = 0
   for (const wire of partitions) {
     work += partitionWork(wire)
-    const isCompressed = requestsCompression(wire)
-    for (const record of wire.records?.records ?? []) {
-      work += recordWork(record, isCompressed)
-      if (work > WORK_PER_TURN) return work
-    }
+    const records = wire.records?.records
+    if (records === undefined) continue
+    work += conversionWork(records.count + records.totalHeaders, records.totalPayloadBytes, requestsCompression(wire))
   }
   return work
 }
@@ -230,14 +235,8 @@ function partitionWork(wire: WirePartition): number {
   return PARTITION_WORK + (requestsCompression(wire) ? COMPRESSION_WORK : 0)
 }
 
-function recordWork(record: WireRecord, isCompressed: boolean): number {
-  return 1 + record.headers.length + (isCompressed ? payloadBytes(record) / COMPRESSED_BYTES_PER_WORK : 0)
-}
-
-function payloadBytes({ headers, key, value }: WireRecord): number {
-  let bytes = (key?.length ?? 0) + (value?.length ?? 0)
-  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0)
-  return bytes
+function conversionWork(recordsAndHeaders: number, payloadBytes: number, isCompressed: boolean): number {
+  return recordsAndHeaders + (isCompressed ? payloadBytes / COMPRESSED_BYTES_PER_WORK : 0)
 }
 
 function withBatch(wire: WirePartition, batch: Uint8Array | Fault): ProducePartition {
@@ -252,7 +251,7 @@ function isRecords(content: PartitionContent): content is RecordsToConvert {
   return 'nowMs' in content
 }
 
-function contentOf(wire: WirePartition, { transaction }: ProduceRequest, nowMs: number): PartitionContent {
+function contentOf(wire: WirePartition, { transaction }: IndexedProduce, nowMs: number): PartitionContent {
   if (wire.batch !== undefined && wire.batch !== null) return wire.batch
   if (wire.records === undefined || wire.records === null) {
     return fault(

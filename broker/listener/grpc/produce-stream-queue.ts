@@ -3,9 +3,8 @@
 
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Caller } from '../../../src/ports.ts'
-import type { ProduceRequest } from '../../../src/rpc/messages.ts'
 import type { ProduceDependencies, ProduceOutcome } from '../../replica/produce/produce.ts'
-import type { ProduceIntake } from './produce-intake.ts'
+import type { IndexedProduce, ProduceIntake } from './produce-intake.ts'
 import type { Lease } from '../../../src/base/memory/memory-pool.ts'
 
 type ReportOutcomes = (outcomes: ProduceOutcome[]) => void
@@ -21,7 +20,7 @@ export interface ProduceStreamQueueOptions {
 
 export class ProduceStreamQueue {
   readonly #options: ProduceStreamQueueOptions
-  readonly #queue: (readonly [ProduceRequest, ReportOutcomes, Lease | undefined])[] = []
+  readonly #queue: (readonly [IndexedProduce, ReportOutcomes, Lease | undefined])[] = []
   /** The time at which the request at the head of the queue was first delayed by the quota. */
   #heldSinceMs: number | undefined
   #isConverting = false
@@ -36,7 +35,7 @@ export class ProduceStreamQueue {
   }
 
   /** `bytes` count toward the memory budget until the request completes, even if the stream closes first. */
-  add(request: ProduceRequest, bytes: number, report: ReportOutcomes): void {
+  add(request: IndexedProduce, bytes: number, report: ReportOutcomes): void {
     if (this.#isClosed) return
     const lease = this.#options.caller.memory?.holdRequest(bytes)
     if (this.#queue.push([request, report, lease]) === 1) this.#start()
@@ -72,7 +71,7 @@ export class ProduceStreamQueue {
   }
 
   /** Returns true if the request is appended in later event loop iterations. */
-  #run(request: ProduceRequest, report: ReportOutcomes, lease: Lease | undefined): boolean {
+  #run(request: IndexedProduce, report: ReportOutcomes, lease: Lease | undefined): boolean {
     const { boundary, caller, intake } = this.#options
     lease?.clearDeadline()
     const fail = (error: unknown): never => {

@@ -1,14 +1,12 @@
 // Decodes stored batches into the structured records of one gRPC response. A few compressed kilobytes can expand to
-// hundreds of megabytes, so the limits apply to decoded bytes, and a response may end in the middle of a batch.
-
-import { isUtf8 } from 'node:buffer'
+// hundreds of megabytes, so the limits apply to the output, and a response may end in the middle of a batch.
 
 import { noop } from '../../../src/base/async.ts'
 import { fault, WeirError, type Fault } from '../../../src/base/error-code.ts'
-import { baseOffset, batchBytes, codecOf, isControl } from '../../../src/records/batch.ts'
+import { baseOffset, batchBytes, codecOf, isControl, lastOffset } from '../../../src/records/batch.ts'
 import { batchesIn, RecordWalker } from '../../../src/records/record.ts'
-import { HeaderEncoder, type WithEncodedHeaders } from '../../../src/rpc/encoded-headers.ts'
-import type { WireRecord } from '../../../src/rpc/messages.ts'
+import type { RecordCursor } from '../../../src/records/record-cursor.ts'
+import { RecordEncoder } from '../../../src/rpc/record-encoder.ts'
 import type { RecompressBatch } from '../produce/batch-recompression.ts'
 
 /**
@@ -17,10 +15,7 @@ import type { RecompressBatch } from '../produce/batch-recompression.ts'
  * limit of 4 MiB in gRPC libraries.
  */
 export const FIRST_BATCH_BYTES = 2 * 1024 * 1024
-/**
- * The maximum number of records and headers per response. Each record or header takes 1 to 3 µs to encode, and the
- * whole response is encoded in one tick.
- */
+/** The maximum number of records and headers per response. The receiver creates an object for each. */
 const OBJECTS_MAX = 10_000
 /** The maximum number of headers per record. An uncompressed batch of 1 MiB cannot exceed it. */
 const HEADERS_MAX = 2 ** 19
@@ -31,8 +26,10 @@ const HEADERS_MAX = 2 ** 19
 const INLINE_DECOMPRESSION_BYTES_MAX = 8 * 1024 * 1024
 /** The number of records and headers that one step may skip or copy. */
 const STEP_ITEMS = 50_000
-/** The extra cost of a non-ASCII header key, counted toward `STEP_ITEMS`. */
-const UNICODE_KEY_ITEMS = 10
+/** The cost of copying a header, counted toward `STEP_ITEMS`. It allows for a key that must be repaired. */
+const HEADER_ITEMS = 4
+/** The usual upper limit for the ratio of the encoded records to the uncompressed batches. */
+const EXPECTED_GROWTH = 1.25
 
 /**
  * A generator that decodes records in steps. It yields undefined to let the event loop run, or yields a promise that
@@ -47,25 +44,45 @@ export interface DecodeRange {
   readonly nextOffset: number
   /** The size limit for this partition. The first record may exceed it. */
   readonly maxBytes: number
+  /** If set, decoding stops before this offset. */
+  readonly until?: number | undefined
+  /** If true, the size limits also apply within the first batch. See `FIRST_BATCH_BYTES`. */
+  readonly isStrict?: boolean
   /** If set, records outside these ranges are skipped. They are in offset order, and include both ends. */
   readonly only?: readonly { readonly first: number; readonly last: number }[]
 }
 
-export interface DecodedRecords {
-  /** Keys and values are views of the batches, or of their decompressed records. */
-  readonly records: WireRecord[]
-  /** The total size of the records' keys, values and headers. */
+/** Receives the records of one partition. After a record that is measured but not added, it receives no more. */
+export interface RecordSink {
+  /** If present, it is called for each header of a record before `measure`, and must advance the cursor past it. */
+  addHeader?(cursor: RecordCursor): void
+  /** Returns the size with which the current record counts toward the limits. */
+  measure(walker: RecordWalker): number
+  add(walker: RecordWalker): void
+}
+
+export interface DecodeProgress {
+  count: number
+  /** The total measured size of the records. */
   bytes: number
   /** The offset from which the reader continues. */
   nextOffset: number
-  /** The error that prevented decoding the next record. It is set only if `records` is empty. */
+  /** The error that prevented decoding the next record. It is set only if `count` is 0. */
   fault: Fault | undefined
+}
+
+export interface DecodedRecords extends Readonly<DecodeProgress> {
+  /** See `WithEncodedRecords`. These bytes are not a view of the batches. */
+  readonly encodedRecords: Uint8Array
+  /** The total size of the records' keys, values and headers. */
+  readonly payloadBytes: number
 }
 
 export class RecordDecoder {
   readonly #maxBytes: number
   readonly #recompress: RecompressBatch
   #bytes = 0
+  #payloadBytes = 0
   #objects = 0
   /** The total decompressed size, including records that were skipped or did not fit. */
   #decompressedBytes = 0
@@ -77,41 +94,66 @@ export class RecordDecoder {
     this.#maxBytes = maxBytes
   }
 
-  /** The total size of the keys, values and headers decoded so far. */
+  /** The total measured size of the records decoded so far. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Decodes the batches in `parts`, which belong to one partition, until a limit is reached. */
+  /** The total size of the keys, values and headers that `decode` has returned. */
+  get payloadBytes(): number {
+    return this.#payloadBytes
+  }
+
+  /** Transcodes the batches in `parts`, which belong to one partition, to protobuf. The limits count encoded bytes. */
   *decode(parts: readonly Uint8Array[], range: DecodeRange): Decoding<DecodedRecords> {
-    const decoded: DecodedRecords = { records: [], bytes: 0, nextOffset: range.from, fault: undefined }
+    const storedBytes = parts.reduce((sum, { length }) => sum + length, 0)
+    const encoder = new RecordEncoder(Math.ceil(Math.min(EXPECTED_GROWTH * storedBytes, this.#maxBytes)))
+    const { bytes, count, fault: error, nextOffset } = yield* this.decodeInto(encoder, parts, range)
+    const { payloadBytes } = encoder
+    this.#payloadBytes += payloadBytes
+    return { count, bytes, nextOffset, fault: error, payloadBytes, encodedRecords: encoder.finish() }
+  }
+
+  /** Passes the records in `parts`, which belong to one partition, to `sink` until a limit is reached. */
+  *decodeInto(sink: RecordSink, parts: readonly Uint8Array[], range: DecodeRange): Decoding<DecodeProgress> {
+    const { from, until = Infinity } = range
+    const decoded: DecodeProgress = { count: 0, bytes: 0, nextOffset: from, fault: undefined }
     try {
       for (const part of parts) {
         for (const at of batchesIn(part)) {
-          decoded.nextOffset = Math.max(decoded.nextOffset, baseOffset(part, at))
-          if (!isControl(part, at) && !(yield* this.#addBatch(part, at, range, decoded))) return decoded
+          decoded.nextOffset = Math.max(decoded.nextOffset, Math.min(baseOffset(part, at), until))
+          if (decoded.nextOffset >= until) return decoded
+          if (isControl(part, at) || lastOffset(part, at) < from) continue
+          if (!(yield* this.#addBatch(sink, part, at, range, decoded))) return decoded
         }
       }
-      decoded.nextOffset = range.nextOffset
+      decoded.nextOffset = Math.min(range.nextOffset, until)
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
-      if (decoded.records.length === 0) decoded.fault = error.fault()
+      if (decoded.count === 0) decoded.fault = error.fault()
     }
     return decoded
   }
 
-  /** Returns false when a limit was reached before the end of the batch. */
-  *#addBatch(part: Uint8Array, at: number, range: DecodeRange, decoded: DecodedRecords): Decoding<boolean> {
+  /** Returns false when a size limit was reached before the end of the batch. */
+  *#addBatch(
+    sink: RecordSink,
+    part: Uint8Array,
+    at: number,
+    range: DecodeRange,
+    decoded: DecodeProgress
+  ): Decoding<boolean> {
     const isCompressed = codecOf(part, at) !== 0
     if (isCompressed && this.#decompressedBytes >= Math.max(this.#maxBytes, FIRST_BATCH_BYTES)) return false
     const walker = inlineWalker(part, at) ?? (yield* this.#walkerFromThread(part, at))
     if (isCompressed) this.#decompressedBytes += walker.bytes.length
     if (isCompressed && walker.bytes.length > FIRST_BATCH_BYTES) yield
-    const partitionBytesMax = Math.max(range.maxBytes, decoded.records.length === 0 ? FIRST_BATCH_BYTES : 0)
-    const responseBytesMax = Math.max(this.#maxBytes, this.#objects === 0 ? FIRST_BATCH_BYTES : 0)
-    const { only } = range
+    const firstBatchBytes = range.isStrict === true ? 0 : FIRST_BATCH_BYTES
+    const partitionBytesMax = Math.max(range.maxBytes, decoded.count === 0 ? firstBatchBytes : 0)
+    const responseBytesMax = Math.max(this.#maxBytes, this.#objects === 0 ? firstBatchBytes : 0)
+    const { only, until = Infinity } = range
     let selected = 0
-    while (walker.next()) {
+    while (walker.next() && walker.offset < until) {
       if (this.#endsStep(1 + walker.headerCount)) yield
       if (walker.offset < range.from) continue
       if (only !== undefined) {
@@ -122,12 +164,18 @@ export class RecordDecoder {
       if (walker.headerCount > HEADERS_MAX) throw new WeirError(tooManyHeaders(walker))
       const objects = this.#objects + 1 + walker.headerCount
       if (this.#objects > 0 && objects > OBJECTS_MAX) return false
-      const many = walker.headerCount > OBJECTS_MAX ? yield* this.#withEncodedHeaders(walker) : undefined
-      const record = many?.record ?? toWire(walker, walker.headers)
-      const bytes = payloadBytes(record) + (many?.headerBytes ?? 0)
+      if (walker.headerCount > 0 && sink.addHeader !== undefined) {
+        const cursor = walker.headerCursor()
+        for (let left = walker.headerCount; left > 0; left--) {
+          sink.addHeader(cursor)
+          if (this.#endsStep(HEADER_ITEMS)) yield
+        }
+      }
+      const bytes = sink.measure(walker)
       if (this.#objects > 0 && this.#bytes + bytes > responseBytesMax) return false
-      if (decoded.records.length > 0 && decoded.bytes + bytes > partitionBytesMax) return false
-      decoded.records.push(record)
+      if (decoded.count > 0 && decoded.bytes + bytes > partitionBytesMax) return false
+      sink.add(walker)
+      decoded.count++
       decoded.bytes += bytes
       decoded.nextOffset = walker.offset + 1
       this.#bytes += bytes
@@ -149,28 +197,6 @@ export class RecordDecoder {
     return new RecordWalker(plain ?? batch, 0)
   }
 
-  *#withEncodedHeaders(
-    walker: RecordWalker
-  ): Decoding<{ readonly record: WireRecord & WithEncodedHeaders; readonly headerBytes: number }> {
-    const cursor = walker.headerCursor()
-    const { bytes } = cursor
-    const encoder = new HeaderEncoder(bytes, walker.headerCount, walker.sizeBytes)
-    let headerBytes = 0
-    for (let left = walker.headerCount; left > 0; left--) {
-      const keyLength = cursor.skipBytes('a header key', false)
-      const keyEnd = cursor.at
-      let at = keyEnd - keyLength
-      while (at < keyEnd && bytes[at]! < 0x80) at++
-      const repaired = at < keyEnd ? repairedKey(bytes.subarray(keyEnd - keyLength, keyEnd)) : undefined
-      const valueLength = cursor.skipBytes('a header value', true)
-      if (repaired === undefined) encoder.add(keyEnd, keyLength, cursor.at, valueLength)
-      else encoder.addWithKey(repaired, cursor.at, valueLength)
-      headerBytes += (repaired?.length ?? keyLength) + Math.max(valueLength, 0)
-      if (this.#endsStep(at < keyEnd ? 1 + UNICODE_KEY_ITEMS : 1)) yield
-    }
-    return { record: { ...toWire(walker, []), encodedHeaders: encoder.finish() }, headerBytes }
-  }
-
   #endsStep(items: number): boolean {
     this.#itemsInStep += items
     if (this.#itemsInStep < STEP_ITEMS) return false
@@ -187,30 +213,6 @@ function inlineWalker(part: Uint8Array, at: number): RecordWalker | undefined {
     if (error instanceof WeirError && error.cause instanceof RangeError) return undefined
     throw error
   }
-}
-
-/**
- * Copies a header key and replaces invalid UTF-8 in the copy with U+FFFD, as `RecordWalker.headers` does. Returns
- * undefined if the key is already valid UTF-8.
- */
-function repairedKey(key: Uint8Array): Uint8Array | undefined {
-  return isUtf8(key) ? undefined : Buffer.from(Buffer.from(key).toString())
-}
-
-function toWire({ key, offset, timestamp, value }: RecordWalker, headers: RecordWalker['headers']): WireRecord {
-  return {
-    ...(key === null ? {} : { key }),
-    ...(value === null ? {} : { value }),
-    headers: headers.map((header) => ({ key: header.key, ...(header.value === null ? {} : { value: header.value }) })),
-    timestamp,
-    offset
-  }
-}
-
-export function payloadBytes({ headers, key, value }: Pick<WireRecord, 'headers' | 'key' | 'value'>): number {
-  let bytes = (key?.length ?? 0) + (value?.length ?? 0)
-  for (const header of headers) bytes += Buffer.byteLength(header.key) + (header.value?.length ?? 0)
-  return bytes
 }
 
 function tooManyHeaders({ headerCount, offset }: RecordWalker): Fault {

@@ -1,9 +1,10 @@
 // Builds a record batch from the structured records of a gRPC client. ../fetch/record-decoder.ts does the reverse.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { BatchBuilder, buildBatch, type BatchOptions, type NewRecord } from '../../../src/records/builder.ts'
+import { BATCH_HEADER_BYTES } from '../../../src/records/batch.ts'
+import { BatchBuilder, type BatchOptions } from '../../../src/records/builder.ts'
 import { codecByName, type CompressionCodec } from '../../../src/records/compression.ts'
-import type { WireRecord } from '../../../src/rpc/messages.ts'
+import type { RecordIndex } from '../../../src/rpc/record-index.ts'
 import { compressionFault, type RecompressBatch } from './batch-recompression.ts'
 
 /**
@@ -30,22 +31,59 @@ export interface ConversionFault extends Fault {
 }
 
 export interface RecordsToConvert {
-  readonly records: readonly WireRecord[]
+  readonly records: RecordIndex
   readonly compression: string
   /** The timestamp to assign to records whose timestamp is 0. */
   readonly nowMs: number
   readonly producer?: ProducerSequence
 }
 
+/** Returns an error if a record cannot be stored in a batch. */
+export function checkRecords(records: RecordIndex): Fault | undefined {
+  for (let index = 0; index < records.count; index++) {
+    const timestamp = records.timestamp(index)
+    if (timestamp < NO_TIMESTAMP || timestamp >= TIMESTAMP_END) {
+      return fault(
+        'INVALID_TIMESTAMP',
+        `invalid timestamp ${timestamp}: expected a value from -1 to 2^53−2`,
+        "send milliseconds since the Unix epoch, or 0 to use the broker's time"
+      )
+    }
+    if (records.headerCount(index) > HEADERS_MAX) {
+      return fault(
+        'MESSAGE_TOO_LARGE',
+        `a record has ${records.headerCount(index)} headers, but the limit is ${HEADERS_MAX}`,
+        'send it in an encoded batch'
+      )
+    }
+  }
+  return undefined
+}
+
+/** Builds a batch from the records at `indices`, which must not be empty. The records must pass `checkRecords`. */
+export function batchOfRecords(
+  records: RecordIndex,
+  indices: ArrayLike<number>,
+  nowMs: number,
+  options?: BatchOptions
+): Uint8Array {
+  let bound = BATCH_HEADER_BYTES
+  for (let at = 0; at < indices.length; at++) bound += records.sizeBound(indices[at]!)
+  const builder = new BatchBuilder(bound)
+  const append = records.createAppender(builder, nowMs)
+  for (let at = 0; at < indices.length; at++) append(indices[at]!)
+  return builder.build(options)
+}
+
 /** Builds a single batch that contains the records in order. */
 export function batchFromRecords(input: RecordsToConvert): Uint8Array | Fault {
   const codec = checkedCodec(input)
-  return 'code' in codec
-    ? codec
-    : buildBatch(
-        input.records.map((record) => fromWire(record, input.nowMs)),
-        { codec, ...producerOptions(input) }
-      )
+  if ('code' in codec) return codec
+  const { nowMs, records } = input
+  const builder = new BatchBuilder(BATCH_HEADER_BYTES + records.totalSizeBound)
+  const append = records.createAppender(builder, nowMs)
+  for (let index = 0; index < records.count; index++) append(index)
+  return builder.build({ codec, ...producerOptions(input) })
 }
 
 /**
@@ -55,24 +93,17 @@ export function batchFromRecords(input: RecordsToConvert): Uint8Array | Fault {
 export async function batchFromManyRecords(
   input: RecordsToConvert,
   recompress: RecompressBatch,
-  pace: (record: WireRecord) => Promise<void> | undefined
+  pace: (index: number) => Promise<void> | undefined
 ): Promise<Uint8Array | ConversionFault> {
   const codec = checkedCodec(input)
   if ('code' in codec) return codec
-  const oversized = input.records.find(({ headers }) => headers.length > HEADERS_MAX)
-  if (oversized !== undefined) {
-    return fault(
-      'MESSAGE_TOO_LARGE',
-      `a record has ${oversized.headers.length} headers, but the limit is ${HEADERS_MAX}`,
-      'send it in an encoded batch'
-    )
-  }
-  const builder = new BatchBuilder()
-  for (const record of input.records) {
-    const converted = fromWire(record, input.nowMs)
-    const pause = pace(record)
+  const { nowMs, records } = input
+  const builder = new BatchBuilder(BATCH_HEADER_BYTES + records.totalSizeBound)
+  const append = records.createAppender(builder, nowMs)
+  for (let index = 0; index < records.count; index++) {
+    const pause = pace(index)
     if (pause !== undefined) await pause
-    builder.append(converted)
+    append(index)
   }
   if (codec.id === 0 || builder.sizeBytes <= INLINE_COMPRESSION_BYTES_MAX) {
     return builder.build({ codec, ...producerOptions(input) })
@@ -82,7 +113,7 @@ export async function batchFromManyRecords(
 }
 
 function checkedCodec({ compression, records }: RecordsToConvert): CompressionCodec | Fault {
-  if (records.length === 0) return fault('INVALID_RECORD', 'the record list is empty', 'send at least one record')
+  if (records.count === 0) return fault('INVALID_RECORD', 'the record list is empty', 'send at least one record')
   const codec = codecByName(compression === '' ? 'none' : compression)
   if (codec === undefined) {
     return fault(
@@ -91,24 +122,7 @@ function checkedCodec({ compression, records }: RecordsToConvert): CompressionCo
       'use none, gzip, snappy, lz4 or zstd'
     )
   }
-  const invalid = records.find(({ timestamp }) => timestamp < NO_TIMESTAMP || timestamp >= TIMESTAMP_END)
-  if (invalid !== undefined) {
-    return fault(
-      'INVALID_TIMESTAMP',
-      `invalid timestamp ${invalid.timestamp}: expected a value from -1 to 2^53−2`,
-      "send milliseconds since the Unix epoch, or 0 to use the broker's time"
-    )
-  }
-  return codec
-}
-
-function fromWire({ headers, key, timestamp, value }: WireRecord, nowMs: number): NewRecord {
-  return {
-    key: key ?? null,
-    value: value ?? null,
-    timestamp: timestamp === 0 ? nowMs : timestamp,
-    headers: headers.map((header) => ({ key: header.key, value: header.value ?? null }))
-  }
+  return checkRecords(records) ?? codec
 }
 
 function producerOptions({ producer }: RecordsToConvert): BatchOptions {

@@ -1,13 +1,16 @@
 // Decodes the acquired offsets of a partition into records, and sorts out the offsets that cannot be sent as jobs.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
+import type { RecordWalker } from '../../../src/records/record.ts'
 import type { WireRecord } from '../../../src/rpc/messages.ts'
-import { payloadBytes, type Decoding, type RecordDecoder } from '../../replica/fetch/record-decoder.ts'
+import type { Decoding, RecordDecoder, RecordSink } from '../../replica/fetch/record-decoder.ts'
 import type { Acquisition } from '../share-types.ts'
 
 /** The most that a job adds to its key, value and headers in a response: the topic name, numbers and framing. */
 const JOB_OVERHEAD_BYTES = 360
 const HEADER_OVERHEAD_BYTES = 16
+/** The limit keeps the creation of the header objects from blocking the event loop. */
+const JOB_HEADERS_MAX = 10_000
 
 /**
  * What to do with an acquired offset:
@@ -22,6 +25,34 @@ export type DecodedOffset = { readonly offset: number } & (
   | { readonly type: 'release'; readonly fault: Fault }
 )
 
+/** A record whose key and value are views of its batch. `headers` is empty if it has more than `JOB_HEADERS_MAX`. */
+interface JobRecord extends WireRecord {
+  readonly headerCount: number
+}
+
+class JobRecords implements RecordSink {
+  readonly records: JobRecord[] = []
+  #measured: JobRecord | undefined
+
+  measure(walker: RecordWalker): number {
+    const { headerCount, key, offset, timestamp, value } = walker
+    const hasTooMany = headerCount > JOB_HEADERS_MAX
+    const headers = hasTooMany ? [] : walker.headers.map((one) => ({ key: one.key, value: one.value ?? undefined }))
+    this.#measured = { key: key ?? undefined, value: value ?? undefined, headers, headerCount, timestamp, offset }
+    return hasTooMany ? walker.sizeBytes : payloadBytes(this.#measured)
+  }
+
+  add(): void {
+    this.records.push(this.#measured!)
+  }
+}
+
+export function payloadBytes({ headers, key, value }: Pick<WireRecord, 'headers' | 'key' | 'value'>): number {
+  let bytes = (key?.length ?? 0) + (value?.length ?? 0)
+  for (const header of headers) bytes += Buffer.byteLength(header.key) + (header.value?.length ?? 0)
+  return bytes
+}
+
 /** Returns an upper bound for the size of a job in a response. */
 export function jobBytes(job: Pick<WireRecord, 'headers' | 'key' | 'value'>): number {
   return payloadBytes(job) + JOB_OVERHEAD_BYTES + job.headers.length * HEADER_OVERHEAD_BYTES
@@ -33,7 +64,8 @@ export function* decodeJobs(
   { parts, ranges }: Acquisition,
   jobBytesMax: number
 ): Decoding<readonly DecodedOffset[]> {
-  const decoded = yield* decoder.decode(parts, {
+  const sink = new JobRecords()
+  const decoded = yield* decoder.decodeInto(sink, parts, {
     from: ranges[0]!.first,
     nextOffset: ranges.at(-1)!.last + 1,
     maxBytes: Infinity,
@@ -44,7 +76,7 @@ export function* decodeJobs(
   let next = 0
   for (const { deliveryCount, first, last } of ranges) {
     for (let offset = first; offset <= last; offset++) {
-      const record = decoded.records[next]
+      const record = sink.records[next]
       if (record?.offset === offset) {
         next++
         const tooLarge = checkSize(record, jobBytesMax)
@@ -65,9 +97,13 @@ export function* decodeJobs(
   return offsets
 }
 
-function checkSize(record: WireRecord, jobBytesMax: number): Fault | undefined {
-  if ('encodedHeaders' in record) {
-    return fault('MESSAGE_TOO_LARGE', 'the record has more than 10000 headers', 'read it with a Kafka share consumer')
+function checkSize(record: JobRecord, jobBytesMax: number): Fault | undefined {
+  if (record.headerCount > JOB_HEADERS_MAX) {
+    return fault(
+      'MESSAGE_TOO_LARGE',
+      `the record has more than ${JOB_HEADERS_MAX} headers`,
+      'read it with a Kafka share consumer'
+    )
   }
   const bytes = jobBytes(record)
   if (bytes <= jobBytesMax) return undefined

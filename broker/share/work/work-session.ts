@@ -28,7 +28,8 @@ import {
   RESPONSE_BYTES_MAX,
   truncateReason
 } from '../../../src/rpc/work-protocol.ts'
-import { FIRST_BATCH_BYTES, payloadBytes } from '../../replica/fetch/record-decoder.ts'
+import { FIRST_BATCH_BYTES } from '../../replica/fetch/record-decoder.ts'
+import { payloadBytes } from './job-decoder.ts'
 import type { ConsumerEnd } from '../share-types.ts'
 import { JobIsolation } from './job-isolation.ts'
 import type { RelayDependencies } from './job-relay.ts'

@@ -1,6 +1,6 @@
 // Implements the client and server sides of unary calls and streams over a simulated connection.
 
-import { WeirError, weirError } from '../../../src/base/error-code.ts'
+import { WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../../src/base/principal.ts'
 import { DiskError, NetworkError, type Caller, type ForwardedCaller, type StreamHandlers } from '../../../src/ports.ts'
 import { crc32c } from '../../../src/records/crc32c.ts'
@@ -209,7 +209,7 @@ class IncomingCall implements Exchange {
     if (from.forwarded?.principal.type === 'Node') caller.principal = from.forwarded.principal
     this.#caller = caller
     const run = handler.run as unknown as (request: unknown, caller: Caller) => Promise<unknown>
-    run(this.#method.decodeRequest(bytes), caller)
+    run(handler.method.decodeRequest(bytes), caller)
       .then(
         (response) => {
           if (server.lifetime.alive) respond(undefined, this.#method.encodeResponse(response))
@@ -241,7 +241,7 @@ export function startStream(peer: CallingPeer, method: AnyMethod): AnyStream {
       client.closed(error)
     },
     begin: (connection, service) => {
-      const server = new StreamEnd(network, method, true)
+      const server = new StreamEnd(network, service.handlers.get(method.path)?.method ?? method, true)
       client.join(connection, connection.client, server)
       connection.send(connection.client, `${method.path}!`, '', () => {
         accept(network, connection, service, server, client)
@@ -370,8 +370,10 @@ export class StreamEnd implements AnyStream, Exchange {
     if (this.#isServer) this.closed(undefined)
   }
 
-  destroy(reason: string): void {
+  destroy(reason: string | Fault): void {
     if (!this.lifetime.alive) return
+    if (typeof reason !== 'string')
+      return this.#isServer ? this.reject(new WeirError(reason)) : this.destroy(reason.message)
     this.abandon(new NetworkError('CANCELLED', `${this.method.path} was destroyed locally: ${reason}`))
   }
 

@@ -15,6 +15,7 @@ import type { FetchRequest, FetchResponse, FetchResult, FetchStreamRequest } fro
 import { methods } from '../../../../src/rpc/protos.ts'
 import { fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
+import { receivedResponse } from '../../../support/wire-messages.ts'
 import { brokers, start, topic } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
@@ -65,7 +66,8 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
   }
   /** Fetches each partition from its offset, with the default limits. */
   const fetch = async (...offsets: readonly number[]) =>
-    (
+    receivedResponse(
+      methods.data.fetch,
       await time.result(
         handler.run(
           {
@@ -91,12 +93,12 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
         handle: (given) => {
           handlers = given
         },
-        send: ({ partitions }) => messages.push(partitions) > 0,
+        send: (response) => messages.push(receivedResponse(methods.data.fetchStream, response).partitions) > 0,
         pause: () => {},
         resume: () => {},
         end: () => {},
         destroy: (reason) => {
-          throw new Error(reason)
+          throw new Error(JSON.stringify(reason))
         }
       }
     )
@@ -151,7 +153,7 @@ describe('Fetch of highly compressed records', () => {
     expect(offsetsOf(await createFixture.fetch(0))).to.deep.equal([0])
   })
 
-  it('returns a record with very many headers without allocating an object per header', async () => {
+  it('returns a record with very many headers', async () => {
     const kinds = [
       { key: '' },
       { key: 'é', value: new Uint8Array(0) },
@@ -160,9 +162,7 @@ describe('Fetch of highly compressed records', () => {
     const headers = Array.from({ length: 10_002 }, (_, index) => ({ value: null, ...kinds[index % kinds.length]! }))
     await using createFixture = await brokerWith([buildBatch([{ key: null, value: null, headers, timestamp: 1 }])])
     const partitions = await createFixture.fetch(0)
-    expect(partitions[0]!.records[0]!.headers).to.deep.equal([])
-    const { fetch } = methods.data
-    const sent = fetch.decodeResponse(fetch.encodeResponse({ partitions })).partitions[0]!.records[0]!.headers
+    const sent = partitions[0]!.records[0]!.headers
     expect([sent.length, sent.slice(-kinds.length)]).to.deep.equal([headers.length, kinds])
   })
 
@@ -174,9 +174,7 @@ describe('Fetch of highly compressed records', () => {
     seal(batch, 0)
     await using createFixture = await brokerWith([batch])
     const partitions = await createFixture.fetch(0)
-    expect(partitions[0]!.records[0]!.headers.length).to.equal(0)
-    const { fetch } = methods.data
-    const sent = fetch.decodeResponse(fetch.encodeResponse({ partitions })).partitions[0]!.records[0]!.headers
+    const sent = partitions[0]!.records[0]!.headers
     expect([sent.length, sent.at(-1)!.key, [...sent.at(-1)!.value!]]).to.deep.equal([
       headers.length,
       '\ufffd'.repeat(key.length),

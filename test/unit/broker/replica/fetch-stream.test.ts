@@ -11,9 +11,11 @@ import { ANONYMOUS } from '../../../../src/base/principal.ts'
 import { TaskQueue } from '../../../../src/base/task-queue.ts'
 import type { MessageStream, StreamHandlers } from '../../../../src/ports.ts'
 import type { FetchStreamRequest, FetchStreamResponse } from '../../../../src/rpc/messages.ts'
+import { methods } from '../../../../src/rpc/protos.ts'
 import { batch, concat } from '../log/samples.ts'
 import { fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
+import { receivedResponse } from '../../../support/wire-messages.ts'
 import { start, topic } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
@@ -31,10 +33,10 @@ describe('structured records', () => {
       new RecordDecoder(10_000, recompressInline).decode(batches, { from, nextOffset: 6, maxBytes: 10_000 }).next()
         .value as DecodedRecords
     const parts = [concat(batch(0, { records: 2 }), batch(2)), concat(corruptBatch(3), batch(5))]
-    const { fault, nextOffset, records } = decode(parts, 1)
-    expect([fault, nextOffset, records.map(({ offset }) => offset)]).to.deep.equal([undefined, 3, [1, 2]])
+    const { count, fault, nextOffset } = decode(parts, 1)
+    expect([fault, nextOffset, count]).to.deep.equal([undefined, 3, 2])
     const rest = decode(parts.slice(1), 3)
-    expect([errorName(rest.fault!.code), rest.nextOffset, rest.records]).to.deep.equal(['CORRUPT_MESSAGE', 3, []])
+    expect([errorName(rest.fault!.code), rest.nextOffset, rest.count]).to.deep.equal(['CORRUPT_MESSAGE', 3, 0])
   })
 
   it('are pushed up to a corrupt batch, which then closes only their subscription', async () => {
@@ -49,7 +51,8 @@ describe('structured records', () => {
       handle: (given) => {
         handlers = given
       },
-      send: ({ partitions }) => {
+      send: (response) => {
+        const { partitions } = receivedResponse(methods.data.fetchStream, response)
         for (const { subscription, status, records } of partitions) {
           if (status!.code !== 0) sent.push(`${subscription}: ${status!.name}`)
           for (const { offset } of records) sent.push(`${subscription}: ${offset}`)
@@ -60,7 +63,7 @@ describe('structured records', () => {
       resume: () => {},
       end: () => {},
       destroy: (reason) => {
-        sent.push(reason)
+        sent.push(JSON.stringify(reason))
       }
     }
     serveFetchStream(

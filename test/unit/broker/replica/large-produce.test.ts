@@ -12,10 +12,11 @@ import { ErrorCode } from '../../../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../../../src/base/principal.ts'
 import { quotaKey } from '../../../../src/metadata/quota.ts'
 import type { Caller, StreamHandlers } from '../../../../src/ports.ts'
-import type { ProduceResponse } from '../../../../src/rpc/messages.ts'
+import type { ProduceRequest, ProduceResponse } from '../../../../src/rpc/messages.ts'
 import { methods } from '../../../../src/rpc/protos.ts'
 import { fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
+import { indexedRequest } from '../../../support/wire-messages.ts'
 import { brokers, start, topic } from './replica-fixture.ts'
 
 interface RequestShape {
@@ -81,9 +82,13 @@ async function startDataService(bytesPerSecond?: number) {
     replicas: broker.replicas,
     [Symbol.asyncDispose]: broker.stop,
     written: () => broker.replicas.partition('1'.repeat(32), 0)!.log.logEndOffset,
-    run: (method: unknown, peer: string, first: unknown) => {
-      const run = handlers.find((one) => one.method === method)!.run as (first: unknown, caller: unknown) => unknown
-      return run(first, { peer, principal: ANONYMOUS, signal: new AbortController().signal })
+    run: (method: typeof methods.data.produce, peer: string, first: unknown) => {
+      const run = handlers.find((one) => one.method.path === method.path)!.run as (
+        first: unknown,
+        caller: unknown
+      ) => unknown
+      const argument = method.kind === 'unary' ? indexedRequest(method, first as ProduceRequest) : first
+      return run(argument, { peer, principal: ANONYMOUS, signal: new AbortController().signal })
     }
   }
 }
@@ -115,7 +120,7 @@ describe('a large gRPC Produce', () => {
           }
           const caller = { peer, principal: ANONYMOUS, signal: new AbortController().signal } as Caller
           const request = { acks: 1, timeoutMs: 0, transaction: null, partitions: copies(partitions, partition) }
-          intake.start(caller, request, { spawn: noop }, resolve)
+          intake.start(caller, indexedRequest(methods.data.produce, request), { spawn: noop }, resolve)
         })
       const [large, later, other] = await time.result(
         Promise.all([send('a', shape), send('a', SMALL), send('b', SMALL)])
@@ -188,7 +193,7 @@ describe('a large gRPC Produce', () => {
     const sendMore = () => {
       for (; sent < 6; sent++) {
         if (isPaused) return
-        stream.message(MANY_HEADERS)
+        stream.message(indexedRequest(methods.data.produceStream, MANY_HEADERS))
         waitingMax = Math.max(waitingMax, sent + 1 - service.written())
       }
     }

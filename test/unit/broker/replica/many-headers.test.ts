@@ -4,13 +4,14 @@ import { expect } from 'chai'
 
 import { batchFromManyRecords } from '../../../../broker/replica/produce/record-conversion.ts'
 import { ErrorCode } from '../../../../src/base/error-code.ts'
+import { indexRecords } from '../../../support/wire-messages.ts'
 
 describe('a structured record', () => {
   it('has at most 100,000 headers', async () => {
     const convert = (length: number) => {
       const records = [{ headers: Array.from({ length }, () => ({ key: '' })), timestamp: 1, offset: 0 }]
       return batchFromManyRecords(
-        { records, compression: '', nowMs: 1 },
+        { records: indexRecords(records), compression: '', nowMs: 1 },
         () => expect.fail('nothing is compressed'),
         () => undefined
       )

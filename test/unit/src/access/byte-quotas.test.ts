@@ -26,6 +26,7 @@ import { methods } from '../../../../src/rpc/protos.ts'
 import { brokers, start, topic } from '../../broker/replica/replica-fixture.ts'
 import { fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
+import { receivedResponse } from '../../../support/wire-messages.ts'
 
 const RATE = 100_000
 const RUN_MS = 35_000
@@ -106,8 +107,8 @@ async function startBroker(batchBytes: number) {
   await listener.listen('h:1')
   listener.serve()
   const handlers = dataService(deps)
-  const runOf = (method: unknown) =>
-    handlers.find((one) => one.method === method)!.run as (first: unknown, caller: unknown) => unknown
+  const runOf = ({ path }: { readonly path: string }) =>
+    handlers.find((one) => one.method.path === path)!.run as (first: unknown, caller: unknown) => unknown
   const caller = { principal: ANONYMOUS, signal: new AbortController().signal, timeoutMs: Infinity }
   return {
     time,
@@ -137,7 +138,9 @@ async function startBroker(batchBytes: number) {
     },
     stopListener: () => listener.close(RUN_MS),
     call: <Req, Res>(method: Method<Req, Res>, request: Req, signal = caller.signal) =>
-      runOf(method)(request, { ...caller, signal }) as Promise<Res>,
+      (runOf(method)(request, { ...caller, signal }) as Promise<Res>).then((response) =>
+        receivedResponse(method, response)
+      ),
     open: <Req, Res>(method: Method<Req, Res>, receive: (response: Res) => void) => {
       let stream!: StreamHandlers<Req>
       runOf(method)(

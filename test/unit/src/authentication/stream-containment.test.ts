@@ -40,7 +40,7 @@ describe('stream authentication', () => {
       pause: noop,
       resume: noop,
       handle: noop,
-      destroy: (why) => reasons.push(why)
+      destroy: (why) => reasons.push(why as string)
     }
     const caller = { node: '', peer: '127.0.0.1:1', signal: new AbortController().signal } as Caller
     if (handler?.kind === 'stream') handler.run(incoming, caller)

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { WeirError } from '../../../../src/base/error-code.ts'
+import { fault, WeirError } from '../../../../src/base/error-code.ts'
 import {
   NetworkError,
   stream,
@@ -193,6 +193,18 @@ for (const [how, direct, dropped] of WAYS)
       }
       expect(client.events).to.deep.equal(['close'])
       expect(serverEnd.events).to.deep.equal(['close'])
+    })
+
+    it('delivers the queued messages and then the fault with which the server ends it', async () => {
+      const { client, server } = open()
+      const serverEnd = await server
+      for (let index = 0; index < 40; index++) serverEnd.end.send(response(index, 32 * KIBIBYTE))
+      serverEnd.end.destroy(fault('OFFSET_OUT_OF_RANGE', 'too old', 'start later'))
+      expect((await client.closed)!.cause)
+        .to.be.instanceOf(WeirError)
+        .and.include({ name: 'OFFSET_OUT_OF_RANGE', hint: 'start later' })
+      expect(client.messages).to.have.length(40)
+      expect(await serverEnd.closed).to.have.property('code', 'CANCELLED')
     })
 
     it('blocks a sender while the receiver is paused, and resumes without loss @slow', async () => {
