@@ -11,6 +11,8 @@ const sockets = 'src/os/(sockets|socket-(guard|reads|writes)|certificates|certif
 const upperClient = '^src/client/(admin|diagnosis|search)/'
 /** The schema registry's terms and limits. They import nothing, so every layer may import them. */
 const schemaTerms = 'src/schema/(types|limits)[.]ts$'
+/** The SDK's consumers, which a broker runs on behalf of subscribers. */
+const consumer = 'src/client/(cluster|consumer|group)/'
 const checksum = 'src/records/crc32c[.]ts$'
 
 /** Creates a rule that files under `from` import no production code except from `from` and `to`. */
@@ -207,6 +209,14 @@ module.exports = {
       keys,
       'src/(access|archive|base|records|metadata|rpc|storage)/'
     ),
+    only(
+      'broker/records/',
+      'broker/(replica|cluster)/',
+      'broker/log/producer/producer-state[.]ts$',
+      ports,
+      consumer,
+      'src/(access|base|records|metadata|rpc)/'
+    ),
     only('broker/coordinator/', ports, 'src/(base|kafka|records|metadata)/'),
     only(
       'broker/schema/',
@@ -251,6 +261,7 @@ module.exports = {
       'broker/',
       'src/schema/(errors|parser/port)[.]ts$',
       'src/registry/gateway/',
+      consumer,
       'src/client/schema/(import/|(builtin-registry|external-registry|registry-types)[.]ts$)',
       'src/console/gateway/',
       ports,

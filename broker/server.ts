@@ -299,6 +299,7 @@ function startupOrder(hooks: BrokerLifecycleHooks, components: BrokerComponents)
 function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
   const { coordinators, groupLag, listeners, logEndReports, membership, replication } = components
   return [
+    listeners.records,
     components.mirrors,
     components.remote,
     replication.isrUpdates,

@@ -279,6 +279,8 @@ export interface Method<Req, Res> {
   /** The gRPC path, such as `/weir.v1.Service/Name`. */
   readonly path: string
   readonly kind: 'unary' | 'stream'
+  /** Replaces the client's `authorization` header. See src/base/delegation.ts. */
+  readonly authorization?: string
   encodeRequest(request: Req): Uint8Array
   /** Throws RangeError if the bytes are malformed or contain an int64 outside ±(2^53−1). */
   decodeRequest(bytes: Uint8Array): Req

@@ -32,11 +32,14 @@ export class ProducerIdManager {
     this.#deps = deps
   }
 
-  /** Resolves with a new producer ID. Rejects with REQUEST_TIMED_OUT if no block is allocated within `timeoutMs`. */
-  async next(principal: Principal, timeoutMs: number): Promise<number> {
+  /**
+   * Resolves with the first of `count` consecutive new producer IDs. Rejects with REQUEST_TIMED_OUT if no block is
+   * allocated within `timeoutMs`.
+   */
+  async next(principal: Principal, timeoutMs: number, count = 1): Promise<number> {
     throwIf(this.#deps.access.authorize(principal, 'initProducerId'))
     const deadlineMs = this.#deps.clock.monotonicMs() + timeoutMs
-    while (this.#next >= this.#end) {
+    while (this.#next + count > this.#end) {
       const leftMs = deadlineMs - this.#deps.clock.monotonicMs()
       if (leftMs <= 0) {
         throw weirError(
@@ -51,7 +54,8 @@ export class ProducerIdManager {
       })
       await this.#allocation
     }
-    return this.#next++
+    this.#next += count
+    return this.#next - count
   }
 
   /** Leaves the rest of the current block unused. */

@@ -54,6 +54,12 @@ export type AppendResult = Result<{
   readonly logAppendTimeMs: number
 }>
 
+/**
+ * Who built a batch. A broker's own batch, such as a dead letter, gets a segment of its own if it is larger than
+ * segment.bytes. A batch of `Records.Publish` may start a producer epoch at any sequence number.
+ */
+export type AppendOrigin = 'client' | 'broker' | 'publish'
+
 export type { LogRead, ReadRequest }
 
 export class PartitionLog {
@@ -177,9 +183,8 @@ export class PartitionLog {
    * Appends one batch as the leader. The batch must have passed `validateProduceBatch`. Its base offset, leader epoch
    * and (with LogAppendTime) timestamp are updated in place. The log keeps no reference to `batch`. Set
    * `awaitsCommit` to false if the batch is acknowledged at once (acks=1), so that it survives a crash of the process.
-   * With `mayExceedSegment`, a batch that is larger than segment.bytes gets a segment of its own.
    */
-  append(batch: Uint8Array, leaderEpoch: number, awaitsCommit = true, mayExceedSegment = false): AppendResult {
+  append(batch: Uint8Array, leaderEpoch: number, awaitsCommit = true, origin: AppendOrigin = 'client'): AppendResult {
     const core = this.#core
     if (!core.state.isOpen) return core.state.rejectAppend()
     // Corrupt batches may have been skipped when the producer state was rebuilt. A producer's retry of such a batch
@@ -193,7 +198,7 @@ export class PartitionLog {
       )
     }
     const stamped = core.config.messageTimestampType === 'LogAppendTime'
-    const checked = core.producers.check(batch, 0, core.deps.clock.wallMs())
+    const checked = core.producers.check(batch, 0, core.deps.clock.wallMs(), origin === 'publish')
     if (!checked.ok) return checked
     const duplicate = checked.value
     if (duplicate !== undefined) {
@@ -203,7 +208,7 @@ export class PartitionLog {
         logAppendTimeMs: stamped ? duplicate.timestamp : -1
       })
     }
-    if (batch.length > core.config.segmentBytes && !mayExceedSegment) {
+    if (batch.length > core.config.segmentBytes && origin !== 'broker') {
       return err(
         'RECORD_LIST_TOO_LARGE',
         `batch of ${batch.length} bytes is larger than segment.bytes=${core.config.segmentBytes}`,

@@ -4,7 +4,7 @@
 import { assert } from '../../src/base/assert.ts'
 import { eligibleOf, type PartitionImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger, Timer, Timers } from '../../src/ports.ts'
-import type { AppendResult, PartitionLog } from '../log/partition-log.ts'
+import type { AppendOrigin, AppendResult, PartitionLog } from '../log/partition-log.ts'
 import { CopyWriter } from './copy-writer.ts'
 import {
   highWatermark,
@@ -254,7 +254,7 @@ export class PartitionLeader {
    * leader epoch are overwritten in place. The log copies the bytes, so the caller may reuse them afterwards.
    * See `PartitionLog.append` for the options.
    */
-  append(batch: Uint8Array, awaitsCommit = true, mayExceedSegment = false): AppendResult {
+  append(batch: Uint8Array, awaitsCommit = true, origin?: AppendOrigin): AppendResult {
     assert(this.copies?.isMirrored !== true, 'only a mirror may write to a mirrored partition')
     const blocked = this.copies?.abortOpen()
     const { leaderEpoch, log } = this.#partition
@@ -263,7 +263,7 @@ export class PartitionLeader {
       return blocked
     }
     const endBefore = log.logEndOffset
-    const result = log.append(batch, leaderEpoch, awaitsCommit, mayExceedSegment)
+    const result = log.append(batch, leaderEpoch, awaitsCommit, origin)
     if (log.logEndOffset !== endBefore) this.#appended(endBefore, batch.length)
     return result
   }

@@ -33,7 +33,7 @@ import { logEndOf } from './recovery/log-end.ts'
 import { mustDecline, reportOwnLoss } from './recovery/own-loss.ts'
 import { Partition, type PartitionDependencies } from './partition.ts'
 import { WaiterLimit } from './purgatory.ts'
-import { TopicConfigs } from './topic-configs.ts'
+import { TopicConfigs, type ResolvedConfigs } from './topic-configs.ts'
 
 /** The interval between progress messages while partition logs are being opened. */
 const PROGRESS_MS = 1_000
@@ -159,6 +159,11 @@ export class ReplicaManager {
 
   start(): void {
     this.scheduleIsrCheck()
+  }
+
+  /** Resolves the configuration of any topic, even if this broker has no replica of it. */
+  configsOf(topicId: string, image: MetadataImage): ResolvedConfigs {
+    return this.#configs.of(topicId, image)
   }
 
   partition(topicId: string, index: number): Partition | undefined {

@@ -35,6 +35,7 @@ import type { Coordinators } from './coordinators.ts'
 import { measureRequests } from './grpc-request-metrics.ts'
 import type { ClusterMembership } from './membership.ts'
 import type { Mirrors } from './mirrors.ts'
+import { createRecordsService, type RecordsService } from './records.ts'
 import type { Remote } from './remote.ts'
 import type { Security } from './security.ts'
 import { createShareSettings } from './share-settings.ts'
@@ -68,6 +69,7 @@ export interface RequestBackends {
 export interface BrokerListeners {
   readonly grpc: Listener
   readonly kafka: KafkaListener
+  readonly records: RecordsService
   readonly advertised: BrokerAddresses
 }
 
@@ -84,11 +86,13 @@ export async function openListeners(
   const kafka = createKafkaListener(config, ports, backends)
   const { authenticator } = backends.security
   const work = createWorkService(ports, backends)
+  const records = createRecordsService(config, ports, backends)
   const clientHandlers = measureRequests(ports, [
     ...createClientHandlers(config, ports, backends, kafka),
     ...schemaService(backends.coordinators.schemas.router, backends.membership.image),
     ...backends.mirrors.forClients,
     ...backends.remote.forClients,
+    ...records.forClients,
     work.forClients
   ])
   const grpc = await ports.network.listen(
@@ -98,6 +102,7 @@ export async function openListeners(
       ...createInterBrokerHandlers(config, ports, backends),
       ...forNodesOnly('broker', () => undefined, [
         ...work.forBrokers,
+        ...records.forBrokers,
         ...backends.mirrors.forBrokers,
         ...backends.remote.forBrokers
       ])
@@ -118,7 +123,7 @@ export async function openListeners(
       }
     )
     grpc.setServing(false)
-    return { grpc, kafka, advertised }
+    return { grpc, kafka, records, advertised }
   } catch (error) {
     await grpc.close(0)
     throw error

@@ -1,4 +1,4 @@
-// Serves the calls that a broker's console makes on behalf of its users. See src/base/delegation.ts.
+// Serves the calls that a broker or its console makes on behalf of users. See src/base/delegation.ts.
 
 import { noop } from '../base/async.ts'
 import { delegatedPath, parseDelegationHeader } from '../base/delegation.ts'
@@ -13,7 +13,7 @@ const REFUSAL = 'a delegated call requires the certificate of a broker and the n
 
 /**
  * Like `requireAuthentication`, but also returns a handler for delegated calls to each method. A node without TLS serves
- * no delegated calls, because only a console with tls.mode=required makes them.
+ * no delegated calls, because they are only made over TLS.
  */
 export function authenticateClients(
   deps: BoundaryDependencies,

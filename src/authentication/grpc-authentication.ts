@@ -1,9 +1,10 @@
 // Authenticates gRPC calls by client certificate, password or token, and sets the caller's principal.
 
 import { noop } from '../base/async.ts'
-import { WeirError } from '../base/error-code.ts'
+import { fault, WeirError, type Fault } from '../base/error-code.ts'
 import { getOrCreate } from '../base/maps.ts'
 import { AUTHENTICATION_ENDED, NODE, userPrincipal, type Principal } from '../base/principal.ts'
+import { isRecordsMethod } from '../base/records-service.ts'
 import { streamBoundary, type BoundaryDependencies, type ErrorBoundary } from '../error-boundary.ts'
 import type { Caller, ForwardedCaller, Handler, MessageStream, StreamHandlers } from '../ports.ts'
 import { authenticationRequired, type AuthenticatedSession, type Authenticator } from './authenticator.ts'
@@ -49,7 +50,8 @@ export function requireAuthentication(
               }),
               stream,
               closed,
-              streamBoundary(deps, handler.method.path, stream)
+              streamBoundary(deps, handler.method.path, stream),
+              (error) => stream.destroy(isRecordsMethod(handler.method.path) ? error : error.message)
             ),
             user
           )
@@ -138,14 +140,15 @@ function verifyCredentials(
 
 /**
  * Wraps a stream so that no message is read until `authenticated` resolves. When the session expires or is revoked,
- * `closed` is aborted with that reason and the stream is destroyed.
+ * `closed` is aborted with that reason and `reject` is called to destroy the stream.
  */
 function authenticatedStream<Out, In>(
   authenticator: Authenticator | undefined,
   authenticated: Promise<AuthenticatedSession>,
   stream: MessageStream<Out, In>,
   closed: AbortController,
-  boundary: ErrorBoundary
+  boundary: ErrorBoundary,
+  reject: (error: Fault) => void
 ): MessageStream<Out, In> {
   let isHeld = true
   let isPaused = false
@@ -156,7 +159,7 @@ function authenticatedStream<Out, In>(
     unwatch =
       authenticator?.watchSession(session, () => {
         closed.abort(AUTHENTICATION_ENDED)
-        stream.destroy(`authentication of user ${session.user} expired or was revoked`)
+        reject(fault('NETWORK_EXCEPTION', `authentication of user ${session.user} expired or was revoked`))
       }) ?? noop
     isHeld = false
     if (!isPaused) stream.resume()
@@ -190,7 +193,7 @@ function authenticatedStream<Out, In>(
       boundary.spawn(
         authenticated.then(release, (error: unknown) => {
           if (!(error instanceof WeirError)) throw error
-          stream.destroy(error.message)
+          reject(error.fault())
         })
       )
     }

@@ -93,6 +93,7 @@ export class RecordWalker {
   readonly #baseTimestamp: number
   readonly #appendTime: number | undefined
   #index = 0
+  #contentStart = 0
   #headers: readonly RecordHeader[] | undefined
 
   /** `maxBytes` limits the decompressed size of the records (see `cursorOver`). */
@@ -118,6 +119,11 @@ export class RecordWalker {
     return this.valueStart < 0 ? null : this.bytes.subarray(this.valueStart, this.valueEnd)
   }
 
+  /** The encoded key, value and headers. */
+  get content(): Uint8Array {
+    return this.bytes.subarray(this.#contentStart, this.#cursor.at)
+  }
+
   /** The record headers. They are decoded lazily, because even a two-byte header allocates two objects. */
   get headers(): readonly RecordHeader[] {
     return (this.#headers ??= readHeaders(this.bytes, this.headersStart, this.headerCount))
@@ -138,6 +144,7 @@ export class RecordWalker {
     const timestampDelta = cursor.varlong()
     this.offset = this.#baseOffset + cursor.varint()
     this.timestamp = this.#appendTime ?? this.#baseTimestamp + timestampDelta
+    this.#contentStart = cursor.at
     const keyBytes = cursor.skipBytes('the key', true)
     this.keyEnd = cursor.at
     this.keyStart = keyBytes < 0 ? -1 : cursor.at - keyBytes

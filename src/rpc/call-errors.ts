@@ -20,7 +20,7 @@ export class ErrorResponses {
    * as an internal error, and the client receives only a generic status.
    */
   fromError(error: unknown, path: string): StatusObject {
-    if (error instanceof WeirError) return statusOfFault(error.fault())
+    if (error instanceof WeirError) return statusOfFault(error.fault(), path)
     this.#onInternalError(error, { method: path })
     return internalErrorStatus(path)
   }
@@ -37,7 +37,7 @@ export class ErrorResponses {
   }
 
   malformed(reason: string, path: string): StatusObject {
-    return statusOfFault(fault('INVALID_REQUEST', `${path}: ${reason}`))
+    return statusOfFault(fault('INVALID_REQUEST', `${path}: ${reason}`), path)
   }
 
   timedOut(path: string, timeoutMs: number): StatusObject {
@@ -46,11 +46,12 @@ export class ErrorResponses {
         'REQUEST_TIMED_OUT',
         `${path} timed out after ${timeoutMs} ms, the default for calls without a deadline`,
         'set a longer deadline (the grpc-timeout header)'
-      )
+      ),
+      path
     )
   }
 }
 
 function internalErrorStatus(path: string): StatusObject {
-  return statusOfFault({ ...INTERNAL_ERROR, message: `${path} failed: ${INTERNAL_ERROR.message}` })
+  return statusOfFault({ ...INTERNAL_ERROR, message: `${path} failed: ${INTERNAL_ERROR.message}` }, path)
 }

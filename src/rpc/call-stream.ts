@@ -118,7 +118,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
     const unsent = this.#queue.splice(0)
     this.#closeLocally('CANCELLED', reason.message)
     for (const message of unsent) this.#writeMessage(message)
-    this.#transport.reject(statusOfFault(reason))
+    this.#transport.reject(statusOfFault(reason, this.#codec.path))
   }
 
   handle(handlers: StreamHandlers<In>): void {

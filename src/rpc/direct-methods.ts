@@ -11,7 +11,7 @@ const { fetchStream, produceStream } = methods.data
 const { watch } = methods.brokerLink
 const { exchange } = methods.raft
 const { work } = methods.queues
-const { ping, relayJobs } = methods.replica
+const { appendPublished, ping, relayJobs } = methods.replica
 
 export const directMethods: DirectMethods = new Map<string, (response: never) => readonly Uint8Array[]>([
   [methods.replica.fetchStream.path, replicaResponseParts],
@@ -20,6 +20,7 @@ export const directMethods: DirectMethods = new Map<string, (response: never) =>
   [produceStream.path, (response) => [produceStream.encodeResponse(response)]],
   [work.path, (response) => [work.encodeResponse(response)]],
   [relayJobs.path, (response) => [relayJobs.encodeResponse(response)]],
+  [appendPublished.path, (response) => [appendPublished.encodeResponse(response)]],
   [watch.path, (response) => [watch.encodeResponse(response)]],
   [ping.path, (response) => [ping.encodeResponse(response)]],
   [exchange.path, (response) => [exchange.encodeResponse(response)]]

@@ -63,7 +63,7 @@ export class GrpcPeer implements Peer {
       )
     }
     return new Promise((resolve, reject) => {
-      const authorization = this.#authorization(method.path)
+      const authorization = method.authorization ?? this.#authorization(method.path)
       if (authorization instanceof NetworkError) return reject(authorization)
       const call = this.#start(method.path, deadlineIn(timeoutMs))
       if (call instanceof NetworkError) return reject(call)
@@ -98,7 +98,7 @@ export class GrpcPeer implements Peer {
       encode: (message) => [method.encodeRequest(message)],
       decode: (bytes) => method.decodeResponse(bytes)
     }
-    const authorization = this.#authorization(method.path)
+    const authorization = method.authorization ?? this.#authorization(method.path)
     if (authorization instanceof NetworkError) return failedStream(codec, authorization)
     const mayBeDirect =
       !this.#needsHttp2 &&

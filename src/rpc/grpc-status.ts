@@ -3,13 +3,26 @@
 
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js'
 
-import { errorName, weirError, WeirError, type ErrorName, type Fault, type LeaderHint } from '../base/error-code.ts'
+import {
+  ErrorCode,
+  errorName,
+  isRetriable,
+  weirError,
+  WeirError,
+  type ErrorName,
+  type Fault,
+  type LeaderHint
+} from '../base/error-code.ts'
+import { isRecordsMethod } from '../base/records-service.ts'
 import { NetworkError } from '../ports.ts'
+import { DETAILS_TRAILER, encodeErrorDetails } from './error-details.ts'
 
 /** The trailer that contains a Fault as JSON, restricted to printable ASCII. */
 const TRAILER = 'weir-error'
 /** Longer messages are truncated to this many UTF-16 code units, because peers limit the size of headers. */
 const TEXT_MAX = 1000
+/** A `Records` status has its text three times, and nginx accepts only 4 KiB of headers by default. */
+const RECORDS_TEXT_BYTES_MAX = 512
 
 /** The gRPC status code of each error, for generic gRPC clients. Errors that are not listed map to INTERNAL. */
 const STATUS_BY_NAME: { readonly [Name in ErrorName]?: status } = {
@@ -144,8 +157,25 @@ export function statusFromText(text: string): StatusObject {
   return { code: known ?? status.UNKNOWN, details: typeof details === 'string' ? details : text, metadata }
 }
 
-/** Returns the status with which a server rejects a call. */
-export function statusOfFault(fault: Fault): StatusObject {
+/** Returns the status code of an error in the `Records` service, where every temporary error is UNAVAILABLE. */
+export function recordsStatusCode({ code }: Pick<Fault, 'code'>): status {
+  if (code === ErrorCode.CORRUPT_MESSAGE) return status.DATA_LOSS
+  const usual = STATUS_BY_NAME[errorName(code)] ?? status.INTERNAL
+  return isRetriable(code) && usual !== status.NOT_FOUND ? status.UNAVAILABLE : usual
+}
+
+function recordsStatus(fault: Fault): StatusObject {
+  const text = fault.hint === undefined ? fault.message : `${fault.message}; ${fault.hint}`
+  const message = Buffer.from(text).toString('utf8', 0, RECORDS_TEXT_BYTES_MAX)
+  const code = recordsStatusCode(fault)
+  const { details, metadata } = statusOfFault({ code: fault.code, message })
+  metadata.set(DETAILS_TRAILER, encodeErrorDetails(code, details, errorName(fault.code)))
+  return { code, details, metadata }
+}
+
+/** Returns the status with which a server rejects a call to `path`. */
+export function statusOfFault(fault: Fault, path = ''): StatusObject {
+  if (isRecordsMethod(path)) return recordsStatus(fault)
   const { hint, leader } = fault
   const sent: Fault = {
     code: fault.code,

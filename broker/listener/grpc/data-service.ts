@@ -40,7 +40,7 @@ import { serveFetchStream } from './fetch-stream-handler.ts'
 import { ProduceStreamQueue } from './produce-stream-queue.ts'
 import { describeMetadata } from './metadata-view.ts'
 import { ProduceIntake, sizeOf, timeoutOf, type IndexedProduce } from './produce-intake.ts'
-import { QuotaWaits, WAITING_BYTES_MAX } from './quota-waits.ts'
+import { QuotaWaits, WAITING_BYTES_MAX } from '../../../src/access/quota-waits.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 
 const PRODUCE_TIMEOUT_MS_MAX = 300_000

@@ -189,7 +189,8 @@ export class ProduceIntake {
       this.#deps,
       {
         principal,
-        isFromBroker: forwarded !== undefined && (principal.type === 'Node' || !this.#deps.access.isEnforced),
+        origin:
+          forwarded !== undefined && (principal.type === 'Node' || !this.#deps.access.isEnforced) ? 'broker' : 'client',
         acks: request.acks,
         partitions,
         timeoutMs: timeoutOf(request),

@@ -26,7 +26,7 @@ import { AbortedTransactions } from './aborted-transactions.ts'
 import { OpenTransactions } from './open-transactions.ts'
 
 /** The number of batches remembered per producer. It equals the maximum number that a producer may have in flight. */
-const WINDOW = 5
+export const PRODUCER_WINDOW = 5
 const PRODUCERS_MAX = 50_000
 /** How long to wait for a client to retry a rejected batch. */
 const AWAITED_MS = 10_000
@@ -204,8 +204,10 @@ export class ProducerState {
    * As in Kafka, an unknown producer may start with any sequence number. The topic may have been re-created or the
    * producer's state may have expired, and some clients never recover from a rejection. However, if an earlier batch of
    * that producer was rejected with a retriable error, that batch must be resent first (see `expectRetry`).
+   *
+   * A new epoch starts at sequence 0, unless `mayStartAnywhere` is set.
    */
-  check(bytes: Uint8Array, at: number, nowMs: number): Result<DuplicateBatch | undefined> {
+  check(bytes: Uint8Array, at: number, nowMs: number, mayStartAnywhere = false): Result<DuplicateBatch | undefined> {
     const id = producerId(bytes, at)
     if (id < 0 || isControl(bytes, at)) return APPEND
     const first = baseSequence(bytes, at)
@@ -245,7 +247,7 @@ export class ProducerState {
     }
     // A batch has no sequence number if a coordinator wrote it as part of a producer's transaction.
     if (first < 0) return APPEND
-    if (epoch > known.epoch) return first === 0 ? APPEND : outOfOrder(id, first, 0)
+    if (epoch > known.epoch) return first === 0 || mayStartAnywhere ? APPEND : outOfOrder(id, first, 0)
     return this.#checkSequence(id, known.batches, first, sequenceAfter(first, lastOffsetDelta(bytes, at)))
   }
 
@@ -325,7 +327,7 @@ export class ProducerState {
       if (isTransactional(bytes, at)) this.transactions.begin(id, baseOffset(bytes, at))
       const offsetDelta = lastOffsetDelta(bytes, at)
       if (baseSequence(bytes, at) >= 0) {
-        if (producer.batches.length === WINDOW) producer.batches.shift()
+        if (producer.batches.length === PRODUCER_WINDOW) producer.batches.shift()
         producer.batches.push({
           lastSequence: sequenceAfter(baseSequence(bytes, at), offsetDelta),
           lastOffset: lastOffset(bytes, at),
@@ -477,7 +479,9 @@ export class ProducerState {
         const missing = producer.batches.filter((batch) =>
           known.batches.every((own) => own.lastOffset !== batch.lastOffset)
         )
-        known.batches = [...missing, ...known.batches].sort((a, b) => a.lastOffset - b.lastOffset).slice(-WINDOW)
+        known.batches = [...missing, ...known.batches]
+          .sort((a, b) => a.lastOffset - b.lastOffset)
+          .slice(-PRODUCER_WINDOW)
         hasChanged ||= missing.length > 0
       }
     }
@@ -498,7 +502,7 @@ export class ProducerState {
       })
       return
     }
-    if (known.batches.length === WINDOW) known.batches.shift()
+    if (known.batches.length === PRODUCER_WINDOW) known.batches.shift()
     known.batches.push(batch)
     known.lastSeenMs = Math.max(known.lastSeenMs, batch.timestamp)
   }

@@ -95,7 +95,7 @@ export class LogRestorer {
     const records: NewRecord[] = []
     let bytes = 0
     const flush = () => {
-      if (records.length > 0) valueOf(log.append(buildBatch(records.splice(0)), leaderEpoch, true, true))
+      if (records.length > 0) valueOf(log.append(buildBatch(records.splice(0)), leaderEpoch, true, 'broker'))
       bytes = 0
     }
     for (const record of repairs.records(this.#deps.image(), restoredEnd, timestamp)) {

@@ -20,6 +20,7 @@ import {
   type Allowance,
   type BatchLimits
 } from '../../../src/records/validate.ts'
+import type { AppendOrigin } from '../../log/partition-log.ts'
 import { compressionLevel, RECOMPRESSION_QUEUE_MAX } from './batch-recompression.ts'
 import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'
 import type { PartitionLeader } from '../partition-leader.ts'
@@ -56,8 +57,8 @@ export interface ProducePartition {
 export interface ProduceRequest {
   readonly principal: Principal
   readonly clientId?: string
-  /** True if a broker is writing dead letters. */
-  readonly isFromBroker?: boolean
+  /** Default: 'client'. It is 'broker' for dead letters. */
+  readonly origin?: AppendOrigin
   readonly acks: number
   /** How long to wait for replication, or for a batch whose append is deferred. */
   readonly timeoutMs: number
@@ -73,6 +74,8 @@ export interface ProduceOutcome {
   /** The timestamp assigned by the broker if message.timestamp.type is LogAppendTime, and -1 otherwise. */
   logAppendTimeMs: number
   logStartOffset: number
+  /** Set if the log already had a batch with these sequence numbers, so that nothing was appended. */
+  isDuplicate?: true
 }
 
 /**
@@ -127,7 +130,7 @@ function processPartition(
     if (batch.uncompressed === undefined) return pending.reject(index, batch)
     return pending.rejectBatch(index, { partition, batch: batch.uncompressed }, batch)
   }
-  if (isInternalTopic(partition.topic) && !(request.isFromBroker === true && partition.topic === DEAD_JOBS_TOPIC))
+  if (isInternalTopic(partition.topic) && !(request.origin === 'broker' && partition.topic === DEAD_JOBS_TOPIC))
     return pending.reject(index, internalTopicFault(partition.topic))
   const { leader } = partition
   assert(leader !== undefined, 'the lookup must return a leader replica')
@@ -178,7 +181,7 @@ function suspend(append: Append): (error: Fault | undefined) => void {
 
 function validate(append: Append): StageResult {
   const { batch, deps, partition, pending } = append
-  const limits = (append.limits = limitsOf(append))
+  const limits = (append.limits = batchLimits(partition, deps.clock.wallMs(), maxMessageBytesOf(append)))
   const queue = deps.replicas.validationQueue
   const isOffloaded = queue.canOffload(batch) && canWaitForThread(append.request)
   const error = validateProduceBatch(batch, limits, isOffloaded ? { bytes: 0 } : pending.allowance)
@@ -204,15 +207,18 @@ function validate(append: Append): StageResult {
 }
 
 function maxMessageBytesOf({ partition, request }: Append): number {
-  return partition.config['max.message.bytes'] + (request.isFromBroker === true ? DEAD_LETTER_ALLOWANCE_BYTES : 0)
+  return partition.config['max.message.bytes'] + (request.origin === 'broker' ? DEAD_LETTER_ALLOWANCE_BYTES : 0)
 }
 
-function limitsOf(append: Append): BatchLimits {
-  const { config, needsKeys } = append.partition
+export function batchLimits(
+  { config, needsKeys }: Pick<Partition, 'config' | 'needsKeys'>,
+  nowMs: number,
+  maxMessageBytes = config['max.message.bytes']
+): BatchLimits {
   return {
-    maxMessageBytes: maxMessageBytesOf(append),
+    maxMessageBytes,
     maxDecompressedRecordBytes: config['max.decompressed.message.bytes'],
-    nowMs: append.deps.clock.wallMs(),
+    nowMs,
     timestampBeforeMaxMs: config['message.timestamp.before.max.ms'],
     timestampAfterMaxMs: config['message.timestamp.after.max.ms'],
     timestampType: config['message.timestamp.type'],
@@ -230,7 +236,7 @@ function markJobTopic(append: Append): StageResult {
   const { jobTopics } = deps.replicas
   if (jobTopics === undefined) return 'next'
   // A dead letter keeps the header of its job, and a compacted topic cannot delay jobs.
-  const isJob = limits!.foundDueTime === true && request.isFromBroker !== true && !partition.needsKeys
+  const isJob = limits!.foundDueTime === true && request.origin !== 'broker' && !partition.needsKeys
   const needsMark = isJob && jobTopics.needsMark(partition.topicId)
   if (isJob && (!needsMark || request.acks === 0)) jobTopics.markEventually(partition.topicId)
   if (!needsMark && !jobTopics.hasWaiters(partition.topicId)) return 'next'
@@ -329,7 +335,8 @@ function appendToLeader(append: Append): StageResult {
   const notReplicable = request.acks === -1 ? checkCanReplicate(append) : undefined
   const error = notReplicable ?? checkFirstSequence(request, partition, batch)
   if (error !== undefined) return error
-  const result = leader.append(batch, request.acks === -1, request.isFromBroker)
+  const endBefore = partition.log.logEndOffset
+  const result = leader.append(batch, request.acks === -1, request.origin)
   if (!result.ok) {
     // When the log rejects a batch, the log itself records that a retry is expected.
     pending.reject(index, result.fault)
@@ -338,7 +345,7 @@ function appendToLeader(append: Append): StageResult {
   deps.metrics.count('weir_produced_batches_total')
   deps.metrics.count('weir_produced_bytes_total', batch.length)
   partition.producedBytes += batch.length
-  pending.onAppended(index, partition, leader, result.value)
+  pending.onAppended(index, partition, leader, result.value, result.value.baseOffset < endBefore)
   return 'reported'
 }
 
@@ -497,7 +504,8 @@ class PendingProduce {
       readonly baseOffset: number
       readonly lastOffset: number
       readonly logAppendTimeMs: number
-    }
+    },
+    isDuplicate: boolean
   ): void {
     // The request may already have timed out if recompression was slow.
     if (this.#finished) return
@@ -507,6 +515,7 @@ class PendingProduce {
       logAppendTimeMs: result.logAppendTimeMs,
       logStartOffset: partition.log.logStartOffset
     }
+    if (isDuplicate) outcome.isDuplicate = true
     if (this.#request.acks === 1 && partition.log.flusher.schedule.isOverMessageLimit) {
       this.boundary.spawn(
         partition.log.flusher.flushTo(result.lastOffset + 1).then((isFlushed) => {

@@ -3,7 +3,8 @@
 // each partition, and remembers the input line of each failed record.
 
 import { deferred, type Deferred } from '../../base/async.ts'
-import { partitionForKey, type PartitionChooser } from '../../client/producer/partitioner.ts'
+import { partitionForKey } from '../../records/key-partition.ts'
+import type { PartitionChooser } from '../../client/producer/partitioner.ts'
 import type { RecordLocation, RecordGroup } from '../../client/producer/producer-batch.ts'
 import type { Producer, TopicPartition } from '../../client/types.ts'
 import { BatchBuilder, type RecordParts } from '../../records/builder.ts'

@@ -15,7 +15,11 @@ export interface FetchedChunk {
   readonly generation: number
   readonly bytes: Uint8Array
   readonly nextOffset: number
-  readonly source: FetchSource
+  /** Absent if the chunk has no batches, and only reports one of the following events to a `ChunkSource`. */
+  readonly source?: FetchSource
+  /** The offset from which the partition has moved to `nextOffset`. They are equal at the start of reading. */
+  readonly movedFrom?: number
+  readonly error?: WeirError
 }
 
 export interface ChunkEvents {
@@ -65,6 +69,22 @@ export class ChunkQueue {
       return new FetchedRecord(partition, record)
     }
     return undefined
+  }
+
+  /** Returns the next chunk without decoding it. A consumer uses either this method and `advance`, or `take`. */
+  peek(): FetchedChunk | undefined {
+    for (let chunk = this.#chunks.peek(); chunk !== undefined; chunk = this.#chunks.peek()) {
+      if (chunk.generation === chunk.partition.generation) return chunk
+      this.#drop(chunk)
+    }
+    return undefined
+  }
+
+  advance(chunk: FetchedChunk, offset: number): void {
+    const { partition } = chunk
+    partition.position = Math.max(partition.position, Math.min(offset, partition.until))
+    if (partition.finished) this.#finish(partition)
+    if (offset >= chunk.nextOffset) this.#drop(chunk)
   }
 
   /** Discards the chunks that have been invalidated since they were fetched, for example by a seek or a pause. */

@@ -33,14 +33,14 @@ export interface PartitionAssignment {
   readonly partition: number
   readonly from: Position
   /** The position to reset to if the offset is out of range. If undefined, fail with OFFSET_OUT_OF_RANGE. */
-  readonly resetTo: Position | undefined
+  readonly resetTo: Position | 'nearest' | undefined
 }
 
 export interface ConsumerSettings {
   readonly topics: readonly string[]
   readonly partitions: readonly PartitionAssignment[]
   readonly from: Position
-  readonly resetTo: Position | undefined
+  readonly resetTo: Position | 'nearest' | undefined
   readonly until: Position | undefined
   readonly maxBufferedBytes: number
   readonly raw: boolean

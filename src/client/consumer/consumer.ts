@@ -10,6 +10,7 @@ import {
   type ConsumerSettings,
   type TakeLimits
 } from './consumer-settings.ts'
+import type { ChunkSource } from './chunk-source.ts'
 import { FetchedPartition } from './fetched-partition.ts'
 import { recordDecoder, type DecodeRecord, type FetchedRecord } from './fetched-record.ts'
 import { LazyBatch } from './lazy-batch.ts'
@@ -33,10 +34,11 @@ export class WeirConsumer implements Consumer {
   readonly #ready: Promise<void>
   #started = false
 
-  constructor(cluster: ClusterClient, options: ConsumerOptions) {
+  /** In `settings`, unlike in `options`, a listed partition may belong to one of the topics, and overrides its start. */
+  constructor(cluster: ClusterClient, options: ConsumerOptions, settings?: ConsumerSettings) {
     this.#decode = recordDecoder(options)
     this.#cluster = cluster
-    this.#settings = consumerSettings(options)
+    this.#settings = settings ?? consumerSettings(options)
     this.#reader = new RecordReader(cluster, this.#settings, options.signal, (topic) => {
       this.#onTopicChanged(topic)
     })
@@ -106,6 +108,11 @@ export class WeirConsumer implements Consumer {
       if (records.length === 0) return
       yield new LazyBatch(records, this.#decode)
     }
+  }
+
+  /** Replaces the other ways of reading. Call it right after the constructor. */
+  chunks(): ChunkSource {
+    return this.#reader.chunks(() => this.finished)
   }
 
   /** Waits for records and takes them. Resolves with none at the deadline, or if no more records will be delivered. */
@@ -194,7 +201,9 @@ export class WeirConsumer implements Consumer {
     const cached = topics.filter((topic) => this.#cluster.topic(topic) !== undefined)
     await lifetime.within(this.#checkExplicitPartitions(deadlineMs))
     const views = await lifetime.within(Promise.all(topics.map((topic) => this.#cluster.trackTopic(topic, deadlineMs))))
-    this.#lookUp([...explicit, ...this.#assignmentsOf(views)], deadlineMs)
+    const listed = new Set(explicit.map(({ partition, topic }) => `${topic}-${partition}`))
+    const others = this.#assignmentsOf(views).filter(({ partition, topic }) => !listed.has(`${topic}-${partition}`))
+    this.#lookUp([...explicit, ...others], deadlineMs)
     // Refresh the cached metadata, which may lack new partitions. Do this after starting the offset lookup above. If
     // the lookup were delayed, a consumer that starts at 'end' could miss a record sent just after the consumer was
     // created.
@@ -244,10 +253,21 @@ export class WeirConsumer implements Consumer {
       if (!this.#lookup.remove(request)) continue
       const partition = new FetchedPartition({ ...request, topicId }, start, end, request.resetTo)
       partition.paused = request.paused
-      this.#reader.assign(partition)
+      this.#assign(partition)
+      if (typeof request.from === 'number' && this.#settings.until === 'end' && start > end) {
+        const message = `offset ${start} is beyond the end of ${request.topic}-${request.partition}, which is ${end}`
+        this.#reader.report(partition, { error: weirError('OFFSET_OUT_OF_RANGE', message) })
+      }
     }
     for (const topic of new Set(starts.map(({ request }) => request.topic))) this.#onTopicChanged(topic)
     this.#reader.wake()
+  }
+
+  #assign(partition: FetchedPartition): void {
+    this.#reader.assign(partition)
+    // A subscriber needs this offset to resume, because the end will have moved by then.
+    const isFromEnd = this.#settings.from === 'end' && partition.resetTo !== undefined
+    if (isFromEnd) this.#reader.report(partition, { movedFrom: partition.position })
   }
 
   /** Handles a re-created topic, and assigns any added partitions if the whole topic is being consumed. */
@@ -265,7 +285,7 @@ export class WeirConsumer implements Consumer {
     if (this.#settings.until !== undefined || !isWhole) return
     for (const { partition } of view.partitions) {
       if (this.#has(topic, partition)) continue
-      this.#reader.assign(new FetchedPartition({ topic, topicId: view.topicId, partition }, 0, Infinity, 'start'))
+      this.#assign(new FetchedPartition({ topic, topicId: view.topicId, partition }, 0, Infinity, 'start'))
     }
   }
 

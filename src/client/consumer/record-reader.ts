@@ -4,7 +4,8 @@
 import { deferred } from '../../base/async.ts'
 import { ErrorCode, fault, weirError, WeirError } from '../../base/error-code.ts'
 import { getOrCreate } from '../../base/maps.ts'
-import { ChunkQueue } from './chunk-queue.ts'
+import { ChunkQueue, type FetchedChunk } from './chunk-queue.ts'
+import type { ChunkSource } from './chunk-source.ts'
 import { ConsumerFetcher } from './consumer-fetcher.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { ConsumerSettings, TakeLimits } from './consumer-settings.ts'
@@ -14,6 +15,8 @@ import { Lifetime } from '../lifetime.ts'
 import { nearestOffset, resolvePositions } from './offset-lookup.ts'
 import type { Isolation } from '../../rpc/messages.ts'
 import type { Position } from '../types.ts'
+
+const NO_BYTES = new Uint8Array(0)
 
 export class RecordReader {
   readonly lifetime: Lifetime
@@ -28,6 +31,8 @@ export class RecordReader {
   #wakeUp = deferred<void>()
   /** The fatal error that stopped the consumer, if any. */
   #failure: WeirError | undefined
+  #bufferedBytes = 0
+  #isChunkSource = false
 
   constructor(
     cluster: ClusterClient,
@@ -41,6 +46,7 @@ export class RecordReader {
     this.lifetime = new Lifetime(cluster.ports.clock, cluster.ports.timers)
     this.#fetcher = new ConsumerFetcher(cluster, this.lifetime, settings, {
       fetched: (partition, bytes, nextOffset, source) => {
+        this.#bufferedBytes += bytes.length
         this.#chunks.push({ partition, generation: partition.generation, bytes, nextOffset, source })
         this.wake()
       },
@@ -51,7 +57,8 @@ export class RecordReader {
     })
     this.#chunks = new ChunkQueue(settings.raw, {
       released: ({ source, bytes }) => {
-        this.#fetcher.release(source, bytes.length)
+        this.#bufferedBytes -= bytes.length
+        if (source !== undefined) this.#fetcher.release(source, bytes.length)
       },
       finished: (partition) => {
         this.#fetcher.update(partition)
@@ -159,6 +166,32 @@ export class RecordReader {
     return records
   }
 
+  /** Switches to delivering chunks. Offset resets and partition errors are then reported in order with them. */
+  chunks(isFinished: () => boolean): ChunkSource {
+    this.#isChunkSource = true
+    return {
+      peek: () => {
+        const chunk = this.#chunks.peek()
+        const error = this.#failure ?? chunk?.error
+        if (error !== undefined) throw error
+        return chunk
+      },
+      advance: (chunk, offset) => this.#chunks.advance(chunk, offset),
+      wait: (deadlineMs) => this.waitForRecords(deadlineMs),
+      wake: () => this.wake(),
+      bufferedBytes: () => this.#bufferedBytes,
+      isFinished
+    }
+  }
+
+  /** Queues an event after the partition's fetched records. Only a `ChunkSource` delivers events. */
+  report(partition: FetchedPartition, event: Pick<FetchedChunk, 'error' | 'movedFrom'>): void {
+    if (!this.#isChunkSource) return
+    const { fetchOffset: nextOffset, generation } = partition
+    this.#chunks.push({ partition, generation, bytes: NO_BYTES, nextOffset, ...event })
+    this.wake()
+  }
+
   /** True if no more records will be delivered. Throws if the consumer or a partition has a non-retriable error. */
   get isClosed(): boolean {
     if (this.#failure !== undefined) throw this.#failure
@@ -262,13 +295,19 @@ export class RecordReader {
    * Resumes fetching at `offset`. When skipping forward, records that were already fetched are still delivered first.
    */
   #resumeAt(partition: FetchedPartition, offset: number): void {
-    if (offset < partition.fetchOffset || offset >= partition.until) return this.moveTo(partition, offset)
-    partition.fetchOffset = offset
+    const { fetchOffset, position, until } = partition
+    if (offset < fetchOffset || (offset >= until && !this.#isChunkSource)) {
+      this.moveTo(partition, offset)
+      return this.report(partition, { movedFrom: position })
+    }
+    partition.fetchOffset = Math.min(offset, until)
+    if (offset > fetchOffset) this.report(partition, { movedFrom: fetchOffset })
     this.#fetcher.update(partition)
   }
 
   #failPartition(partition: FetchedPartition, error: WeirError): void {
     partition.error = error
+    this.report(partition, { error })
     this.#fetcher.update(partition)
     this.wake()
   }

@@ -17,6 +17,7 @@ import {
   type TakeLimits
 } from '../consumer/consumer-settings.ts'
 import { CoordinatorTimeout } from './coordinator-timeout.ts'
+import type { ChunkSource } from '../consumer/chunk-source.ts'
 import { FetchedPartition } from '../consumer/fetched-partition.ts'
 import { recordDecoder, type DecodeRecord, type FetchedRecord } from '../consumer/fetched-record.ts'
 import { LazyBatch } from '../consumer/lazy-batch.ts'
@@ -122,6 +123,32 @@ export class WeirGroupConsumer implements GroupConsumer {
 
   batches(options: BatchOptions = {}): AsyncIterableIterator<ConsumedBatch> {
     return this.#iterate(batchLimits(options), (records) => new LazyBatch(records, this.#decode))
+  }
+
+  /** Replaces the other ways of reading. Call it right after the constructor. */
+  chunks(): ChunkSource {
+    const source = this.#reader.chunks(() => this.finished)
+    return {
+      ...source,
+      peek: () => {
+        const chunk = source.peek()
+        if (!this.#isCatchingUp && this.#membership.heartbeats.hasStalled) void this.#catchUp()
+        return this.#isCatchingUp || (this.#revocation ?? this.#handover) !== undefined ? undefined : chunk
+      },
+      member: {
+        deliver: (partition, endOffset) => this.#offsets.markRangeDelivered(partition, partition.position, endOffset),
+        acknowledge: (partition, offset) => {
+          this.#offsets.markProcessedBefore(partition, offset)
+          this.#checkIdle()
+        },
+        commit: () => this.#offsets.commit(),
+        isRevoking: () => this.#revocation !== undefined,
+        leave: async () => {
+          await this.close()
+          if (this.#reader.failure !== undefined) throw this.#reader.failure
+        }
+      }
+    }
   }
 
   /** Yields the records that are taken together as one item. If the loop exits early, its last item is redelivered. */

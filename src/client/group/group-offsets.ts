@@ -67,9 +67,18 @@ export class GroupOffsets {
     for (let index = 0; index < records.length; index++) {
       const { offset: first, source } = records[index]!
       while (records[index + 1]?.source === source) index++
-      if (!this.#processing.has(source)) this.#processing.set(source, first)
-      this.#progressOf(source).deliveredEnd = records[index]!.offset + 1
+      this.markRangeDelivered(source, first, records[index]!.offset + 1)
     }
+  }
+
+  markRangeDelivered(partition: FetchedPartition, first: number, end: number): void {
+    if (!this.#processing.has(partition)) this.#processing.set(partition, first)
+    this.#progressOf(partition).deliveredEnd = end
+  }
+
+  markProcessedBefore(partition: FetchedPartition, offset: number): void {
+    if (offset >= this.#progressOf(partition).deliveredEnd) this.#processing.delete(partition)
+    else this.#processing.set(partition, offset)
   }
 
   /** Marks the delivered records of one partition, or of all, as processed. */

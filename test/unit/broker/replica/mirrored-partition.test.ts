@@ -51,7 +51,8 @@ describe('a mirrored partition', () => {
   }
   const send = (isFromBroker = false) =>
     new Promise<Fault | undefined>((resolve) => {
-      const request = { ...CALLER, acks: 1, isFromBroker, partitions: [{ ...ORDERS, batch: batch(0) }] }
+      const origin = isFromBroker ? 'broker' : 'client'
+      const request = { ...CALLER, acks: 1, origin, partitions: [{ ...ORDERS, batch: batch(0) }] } as const
       produce(dependencies(), request, ([outcome]) => resolve(outcome!.fault))
     })
 

@@ -1,9 +1,9 @@
 // Delays unary gRPC requests from clients that exceed a byte rate quota. Unlike Kafka responses, gRPC responses have no
 // throttle time that would tell the client to wait.
 
-import type { QuotaName, Quotas } from '../../../src/access/quotas.ts'
-import { sleep } from '../../../src/base/async.ts'
-import type { Caller, Clock, Timers } from '../../../src/ports.ts'
+import type { QuotaName, Quotas } from './quotas.ts'
+import { sleep } from '../base/async.ts'
+import type { Caller, Clock, Timers } from '../ports.ts'
 
 /** The maximum total size of the throttled unary requests on one broker. */
 export const WAITING_BYTES_MAX = 64 * 1024 * 1024

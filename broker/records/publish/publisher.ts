@@ -1,0 +1,129 @@
+// Serves `Records.Publish` on the entry broker: checks the call, builds its batches, and issues the next token.
+
+import { throwIf, valueOf, WeirError } from '../../../src/base/error-code.ts'
+import { TaskQueue } from '../../../src/base/task-queue.ts'
+import { topicByName, type MetadataImage, type TopicImage } from '../../../src/metadata/image.ts'
+import { internalTopicFault, isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
+import type { Caller } from '../../../src/ports.ts'
+import type { PublishRequest, PublishResponse, RecordPosition } from '../../../src/rpc/messages.ts'
+import type { Indexed, RecordIndex } from '../../../src/rpc/record-index.ts'
+import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
+import { batchLimits } from '../../replica/produce/produce.ts'
+import { checkConnected, checkExists, requireMetadata } from '../admission.ts'
+import { APPEND_BYTES_MAX, BatchRouter, type BatchRouterDependencies, type RoutedCall } from './batch-router.ts'
+import { buildBatches, type BatchingOptions } from './call-batches.ts'
+import { PUBLISH_TIMEOUT_MS_MAX } from './leader-append.ts'
+import {
+  checkTokenScope,
+  clusterHash,
+  decodeToken,
+  encodeToken,
+  EPOCH_MAX,
+  ownerHash,
+  PRODUCER_IDS,
+  type Placement,
+  type ProducerToken
+} from './producer-token.ts'
+
+/** A call fails this long before the client's deadline, so that the client learns the cause. */
+const DEADLINE_MARGIN_MS = 250
+const NO_TOKEN = new Uint8Array(0)
+
+export interface PublisherDependencies extends BatchRouterDependencies {
+  readonly producerIds: Pick<ProducerIdManager, 'next'>
+}
+
+export class Publisher {
+  readonly #deps: PublisherDependencies
+  readonly #router: BatchRouter
+  readonly #builds: TaskQueue
+
+  constructor(deps: PublisherDependencies) {
+    this.#deps = deps
+    this.#router = new BatchRouter(deps)
+    this.#builds = new TaskQueue(deps.timers)
+  }
+
+  async publish(request: Indexed<PublishRequest>, caller: Caller): Promise<PublishResponse> {
+    const deps = this.#deps
+    const { partition, producerToken, records, topic: name } = request
+    const { principal } = caller
+    const marginMs = Math.min(DEADLINE_MARGIN_MS, caller.timeoutMs / 10)
+    const deadlineMs = deps.clock.monotonicMs() + Math.min(caller.timeoutMs - marginMs, PUBLISH_TIMEOUT_MS_MAX)
+    throwIf(checkConnected(deps) ?? topicNameFault(name) ?? deps.access.authorize(principal, 'produce', name))
+    if (isInternalTopic(name)) throw new WeirError(internalTopicFault(name))
+    const token = producerToken.length === 0 ? undefined : valueOf(decodeToken(producerToken))
+    const image = await requireMetadata(
+      deps,
+      principal,
+      (known) =>
+        checkExists(known, request) ?? (token && checkTokenScope(token, known, topicByName(known, name)!, principal))
+    )
+    const topic = topicByName(image, name)!
+    const { needsKeys, topic: config } = deps.replicas.configsOf(topic.id, image)
+    const current: Placement = {
+      partitionCount: topic.partitions.length,
+      keylessPartition: nextWithLeader(topic, token?.keylessPartition ?? deps.random.below(topic.partitions.length)),
+      batchBytesMax: Math.min(config['max.message.bytes'], config['segment.bytes'], APPEND_BYTES_MAX)
+    }
+    const call = { caller, topic: name, topicId: topic.id, tokenIssuedMs: token?.issuedMs, deadlineMs }
+    const needsToken = token !== undefined || records.count === 0
+    const positions = await this.#store(call, records, {
+      placement: token ?? current,
+      token,
+      partition,
+      limits: batchLimits({ config, needsKeys }, deps.clock.wallMs()),
+      segmentBytes: config['segment.bytes']
+    })
+    return { positions, producerToken: needsToken ? await this.#nextToken(call, image, current, token) : NO_TOKEN }
+  }
+
+  close(): Promise<void> {
+    return this.#router.close()
+  }
+
+  async #store(call: RoutedCall, records: RecordIndex, options: BatchingOptions): Promise<readonly RecordPosition[]> {
+    if (records.count === 0) return []
+    // The listener has leased the request. The batches are a second copy of it.
+    const lease = call.caller.memory?.holdRequest(records.totalSizeBound)
+    lease?.clearDeadline()
+    try {
+      return await this.#router.store(call, await this.#builds.run(buildBatches(records, options)), records.count)
+    } finally {
+      lease?.release()
+    }
+  }
+
+  async #nextToken(
+    { caller: { principal }, deadlineMs, topicId }: RoutedCall,
+    image: MetadataImage,
+    { batchBytesMax, keylessPartition, partitionCount }: Placement,
+    previous: ProducerToken | undefined
+  ): Promise<Uint8Array> {
+    const { clock, producerIds } = this.#deps
+    const isContinued = previous !== undefined && previous.epoch < EPOCH_MAX
+    const firstProducerId = isContinued
+      ? previous.firstProducerId
+      : await producerIds.next(principal, Math.floor(deadlineMs - clock.monotonicMs()), PRODUCER_IDS)
+    return encodeToken({
+      cluster: previous?.cluster ?? clusterHash(image),
+      owner: ownerHash(principal),
+      topicId,
+      firstProducerId,
+      epoch: isContinued ? previous.epoch + 1 : 0,
+      issuedMs: clock.wallMs(),
+      partitionCount,
+      keylessPartition,
+      batchBytesMax
+    })
+  }
+}
+
+/** Returns the first partition after `previous` that has a leader, or `previous` if no other has one. */
+function nextWithLeader({ partitions }: TopicImage, previous: number): number {
+  for (let step = 1; step < partitions.length; step++) {
+    const index = (previous + step) % partitions.length
+    if (partitions[index]!.leader >= 0) return index
+  }
+  return previous
+}

@@ -1,0 +1,43 @@
+// Builds the responses and notices of a Subscribe stream.
+
+import type { FetchedChunk } from '../../../src/client/consumer/chunk-queue.ts'
+import type { FetchedPartition } from '../../../src/client/consumer/fetched-partition.ts'
+import type { SubscribeNotice, SubscribeResponse } from '../../../src/rpc/messages.ts'
+import type { WithEncodedRecords } from '../../../src/rpc/record-encoder.ts'
+import type { RecordList } from './response-cutter.ts'
+
+export const ACK_REQUIRED: SubscribeNotice = {
+  reason: 'ACK_REQUIRED',
+  message: "delivery is paused until earlier responses are acknowledged; send each response's `number` as `ack`",
+  previousOffset: 0
+}
+
+export const LEFT_EARLY: SubscribeNotice = {
+  ...ACK_REQUIRED,
+  message: 'the request stream was closed before any records were delivered; in a group, keep it open to send acks'
+}
+
+export function heartbeat(number: number, notice: SubscribeNotice | null): SubscribeResponse {
+  return { number, topic: '', partition: 0, nextOffset: 0, topicId: '', records: [], notice }
+}
+
+export function partitionResponse(
+  number: number,
+  { partition, topic, topicId }: FetchedPartition,
+  { encodedRecords, nextOffset }: RecordList,
+  notice: SubscribeNotice | null
+): SubscribeResponse & WithEncodedRecords {
+  return { number, topic, partition, nextOffset, topicId, records: [], notice, encodedRecords }
+}
+
+/** Returns a notice if the chunk reports that the consumer had to leave its offset. */
+export function noticeOf({ movedFrom, nextOffset, partition }: FetchedChunk): SubscribeNotice | null {
+  if (movedFrom === undefined || movedFrom === nextOffset) return null
+  const name = `${partition.topic}-${partition.partition}`
+  if (movedFrom < nextOffset) {
+    const message = `offsets ${movedFrom} to ${nextOffset - 1} of ${name} were deleted before they were read`
+    return { reason: 'RECORDS_DELETED', message, previousOffset: movedFrom }
+  }
+  const message = `${name} ends before offset ${movedFrom}, so reading resumes at offset ${nextOffset}`
+  return { reason: 'OFFSET_RESET', message, previousOffset: movedFrom }
+}

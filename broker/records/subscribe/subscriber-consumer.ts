@@ -1,0 +1,58 @@
+// Starts the SDK consumer that reads for a subscription.
+
+import { noop } from '../../../src/base/async.ts'
+import type { ClusterClient } from '../../../src/client/cluster/cluster-client.ts'
+import type { ChunkSource } from '../../../src/client/consumer/chunk-source.ts'
+import { consumerSettings } from '../../../src/client/consumer/consumer-settings.ts'
+import { WeirConsumer } from '../../../src/client/consumer/consumer.ts'
+import { WeirGroupConsumer } from '../../../src/client/group/group-consumer.ts'
+import type { SubscribeOptions } from './subscribe-options.ts'
+
+/** A paused or isolated entry broker keeps its partitions for this long. No handler can block its heartbeats. */
+const SESSION_TIMEOUT_MS = 10_000
+
+export interface ConsumerContext {
+  readonly cluster: ClusterClient
+  readonly maxBufferedBytes: number
+  readonly clientId: string
+}
+
+export function startConsumer(
+  { ackTimeoutMs, allTopics, from, group, isolation, offsets, topics, until }: SubscribeOptions,
+  { clientId, cluster, maxBufferedBytes }: ConsumerContext
+): ChunkSource {
+  const options = { topics: allTopics, from, isolation, maxBufferedBytes, ...(until !== undefined && { until }) }
+  if (group === undefined) {
+    return new WeirConsumer(cluster, options, {
+      ...consumerSettings(options),
+      topics,
+      partitions: offsets.map(({ offset, partition, topic }) => ({
+        topic,
+        partition,
+        from: offset,
+        resetTo: undefined
+      })),
+      // The SDK would return to `from`, and skip records that still exist if that is the end.
+      resetTo: 'nearest'
+    }).chunks()
+  }
+  const commit = () => source.member!.commit()
+  const source: ChunkSource = new WeirGroupConsumer(cluster, {
+    ...options,
+    group,
+    clientId,
+    rebalanceTimeoutMs: ackTimeoutMs,
+    sessionTimeoutMs: SESSION_TIMEOUT_MS,
+    // Without a committed offset, the next member would start at a later end, and skip unacknowledged records.
+    onAssigned: from === 'end' ? commit : noop,
+    // Unlike the automatic commit, this one fails the stream, whose status OK confirms every ack.
+    onRevoked: commit,
+    onCommitError: (error) => {
+      if (!error.retriable) throw error
+    },
+    onCoordinatorTimeout: (error) => {
+      throw error
+    }
+  }).chunks()
+  return source
+}

@@ -1,0 +1,237 @@
+// An open Subscribe stream. It passes the consumer's records to the client, and the client's acks to the consumer.
+
+import type { Quotas } from '../../../src/access/quotas.ts'
+import { noop, withTimeout, yieldToEventLoop } from '../../../src/base/async.ts'
+import { ErrorCode, fault, weirError, WeirError, type Fault } from '../../../src/base/error-code.ts'
+import type { Lease } from '../../../src/base/memory/memory-pool.ts'
+import type { FetchedChunk } from '../../../src/client/consumer/chunk-queue.ts'
+import type { ChunkSource } from '../../../src/client/consumer/chunk-source.ts'
+import type { ErrorBoundary } from '../../../src/error-boundary.ts'
+import type { Caller, Clock, Logger, MessageStream, Timer } from '../../../src/ports.ts'
+import type { SubscribeRequest, SubscribeResponse } from '../../../src/rpc/messages.ts'
+import { AckWindow } from './ack-window.ts'
+import { ResponseCutter, type CutterDependencies, type RecordList } from './response-cutter.ts'
+import type { SubscribeOptions } from './subscribe-options.ts'
+import { ACK_REQUIRED, heartbeat, LEFT_EARLY, noticeOf, partitionResponse } from './subscribe-responses.ts'
+
+const HEARTBEAT_MS = 5_000
+/** The acks that arrive within this time share a commit. */
+const COMMIT_DELAY_MS = 50
+/** How long the final commit may take when the stream ends normally, and when it has failed. */
+const LEAVE_TIMEOUT_MS = 30_000
+const ABORT_TIMEOUT_MS = 2_000
+/** The responses that are sent in one event loop iteration. The stream's send buffer limits their size. */
+const STEPS_PER_TURN = 200
+const QUOTA = 'consumer_byte_rate'
+const NO_BYTES = new Uint8Array(0)
+const MEMBERSHIP_LOST: ReadonlySet<number> = new Set([
+  ErrorCode.STALE_MEMBER_EPOCH,
+  ErrorCode.FENCED_MEMBER_EPOCH,
+  ErrorCode.UNKNOWN_MEMBER_ID
+])
+
+export interface SubscriptionDependencies extends CutterDependencies {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly quotas: Quotas
+}
+
+export interface Subscriber {
+  readonly stream: MessageStream<SubscribeResponse, SubscribeRequest>
+  readonly caller: Caller
+  readonly boundary: ErrorBoundary
+}
+
+export class Subscription {
+  readonly #deps: SubscriptionDependencies
+  readonly #subscriber: Subscriber
+  readonly #options: SubscribeOptions
+  readonly #source: ChunkSource
+  readonly #cutter: ResponseCutter
+  /** It stays empty without a group. */
+  readonly #window: AckWindow
+  #number = 0
+  #sentMs: number
+  /** The times since which the client has owed an ack, has not read, and has delayed a rebalance. */
+  #ackDueSinceMs: number | undefined
+  #blockedSinceMs: number | undefined
+  #revokingSinceMs: number | undefined
+  #throttledSinceMs: number | undefined
+  #commitTimer: Timer | undefined
+  #lease: Lease | undefined
+  #isStopped = false
+  #failure: Fault | undefined
+
+  constructor(deps: SubscriptionDependencies, subscriber: Subscriber, options: SubscribeOptions, source: ChunkSource) {
+    this.#deps = deps
+    this.#subscriber = subscriber
+    this.#options = options
+    this.#source = source
+    this.#cutter = new ResponseCutter(deps)
+    this.#window = new AckWindow(options.maxRecords)
+    this.#sentMs = deps.clock.monotonicMs()
+  }
+
+  /** Delivers until the subscription stops, and then commits and leaves. Resolves with the stream's error, if any. */
+  async run(): Promise<Fault | undefined> {
+    const { boundary } = this.#subscriber
+    try {
+      await this.#deliver().catch((error: unknown) => this.#fail(error))
+      const timeoutMs = this.#failure === undefined ? LEAVE_TIMEOUT_MS : ABORT_TIMEOUT_MS
+      const timedOut = () => weirError('REQUEST_TIMED_OUT', `the acks were not committed within ${timeoutMs} ms`)
+      const left = this.#source.member?.leave() ?? Promise.resolve()
+      await withTimeout(boundary, left, timeoutMs, timedOut).catch((error: unknown) => this.#fail(error))
+      return this.#failure
+    } finally {
+      if (this.#commitTimer !== undefined) boundary.cancel(this.#commitTimer)
+      this.#lease?.release()
+    }
+  }
+
+  stop(failure?: Fault): void {
+    this.#isStopped = true
+    this.#failure ??= failure
+    this.#source.wake()
+  }
+
+  acknowledge(number: number): void {
+    if (number < 0 || number > this.#number) {
+      const message = `invalid ack ${number}: the latest response on this stream has number ${this.#number}`
+      return this.stop(fault('INVALID_REQUEST', message, 'acknowledge only the responses of the same stream'))
+    }
+    const { member } = this.#source
+    if (member === undefined || this.#isStopped || number < (this.#window.oldest ?? Infinity)) return
+    for (const { nextOffset, partition } of this.#window.acknowledge(number)) member.acknowledge(partition, nextOffset)
+    this.#ackDueSinceMs = this.#window.oldest === undefined ? undefined : this.#deps.clock.monotonicMs()
+    this.#source.wake()
+    this.#scheduleCommit()
+  }
+
+  /** Called when the client has closed its side of the stream. */
+  requestsEnded(): void {
+    if (this.#source.member === undefined) return
+    if (this.#number === 0) this.#send(heartbeat(0, LEFT_EARLY))
+    this.stop()
+  }
+
+  drained(): void {
+    this.#blockedSinceMs = undefined
+    this.#source.wake()
+  }
+
+  /** Enforces the timeouts and sends heartbeats. It must be called periodically. */
+  tick(): void {
+    if (this.#isStopped) return
+    const nowMs = this.#deps.clock.monotonicMs()
+    const isAckDue = this.#ackDueSinceMs !== undefined
+    const delaysRebalance = isAckDue && this.#source.member!.isRevoking()
+    this.#revokingSinceMs = delaysRebalance ? (this.#revokingSinceMs ?? nowMs) : undefined
+    const overdue =
+      this.#checkTimeout(this.#ackDueSinceMs, `acknowledge response ${this.#window.oldest}`) ??
+      this.#checkTimeout(this.#revokingSinceMs, 'acknowledge all responses before a rebalance') ??
+      (isAckDue ? undefined : this.#checkTimeout(this.#blockedSinceMs, 'read its responses'))
+    if (overdue !== undefined) return this.stop(overdue)
+    if (this.#blockedSinceMs !== undefined || nowMs - this.#sentMs < HEARTBEAT_MS) return
+    const isPaused = this.#window.isFull || delaysRebalance || this.#source.isFinished()
+    this.#send(heartbeat(this.#number, isPaused && this.#window.oldest === 1 ? ACK_REQUIRED : null))
+  }
+
+  #checkTimeout(sinceMs: number | undefined, duty: string): Fault | undefined {
+    const { ackTimeoutMs } = this.#options
+    if (sinceMs === undefined || this.#deps.clock.monotonicMs() - sinceMs < ackTimeoutMs) return undefined
+    return fault(
+      'POLICY_VIOLATION',
+      `the subscriber did not ${duty} within ack_timeout_ms=${ackTimeoutMs}`,
+      'if processing takes that long, lower max_records or increase ack_timeout_ms'
+    )
+  }
+
+  async #deliver(): Promise<void> {
+    const { clock, quotas } = this.#deps
+    const { boundary, caller } = this.#subscriber
+    for (let steps = 1; !this.#isStopped; steps++) {
+      const chunk = this.#source.peek()
+      const isTranscoded = this.#cutter.select(chunk)
+      if (chunk === undefined && this.#window.oldest === undefined && this.#source.isFinished()) return this.stop()
+      const pauseMs = chunk === undefined || isTranscoded ? 0 : this.#quotaPauseMs()
+      if (chunk === undefined || pauseMs > 0 || !this.#canSend(chunk)) {
+        this.#leaseBuffers()
+        await this.#source.wait(pauseMs > 0 ? clock.monotonicMs() + pauseMs : undefined)
+      } else if (steps % STEPS_PER_TURN === 0) await yieldToEventLoop(boundary)
+      else if (chunk.bytes.length === 0) {
+        this.#respond(chunk, { encodedRecords: NO_BYTES, count: 0, nextOffset: chunk.nextOffset })
+      } else if (isTranscoded) this.#respond(chunk, this.#cutter.cut(this.#options.maxRecords))
+      else {
+        const addedBytes = await this.#cutter.transcode(caller.memory?.fetchBytesMax ?? Infinity)
+        quotas.record(caller, QUOTA, addedBytes)
+        this.#throttledSinceMs = addedBytes > 0 ? clock.monotonicMs() : undefined
+      }
+    }
+  }
+
+  /** Leaders throttle the stored bytes, so this broker waits only after it has charged for decompression. */
+  #quotaPauseMs(): number {
+    if (this.#throttledSinceMs === undefined) return 0
+    return this.#deps.quotas.pauseMs(this.#subscriber.caller, QUOTA, this.#throttledSinceMs)
+  }
+
+  #canSend({ movedFrom = 0, nextOffset }: FetchedChunk): boolean {
+    if (this.#blockedSinceMs !== undefined || this.#window.isFull) return false
+    // After a move backward, the ack of an earlier response would commit records that are yet to be processed.
+    return movedFrom <= nextOffset || this.#window.oldest === undefined
+  }
+
+  #respond(chunk: FetchedChunk, list: RecordList): void {
+    const { partition } = chunk
+    const { count, encodedRecords, nextOffset } = list
+    // Transaction markers and aborted records only advance the position.
+    if (count === 0 && chunk.movedFrom === undefined) return this.#source.advance(chunk, nextOffset)
+    const number = ++this.#number
+    const { member } = this.#source
+    if (member !== undefined) {
+      member.deliver(partition, nextOffset)
+      this.#window.add({ number, partition, nextOffset, count, bytes: encodedRecords.length })
+      this.#ackDueSinceMs ??= this.#deps.clock.monotonicMs()
+    }
+    this.#source.advance(chunk, nextOffset)
+    const notice = noticeOf(chunk)
+    if (notice !== null) {
+      this.#deps.logger.warn('subscription offset out of range', { group: this.#options.group, reason: notice.message })
+    }
+    this.#send(partitionResponse(number, partition, list, notice))
+  }
+
+  #send(response: SubscribeResponse): void {
+    this.#sentMs = this.#deps.clock.monotonicMs()
+    if (!this.#subscriber.stream.send(response)) this.#blockedSinceMs = this.#sentMs
+  }
+
+  #leaseBuffers(): void {
+    const bytes = this.#source.bufferedBytes() + this.#cutter.heldBytes
+    if (bytes === (this.#lease?.bytes ?? 0)) return
+    this.#lease?.release()
+    this.#lease = bytes === 0 ? undefined : this.#subscriber.caller.memory?.holdResponse(bytes)
+  }
+
+  /** At most one of these commits is pending. The consumer's periodic commit retries and reports a failure. */
+  #scheduleCommit(): void {
+    this.#commitTimer ??= this.#subscriber.boundary.after(COMMIT_DELAY_MS, () => {
+      const acknowledged = this.#acknowledged
+      const committed = this.#source.member!.commit().catch(noop)
+      void committed.then(() => {
+        this.#commitTimer = undefined
+        if (this.#acknowledged > acknowledged && !this.#isStopped) this.#scheduleCommit()
+      })
+    })
+  }
+
+  get #acknowledged(): number {
+    return (this.#window.oldest ?? this.#number + 1) - 1
+  }
+
+  #fail(error: unknown): void {
+    if (!(error instanceof WeirError)) throw error
+    if (!MEMBERSHIP_LOST.has(error.code)) return this.stop(error.fault())
+    this.stop(fault('COORDINATOR_NOT_AVAILABLE', error.message, 'open a new stream to rejoin the group'))
+  }
+}

@@ -1,0 +1,206 @@
+// Accepts the Subscribe streams of a broker, and ends them when their topics, permissions or broker go away.
+
+import { fault, throwIf, WeirError, type Fault } from '../../../src/base/error-code.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
+import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
+import { hostOf, type Principal } from '../../../src/base/principal.ts'
+import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../../src/error-boundary.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { Caller, Network, Peer, Random, Timer } from '../../../src/ports.ts'
+import type { SubscribeOpen } from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import {
+  checkConnected,
+  checkExists,
+  requireMetadata,
+  unavailable,
+  type AdmissionDependencies,
+  type ExpectedPartition
+} from '../admission.ts'
+import { subscribeOptions, type SubscribeOptions } from './subscribe-options.ts'
+import { SubscriberClient } from './subscriber-client.ts'
+import { startConsumer } from './subscriber-consumer.ts'
+import { Subscription, type Subscriber, type SubscriptionDependencies } from './subscription.ts'
+
+const SUBSCRIPTIONS_MAX = 2_000
+/** The fraction of the open file limit that the connections to leaders may use, at each of their ends. */
+const OPEN_FILES_FRACTION = 1 / 6
+const PREFETCH_BYTES_MIN = 64 * 1024
+const PREFETCH_BYTES_MAX = 4 * 1024 * 1024
+const OPEN_TIMEOUT_MS = 30_000
+const TICK_MS = 500
+const ERROR_CONTEXT = { method: methods.records.subscribe.path }
+const OPEN_EXPECTED = fault('INVALID_REQUEST', 'expected `open` in the first message, and only `ack` in later ones')
+const CLOSED = fault('NETWORK_EXCEPTION', 'the stream was closed')
+
+export interface SubscriptionsDependencies
+  extends AdmissionDependencies,
+    SubscriptionDependencies,
+    BoundaryDependencies {
+  readonly random: Random
+  readonly network: Network
+  readonly memory: MemoryBudget
+  readonly openFilesMax: number
+  /** True if this broker presents its certificate, with which an undelegated call would have every permission. */
+  readonly dialsWithTls: boolean
+}
+
+interface ActiveSubscription {
+  readonly subscription: Subscription
+  readonly boundary: ErrorBoundary
+  /** Returns an error if the subscription must end after a metadata change. */
+  readonly recheck: () => Fault | undefined
+  readonly ended: Promise<void>
+}
+
+export class Subscriptions {
+  readonly #deps: SubscriptionsDependencies
+  readonly #active = new Set<ActiveSubscription>()
+  readonly #peers = new Map<string, Peer>()
+  #timer: Timer | undefined
+  #closed: Fault | undefined
+
+  constructor(deps: SubscriptionsDependencies) {
+    this.#deps = deps
+  }
+
+  serve(stream: Subscriber['stream'], caller: Caller): void {
+    const boundary = new ErrorBoundary(this.#deps, ERROR_CONTEXT, () => stream.destroy(INTERNAL_ERROR))
+    const openTimer = boundary.after(OPEN_TIMEOUT_MS, () => stream.destroy(OPEN_EXPECTED))
+    let subscription: Subscription | undefined
+    let isClosed = false
+    const open = async (request: SubscribeOpen) => {
+      boundary.cancel(openTimer)
+      stream.pause()
+      try {
+        const options = subscribeOptions(request)
+        const image = await this.#admit(caller.principal, options)
+        if (isClosed) return
+        subscription = this.#start({ stream, caller, boundary }, options, image)
+        stream.resume()
+      } catch (error) {
+        if (!(error instanceof WeirError)) throw error
+        stream.destroy(error.fault())
+      }
+    }
+    stream.handle({
+      message: (request) => {
+        if (subscription !== undefined) {
+          if (request.open === null) subscription.acknowledge(request.ack)
+          else subscription.stop(OPEN_EXPECTED)
+        } else if (request.open === null || request.ack !== 0) stream.destroy(OPEN_EXPECTED)
+        else boundary.spawn(open(request.open))
+      },
+      drain: () => subscription?.drained(),
+      end: () => {
+        if (subscription === undefined) stream.destroy(OPEN_EXPECTED)
+        else subscription.requestsEnded()
+      },
+      close: () => {
+        isClosed = true
+        boundary.cancel(openTimer)
+        subscription?.stop(CLOSED)
+      }
+    })
+  }
+
+  metadataChanged(previous: MetadataImage, next: MetadataImage): void {
+    if (next.acls !== previous.acls || next.topicIdByName !== previous.topicIdByName) {
+      for (const { recheck, subscription } of this.#active) {
+        const error = recheck()
+        if (error !== undefined) subscription.stop(error)
+      }
+    }
+    if (next.brokers === previous.brokers) return
+    const addresses = new Set([...next.brokers.values()].map(({ address }) => address))
+    for (const [address, peer] of this.#peers) {
+      if (addresses.has(address)) continue
+      this.#peers.delete(address)
+      peer.close()
+    }
+  }
+
+  /** Commits the acks and leaves the groups, so that the subscribers can continue on another broker at once. */
+  async close(): Promise<void> {
+    this.#closed = unavailable(this.#deps, 'is shutting down')
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    for (const { subscription } of this.#active) subscription.stop(this.#closed)
+    await Promise.allSettled([...this.#active].map(({ ended }) => ended))
+    for (const peer of this.#peers.values()) peer.close()
+  }
+
+  #admit(principal: Principal, options: SubscribeOptions): Promise<MetadataImage> {
+    throwIf(checkConnected(this.#deps) ?? this.#authorize(principal, options))
+    const expected = [...options.topics.map((topic) => ({ topic })), ...options.offsets]
+    return requireMetadata(this.#deps, principal, (image) => checkAllExist(image, expected))
+  }
+
+  #authorize(principal: Principal, { allTopics, group }: SubscribeOptions): Fault | undefined {
+    const { access } = this.#deps
+    let denied = group === undefined ? undefined : access.authorize(principal, 'joinGroup', group)
+    for (const topic of allTopics) denied ??= access.authorize(principal, 'fetch', topic)
+    return denied
+  }
+
+  #checkCapacity(): Fault | undefined {
+    const { openFilesMax } = this.#deps
+    const affordable = Math.ceil((openFilesMax * OPEN_FILES_FRACTION) / this.#deps.image().brokers.size)
+    const limit = Math.min(affordable, SUBSCRIPTIONS_MAX)
+    if (this.#active.size < limit) return undefined
+    const cause = limit < SUBSCRIPTIONS_MAX ? ` with an open file limit (ulimit -n) of ${openFilesMax}` : ''
+    return unavailable(this.#deps, `already serves the maximum of ${limit} subscriptions${cause}`)
+  }
+
+  #start(subscriber: Subscriber, options: SubscribeOptions, image: MetadataImage): Subscription {
+    throwIf(this.#closed ?? this.#checkCapacity())
+    const deps = this.#deps
+    const { boundary, caller, stream } = subscriber
+    const { principal } = caller
+    const host = hostOf(caller.peer)
+    const user = deps.dialsWithTls && principal.type === 'User' ? { name: principal.name, host } : undefined
+    const peerAt = (address: string) => getOrCreate(this.#peers, address, () => deps.network.dial(address))
+    const cluster = new SubscriberClient({ ...deps, peerAt }, boundary, user)
+    const context = { cluster, maxBufferedBytes: this.#prefetchBytes(), clientId: `subscribe-${host}` }
+    const subscription = new Subscription(deps, subscriber, options, startConsumer(options, context))
+    const topics = options.allTopics.map((topic) => ({ topic, topicId: image.topicIdByName.get(topic)! }))
+    const active: ActiveSubscription = {
+      subscription,
+      boundary,
+      recheck: () => this.#authorize(principal, options) ?? checkAllExist(deps.image(), topics),
+      ended: subscription
+        .run()
+        .then((failure) => (failure === undefined ? stream.end() : stream.destroy(failure)))
+        .finally(() => {
+          this.#active.delete(active)
+          cluster.close()
+        })
+    }
+    this.#active.add(active)
+    boundary.spawn(active.ended)
+    this.#scheduleTick()
+    return subscription
+  }
+
+  /** The nth subscription gets 1/16n of the response memory. For 2,000 subscriptions, these add up to half of it. */
+  #prefetchBytes(): number {
+    const share = Math.floor(this.#deps.memory.pools.responses.limitBytes / (16 * (this.#active.size + 1)))
+    return Math.min(Math.max(share, PREFETCH_BYTES_MIN), PREFETCH_BYTES_MAX)
+  }
+
+  #scheduleTick(): void {
+    this.#timer ??= this.#deps.timers.after(TICK_MS, () => {
+      this.#timer = undefined
+      const disconnected = checkConnected(this.#deps)
+      for (const { boundary, subscription } of this.#active) {
+        boundary.run(() => (disconnected === undefined ? subscription.tick() : subscription.stop(disconnected)))
+      }
+      if (this.#active.size > 0) this.#scheduleTick()
+    })
+  }
+}
+
+function checkAllExist(image: MetadataImage, partitions: readonly ExpectedPartition[]): Fault | undefined {
+  let missing: Fault | undefined
+  for (const partition of partitions) missing ??= checkExists(image, partition)
+  return missing
+}
