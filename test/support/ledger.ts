@@ -237,7 +237,10 @@ export function pause(ms: number): Promise<void> {
  * attempt uses up no more than 20 ms of the timeout, even if it takes longer, so that a busy machine does not cause a
  * timeout.
  */
-export async function until(reason: () => Promise<string | undefined>, timeoutMs = 10_000): Promise<void> {
+export async function until(
+  reason: () => Promise<string | undefined> | string | undefined,
+  timeoutMs = 10_000
+): Promise<void> {
   const clock = systemClock()
   let leftMs = timeoutMs
   for (let lastMs = clock.monotonicMs(); ; lastMs = clock.monotonicMs()) {
