@@ -34,12 +34,13 @@ import type { FetchOutcome } from '../../replica/fetch/partition-read.ts'
 import { withoutAborted } from '../../replica/fetch/committed-batches.ts'
 import type { ProduceDependencies, ProduceOutcome } from '../../replica/produce/produce.ts'
 import { isolationOf } from '../../replica/fetch/partition-read.ts'
-import { RecordDecoder, type Decoding } from '../../replica/fetch/record-decoder.ts'
+import { FIRST_BATCH_BYTES, RecordDecoder, type Decoding } from '../../replica/fetch/record-decoder.ts'
 import { topicMaxDelayMs } from '../../share/delay-limit.ts'
+import { DECODING_ERROR_BYTES, limitBatches, overheadBytes, RESPONSE_BYTES_DEFAULT } from './fetch-response-size.ts'
 import { serveFetchStream } from './fetch-stream-handler.ts'
 import { ProduceStreamQueue } from './produce-stream-queue.ts'
 import { describeMetadata } from './metadata-view.ts'
-import { ProduceIntake, sizeOf, timeoutOf, type IndexedProduce } from './produce-intake.ts'
+import { acksOf, ProduceIntake, sizeOf, timeoutOf, type IndexedProduce } from './produce-intake.ts'
 import { QuotaWaits, WAITING_BYTES_MAX } from '../../../src/access/quota-waits.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 
@@ -153,19 +154,21 @@ function rejectAboveQuota(
   }
 }
 
-function responseTo({ partitions }: IndexedProduce, outcomes: readonly ProduceOutcome[]): ProduceResponse {
-  return { partitions: outcomes.map((outcome, index) => toWire(partitions[index]!, outcome)) }
+function responseTo(request: IndexedProduce, outcomes: readonly ProduceOutcome[]): ProduceResponse {
+  const isAcknowledged = acksOf(request) !== 0
+  return { partitions: outcomes.map((outcome, index) => toWire(request.partitions[index]!, outcome, isAcknowledged)) }
 }
 
 function toWire(
   requested: IndexedProduce['partitions'][number],
-  outcome: ProduceOutcome
+  outcome: ProduceOutcome,
+  isAcknowledged: boolean
 ): ProduceResponse['partitions'][number] {
   return {
     topic: requested.topic,
     partition: requested.partition,
     status: outcome.fault === undefined ? okStatus : statusOf(outcome.fault),
-    baseOffset: outcome.baseOffset,
+    baseOffset: isAcknowledged ? outcome.baseOffset : -1,
     logAppendTime: outcome.logAppendTimeMs,
     logStartOffset: outcome.logStartOffset,
     recordErrors: outcome.fault?.records ?? []
@@ -269,7 +272,7 @@ async function serveFetch(
         : `too many partitions in one request: ${request.partitions.length} (limit ${PARTITIONS_MAX})`
     )
   }
-  const bytesMax = Math.min(maxBytes === 0 ? deps.fetchBytesMax : maxBytes, deps.fetchBytesMax)
+  const bytesMax = Math.min(maxBytes === 0 ? RESPONSE_BYTES_DEFAULT : maxBytes, deps.fetchBytesMax)
   const quota = 'consumer_byte_rate'
   const throttledSinceMs = deps.quotas.delayMs(caller, quota) > 0 ? deps.clock.monotonicMs() : undefined
   if (throttledSinceMs !== undefined) {
@@ -298,11 +301,13 @@ async function serveFetch(
   )
   const storedBytes = outcomes.reduce((sum, { bytes }) => sum + bytes, 0)
   const expansionMax = Math.min(quotaBytesMax(deps, caller), caller.memory?.fetchBytesMax ?? Infinity)
+  const room = roomForRecords(request, outcomes)
   const decoder =
     request.form === FORM_BATCHES
       ? undefined
-      : new RecordDecoder(Math.min(bytesMax, storedBytes + expansionMax), deps.replicas.recompress)
+      : new RecordDecoder(Math.min(bytesMax, room, storedBytes + expansionMax), deps.replicas.recompress)
   const partitions: FetchResult[] = []
+  let batchBytes = 0
   const lease = caller.memory?.holdResponse(storedBytes)
   try {
     for (const [index, outcome] of outcomes.entries()) {
@@ -310,9 +315,10 @@ async function serveFetch(
       const requested = request.partitions[index]!
       const result =
         decoder === undefined || outcome.parts.length === 0
-          ? storedResult(requested, outcome)
-          : decodings.run(decodedResult(requested, outcome, decoder))
+          ? limitBatches(storedResult(requested, outcome), requested.offset, room - batchBytes, batchBytes === 0)
+          : decodings.run(decodedResult(requested, outcome, decoder, room < FIRST_BATCH_BYTES))
       partitions.push(result instanceof Promise ? await result : result)
+      batchBytes += partitions[index]!.batches.length
     }
   } finally {
     lease?.release()
@@ -321,6 +327,16 @@ async function serveFetch(
   const expansion = (decoder?.payloadBytes ?? 0) - storedBytes
   if (expansion > 0) deps.quotas.record(caller, quota, expansion)
   return { partitions }
+}
+
+/** Returns the bytes that remain for records or batches after all other fields of the response. */
+function roomForRecords({ form, maxBytes, partitions }: WireFetch, outcomes: readonly FetchOutcome[]): number {
+  let room = Math.max(maxBytes, RESPONSE_BYTES_DEFAULT)
+  for (const [index, outcome] of outcomes.entries()) {
+    room -= overheadBytes(partitions[index]!.topic, outcome.fault)
+    if (form !== FORM_BATCHES && outcome.bytes > 0) room -= DECODING_ERROR_BYTES
+  }
+  return Math.max(room, 0)
 }
 
 function partitionBytesMax({ maxBytes }: FetchPartition): number {
@@ -350,10 +366,12 @@ function storedResult(requested: FetchPartition, outcome: FetchOutcome): FetchRe
 function* decodedResult(
   requested: FetchPartition,
   outcome: FetchOutcome,
-  decoder: RecordDecoder
+  decoder: RecordDecoder,
+  isStrict: boolean
 ): Decoding<FetchResult & WithEncodedRecords> {
   const read = yield* decoder.decode(withoutAborted(outcome.parts, outcome.aborted), {
     from: requested.offset,
+    isStrict,
     nextOffset: outcome.nextOffset,
     maxBytes: partitionBytesMax(requested)
   })

@@ -18,6 +18,7 @@ import type { Push, PushPolicy, PushSubscription } from '../../replica/push-poli
 import { PushStream } from '../../replica/push-stream.ts'
 import { FIRST_BATCH_BYTES, RecordDecoder } from '../../replica/fetch/record-decoder.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
+import { splitIntoMessages } from './fetch-response-size.ts'
 
 const CREDIT_BYTES_MIN = 1024
 const CREDIT_BYTES_MAX = 64 * 1024 * 1024
@@ -145,8 +146,8 @@ function open(
     )
   }
   /**
-   * Corrects the client's credit after decoding. The records were charged at their stored size, but are sent at their
-   * decoded size.
+   * Corrects the client's credit after decoding. The records were charged at their stored size, but the client returns
+   * credit for their payload. Charging their encoded size would drain the credit until the stream stalls.
    */
   const chargeDecoded = (push: Push): Push => {
     const hadCredit = credit.bytes > 0
@@ -160,7 +161,10 @@ function open(
     const pushes = !raw ? found.map(chargeDecoded) : isolation === 'committed' ? found.map(removeAborted) : found
     const partitions = pushes.map((push) => toFetchResult(deps, push))
     for (const [index, result] of partitions.entries()) continueAfter(session, pushes[index]!, result)
-    return incoming.send({ partitions }, whenSent)
+    const messages = splitIntoMessages(partitions)
+    const last = messages.pop()!
+    for (const message of messages) incoming.send({ partitions: message })
+    return incoming.send({ partitions: last }, whenSent)
   }
   const session = new PushStream(
     { ...consumerPolicy(deps, caller, credit, isolation, emit), decode: raw ? undefined : decode },

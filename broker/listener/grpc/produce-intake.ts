@@ -51,6 +51,14 @@ export function timeoutOf({ timeoutMs }: IndexedProduce): number {
   return timeoutMs === 0 ? DEFAULT_TIMEOUT_MS : timeoutMs
 }
 
+/**
+ * On the wire, an omitted `acks` equals 0. The SDK sends 0 deliberately, but only with encoded batches, so a request with
+ * structured records gets the safe meaning instead.
+ */
+export function acksOf({ acks, partitions }: IndexedProduce): number {
+  return acks === 0 && partitions.some(({ records }) => records !== undefined && records !== null) ? -1 : acks
+}
+
 /** Estimates the size of a request in bytes, before compression. */
 export function sizeOf(request: IndexedProduce): number {
   let bytes = 64
@@ -191,7 +199,7 @@ export class ProduceIntake {
         principal,
         origin:
           forwarded !== undefined && (principal.type === 'Node' || !this.#deps.access.isEnforced) ? 'broker' : 'client',
-        acks: request.acks,
+        acks: acksOf(request),
         partitions,
         timeoutMs: timeoutOf(request),
         transaction: transactionalId === undefined ? undefined : { transactionalId, verifyOnly: false }

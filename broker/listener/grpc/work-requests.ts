@@ -11,10 +11,10 @@ const ID_CHARACTERS_MAX = 255
 /** Leaves room to count on from an id or a time. */
 const NUMBER_MAX = 2 ** 52
 
+/** Returns an error if a message is malformed, which ends the stream with INVALID_ARGUMENT. */
 export function checkRequest({ clockMs, concurrency, open, settle }: WorkRequest, isFirst: boolean): Fault | undefined {
   if (isFirst === (open === null)) return invalid('expected `open` in the first message, and in no other')
   return (
-    (open === null ? undefined : (checkOpen(open) ?? checkClaims(open))) ??
     checkRange('clock_ms', clockMs ?? 0, 0, NUMBER_MAX) ??
     checkRange('concurrency', concurrency ?? 0, 0, CONCURRENCY_MAX) ??
     checkRange('the number of settlements in a message', settle.length, 0, CONCURRENCY_MAX) ??
@@ -22,7 +22,12 @@ export function checkRequest({ clockMs, concurrency, open, settle }: WorkRequest
   )
 }
 
-function checkOpen({ clientId, concurrency, group, maxResponseBytes, memberId, topics }: WorkOpen): Fault | undefined {
+/**
+ * Returns an error if a worker's options are invalid. It is reported only in a response, because an SDK takes a failed
+ * stream for a network error and reconnects.
+ */
+export function checkOpen(open: WorkOpen): Fault | undefined {
+  const { clientId, concurrency, group, maxResponseBytes, memberId, topics } = open
   const groupBytes = Buffer.byteLength(group)
   if (groupBytes === 0 || groupBytes > GROUP_ID_BYTES_MAX) {
     return fault(
@@ -36,7 +41,8 @@ function checkOpen({ clientId, concurrency, group, maxResponseBytes, memberId, t
     checkRange('concurrency', concurrency ?? 0, 0, CONCURRENCY_MAX) ??
     checkRange('the length of client_id', clientId.length, 0, ID_CHARACTERS_MAX) ??
     checkRange('the length of member_id', memberId.length, 0, ID_CHARACTERS_MAX) ??
-    checkRange('max_response_bytes', maxResponseBytes || RESPONSE_BYTES_MIN, RESPONSE_BYTES_MIN, 2 ** 31 - 1)
+    checkRange('max_response_bytes', maxResponseBytes || RESPONSE_BYTES_MIN, RESPONSE_BYTES_MIN, 2 ** 31 - 1) ??
+    checkClaims(open)
   )
 }
 

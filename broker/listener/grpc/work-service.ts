@@ -11,7 +11,7 @@ import { statusOf } from '../../../src/rpc/status-codec.ts'
 import { checkShareGroupsEnabled } from '../../group/share/share-checks.ts'
 import { CoordinatorRouting, type CoordinatorRoutingDependencies } from '../../cluster/coordinator-routing.ts'
 import { serveRelay } from '../../share/work/job-relay.ts'
-import { checkRequest } from './work-requests.ts'
+import { checkOpen, checkRequest } from './work-requests.ts'
 import { emptyResponse } from '../../share/work/work-responses.ts'
 import { WorkSession, type WorkSessionDependencies } from '../../share/work/work-session.ts'
 import { serveWorkerHeartbeat } from '../../share/work/worker-membership.ts'
@@ -74,14 +74,16 @@ function serveWork(
   let session: WorkSession | undefined
   let isRefused = false
   const open = (request: WorkRequest) => {
+    const malformed = checkRequest(request, true)
     const error =
-      checkRequest(request, true) ??
+      malformed ??
+      checkOpen(request.open!) ??
       checkAdmission(deps, sessions.size) ??
       checkWorkerSettings(deps.image(), request.open!.settings)
     if (error !== undefined) {
       isRefused = true
       incoming.send({ ...emptyResponse(), status: statusOf(error) })
-      return incoming.end()
+      return malformed === undefined ? incoming.end() : incoming.destroy(malformed)
     }
     session = new WorkSession(deps, boundary, incoming, caller, request.open!)
     sessions.add(session)
@@ -94,7 +96,7 @@ function serveWork(
       if (session === undefined) return open(request)
       const error = checkRequest(request, false)
       if (error === undefined) session.receive(request)
-      else session.fail(error)
+      else session.fail(error, { isMalformed: true })
     },
     drain: () => session?.drained(),
     end: () => {

@@ -187,11 +187,12 @@ export class WorkSession implements LinkOwner {
     this.changed()
   }
 
-  fail(error: Fault): void {
+  fail(error: Fault, { isMalformed = false } = {}): void {
     if (this.#state === 'closed') return
     this.#send()
     this.#stream.send({ ...emptyResponse(), status: statusOf(error) })
-    this.#stream.end()
+    if (isMalformed) this.#stream.destroy(error)
+    else this.#stream.end()
     const isTemporary = isTemporaryRefusal(error.code)
     this.boundary.spawn(
       this.#close({ kind: isTemporary ? 'detached' : 'dropped', isBlameless: isTemporary && this.isAlive() })

@@ -142,10 +142,10 @@ describe('Fetch of highly compressed records', () => {
   })
 
   it('shares max_bytes among the partitions and leaves the remaining ones at their offsets', async () => {
-    await using createFixture = await brokerWith(...Array.from({ length: 20 }, () => [zeros(1, 3 * MIB)]))
+    await using createFixture = await brokerWith(...Array.from({ length: 20 }, () => [zeros(1, 1.5 * MIB)]))
     const response = await createFixture.fetch(...Array.from({ length: 20 }, () => 0))
     expect(response.map(({ nextOffset }) => nextOffset).join('')).to.equal('11'.padEnd(20, '0'))
-    expect([valueBytesOf(response), createFixture.quotaBytes()]).to.deep.equal([6 * MIB, 6 * MIB])
+    expect([valueBytesOf(response), createFixture.quotaBytes()]).to.deep.equal([3 * MIB, 3 * MIB])
   })
 
   it('returns the first record even when it exceeds every limit', async () => {
@@ -258,6 +258,16 @@ describe('FetchStream of highly compressed records', () => {
     const served = messages.flat().filter(({ records }) => records.length > 0)
     expect(served.map(({ partition }) => partition).join('')).to.match(/^(012){3,}$/)
     expect([valueBytesOf(served), createFixture.quotaBytes()]).to.deep.equal([180 * 100 * KIB, 180 * 100 * KIB])
+  })
+})
+
+describe('FetchStream of large records', () => {
+  it('splits the results of one read into messages that fit in 4 MiB', async () => {
+    const plain = buildBatch([{ key: null, value: new Uint8Array(30 * KIB), headers: [], timestamp: 1 }])
+    await using createFixture = await brokerWith([plain], [zeros(1, 4 * MIB - 10 * KIB)])
+    const { messages } = createFixture.openStream(64 * MIB)
+    await createFixture.time.advance(100)
+    expect(messages.map(valueBytesOf).filter((bytes) => bytes > 0)).to.deep.equal([30 * KIB, 4 * MIB - 10 * KIB])
   })
 })
 
