@@ -1,6 +1,11 @@
-// Identifies the methods of the `Records` service. Its clients act on gRPC status codes alone, whereas those of the other
-// services rely on the codes of earlier releases.
+// Identifies the methods and the group members of the `Records` service.
 
+/** Its clients act on gRPC status codes alone, whereas those of other services rely on the codes of earlier releases. */
 export function isRecordsMethod(path: string): boolean {
   return path.startsWith('/weir.v1.Records/')
 }
+
+/** Starts the client id of a group member that an entry broker runs for a subscriber. */
+export const SUBSCRIBER_CLIENT_ID_PREFIX = 'weir~subscribe-'
+/** A paused or isolated entry broker keeps its partitions for this long. No handler can block its heartbeats. */
+export const SUBSCRIBER_SESSION_TIMEOUT_MS = 10_000

@@ -2,6 +2,7 @@
 // delivery, and the watchers to notify when a member needs reconciliation.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
+import { SUBSCRIBER_CLIENT_ID_PREFIX, SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/base/records-service.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { Timer, Timers } from '../../../src/ports.ts'
 import type { AssignmentDelivery } from './assignment-delivery.ts'
@@ -63,7 +64,11 @@ export class MemberLiveness {
 
   /** Starts the timeouts of a member that was loaded from the log or migrated from a classic group. */
   restore(member: ConsumerMember): void {
-    this.#sessions.renew(this.#liveMember(member))
+    const live = this.#liveMember(member)
+    // The previous coordinator may have been the subscriber's entry broker. The log does not have a stream's timeout.
+    if (member.metadata.clientId.startsWith(SUBSCRIBER_CLIENT_ID_PREFIX))
+      live.sessionTimeoutMs = Math.min(live.sessionTimeoutMs, SUBSCRIBER_SESSION_TIMEOUT_MS)
+    this.#sessions.renew(live)
     if (member.current.state === MemberState.unrevokedPartitions) this.scheduleRebalanceTimeout(member)
   }
 

@@ -1,15 +1,13 @@
 // Starts the SDK consumer that reads for a subscription.
 
 import { noop } from '../../../src/base/async.ts'
+import { SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/base/records-service.ts'
 import type { ClusterClient } from '../../../src/client/cluster/cluster-client.ts'
 import type { ChunkSource } from '../../../src/client/consumer/chunk-source.ts'
 import { consumerSettings } from '../../../src/client/consumer/consumer-settings.ts'
 import { WeirConsumer } from '../../../src/client/consumer/consumer.ts'
 import { WeirGroupConsumer } from '../../../src/client/group/group-consumer.ts'
 import type { SubscribeOptions } from './subscribe-options.ts'
-
-/** A paused or isolated entry broker keeps its partitions for this long. No handler can block its heartbeats. */
-const SESSION_TIMEOUT_MS = 10_000
 
 export interface ConsumerContext {
   readonly cluster: ClusterClient
@@ -42,7 +40,7 @@ export function startConsumer(
     group,
     clientId,
     rebalanceTimeoutMs: ackTimeoutMs,
-    sessionTimeoutMs: SESSION_TIMEOUT_MS,
+    sessionTimeoutMs: SUBSCRIBER_SESSION_TIMEOUT_MS,
     // Without a committed offset, the next member would start at a later end, and skip unacknowledged records.
     onAssigned: from === 'end' ? commit : noop,
     // Unlike the automatic commit, this one fails the stream, whose status OK confirms every ack.

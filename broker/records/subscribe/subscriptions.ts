@@ -4,6 +4,7 @@ import { fault, throwIf, WeirError, type Fault } from '../../../src/base/error-c
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
 import { hostOf, type Principal } from '../../../src/base/principal.ts'
+import { SUBSCRIBER_CLIENT_ID_PREFIX } from '../../../src/base/records-service.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../../src/error-boundary.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Caller, Network, Peer, Random, Timer } from '../../../src/ports.ts'
@@ -160,7 +161,7 @@ export class Subscriptions {
     const user = deps.dialsWithTls && principal.type === 'User' ? { name: principal.name, host } : undefined
     const peerAt = (address: string) => getOrCreate(this.#peers, address, () => deps.network.dial(address))
     const cluster = new SubscriberClient({ ...deps, peerAt }, boundary, user)
-    const context = { cluster, maxBufferedBytes: this.#prefetchBytes(), clientId: `subscribe-${host}` }
+    const context = { cluster, maxBufferedBytes: this.#prefetchBytes(), clientId: SUBSCRIBER_CLIENT_ID_PREFIX + host }
     const subscription = new Subscription(deps, subscriber, options, startConsumer(options, context))
     const topics = options.allTopics.map((topic) => ({ topic, topicId: image.topicIdByName.get(topic)! }))
     const active: ActiveSubscription = {

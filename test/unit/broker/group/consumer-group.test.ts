@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { ErrorCode, type Result } from '../../../../src/base/error-code.ts'
 import { AUTHENTICATION_ENDED } from '../../../../src/base/principal.ts'
+import { SUBSCRIBER_CLIENT_ID_PREFIX } from '../../../../src/base/records-service.ts'
 import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'
 import { settleMembers, TestMember } from './consumer-test-member.ts'
 
@@ -272,6 +273,17 @@ describe('a consumer protocol group', () => {
       await fixture.time.advance(40_000)
       await a!.heartbeat()
       await fixture.time.advance(6_000)
+      await a!.heartbeat()
+      expect(a!.partitions().length).to.equal(4)
+    })
+
+    it('waits only 10 s for the member of a Subscribe stream', async () => {
+      const [a] = await joinedOverGrpc('a', `${SUBSCRIBER_CLIENT_ID_PREFIX}host`)
+      await fixture.failOver()
+      await fixture.time.advance(9_000)
+      await a!.heartbeat()
+      expect(a!.partitions().length).to.equal(2)
+      await fixture.time.advance(2_000)
       await a!.heartbeat()
       expect(a!.partitions().length).to.equal(4)
     })
