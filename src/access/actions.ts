@@ -61,9 +61,9 @@ export const ACTIONS = {
     'LeaveGroup',
     'ConsumerGroupHeartbeat',
     'ShareGroupHeartbeat',
-    'Groups/Join',
-    'Records/Subscribe'
+    'Groups/Join'
   ),
+  subscribeInGroup: { also: ['fetch'], ...on('GROUP', 'READ', 'Records/Subscribe') },
   work: { also: ['fetch'], ...on('GROUP', 'READ', 'ShareFetch', 'ShareAcknowledge', 'Queues/Work') },
   redriveQueue: { also: ['fetch'], ...on('GROUP', 'READ', 'Queues/RedriveQueue') },
   alterJob: { also: ['fetch'], ...on('GROUP', 'READ', 'Queues/RetryJob', 'Queues/CancelJob') },

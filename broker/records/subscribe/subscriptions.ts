@@ -138,7 +138,7 @@ export class Subscriptions {
 
   #authorize(principal: Principal, { allTopics, group }: SubscribeOptions): Fault | undefined {
     const { access } = this.#deps
-    let denied = group === undefined ? undefined : access.authorize(principal, 'joinGroup', group)
+    let denied = group === undefined ? undefined : access.authorize(principal, 'subscribeInGroup', group)
     for (const topic of allTopics) denied ??= access.authorize(principal, 'fetch', topic)
     return denied
   }

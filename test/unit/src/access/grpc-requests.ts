@@ -79,6 +79,9 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
     set: [{ key: 'log.retention.bytes', value: '1' }],
     unset: []
   }),
+  'Records/Publish': of({ topic: 'secret', records: [record] }),
+  'Records/Subscribe': of({ open: { topics: ['secret'], fromEnd: true } }),
+  'subscribeInGroup Records/Subscribe': of({ open: { topics: ['secret'], group: 'hidden-subscribers' } }),
   'Groups/Join': of({
     join: {
       group: 'hidden-join',
@@ -255,6 +258,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'BrokerLink/ReportLoad': of({ brokerId: 1, brokerEpoch: 0, replicas: [] }),
   'BrokerLink/FailReplicas': of({ brokerId: 1, brokerEpoch: 0, replicas: [] }),
   'Replica/FetchStream': of({ open: { replicaId: 1, brokerEpoch: 0 } }),
+  'Replica/AppendPublished': of({ principalType: 'User', principalName: 'admin', topic: 'secret', partitions: [] }),
   'Replica/ReadCopy': of({ topicId: '', partition: 0, offset: 0, endOffset: 1, leaderEpoch: 0 }),
   'Replica/ReadMissedMarkers': of({ topicId: '', partition: 0 }),
   'Replica/ReadProducers': of({ topicId: '', partition: 0, offset: 0 }),

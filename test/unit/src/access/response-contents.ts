@@ -196,6 +196,8 @@ export function kafkaContents(topicId: string): Readonly<Record<string, Expected
 const GRPC_METHODS_WITHOUT_SECRETS = [
   'Data/Produce',
   'Data/ProduceStream',
+  'Records/Publish',
+  'Records/Subscribe',
   'Data/ListOffsets',
   'Data/DescribeLag',
   'Data/DescribeProducers',
@@ -281,6 +283,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'BrokerLink/ReportLoad',
   'BrokerLink/FailReplicas',
   'Replica/FetchStream',
+  'Replica/AppendPublished',
   'Replica/ReadCopy',
   'Replica/ReadProducers',
   'Replica/ReadMissedMarkers',
