@@ -216,7 +216,15 @@ function steps({ name, versions }: FuzzMessage, changes: FieldChanges): fc.Arbit
  * Each pattern selects a set of related messages by their field names. A conversation often uses only one set, so that
  * its requests act on the same state.
  */
-const SUBJECTS = [/group/i, /transactional|producerId/i, /partition/i, /topic|config/i, /broker|replica/i, /^subject$/]
+const SUBJECTS = [
+  /^(producerToken|tokenIssuedMs)$/,
+  /group/i,
+  /transactional|producerId/i,
+  /partition/i,
+  /topic|config/i,
+  /broker|replica/i,
+  /^subject$/
+]
 
 export function conversations(
   protocol: Protocol,

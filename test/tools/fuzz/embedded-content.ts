@@ -1,5 +1,5 @@
-// Generates the content of bytes fields that a node parses further: record batches, subscriptions, assignments and
-// delivery states.
+// Generates the content of bytes fields that a node parses further: record batches, subscriptions, assignments,
+// delivery states and producer tokens.
 
 import { encodeDeliveryState } from '../../../broker/group/share/delivery-state.ts'
 import type { SeededRandom } from '../../../src/base/seeded-random.ts'
@@ -7,6 +7,7 @@ import { writeConsumerAssignment, writeConsumerSubscription } from '../../../src
 import { BATCH_HEADER_BYTES, seal } from '../../../src/records/batch.ts'
 import { buildBatch, compressRecords } from '../../../src/records/builder.ts'
 import { CODECS } from '../../../src/records/compression.ts'
+import { crc32c } from '../../../src/records/crc32c.ts'
 import type { ByteCorruption } from './step.ts'
 import { corrupt } from './corruption.ts'
 import type { IssuedValues } from './vocabulary.ts'
@@ -47,6 +48,15 @@ export function embeddedContent(fieldName: string, content: EmbeddedContentOptio
   }
   if (fieldName === 'state') return corrupt(deliveryState(content), corruptions)
   return corrupt(Buffer.alloc(count === 1 ? KEY_BYTES : bytes, 1), corruptions)
+}
+
+/** With `isResealed`, the token keeps its length and gets a valid checksum, so that the broker uses its fields. */
+export function corruptToken(token: Uint8Array, corruptions: readonly ByteCorruption[], isResealed: boolean): Buffer {
+  const corrupted = corrupt(token, corruptions)
+  if (!isResealed || token.length === 0) return corrupted
+  const resealed = Buffer.concat([corrupted], token.length)
+  resealed.writeUInt32BE(crc32c(resealed.subarray(0, -4)) >>> 0, token.length - 4)
+  return resealed
 }
 
 /** Encodes a share group's delivery state with `count` ranges. Every second range is dead. */

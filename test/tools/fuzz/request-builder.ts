@@ -4,7 +4,7 @@
 import { seededRandom, type SeededRandom } from '../../../src/base/seeded-random.ts'
 import type { FieldChange, FuzzStep } from './step.ts'
 import { corrupt } from './corruption.ts'
-import { embeddedContent } from './embedded-content.ts'
+import { corruptToken, embeddedContent } from './embedded-content.ts'
 import { isAddress, WrongLength, type FuzzField, type Sample, type FuzzStruct, type Value } from './message.ts'
 import type { FuzzReply } from './protocol.ts'
 import { samplesOf, type IssuedValues, type ConversationResources } from './vocabulary.ts'
@@ -18,7 +18,7 @@ const LIST_BYTES_MAX = 15 * 1024 * 1024
 const SPARE_ELEMENTS = 10
 /** Matches the list fields that are usually empty in a valid request, because they conflict with other fields. */
 const USUALLY_EMPTY =
-  /(topics\.assignments?|join\.partitions|topicPartitions|forgottenTopicsData|Fetch:.*Batches|unset|remove|deletions|references)$/
+  /(topics\.assignments?|join\.partitions|open\.offsets|topicPartitions|forgottenTopicsData|Fetch:.*Batches|unset|remove|deletions|references)$/
 
 export interface BuildContext {
   readonly subject: ConversationResources
@@ -63,12 +63,15 @@ class RequestBuilder {
   }
 
   struct(fields: readonly FuzzField[], prefix: string): FuzzStruct {
-    const members = fields.filter(({ oneof }) => oneof !== undefined)
-    const chosen = members.find(({ name }) => this.#isEdited(prefix + name)) ?? members[this.#choose(members.length, 1)]
+    const chosen = new Set<FuzzField | undefined>()
+    for (const group of new Set(fields.flatMap(({ oneof }) => oneof ?? []))) {
+      const members = fields.filter(({ oneof }) => oneof === group)
+      chosen.add(members.find(({ name }) => this.#isEdited(prefix + name)) ?? members[this.#choose(members.length, 1)])
+    }
     return Object.fromEntries(
       fields.map((field) => [
         field.name,
-        field.oneof === undefined || field === chosen ? this.#field(field, prefix + field.name) : null
+        field.oneof === undefined || chosen.has(field) ? this.#field(field, prefix + field.name) : null
       ])
     )
   }
@@ -86,9 +89,9 @@ class RequestBuilder {
     const changes = this.#step.edits.filter((edit) => edit.path === path).map(({ change }) => change)
     if (changes.some(({ to }) => to === 'null')) return null
     if (field.optional === true && !this.#isEdited(path) && this.#isLeftOut(field)) return null
-    // Only the first message of a queue's stream opens it, and only later ones have jobs to settle.
-    const misplaced = this.#context.accepted.has(this.#step.message) ? 'open' : 'settle'
-    if (path === misplaced && field.oneof === undefined && !this.#isEdited(path)) return null
+    // Only the first message of a stream opens it, and only later ones settle jobs or acknowledge responses.
+    const misplaced = this.#context.accepted.has(this.#step.message) ? ['open'] : ['settle', 'ack']
+    if (misplaced.includes(path) && field.oneof === undefined && !this.#isEdited(path)) return null
     if (`${this.#step.message}:${path}` === 'Queues/RedriveQueue:cursor' && !this.#isEdited(path)) return null
     const change = changes.find(({ to }) => to !== 'list' && to !== 'wrong length')
     const item = this.#item(field, path, change)
@@ -114,7 +117,9 @@ class RequestBuilder {
 
   #list(field: FuzzField, path: string, item: Value, change: (FieldChange & { to: 'list' }) | undefined): Value[] {
     if (change === undefined) {
-      const isEmpty = USUALLY_EMPTY.test(`${this.#step.message}:${path}`) && this.#choose(2, 2) === 0
+      const fullPath = `${this.#step.message}:${path}`
+      const needsToken = fullPath === 'Records/Publish:records' && this.#context.issued.producerTokens.length === 0
+      const isEmpty = (needsToken || USUALLY_EMPTY.test(fullPath)) && this.#choose(2, 2) === 0
       return isEmpty && !this.#isEdited(path) ? [] : [item]
     }
     const { elementsMax } = this.#context
@@ -139,6 +144,11 @@ class RequestBuilder {
     if (change?.to === 'text') return Buffer.alloc(change.bytes, change.unit, 'latin1')
     const corruptions = change?.to === 'corrupted' ? change.corruptions : []
     const { issued, subject } = this.#context
+    if (field.name === 'producerToken') {
+      // An earlier token makes the request a repeat, or stale.
+      const token = issued.producerTokens[this.#choose(issued.producerTokens.length, 2)] ?? new Uint8Array()
+      return corruptToken(token, corruptions, this.#choose(2, 2) === 0)
+    }
     if (field.kind === 'bytes') {
       const size = change?.to === 'content' ? change : { count: 1, bytes: 10 }
       return embeddedContent(field.name, { ...size, corruptions, issued, random: this.#random, topic: subject.topic })

@@ -3,8 +3,11 @@
 
 import { expect } from 'chai'
 
+import { decodeToken } from '../../../broker/records/publish/producer-token.ts'
 import { withTimeout } from '../../../src/base/async.ts'
+import { valueOf } from '../../../src/base/error-code.ts'
 import { systemTimers } from '../../../src/os/system.ts'
+import type { PublishResponse, SubscribeResponse } from '../../../src/rpc/messages.ts'
 import { until } from '../../support/ledger.ts'
 import { validStep } from './conversation.ts'
 import { LISTENERS, type FuzzListener } from './listeners.ts'
@@ -112,6 +115,23 @@ describe("the fuzzer's unmodified requests", () => {
     expect(second).to.be.above(first!)
     expect(duplicate).to.equal(first)
     expect(third).to.be.above(second!)
+  })
+
+  it('publish with the issued token, also after it is changed and resealed', async () => {
+    const publish = validStep('Records/Publish')
+    // The epoch is at byte 33.
+    const change = { to: 'corrupted', corruptions: [{ how: 'overwrite', at: 33, hex: '0100' }] } as const
+    const steps = [publish, publish, { ...publish, edits: [{ path: 'producerToken', change }] }]
+    const responses = await run<PublishResponse>('broker-grpc', steps)
+    expect(responses.map(({ positions }) => positions.length)).to.deep.equal([0, 1, 1])
+    expect(responses.map(({ producerToken }) => valueOf(decodeToken(producerToken)).epoch)).to.deep.equal([0, 1, 257])
+  })
+
+  it('receive records from a subscription with and without a group', async () => {
+    for (const edits of [[], [{ path: 'open.group', change: { to: 'null' } }]] as const) {
+      const [response] = await run<SubscribeResponse>('broker-grpc', [{ ...validStep('Records/Subscribe'), edits }])
+      expect(response!.records).to.have.length.above(0)
+    }
   })
 
   for (const listener of LISTENERS) {

@@ -156,6 +156,7 @@ const STRINGS: readonly SampleRule[] = [
   [/(incarnation|directory)Id$/i, ['f'.repeat(32), 'e'.repeat(32)]],
   [/Produce:transactionalId$/, ({ fresh }) => [null, fresh]],
   [/Queues\/Work:open\.group$|(RedriveQueue|Jobs?):group$/, ({ fresh }) => [SHARED_QUEUE, fresh]],
+  [/Subscribe:open\.group$/, ({ fresh }) => [fresh, '', '', '']],
   [/(Jobs:|jobs:query\.)state$/, ['ready', 'running', 'scheduled', 'retrying', 'blocked', 'dead']],
   [/(group|groupIds?|groups|groupsNames|transactionalIds?|:key|coordinatorKeys)$/i, ({ fresh }) => [fresh]],
   [/(ConsumerGroupHeartbeat|Share\w+):memberId$|(Work|RelayJobs|WorkerHeartbeat):.*memberId$/, ['member', 'other']],
@@ -224,6 +225,7 @@ const NUMBERS: readonly SampleRule[] = [
   [/isRenewAck$/, [0, 0, 0, 1]],
   [/acknowledgeTypes$/, [1, 2, 3, 0, 4]],
   [/maxWaitMs$/, [0, 10]],
+  [/ackTimeoutMs$/, [0, 1_000]],
   [/timeoutMs$/i, [5_000, 100]],
   [/(ListHistory|RedriveQueue|Jobs):limit$/, [100, 1]],
   [/(maxBytes|creditBytes|Limit|replicasMax)$/i, [1024 * 1024, 100]],
@@ -258,12 +260,16 @@ export function samplesOf(field: FuzzField, path: string, subject: ConversationR
 
 /** The ids and epochs that responses have returned during one conversation. */
 export class IssuedValues {
+  /** The tokens of `Records/Publish`, newest first. */
+  readonly producerTokens: Uint8Array[] = []
   readonly #values = new Map<string, string | number>()
 
   learn(response: unknown): void {
     if (typeof response !== 'object' || response === null || response instanceof Uint8Array) return
     const entries = Object.entries(Array.isArray(response) ? response.slice(0, 1) : response) as [string, unknown][]
     for (const [name, value] of entries) {
+      if (name === 'producerToken' && value instanceof Uint8Array && value.length > 0)
+        this.producerTokens.unshift(value)
       const key = issuedKey(name)
       const isValid =
         (typeof value === 'string' && value !== '') || (typeof value === 'number' && value >= this.#minimum(key))
@@ -286,7 +292,7 @@ export class IssuedValues {
 
 function issuedKey(name: string): string | undefined {
   if (/generationId|memberEpoch/.test(name)) return 'generation'
-  if (name === 'number' || name === 'confirm') return 'assignment'
+  if (name === 'number' || name === 'confirm' || name === 'ack') return 'assignment'
   if (/^(sessionEpoch|shareSessionEpoch|baseSequence|baseOffset|firstOffset|lastOffset)$/.test(name)) return name
   return /(memberId|producerId|producerEpoch|sessionId|brokerEpoch|protocolName)$/i.exec(name)?.[0].toLowerCase()
 }
