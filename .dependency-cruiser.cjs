@@ -60,7 +60,7 @@ const PACKAGE_IMPORTERS = {
   snappy: ['src/records/codec-libraries[.]ts$'],
   '@aws-sdk/client-s3': ['src/os/object-store/s3-store[.]ts$'],
   '@node-rs/crc32': ['src/records/crc32c[.]ts$'],
-  '@grpc/[^/]+': ['src/rpc/'],
+  '@grpc/[^/]+': ['src/rpc/', 'src/cli/drill-proxy/plain-client[.]ts$'],
   'grpc-health-check': ['src/rpc/'],
   protobufjs: ['src/rpc/'],
   '@bufbuild/protobuf': ['src/schema/protobuf/'],

@@ -19,6 +19,7 @@ import type { BucketOptions } from './parse-bucket.ts'
 import { UsageError } from './parse.ts'
 import { diskFaultText, runDiskFaultDrill } from './run-disk-fault-drill.ts'
 import { mirrorDrillText, runMirrorDrill } from './run-mirror-drill.ts'
+import { publishDrillText, runPublishDrill } from './run-publish-drill.ts'
 import { restoreDrillText, runRestoreDrill } from './run-restore-drill.ts'
 import { olderRelease, runSeparateTrials, upgradableNodes, UPGRADE_CONTROLLER_CONFIG } from './run-upgrade-drill.ts'
 import { startProgress } from './output/progress-bar.ts'
@@ -61,6 +62,7 @@ export async function drill(run: CommandRun, name: string, options: DrillCommand
   if ((options.bucket ?? options.endpoint) !== undefined)
     throw new UsageError(`--bucket and --endpoint do not apply to ${script.name}`, 'use them with the restore drill')
   if (script.mirrors === true) return conclude(run, await runMirrorDrill(run, script, options), mirrorDrillText)
+  if (script.usesProxy === true) return conclude(run, await runPublishDrill(run, script, options), publishDrillText)
   if (script.changesFiles !== true) return conclude(run, await runScript(run, script, options), reportText)
   const trials = options.hasTrials ? options.trials : undefined
   return conclude(run, await runDiskFaultDrill(run, script, { seed: options.seed, trials }), diskFaultText)

@@ -57,6 +57,8 @@ export interface DrillScript {
   readonly mirrors?: true
   /** Destroys the cluster, and measures the time to restore it from its bucket. */
   readonly restores?: true
+  /** Calls the Records service through nginx, and measures how long publishing stalls after each kill. */
+  readonly usesProxy?: true
   /** The number of additional brokers that each trial adds to the cluster and then decommissions. */
   readonly spareBrokers?: number
   faults(roles: ClusterRoles): readonly FaultAction[]
@@ -201,6 +203,13 @@ export const DRILLS: readonly DrillScript[] = [
     about: 'destroy every node and disk during transactions, then restore a new cluster from the bucket',
     limitMs: 30_000,
     restores: true,
+    faults: () => []
+  },
+  {
+    name: 'publish',
+    about: 'publish and subscribe through nginx, and kill -9 an entry broker, a leader and the coordinator',
+    limitMs: 5_000,
+    usesProxy: true,
     faults: () => []
   }
 ]

@@ -154,7 +154,7 @@ public class Client {
         var sent = new ArrayList<Future<RecordMetadata>>();
         try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
             for (Entry r : c.records) {
-                var record = new ProducerRecord<>(c.topic, c.partition, r.time, r.key, r.value);
+                var record = new ProducerRecord<>(c.topic, c.partition < 0 ? null : c.partition, r.time, r.key, r.value);
                 r.headers.forEach(h -> record.headers().add(new RecordHeader(h.key, h.value)));
                 sent.add(producer.send(record));
             }

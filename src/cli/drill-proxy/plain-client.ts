@@ -1,0 +1,115 @@
+// The client of the `publish` drill. Like an application's, it consists of grpc-js, the .proto file and a retry policy,
+// and shares no code with the SDK.
+
+import { Client, credentials, status, type Metadata, type MethodDefinition, type StatusObject } from '@grpc/grpc-js'
+import { loadSync } from '@grpc/proto-loader'
+
+import { noop } from '../../base/async.ts'
+import { RECOVERY_MAX_MS } from '../../drill/polling.ts'
+import type { CallStatus, PublishSuccess, RecordsClient } from '../../drill/publish/records-client.ts'
+import type { PublishResponse, SubscribeResponse } from '../../rpc/messages.ts'
+import { PROTO_DIRECTORY } from '../../rpc/proto-files.ts'
+import { UPSTREAM_HEADER } from './nginx.ts'
+
+const SERVICE = 'weir.v1.Records'
+const SERVICE_CONFIG = {
+  methodConfig: [
+    {
+      name: [{ service: SERVICE }],
+      retryPolicy: {
+        maxAttempts: 5,
+        initialBackoff: '0.5s',
+        maxBackoff: '5s',
+        backoffMultiplier: 2,
+        retryableStatusCodes: ['UNAVAILABLE']
+      }
+    }
+  ]
+}
+const CLOSED: CallStatus = { status: 'CANCELLED', details: 'the client is closed' }
+
+function loadRecordsService() {
+  const options = { includeDirs: [PROTO_DIRECTORY], longs: Number, defaults: true }
+  return loadSync('weir/v1/records.proto', options)[SERVICE] as unknown as {
+    readonly Publish: MethodDefinition<object, PublishResponse>
+    readonly Subscribe: MethodDefinition<object, SubscribeResponse>
+  }
+}
+
+export class PlainClient implements RecordsClient {
+  readonly #service = loadRecordsService()
+  readonly #client: Client
+  readonly #brokers: readonly { readonly id: number; readonly grpc: string }[]
+  readonly #calls = new Set<{ cancel(): void }>()
+  #isClosed = false
+
+  /** The client connects only to `address`. It needs `brokers` to name the entry broker of a stream. */
+  constructor(address: string, brokers: readonly { readonly id: number; readonly grpc: string }[]) {
+    this.#brokers = brokers
+    this.#client = new Client(address, credentials.createInsecure(), {
+      'grpc.service_config': JSON.stringify(SERVICE_CONFIG),
+      'grpc.enable_http_proxy': 0
+    })
+  }
+
+  publish(...[topic, keyed, producerToken]: Parameters<RecordsClient['publish']>) {
+    const { path, requestSerialize, responseDeserialize } = this.#service.Publish
+    const records = keyed.map(({ key, value }) => ({ key: Buffer.from(key), value: Buffer.from(value) }))
+    return new Promise<PublishSuccess | CallStatus>((resolve) => {
+      if (this.#isClosed) return resolve(CLOSED)
+      let isRetried = false
+      const call = this.#client.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        { topic, records, producerToken },
+        { deadline: Date.now() + RECOVERY_MAX_MS },
+        (error, response) => {
+          this.#calls.delete(call)
+          resolve(error === null ? { ...response!, isRetried } : statusOf(error))
+        }
+      )
+      this.#calls.add(call)
+      call.on('metadata', (metadata: Metadata) => {
+        isRetried = metadata.get('grpc-previous-rpc-attempts').length > 0
+      })
+    })
+  }
+
+  subscribe(...[open, events]: Parameters<RecordsClient['subscribe']>): Promise<CallStatus> {
+    if (this.#isClosed) return Promise.resolve(CLOSED)
+    const { path, requestSerialize, responseDeserialize } = this.#service.Subscribe
+    const stream = this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize)
+    this.#calls.add(stream)
+    stream.on('metadata', (metadata: Metadata) => {
+      const broker = this.#brokers.find(({ grpc }) => metadata.get(UPSTREAM_HEADER).join().endsWith(grpc))
+      if (broker !== undefined) events.onOpen(broker.id)
+    })
+    stream.on('data', ({ nextOffset, number, partition, records, topic, topicId }: SubscribeResponse) => {
+      if (topic === '') return
+      events.onRecords(
+        records.map(({ key, offset, value }) => ({ key: String(key), value: String(value), partition, offset })),
+        { topic, topicId, partition, offset: nextOffset }
+      )
+      if (open.group !== '') stream.write({ ack: number })
+    })
+    stream.write({ open })
+    if (open.group === '') stream.end()
+    return new Promise((resolve) => {
+      stream.on('error', noop).on('status', (end: StatusObject) => {
+        this.#calls.delete(stream)
+        resolve(statusOf(end))
+      })
+    })
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const call of this.#calls) call.cancel()
+    this.#client.close()
+  }
+}
+
+function statusOf({ code, details }: StatusObject): CallStatus {
+  return { status: status[code], details }
+}

@@ -1,0 +1,48 @@
+// A subscriber of the `publish` drill. It opens a new stream whenever one breaks, as the manual describes.
+
+import { sleep } from '../../base/async.ts'
+import type { Timers } from '../../ports.ts'
+import { isTransient, type PlacedRecord, type RecordsClient, type ResumeOffset } from './records-client.ts'
+
+const REOPEN_DELAY_MS = 100
+
+export class Subscriber {
+  /** Every delivery, in order. */
+  readonly received: PlacedRecord[] = []
+  /** The id of the broker that serves the current stream. */
+  entryBroker: number | undefined
+  reopenedStreams = 0
+  /** Why the subscriber has given up, which it also does when the client is closed. */
+  failure: string | undefined
+  readonly #next = new Map<number, ResumeOffset>()
+
+  /** `group` is empty for a subscriber without a group. */
+  constructor(client: RecordsClient, timers: Timers, topic: string, group: string) {
+    void this.#run(client, timers, topic, group)
+  }
+
+  hasPassed({ offset, partition }: PlacedRecord): boolean {
+    return (this.#next.get(partition)?.offset ?? 0) > offset
+  }
+
+  async #run(client: RecordsClient, timers: Timers, topic: string, group: string): Promise<void> {
+    while (this.failure === undefined) {
+      const end = await client.subscribe(
+        { topics: [topic], group, offsets: group === '' ? [...this.#next.values()] : [] },
+        {
+          onOpen: (entryBroker) => {
+            this.entryBroker = entryBroker
+          },
+          onRecords: (records, next) => {
+            this.received.push(...records)
+            this.#next.set(next.partition, next)
+          }
+        }
+      )
+      this.entryBroker = undefined
+      if (isTransient(end)) this.reopenedStreams++
+      else this.failure = `Subscribe ended with ${end.status}: ${end.details}`
+      await sleep(timers, REOPEN_DELAY_MS)
+    }
+  }
+}
