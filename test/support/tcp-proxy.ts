@@ -29,6 +29,8 @@ interface Connection {
 export class TcpProxy {
   /** The host:port to which connections are forwarded. */
   target = ''
+  /** The loopback address from which the proxy connects to the target. */
+  sourceHost: string | undefined
   /** The one-way latency in ms. A new connection is delayed by an extra round trip, to model the TCP handshake. */
   latencyMs = 0
   /** While true, new connections are reset. */
@@ -87,7 +89,12 @@ export class TcpProxy {
 
   #accept(client: Socket): void {
     if (this.isDown) return reset(client)
-    const server = connect({ ...parseAddress(this.target)!, noDelay: true, allowHalfOpen: true })
+    const server = connect({
+      ...parseAddress(this.target)!,
+      localAddress: this.sourceHost,
+      noDelay: true,
+      allowHalfOpen: true
+    })
     const connection = { client, server }
     const filter = this.newFilter?.()
     const openMs = this.#time.monotonicMs() + 2 * this.latencyMs

@@ -27,8 +27,9 @@ export class ThinClient {
   readonly #client: Client
   readonly #streams: ThinStream[] = []
 
-  constructor(address: string) {
-    this.#client = new Client(address, credentials.createInsecure(), { 'grpc.use_local_subchannel_pool': 1 })
+  constructor(address: string, security = credentials.createInsecure()) {
+    const options = { 'grpc.use_local_subchannel_pool': 1, 'grpc.ssl_target_name_override': 'localhost' }
+    this.#client = new Client(address, security, options)
   }
 
   publish(request: Partial<Wire.PublishRequest>, timeoutMs = 60_000): Promise<Wire.PublishResponse> {
