@@ -58,7 +58,7 @@ WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow e2e lint verify fix proto proto-check proto-breaking demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
-	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas schema-verdicts
+	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas bench-grpc schema-verdicts
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -176,6 +176,10 @@ bench-tiering: build
 # Measures the schema registry. Options: ONLY=idle,lookup,failover, BASELINE=dir, PEER=url.
 bench-schemas: build
 	@node dist/test/tools/bench/schemas/main.js
+
+# Measures the gRPC API with a Go client. Options: ONLY=forms,calls,rates,latency,idle-*, ROUNDS=n, FORMAT=json, SMOKE=1.
+bench-grpc: build
+	@node dist/test/tools/bench/grpc/main.js
 
 # Records CPU profiles of a broker under Kafka clients in .cache/profiles. NAME=before adds a prefix to the file names.
 profile: build

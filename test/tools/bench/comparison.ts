@@ -1,5 +1,4 @@
-// What `make bench-tiering` and `make bench-schemas` share: temporary clusters, and a table in which each row compares
-// two values.
+// What the benchmarks of single features share: temporary clusters, and a table in which each row compares two values.
 
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { inspect } from 'node:util'
