@@ -66,6 +66,7 @@ export function createRecordsService(
     decodings: new TaskQueue(timers),
     recompress: replicas.recompress,
     openFilesMax: disk.openFilesMax(),
+    streamsMax: config['grpc.max.concurrent.streams'],
     dialsWithTls: config['tls.mode'] === 'used' || config['tls.mode'] === 'required'
   })
   metadata.subscribe((_delta, previous, next) => Promise.resolve(subscriptions.metadataChanged(previous, next)))

@@ -42,6 +42,8 @@ export interface SubscriptionsDependencies
   readonly network: Network
   readonly memory: MemoryBudget
   readonly openFilesMax: number
+  /** The value of grpc.max.concurrent.streams. */
+  readonly streamsMax: number
   /** True if this broker presents its certificate, with which an undelegated call would have every permission. */
   readonly dialsWithTls: boolean
 }
@@ -144,7 +146,12 @@ export class Subscriptions {
   }
 
   #checkCapacity(): Fault | undefined {
-    const { openFilesMax } = this.#deps
+    const { openFilesMax, streamsMax } = this.#deps
+    // Group members share one connection to a coordinator. Each keeps a stream open on it, and needs another for calls.
+    if (2 * this.#active.size >= streamsMax) {
+      const condition = `already serves the maximum of ${this.#active.size} subscriptions`
+      return unavailable(this.#deps, `${condition} with grpc.max.concurrent.streams=${streamsMax}`)
+    }
     const affordable = Math.ceil((openFilesMax * OPEN_FILES_FRACTION) / this.#deps.image().brokers.size)
     const limit = Math.min(affordable, SUBSCRIPTIONS_MAX)
     if (this.#active.size < limit) return undefined
