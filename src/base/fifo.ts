@@ -50,6 +50,10 @@ export class Fifo<T> {
     return item
   }
 
+  *[Symbol.iterator](): IterableIterator<T> {
+    for (let index = 0; index < this.#length; index++) yield this.#ring[(this.#head + index) % this.#ring.length]!
+  }
+
   #grow(): void {
     const grown = new Array<T | undefined>(Math.min(Math.max(this.#ring.length * 2, 2), currentBound(this.#bound)))
     for (let index = 0; index < this.#length; index++) {

@@ -22,6 +22,8 @@ const LEAVE_TIMEOUT_MS = 30_000
 const ABORT_TIMEOUT_MS = 2_000
 /** The responses that are sent in one event loop iteration. The stream's send buffer limits their size. */
 const STEPS_PER_TURN = 200
+/** While more of the response memory is in use, nothing is prefetched for a client that is behind. */
+const PREFETCH_POOL_FRACTION = 3 / 4
 const QUOTA = 'consumer_byte_rate'
 const NO_BYTES = new Uint8Array(0)
 const MEMBERSHIP_LOST: ReadonlySet<number> = new Set([
@@ -52,6 +54,7 @@ export class Subscription {
   readonly #window: AckWindow
   #number = 0
   #sentMs: number
+  #unsentBytes = 0
   /** The times since which the client has owed an ack, has not read, and has delayed a rebalance. */
   #ackDueSinceMs: number | undefined
   #blockedSinceMs: number | undefined
@@ -131,6 +134,7 @@ export class Subscription {
       this.#checkTimeout(this.#revokingSinceMs, 'acknowledge all responses before a rebalance') ??
       (isAckDue ? undefined : this.#checkTimeout(this.#blockedSinceMs, 'read its responses'))
     if (overdue !== undefined) return this.stop(overdue)
+    if (this.#mustFreeMemory()) this.#source.wake()
     if (this.#blockedSinceMs !== undefined || nowMs - this.#sentMs < HEARTBEAT_MS) return
     const isPaused = this.#window.isFull || delaysRebalance || this.#source.isFinished()
     this.#send(heartbeat(this.#number, isPaused && this.#window.oldest === 1 ? ACK_REQUIRED : null))
@@ -150,6 +154,8 @@ export class Subscription {
     const { clock, quotas } = this.#deps
     const { boundary, caller } = this.#subscriber
     for (let steps = 1; !this.#isStopped; steps++) {
+      if (!this.#isClientBehind) this.#source.resume()
+      else if (this.#mustFreeMemory()) this.#source.suspend()
       const chunk = this.#source.peek()
       const isTranscoded = this.#cutter.select(chunk)
       if (chunk === undefined && this.#window.oldest === undefined && this.#source.isFinished()) return this.stop()
@@ -175,8 +181,19 @@ export class Subscription {
     return this.#deps.quotas.pauseMs(this.#subscriber.caller, QUOTA, this.#throttledSinceMs)
   }
 
+  get #isClientBehind(): boolean {
+    return this.#blockedSinceMs !== undefined || this.#window.isFull
+  }
+
+  /** Otherwise, the budget would close the connection of a client that is still within its `ack_timeout_ms`. */
+  #mustFreeMemory(): boolean {
+    const pool = this.#subscriber.caller.memory?.responses.pool
+    if (pool === undefined || this.#source.bufferedBytes() === 0) return false
+    return pool.waitingCount > 0 || pool.usedBytes > pool.limitBytes * PREFETCH_POOL_FRACTION
+  }
+
   #canSend({ movedFrom = 0, nextOffset }: FetchedChunk): boolean {
-    if (this.#blockedSinceMs !== undefined || this.#window.isFull) return false
+    if (this.#isClientBehind) return false
     // After a move backward, the ack of an earlier response would commit records that are yet to be processed.
     return movedFrom <= nextOffset || this.#window.oldest === undefined
   }
@@ -198,12 +215,20 @@ export class Subscription {
     if (notice !== null) {
       this.#deps.logger.warn('subscription offset out of range', { group: this.#options.group, reason: notice.message })
     }
-    this.#send(partitionResponse(number, partition, list, notice))
+    this.#send(partitionResponse(number, partition, list, notice), encodedRecords.length)
   }
 
-  #send(response: SubscribeResponse): void {
+  #send(response: SubscribeResponse, recordBytes = 0): void {
+    const { caller, stream } = this.#subscriber
     this.#sentMs = this.#deps.clock.monotonicMs()
-    if (!this.#subscriber.stream.send(response)) this.#blockedSinceMs = this.#sentMs
+    this.#unsentBytes += recordBytes
+    const hasRoom = stream.send(response, () => {
+      this.#unsentBytes -= recordBytes
+      if (recordBytes > 0 && this.#unsentBytes === 0 && this.#blockedSinceMs !== undefined) this.drained()
+    })
+    // While memory is short, a client that does not read must not fill the stream's whole send buffer.
+    if (!hasRoom || 2 * this.#unsentBytes > (caller.memory?.fetchBytesMax ?? Infinity))
+      this.#blockedSinceMs = this.#sentMs
   }
 
   #leaseBuffers(): void {

@@ -87,6 +87,11 @@ export class ChunkQueue {
     if (offset >= chunk.nextOffset) this.#drop(chunk)
   }
 
+  /** Returns the partitions that have an event in the queue. */
+  partitionsWithEvents(): ReadonlySet<FetchedPartition> {
+    return new Set([...this.#chunks].filter(({ source }) => source === undefined).map(({ partition }) => partition))
+  }
+
   /** Discards the chunks that have been invalidated since they were fetched, for example by a seek or a pause. */
   purge(): void {
     const head = this.#chunks.peek()

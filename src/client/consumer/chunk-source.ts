@@ -13,6 +13,9 @@ export interface ChunkSource {
   wait(deadlineMs: number | undefined): Promise<void>
   wake(): void
   bufferedBytes(): number
+  /** Discards the prefetched records and stops fetching. `resume` fetches them again. */
+  suspend(): void
+  resume(): void
   /** True if every record before `until` has been delivered. */
   isFinished(): boolean
   /** Undefined without a group. */

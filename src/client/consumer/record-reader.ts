@@ -108,12 +108,16 @@ export class RecordReader {
   }
 
   pause(partition: FetchedPartition): void {
+    this.#stopFetching(partition)
+    this.#chunks.purge()
+  }
+
+  #stopFetching(partition: FetchedPartition): void {
     if (partition.paused) return
     partition.paused = true
     partition.generation++
     partition.fetchOffset = partition.position
     this.#fetcher.update(partition)
-    this.#chunks.purge()
   }
 
   resume(partition: FetchedPartition): void {
@@ -169,6 +173,7 @@ export class RecordReader {
   /** Switches to delivering chunks. Offset resets and partition errors are then reported in order with them. */
   chunks(isFinished: () => boolean): ChunkSource {
     this.#isChunkSource = true
+    let suspended: FetchedPartition[] = []
     return {
       peek: () => {
         const chunk = this.#chunks.peek()
@@ -180,6 +185,16 @@ export class RecordReader {
       wait: (deadlineMs) => this.waitForRecords(deadlineMs),
       wake: () => this.wake(),
       bufferedBytes: () => this.#bufferedBytes,
+      suspend: () => {
+        // Unlike records, an event could not be fetched again.
+        const kept = this.#chunks.partitionsWithEvents()
+        suspended = this.partitions.filter((partition) => partition.paused || !kept.has(partition))
+        for (const partition of suspended) this.#stopFetching(partition)
+        this.#chunks.purge()
+      },
+      resume: () => {
+        for (const partition of suspended.splice(0)) this.resume(partition)
+      },
       isFinished
     }
   }

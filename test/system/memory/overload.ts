@@ -88,9 +88,7 @@ async function measure(size: Overload, broker: LocalNode, weir: Weir, clients: R
     load().finally(() => stop.abort())
   ])
   const open = idle.filter(({ destroyed }) => !destroyed).length
-  const rssMib = Math.round(
-    Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${broker.pid}/status`, 'utf8'))![1]) / 1024
-  )
+  const rssMib = peakRssMib(broker)
   kafka.close()
   clients.close()
   let after = await scrape(broker)
@@ -116,8 +114,12 @@ async function measure(size: Overload, broker: LocalNode, weir: Weir, clients: R
   ]
 }
 
+export function peakRssMib({ pid }: LocalNode): number {
+  return Math.round(Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024)
+}
+
 /** Returns a function that sums the series of a metric. */
-async function scrape({ http }: LocalNode): Promise<(name: string) => number> {
+export async function scrape({ http }: LocalNode): Promise<(name: string) => number> {
   const lines = (await (await fetch(`http://${http}/metrics`)).text()).split('\n')
   return (name) => lines.reduce((sum, line) => sum + (line.startsWith(name) ? Number(line.split(' ').at(-1)) : 0), 0)
 }
