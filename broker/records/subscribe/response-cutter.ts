@@ -4,9 +4,11 @@
 import { throwIf } from '../../../src/base/error-code.ts'
 import type { TaskQueue } from '../../../src/base/task-queue.ts'
 import type { FetchedChunk } from '../../../src/client/consumer/chunk-queue.ts'
+import { codecOf } from '../../../src/records/batch.ts'
+import { batchesIn } from '../../../src/records/record.ts'
 import { OFFSET_TAG } from '../../../src/rpc/record-fields.ts'
 import { WireReader } from '../../../src/rpc/wire-reader.ts'
-import { RecordDecoder } from '../../replica/fetch/record-decoder.ts'
+import { RecordDecoder, type DecodedRecords } from '../../replica/fetch/record-decoder.ts'
 import type { RecompressBatch } from '../../replica/produce/batch-recompression.ts'
 
 /** This leaves room for the other fields in a response of 1 MiB. */
@@ -56,9 +58,20 @@ export class ResponseCutter {
     const { bytes, nextOffset, partition } = this.#chunk!
     const maxBytes = Math.min(availableBytes, LIST_BYTES_MAX)
     const range = { from: partition.position, nextOffset, until: partition.until, maxBytes, isStrict: true }
-    const read = await this.#deps.decodings.run(
-      new RecordDecoder(maxBytes, this.#deps.recompress).decode([bytes], range)
-    )
+    const { decodings, recompress } = this.#deps
+    const decoder = new RecordDecoder(maxBytes, recompress)
+    const steps = decoder.decode([bytes], range)
+    // One append wakes every subscriber. Outside the queue, each would hold the decompressed batch at the same time.
+    const read = await (hasCompressedBatch(bytes)
+      ? new Promise<DecodedRecords>((done, failed) => {
+          decodings.add({
+            steps,
+            weight: () => Math.max(decoder.decompressedBytes, decoder.bytes) / LIST_BYTES_MAX,
+            done,
+            failed
+          })
+        })
+      : decodings.run(steps))
     throwIf(read.fault)
     this.#rest = read
     const charged = Math.min(read.payloadBytes, this.#storedBytesLeft)
@@ -77,6 +90,11 @@ export class ResponseCutter {
     this.#rest = { encodedRecords: encodedRecords.subarray(end), count: count - maxRecords, nextOffset }
     return { encodedRecords: encodedRecords.subarray(0, end), count: maxRecords, nextOffset: readOffset(reader) }
   }
+}
+
+function hasCompressedBatch(bytes: Uint8Array): boolean {
+  for (const at of batchesIn(bytes)) if (codecOf(bytes, at) !== 0) return true
+  return false
 }
 
 /** Reads the offset of the next record. It is not the first of its list, so the offset is not 0 and is encoded. */

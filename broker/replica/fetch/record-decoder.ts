@@ -99,6 +99,10 @@ export class RecordDecoder {
     return this.#bytes
   }
 
+  get decompressedBytes(): number {
+    return this.#decompressedBytes
+  }
+
   /** The total size of the keys, values and headers that `decode` has returned. */
   get payloadBytes(): number {
     return this.#payloadBytes

@@ -12,6 +12,8 @@ import { framed, RawClients } from './raw-clients.ts'
 
 const MIB = 1024 * 1024
 const SUBSCRIBERS = 200
+/** The number of subscribers that start together. */
+const WAVE = 25
 const BUDGET_MIB = 128
 /** An idle broker, its budget, and for each subscriber a batch that is still arriving, which the budget does not count. */
 const RSS_MIB_MAX = 130 + BUDGET_MIB + SUBSCRIBERS
@@ -31,6 +33,26 @@ describe('stalled subscribers @slow', () => {
     await cluster?.close()
   })
 
+  it('decompress a new batch one at a time', async function () {
+    if (process.platform !== 'linux') this.skip()
+    cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free', brokerConfig })
+    await using weir = await connect({ bootstrap: cluster.bootstrap })
+    await weir.admin.createTopic({ name: 't', partitions: 1 })
+    const broker = cluster.brokers[0]!
+    healthy = new ThinClient(broker.grpc)
+    await healthy.publish({ topic: 't', records: [record('first')] })
+    const streams = numbered(70).map((group) => healthy!.subscribe({ topics: ['t'], group, maxRecords: 1 }))
+    const received = (count: number) =>
+      until(() => (streams.every(({ responses }) => responses.length >= count) ? undefined : 'no records'), 60_000)
+    await received(1)
+    const { produce } = methods.data
+    const records = { compression: 'gzip', records: numbered(700).map((value) => record(value.padEnd(10_000))) }
+    const request = { acks: -1, partitions: [{ topic: 't', leaderEpoch: -1, records }] }
+    clients.http2(broker.grpc, produce.path).end(framed(0, produce.encodeRequest(request as never)))
+    await received(2)
+    expect(peakRssMib(broker)).to.be.below(RSS_MIB_MAX)
+  })
+
   for (const topic of ['acknowledge', 'read']) {
     it(`that never ${topic} stay within the budget, and others are served`, async function () {
       if (process.platform !== 'linux') this.skip()
@@ -47,8 +69,9 @@ describe('stalled subscribers @slow', () => {
       const slow = healthy.subscribe({ topics: [topic], group: topic, maxRecords: 5, untilEnd: true })
       await slow.received(40)
 
-      const waiting = new Set(numbered(SUBSCRIBERS))
-      for (const name of waiting) {
+      const waiting = new Set<string>()
+      for (const name of numbered(SUBSCRIBERS)) {
+        waiting.add(name)
         const stream = clients.http2(entry.grpc, subscribe.path)
         const open = { topics: [topic], ...(isGroup && { group: name, maxRecords: 1 }) }
         stream.write(framed(0, subscribe.encodeRequest({ open } as never)))
@@ -57,8 +80,9 @@ describe('stalled subscribers @slow', () => {
           if (stream.readableLength > 1_000) waiting.delete(name)
           if (isGroup) stream.read()
         })
+        if (waiting.size < WAVE) continue
+        await until(() => (waiting.size === 0 ? undefined : `${waiting.size} subscribers have no records`), 30_000)
       }
-      await until(() => (waiting.size === 0 ? undefined : `${waiting.size} subscribers have no records`), 120_000)
 
       expect(await slow.ackAll().ended).to.equal('OK: OK')
       expect(slow.values.map((value) => value.trim())).to.deep.equal(values)
