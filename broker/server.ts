@@ -109,6 +109,7 @@ export interface BrokerOptions {
     readonly replicas: ReplicaManager
     readonly metadata: MetadataLoader
     readonly memory: MemoryBudget
+    readonly groups: Coordinators['groups']
     readonly shares: Coordinators['shares']
   }) => void
 }
@@ -227,7 +228,7 @@ async function createComponents(
       void exitAfterDirectoryLoss(path, ports, membership, replicas)
     }
   })
-  options.observe?.({ logs, replicas, metadata, memory, shares })
+  options.observe?.({ logs, replicas, metadata, memory, groups, shares })
   try {
     const listeners = await openListeners(
       config,

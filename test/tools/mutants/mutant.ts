@@ -25,7 +25,7 @@ export interface Mutant {
   readonly equivalent?: string
 }
 
-/** By default, the seeds of a swarm mutant have no mirror, bucket, undelete or schemas, which only make them slower. */
+/** By default, the seeds of a swarm mutant omit the features that only make them slower. */
 export function featuresOf({ features = '-mirrors', tool }: Mutant): string | undefined {
-  return tool === 'swarm' ? `-tiering,-bucket restore,-undelete,-schemas,${features}` : undefined
+  return tool === 'swarm' ? `-tiering,-bucket restore,-undelete,-schemas,-thin clients,${features}` : undefined
 }

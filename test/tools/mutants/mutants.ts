@@ -10,6 +10,7 @@ import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts'
 import { ROLLBACK_MUTANTS } from './rollback-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { MIRROR_MUTANTS } from './mirror-mutants.ts'
+import { RECORDS_MUTANTS } from './records-mutants.ts'
 import { SCHEMA_MUTANTS } from './schema-mutants.ts'
 import { SWARM_MUTANTS } from './swarm-mutants.ts'
 
@@ -529,6 +530,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MIRROR_MUTANTS,
   ...BUCKET_MUTANTS,
   ...SCHEMA_MUTANTS,
+  ...RECORDS_MUTANTS,
   ...FUZZ_MUTANTS,
   ...DIFFERENTIAL_MUTANTS,
   ...COORDINATOR_MUTANTS

@@ -1,6 +1,7 @@
 // One machine in a simulated cluster. It runs a broker or a controller, and can be killed, powered off and restarted.
 
 import type { MetadataLoader } from '../../../broker/cluster/metadata-loader.ts'
+import type { GroupCoordinator } from '../../../broker/group/group-coordinator.ts'
 import type { LogManager } from '../../../broker/log/log-manager.ts'
 import type { ReplicaManager } from '../../../broker/replica/replica-manager.ts'
 import { startBroker, type RunningBroker } from '../../../broker/server.ts'
@@ -42,6 +43,7 @@ export interface BrokerInternals {
   readonly logs: LogManager
   readonly replicas: ReplicaManager
   readonly metadata: MetadataLoader
+  readonly groups: GroupCoordinator
   readonly shares: Shares
   readonly memory: MemoryBudget
 }

@@ -92,7 +92,11 @@ export class CommittedLog {
 
   /** Returns true if the record is committed and not eligible for removal. Every reader must receive such a record. */
   isRequired(record: LoggedRecord): boolean {
-    if (!isCommitted(record) || record.offset < this.startOffset) return false
+    return record.offset >= this.startOffset && this.#survivesCompaction(record)
+  }
+
+  #survivesCompaction(record: LoggedRecord): boolean {
+    if (!isCommitted(record)) return false
     return !this.identity.mayBeCompacted || (record.value !== null && this.latestCommitted(record.key) === record)
   }
 
@@ -108,9 +112,14 @@ export class CommittedLog {
 
   /** Returns the first record in [from, end) that every reader must receive. */
   firstRequired(from: number, end = this.endOffset): LoggedRecord | undefined {
-    for (let offset = Math.max(from, this.startOffset); offset < end; offset++) {
+    return this.firstUncompacted(Math.max(from, this.startOffset), end)
+  }
+
+  /** Like `firstRequired`, but includes the records before the log start offset. */
+  firstUncompacted(from: number, end: number): LoggedRecord | undefined {
+    for (let offset = from; offset < end; offset++) {
       const record = this.records.get(offset)
-      if (record !== undefined && this.isRequired(record)) return record
+      if (record !== undefined && this.#survivesCompaction(record)) return record
     }
     return undefined
   }

@@ -5,6 +5,7 @@ import { transactionCodec } from '../../../../broker/transaction/transaction-rec
 import { TRANSACTIONS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { baseSequence, isControl, isTransactional, producerEpoch, producerId } from '../../../../src/records/batch.ts'
 import { markerAt, recordsOf } from '../../../../src/records/record.ts'
+import { contentOf, PUBLISHER } from '../swarm/records.ts'
 import { LogScanner, type BatchView } from './log-scanner.ts'
 import type { BrokerNode, ObservedCluster } from './observed-cluster.ts'
 import { isDamaged, logDir } from './partition-history.ts'
@@ -101,8 +102,13 @@ export class ProducerLogs {
   }
 }
 
+function isPublished(batch: Uint8Array): boolean {
+  const [first] = recordsOf(batch, 0)
+  return first !== undefined && contentOf(first).id.startsWith(PUBLISHER)
+}
+
 function producerBatch({ base, bytes, next }: BatchView): ProducerBatch {
-  const kind = isTransactional(bytes) ? 'transactional' : 'idempotent'
+  const kind = isTransactional(bytes) ? 'transactional' : isPublished(bytes) ? 'published' : 'idempotent'
   return {
     producerId: producerId(bytes),
     epoch: producerEpoch(bytes),

@@ -10,7 +10,8 @@ export interface ProducerBatch {
   readonly next: number
   /** The sequence number of the first record, or -1 for markers and for batches written by a coordinator. */
   readonly sequence: number
-  readonly kind: 'idempotent' | 'transactional' | 'COMMIT' | 'ABORT'
+  /** A `published` batch comes from `Records.Publish`, which starts each epoch at a checksum of the request. */
+  readonly kind: 'idempotent' | 'published' | 'transactional' | 'COMMIT' | 'ABORT'
 }
 
 export type BrokerProducerState = Pick<PartitionLog, 'highWatermark' | 'lastStableOffset'> & {
@@ -65,7 +66,7 @@ export class ProducerStateModel {
       known.open = { producerId, first: base, marker: Infinity, isAborted: false }
       this.#spans.push(known.open)
     }
-    if (epoch !== known.epoch) Object.assign(known, { epoch, lastSequence: -1 })
+    if (epoch !== known.epoch) Object.assign(known, { epoch, lastSequence: kind === 'published' ? sequence - 1 : -1 })
     if (sequence < 0) return
     if (sequence !== known.lastSequence + 1) {
       fail(sequence <= known.lastSequence ? 'I1' : 'I2', `has sequence ${sequence} after ${known.lastSequence}`)

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { ProducerStateModel, type ProducerBatch, type BrokerProducerState } from './producer-state-model.ts'
 import { TransactionDecisions } from './transaction-decisions.ts'
 
-const KINDS = { i: 'idempotent', t: 'transactional', c: 'COMMIT', a: 'ABORT' } as const
+const KINDS = { i: 'idempotent', p: 'published', t: 'transactional', c: 'COMMIT', a: 'ABORT' } as const
 const STATUSES = { o: 'Ongoing', c: 'PrepareCommit', a: 'PrepareAbort' } as const
 
 /**
@@ -111,6 +111,7 @@ describe('producer checkers', () => {
   for (const [rule, title, run] of [
     ['I1', 'a duplicate batch', () => inLog('i00 i01 i01')],
     ['I2', 'a sequence gap', () => inLog('i00 i02')],
+    ['I2', 'a gap after the first published batch of an epoch', () => inLog('p03 p15 p17')],
     ['I2', 'an epoch that does not start at sequence 0', () => inLog('i00 i11')],
     ['I4', 'a producer that is missing from the state', () => withBrokerState({ activeProducers: [] })],
     [

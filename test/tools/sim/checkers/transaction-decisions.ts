@@ -44,7 +44,7 @@ export class TransactionDecisions {
 
   /** Tracks a batch that a leader has appended to its log, even if the batch has not been replicated. */
   appended(log: string, batch: ProducerBatch): void {
-    if (batch.kind !== 'idempotent') this.#batches.push({ log, batch })
+    if (batch.kind !== 'idempotent' && batch.kind !== 'published') this.#batches.push({ log, batch })
   }
 
   checkAtEnd(): void {

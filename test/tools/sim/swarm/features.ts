@@ -45,7 +45,8 @@ export const FEATURES = [
   'tiering',
   'bucket restore',
   'undelete',
-  'schemas'
+  'schemas',
+  'thin clients'
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
@@ -66,6 +67,7 @@ const PRESETS = new Map([
   ['only bucket restore', only('bucket restore', [...LOG_FEATURES, 'tiering', 'compaction', 'SDK exactly-once'])],
   ['only undelete', only('undelete', [...LOG_FEATURES, 'classic group', 'SDK exactly-once', 'absent replica'])],
   ['only schemas', only('schemas', ['ACLs', 'absent replica', 'moved internal replicas'])],
+  ['only thin clients', only('thin clients', [...LOG_FEATURES, 'added partitions'])],
   ['only queues', only('queues', ['retention', 'trim', 'new transactions', 'finalized upgrade'])],
   [
     'only mirrors',

@@ -93,7 +93,8 @@ export function runDeniedClient(swarm: Swarm): Promise<void> {
 }
 
 interface SwarmGroup {
-  readonly groupId: 'classic' | 'consumer'
+  readonly groupId: string
+  readonly protocol: 'classic' | 'consumer'
   readonly history: GroupHistory
   readonly reading: ReaderChecker
 }
@@ -107,7 +108,7 @@ interface FetchProgress {
 }
 
 /** Runs two group members that consume all topics and commit their offsets. */
-export async function runKafkaGroup(swarm: Swarm, groupId: SwarmGroup['groupId']): Promise<void> {
+export async function runKafkaGroup(swarm: Swarm, groupId: SwarmGroup['protocol']): Promise<void> {
   const history = new GroupHistory((rule, what) => {
     // Assignments identify partitions by name, so the checker cannot distinguish a deleted topic from a re-created one.
     if (swarm.reusesTopicNames && (rule === 'two-owners' || rule === 'early-handover')) return
@@ -115,11 +116,11 @@ export async function runKafkaGroup(swarm: Swarm, groupId: SwarmGroup['groupId']
   })
   const reading = swarm.reading(`group ${groupId}`, { isolation: 'read_committed', delivery: 'at-least-once' })
   swarm.goals.set(groupId, () => reading.unread(swarm.topics))
-  const group = { groupId, history, reading }
+  const group = { groupId, protocol: groupId, history, reading }
   await Promise.all([1, 2].map((number) => new SwarmMember(swarm, `${groupId}${number}`, group).run()))
 }
 
-class SwarmMember {
+export class SwarmMember {
   readonly #swarm: Swarm
   readonly #name: string
   readonly #group: SwarmGroup
@@ -150,7 +151,9 @@ class SwarmMember {
     }
     let ids = 0
     this.#membership =
-      group.groupId === 'classic' ? new ClassicMembership(deps) : new ConsumerMembership(deps, () => `${name}-${++ids}`)
+      group.protocol === 'classic'
+        ? new ClassicMembership(deps)
+        : new ConsumerMembership(deps, () => `${name}-${++ids}`)
   }
 
   async run(): Promise<void> {
@@ -236,12 +239,12 @@ class SwarmMember {
 
   async #commit(progress: readonly FetchProgress[]): Promise<void> {
     if (progress.length === 0) return
-    const { groupId, history } = this.#group
+    const { groupId, history, protocol } = this.#group
     const { epoch, memberId } = this.#membership
     const offsets = progress.map(({ log, ...read }) => ({ ...log.identity, ...read }))
     const acknowledge = history.committing(
       memberId,
-      groupId === 'classic' ? epoch : undefined,
+      protocol === 'classic' ? epoch : undefined,
       new Map(progress.map(({ log, position }) => [this.#offsetKey(log), position]))
     )
     const { topics } = await this.#coordinator.send(offsetCommit, {
@@ -263,6 +266,6 @@ class SwarmMember {
     })
     for (const { partitions } of topics) for (const result of partitions) expectOk(result)
     acknowledge()
-    for (const { hasRead, log } of progress) if (hasRead) this.#swarm.used(`${groupId} group`, log.identity.topic)
+    for (const { hasRead, log } of progress) if (hasRead) this.#swarm.used(`${protocol} group`, log.identity.topic)
   }
 }

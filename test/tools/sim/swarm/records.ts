@@ -2,11 +2,14 @@
 
 import type { ConsumedRecord } from '../../../../src/client/types.ts'
 import type { Random } from '../../../../src/ports.ts'
+import type { WireRecord } from '../../../../src/rpc/messages.ts'
 import type { LoggedRecord } from '../checkers/committed-log.ts'
 import type { ReadRecord } from '../checkers/reader-checker.ts'
 
 /** The name of the client that probes each partition. It never compresses its batches. */
 export const UNCOMPRESSED_WRITER = 'prober'
+/** The prefix of the names of the clients that call `Records.Publish`. */
+export const PUBLISHER = 'publisher'
 /** The host that is denied both reads and writes in simulation runs that use ACLs. */
 export const OUTSIDER = 'outsider'
 /**
@@ -34,7 +37,7 @@ export function drawContent(id: string, nowMs: number, random: Random): NewConte
 
 type Stored = Pick<ConsumedRecord, 'key' | 'value' | 'headers'>
 
-export function contentOf({ headers, key, value }: Stored): Pick<LoggedRecord, 'id' | 'key' | 'value'> {
+export function contentOf({ headers, key, value }: Stored | WireRecord): Pick<LoggedRecord, 'id' | 'key' | 'value'> {
   return { id: textOf(headers[0]?.value) ?? '', key: textOf(key) ?? '', value: textOf(value) }
 }
 

@@ -75,48 +75,57 @@ export function consumeAlone(swarm: Swarm): Promise<void> {
   })
 }
 
-/** Runs two group members that commit automatically or manually, and sometimes seek backward. */
+/** Runs a group of two members. */
 export async function consumeInGroup(swarm: Swarm): Promise<void> {
   const delivery = swarm.plan.script.randomFor('delivery').below(3) === 0 ? 'at-most-once' : 'at-least-once'
   const reading = swarm.reading('group sdk', { isolation: 'read_committed', delivery })
   swarm.goals.set('group sdk', () => reading.unread(swarm.topics))
   await Promise.all(
-    ['member1', 'member2'].map((name) =>
-      runProcesses(swarm, name, (process) => {
-        const autoCommit = delivery === 'at-most-once' || process.random.below(3) > 0
-        const commitsWhenRevoked = !autoCommit && process.random.below(2) === 0
-        const onRevoked = async () => {
-          if (!process.isClosing) await consumer.commit().catch(swarm.note)
-        }
-        const consumer: GroupConsumer = process.own(
-          process.weir.consumer({
-            ...memberOptions(swarm, name, process),
-            ...(commitsWhenRevoked ? { onRevoked } : {}),
-            group: 'sdk',
-            topics: swarm.topics,
-            delivery,
-            autoCommit
-          })
-        )
-        // Seeking to an offset from a deleted topic would skip records in the re-created topic.
-        const maySeek = delivery === 'at-least-once' && !swarm.reusesTopicNames
-        return consume(
-          swarm,
-          process,
-          consumer,
-          (record) => {
-            reading.see(readRecord(record))
-            swarm.used('SDK group', record.topic)
-          },
-          async ({ offset, partition, topic }) => {
-            if (!autoCommit && (!commitsWhenRevoked || process.random.below(4) === 0)) await consumer.commit()
-            if (!maySeek || !swarm.isRunning || process.random.below(30) > 0) return
-            await consumer.seek(topic, partition, offset).catch(swarm.note)
-          }
-        )
+    ['member1', 'member2'].map((name) => runSdkMember(swarm, name, { groupId: 'sdk', delivery, reading }))
+  )
+}
+
+interface SdkGroup {
+  readonly groupId: string
+  readonly delivery: 'at-least-once' | 'at-most-once'
+  readonly reading: ReaderChecker
+}
+
+/** Runs a group member that commits automatically or manually, and sometimes seeks backward. */
+export function runSdkMember(swarm: Swarm, name: string, { delivery, groupId, reading }: SdkGroup): Promise<void> {
+  return runProcesses(swarm, name, (process) => {
+    const autoCommit = delivery === 'at-most-once' || process.random.below(3) > 0
+    const commitsWhenRevoked = !autoCommit && process.random.below(2) === 0
+    const onRevoked = async () => {
+      if (!process.isClosing) await consumer.commit().catch(swarm.note)
+    }
+    const consumer: GroupConsumer = process.own(
+      process.weir.consumer({
+        ...memberOptions(swarm, name, process),
+        ...(commitsWhenRevoked ? { onRevoked } : {}),
+        group: groupId,
+        topics: swarm.topics,
+        delivery,
+        autoCommit
       })
     )
-  )
+    // Seeking to an offset from a deleted topic would skip records in the re-created topic.
+    const maySeek = delivery === 'at-least-once' && !swarm.reusesTopicNames
+    return consume(
+      swarm,
+      process,
+      consumer,
+      (record) => {
+        reading.see(readRecord(record))
+        swarm.used('SDK group', record.topic)
+      },
+      async ({ offset, partition, topic }) => {
+        if (!autoCommit && (!commitsWhenRevoked || process.random.below(4) === 0)) await consumer.commit()
+        if (!maySeek || !swarm.isRunning || process.random.below(30) > 0) return
+        await consumer.seek(topic, partition, offset).catch(swarm.note)
+      }
+    )
+  })
 }
 
 /**

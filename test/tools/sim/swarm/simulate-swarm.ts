@@ -39,6 +39,8 @@ import { SchemaWorkload } from './schemas.ts'
 import { consumeAlone, consumeInGroup, copyExactlyOnce, produceRecords } from './sdk-programs.ts'
 import { CODEC_NAMES, drawSwarmPlan } from './swarm-plan.ts'
 import { Swarm } from './swarm.ts'
+import { publishRecords } from './thin/publisher.ts'
+import { subscribeAlone, subscribeInGroup } from './thin/subscribers.ts'
 
 const RECOVERED_WITHIN_MS = 15_000
 /** The time allowed for clients to catch up. It covers consecutive session, rebalance and transaction timeouts. */
@@ -58,7 +60,10 @@ const CLIENTS: readonly (readonly [string, Feature | undefined, (swarm: Swarm) =
   ['consumer', 'consumer group', (swarm) => runKafkaGroup(swarm, 'consumer')],
   ['members', 'SDK group', consumeInGroup],
   ['copiers', 'SDK exactly-once', copyExactlyOnce],
-  ['outsider', 'ACLs', runDeniedClient]
+  ['outsider', 'ACLs', runDeniedClient],
+  ['publishers', 'thin clients', publishRecords],
+  ['subscriber', 'thin clients', subscribeAlone],
+  ['subscribers', 'thin clients', subscribeInGroup]
 ]
 
 export interface SwarmOptions extends Omit<SimulateOptions, 'plan'> {

@@ -34,9 +34,11 @@ const ONE_IN: Readonly<Partial<Record<Feature, number>>> = {
   tiering: 3,
   'bucket restore': 4,
   undelete: 4,
-  schemas: 4
+  schemas: 4,
+  'thin clients': 4
 }
 
+const NEED_LATEST_LEVEL: readonly Feature[] = ['undelete', 'schemas', 'thin clients']
 const QUORUM_FEATURES: readonly Feature[] = ['added controller', 'removed controller', 'replaced controllers']
 
 /** The hosts of five initial brokers, and of the one that may be added. */
@@ -72,7 +74,7 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
   const hosts = features.has('shared hosts') ? pick(script.randomFor('hosts'), HOST_LAYOUTS) : undefined
   if (hosts !== undefined) weights.push(['hostFailure', 8])
   const levels =
-    hasBucket(features) || features.has('undelete') || features.has('schemas') ? ['0'] : ['2', '0', '0', '0', '0', '0']
+    hasBucket(features) || NEED_LATEST_LEVEL.some((one) => features.has(one)) ? ['0'] : ['2', '0', '0', '0', '0', '0']
   return {
     ...base,
     features,

@@ -16,9 +16,11 @@ describe('swarm seeds', function () {
   for (const seed of [1, 2]) {
     it(`seed ${seed} violates no invariant`, async () => {
       const { acknowledged, featureUse, reads, violation } = await simulateSwarm(seed, {
-        features: '-mirrors,-schemas'
+        features: '-mirrors,-schemas,-thin clients'
       })
-      expect(violation?.message, `make sim SWARM=1 SEED=${seed} FEATURES=-mirrors,-schemas`).to.equal(undefined)
+      expect(violation?.message, `make sim SWARM=1 SEED=${seed} FEATURES='-mirrors,-schemas,-thin clients'`).to.equal(
+        undefined
+      )
       expect(Math.min(acknowledged, reads)).to.be.above(50)
       expect(featureUse!.flat()).to.have.length.above(5)
     })
@@ -50,6 +52,14 @@ describe('swarm seeds', function () {
     expect((await run()).hash).to.equal(hash)
   })
 
+  it('publishes and subscribes through any broker, with the same run for the same seed', async () => {
+    const run = () => simulateSwarm(1, { features: 'only thin clients', totalMs: 5_000 })
+    const { featureUse, hash, violation } = await run()
+    expect(violation?.message, "make sim SWARM=1 MS=5000 FEATURES='only thin clients'").to.equal(undefined)
+    expect(featureUse!.flat()).to.include('thin clients')
+    expect((await run()).hash).to.equal(hash)
+  })
+
   it('produces the same run for the same seed', async () => {
     const { hash } = await simulateSwarm(5, { totalMs: 5_000 })
     expect((await simulateSwarm(5, { totalMs: 5_000 })).hash).to.equal(hash)
@@ -59,7 +69,7 @@ describe('swarm seeds', function () {
     const run = async () => {
       // Every simulated node refers to the world, whose trace refers to this function.
       const onEvent = () => undefined
-      await simulateSwarm(94, { features: 'queues,-mirrors', onEvent })
+      await simulateSwarm(94, { features: 'queues,-mirrors,-thin clients', onEvent })
       return new WeakRef(onEvent)
     }
     const reference = await run()

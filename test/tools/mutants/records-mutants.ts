@@ -1,0 +1,35 @@
+// Mutants of Publish and Subscribe, which the simulator must detect in swarm mode.
+
+import type { Mutant, SourceEdit } from './mutant.ts'
+
+const CALL_BATCHES = 'broker/records/publish/call-batches.ts'
+const SUBSCRIPTION = 'broker/records/subscribe/subscription.ts'
+
+function mutant(id: number, title: string, breaks: string, ...edits: readonly SourceEdit[]): Mutant {
+  return { id, title, breaks, tool: 'swarm', budget: 50, features: 'only thin clients', edits }
+}
+
+export const RECORDS_MUTANTS: readonly Mutant[] = [
+  mutant(
+    760,
+    'a stale token with other records is dropped as a duplicate',
+    'N1',
+    { file: CALL_BATCHES, find: 'crc32c(records.bytes) >>> 1', replace: '0' },
+    { file: 'broker/records/publish/stored-duplicate.ts', find: 'containsRecords(batch, stored)', replace: 'true' }
+  ),
+  mutant(761, 'a subscription commits responses that are not acknowledged', 'N6, W4', {
+    file: SUBSCRIPTION,
+    find: 'this.#window.acknowledge(number)',
+    replace: 'this.#window.acknowledge(this.#number)'
+  }),
+  mutant(762, 'a subscription passes over deleted records without a notice', 'N5', {
+    file: SUBSCRIPTION,
+    find: 'noticeOf(chunk)',
+    replace: 'null'
+  }),
+  mutant(763, 'a closed subscription keeps its memory lease', 'N8', {
+    file: SUBSCRIPTION,
+    find: 'this.#lease?.release() }',
+    replace: '}'
+  })
+]
