@@ -386,8 +386,12 @@ export class StreamMember {
     }
   }
 
-  #sendHeartbeat(request: () => ConsumerHeartbeat): Promise<Fault | undefined> {
-    return this.#exchange(() => this.#deps.groups.consumerHeartbeat(request(), this.#client))
+  async #sendHeartbeat(request: () => ConsumerHeartbeat): Promise<Fault | undefined> {
+    const failure = await this.#exchange(() => this.#deps.groups.consumerHeartbeat(request(), this.#client))
+    if (failure?.code !== ErrorCode.GROUP_ID_NOT_FOUND) return failure
+    // The group was downgraded or deleted after this member's removal. Clients treat the original error as fatal.
+    const { join, memberId } = this.#options
+    return fault('UNKNOWN_MEMBER_ID', `member ${memberId} was removed from group ${join.group}`, 'join the group again')
   }
 
   async #exchange(send: () => Promise<Result<ConsumerHeartbeatResponse>>): Promise<Fault | undefined> {

@@ -6,7 +6,7 @@ import { StreamMember } from '../../../../broker/group/stream/stream-member.ts'
 import type { MemberUpdate } from '../../../../broker/group/stream/stream-messages.ts'
 import { OPEN_ACCESS } from '../../../../src/access/authorizer.ts'
 import { deferred, noop } from '../../../../src/base/async.ts'
-import { ok } from '../../../../src/base/error-code.ts'
+import { ErrorCode, ok } from '../../../../src/base/error-code.ts'
 import { NODE } from '../../../../src/base/principal.ts'
 import { TestMember } from './consumer-test-member.ts'
 import { CoordinatorFixture } from './coordinator-fixture.ts'
@@ -97,6 +97,25 @@ describe('a commit that a leave has overtaken', () => {
       fixture.close()
     })
   }
+})
+
+describe('a removed member whose consumer group no longer exists', () => {
+  it('is told to rejoin', async () => {
+    const fixture = await new CoordinatorFixture().start()
+    const { groups, time } = fixture
+    fixture.setTopic('t', 1)
+    const updates: MemberUpdate[] = []
+    const assigned = deferred<void>()
+    const member = streamMember(fixture, {}, (update) => {
+      updates.push(update)
+      assigned.resolve()
+    })
+    const ended = member.run()
+    await time.result(assigned.promise)
+    await time.result(Promise.all([new TestMember(fixture, 'm').leave(), groups.delete('g', NODE), ended]))
+    expect(updates.at(-1)!.fault?.code).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
+    fixture.close()
+  })
 })
 
 describe('a rejoin with partitions', () => {
