@@ -390,7 +390,13 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     breaks: 'I3, I1',
     tool: 'cluster',
     budget: 50,
-    edits: [{ file: 'broker/log/producer/producer-state.ts', find: 'const WINDOW = 5', replace: 'const WINDOW = 1' }]
+    edits: [
+      {
+        file: 'broker/log/producer/producer-state.ts',
+        find: 'const PRODUCER_WINDOW = 5',
+        replace: 'const PRODUCER_WINDOW = 1'
+      }
+    ]
   },
   {
     id: 25,
