@@ -166,7 +166,7 @@ describe('Publish and Subscribe on a secure cluster', () => {
     await alice.publish({ topic, records: [record('a')] })
     const stream = alice.subscribe({ topics: [topic], group: topic })
     await stream.received(1)
-    expect(JSON.stringify((await weir.admin.describeGroup(topic)).members)).to.include(CLIENT_HOST)
+    expect((await weir.admin.describeGroup(topic)).members[0]!.host).to.include(CLIENT_HOST)
     await weir.admin.removeAcls(aclsOf('alice', topic).join)
     expect(await stream.ended).to.match(DENIED)
     await expectAudited('alice', 'READ', `GROUP:${topic}`)
