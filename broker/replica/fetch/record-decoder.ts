@@ -149,7 +149,7 @@ export class RecordDecoder {
   ): Decoding<boolean> {
     const isCompressed = codecOf(part, at) !== 0
     if (isCompressed && this.#decompressedBytes >= Math.max(this.#maxBytes, FIRST_BATCH_BYTES)) return false
-    const walker = inlineWalker(part, at) ?? (yield* this.#walkerFromThread(part, at))
+    const walker = inlineWalker(part, at, FIRST_BATCH_BYTES) ?? (yield* this.#largeBatchWalker(part, at))
     if (isCompressed) this.#decompressedBytes += walker.bytes.length
     if (isCompressed && walker.bytes.length > FIRST_BATCH_BYTES) yield
     const firstBatchBytes = range.isStrict === true ? 0 : FIRST_BATCH_BYTES
@@ -188,9 +188,11 @@ export class RecordDecoder {
     return true
   }
 
-  *#walkerFromThread(part: Uint8Array, at: number): Decoding<RecordWalker> {
+  *#largeBatchWalker(part: Uint8Array, at: number): Decoding<RecordWalker> {
     // Wait until earlier reads have been decoded before allocating memory for the decompressed batch.
     yield
+    const inline = inlineWalker(part, at, INLINE_DECOMPRESSION_BYTES_MAX)
+    if (inline !== undefined) return inline
     let plain: Uint8Array | undefined
     const batch = part.subarray(at, at + batchBytes(part, at))
     yield this.#recompress(batch, 'none').then((result) => {
@@ -209,10 +211,10 @@ export class RecordDecoder {
   }
 }
 
-/** Returns undefined if the batch expands too much to be decompressed on the event loop. */
-function inlineWalker(part: Uint8Array, at: number): RecordWalker | undefined {
+/** Returns undefined if the batch expands to more than `maxBytes`. */
+function inlineWalker(part: Uint8Array, at: number, maxBytes: number): RecordWalker | undefined {
   try {
-    return new RecordWalker(part, at, INLINE_DECOMPRESSION_BYTES_MAX)
+    return new RecordWalker(part, at, maxBytes)
   } catch (error) {
     if (error instanceof WeirError && error.cause instanceof RangeError) return undefined
     throw error
