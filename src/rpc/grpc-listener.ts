@@ -15,6 +15,7 @@ import { noop } from '../base/async.ts'
 import type { MemoryBudget } from '../base/memory/memory-budget.ts'
 import type { Lease } from '../base/memory/memory-pool.ts'
 import type { TransferMemory } from '../base/memory/transfer-memory.ts'
+import { isRecordsMethod } from '../base/records-service.ts'
 import { certificateUser } from '../os/certificate-identity.ts'
 import { listenForSockets, type SocketListener } from '../os/sockets.ts'
 import type { ErrorBoundary } from '../error-boundary.ts'
@@ -374,8 +375,9 @@ function runStream(
   startCall(call, boundary, {
     onReceiveMetadata: (metadata) => {
       caller.readAuthorization(metadata)
-      // Send the metadata immediately, so that the client knows that the stream was accepted.
-      call.sendMetadata(new Metadata())
+      // Send the metadata immediately, so that the client knows that the stream was accepted. This rules out
+      // retries by a gRPC retry policy, so `Records` sends it with the first response instead.
+      if (!isRecordsMethod(path)) call.sendMetadata(new Metadata())
       stream.run(connection)
     },
     onReceiveMessage: (message: Buffer) => {

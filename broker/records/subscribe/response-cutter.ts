@@ -61,7 +61,7 @@ export class ResponseCutter {
     const { decodings, recompress } = this.#deps
     const decoder = new RecordDecoder(maxBytes, recompress)
     const steps = decoder.decode([bytes], range)
-    // One append wakes every subscriber. Outside the queue, each would hold the decompressed batch at the same time.
+    // One append wakes every subscriber. Outside the queue, all would decompress in the same event loop iteration.
     const read = await (hasCompressedBatch(bytes)
       ? new Promise<DecodedRecords>((done, failed) => {
           decodings.add({

@@ -34,6 +34,10 @@ export function partitionResponse(
 export function noticeOf({ movedFrom, nextOffset, partition }: FetchedChunk): SubscribeNotice | null {
   if (movedFrom === undefined || movedFrom === nextOffset) return null
   const name = `${partition.topic}-${partition.partition}`
+  if (movedFrom < 0) {
+    const message = `the group has no committed offset for ${name}, so from_end skips to offset ${nextOffset}`
+    return { reason: 'STARTED_AT_END', message, previousOffset: movedFrom }
+  }
   if (movedFrom < nextOffset) {
     const message = `offsets ${movedFrom} to ${nextOffset - 1} of ${name} were deleted before they were read`
     return { reason: 'RECORDS_DELETED', message, previousOffset: movedFrom }

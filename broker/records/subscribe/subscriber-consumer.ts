@@ -13,11 +13,13 @@ export interface ConsumerContext {
   readonly cluster: ClusterClient
   readonly maxBufferedBytes: number
   readonly clientId: string
+  /** The partition count of each topic when the stream was opened. */
+  readonly partitionCounts: ReadonlyMap<string, number>
 }
 
 export function startConsumer(
   { ackTimeoutMs, allTopics, from, group, isolation, offsets, topics, until }: SubscribeOptions,
-  { clientId, cluster, maxBufferedBytes }: ConsumerContext
+  { clientId, cluster, maxBufferedBytes, partitionCounts }: ConsumerContext
 ): ChunkSource {
   const options = { topics: allTopics, from, isolation, maxBufferedBytes, ...(until !== undefined && { until }) }
   if (group === undefined) {
@@ -51,6 +53,6 @@ export function startConsumer(
     onCoordinatorTimeout: (error) => {
       throw error
     }
-  }).chunks()
+  }).chunks(({ partition, topic }) => (from === 'end' && partition >= partitionCounts.get(topic)! ? 'start' : from))
   return source
 }

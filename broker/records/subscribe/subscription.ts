@@ -212,7 +212,7 @@ export class Subscription {
     }
     this.#source.advance(chunk, nextOffset)
     const notice = noticeOf(chunk)
-    if (notice !== null) {
+    if (notice !== null && notice.previousOffset >= 0) {
       this.#deps.logger.warn('subscription offset out of range', { group: this.#options.group, reason: notice.message })
     }
     this.#send(partitionResponse(number, partition, list, notice), encodedRecords.length)

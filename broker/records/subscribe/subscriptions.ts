@@ -6,7 +6,7 @@ import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
 import { hostOf, type Principal } from '../../../src/base/principal.ts'
 import { SUBSCRIBER_CLIENT_ID_PREFIX } from '../../../src/base/records-service.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../../src/error-boundary.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { Caller, Network, Peer, Random, Timer } from '../../../src/ports.ts'
 import type { SubscribeOpen } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -168,7 +168,15 @@ export class Subscriptions {
     const user = deps.dialsWithTls && principal.type === 'User' ? { name: principal.name, host } : undefined
     const peerAt = (address: string) => getOrCreate(this.#peers, address, () => deps.network.dial(address))
     const cluster = new SubscriberClient({ ...deps, peerAt }, boundary, user)
-    const context = { cluster, maxBufferedBytes: this.#prefetchBytes(), clientId: SUBSCRIBER_CLIENT_ID_PREFIX + host }
+    const partitionCounts = new Map(
+      options.allTopics.map((name) => [name, topicByName(image, name)!.partitions.length])
+    )
+    const context = {
+      cluster,
+      partitionCounts,
+      maxBufferedBytes: this.#prefetchBytes(),
+      clientId: SUBSCRIBER_CLIENT_ID_PREFIX + host
+    }
     const subscription = new Subscription(deps, subscriber, options, startConsumer(options, context))
     const topics = options.allTopics.map((topic) => ({ topic, topicId: image.topicIdByName.get(topic)! }))
     const active: ActiveSubscription = {

@@ -17,7 +17,10 @@ export interface FetchedChunk {
   readonly nextOffset: number
   /** Absent if the chunk has no batches, and only reports one of the following events to a `ChunkSource`. */
   readonly source?: FetchSource
-  /** The offset from which the partition has moved to `nextOffset`. They are equal at the start of reading. */
+  /**
+   * The offset from which the partition has moved to `nextOffset`. When reading starts at the end, it equals `nextOffset`
+   * without a group, and is -1 in a group.
+   */
   readonly movedFrom?: number
   readonly error?: WeirError
 }

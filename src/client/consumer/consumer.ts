@@ -16,6 +16,7 @@ import { recordDecoder, type DecodeRecord, type FetchedRecord } from './fetched-
 import { LazyBatch } from './lazy-batch.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { TopicView } from '../cluster/cluster-view.ts'
+import { nearestOffset, resolvePositions } from './offset-lookup.ts'
 import { RecordReader } from './record-reader.ts'
 import { StartLookup, type ResolvedStart } from './start-lookup.ts'
 import type { BatchOptions, ConsumedBatch, ConsumedRecord, Consumer, ConsumerOptions, Position } from '../types.ts'
@@ -225,6 +226,24 @@ export class WeirConsumer implements Consumer {
       const missing = checkPartition(await this.#cluster.refreshTopic(topic, deadlineMs, partition), partition)
       if (missing !== undefined) throw missing
     }
+    if (this.#reader.isChunkSource && this.#settings.until !== undefined) await this.#checkExplicitOffsets(deadlineMs)
+  }
+
+  /** An offset beyond `until` is never fetched, so no leader would report that it is out of range. */
+  async #checkExplicitOffsets(deadlineMs: number): Promise<void> {
+    const { partitions } = this.#settings
+    const queries = partitions.map(({ partition, topic }) => ({ topic, partition, position: 'end' as const }))
+    for (const [index, { offset: end }] of (await resolvePositions(this.#cluster, queries, deadlineMs)).entries()) {
+      const { from, partition, topic } = partitions[index]!
+      if (typeof from !== 'number' || from <= end) continue
+      const { topicId } = this.#cluster.topic(topic)!
+      // This lookup rules out a stale leader.
+      if ((await nearestOffset(this.#cluster, { topic, topicId, partition }, from, deadlineMs)) === from) continue
+      throw weirError(
+        'OFFSET_OUT_OF_RANGE',
+        `offset ${from} is beyond the end of ${topic}-${partition}, which is ${end}`
+      )
+    }
   }
 
   #assignmentsOf(views: readonly TopicView[]): readonly PartitionAssignment[] {
@@ -254,10 +273,6 @@ export class WeirConsumer implements Consumer {
       const partition = new FetchedPartition({ ...request, topicId }, start, end, request.resetTo)
       partition.paused = request.paused
       this.#assign(partition)
-      if (typeof request.from === 'number' && this.#settings.until === 'end' && start > end) {
-        const message = `offset ${start} is beyond the end of ${request.topic}-${request.partition}, which is ${end}`
-        this.#reader.report(partition, { error: weirError('OFFSET_OUT_OF_RANGE', message) })
-      }
     }
     for (const topic of new Set(starts.map(({ request }) => request.topic))) this.#onTopicChanged(topic)
     this.#reader.wake()

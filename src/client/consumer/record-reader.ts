@@ -199,6 +199,10 @@ export class RecordReader {
     }
   }
 
+  get isChunkSource(): boolean {
+    return this.#isChunkSource
+  }
+
   /** Queues an event after the partition's fetched records. Only a `ChunkSource` delivers events. */
   report(partition: FetchedPartition, event: Pick<FetchedChunk, 'error' | 'movedFrom'>): void {
     if (!this.#isChunkSource) return

@@ -70,6 +70,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   /** Settles when the member has left the group. Set by `close` or after a fatal error. */
   #leaving: Promise<void> | undefined
   #isClosed = false
+  #startOf: (partition: TopicPartition) => Position = () => this.#settings.from
 
   constructor(cluster: ClusterClient, options: GroupConsumerOptions) {
     this.#decode = recordDecoder(options)
@@ -125,8 +126,9 @@ export class WeirGroupConsumer implements GroupConsumer {
     return this.#iterate(batchLimits(options), (records) => new LazyBatch(records, this.#decode))
   }
 
-  /** Replaces the other ways of reading. Call it right after the constructor. */
-  chunks(): ChunkSource {
+  /** Replaces the other ways of reading. Call it right after the constructor. `startOf` overrides `from`. */
+  chunks(startOf: (partition: TopicPartition) => Position): ChunkSource {
+    this.#startOf = startOf
     const source = this.#reader.chunks(() => this.finished)
     return {
       ...source,
@@ -238,7 +240,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     this.#lookup.add(
       assigned()
         .filter(({ partition, topic }) => !(this.#reader.find(topic, partition) ?? this.#lookup.find(topic, partition)))
-        .map((entry) => ({ ...entry, memberId, from: entry.offset < 0 ? this.#settings.from : entry.offset })),
+        .map((entry) => ({ ...entry, memberId, from: entry.offset < 0 ? this.#startOf(entry) : entry.offset })),
       Infinity
     )
     this.#reader.wake()
@@ -311,6 +313,7 @@ export class WeirGroupConsumer implements GroupConsumer {
       const partition = new FetchedPartition({ ...request, topicId }, start, end, 'nearest')
       this.#offsets.track(partition, request.memberId, request.offset)
       this.#reader.assign(partition)
+      if (request.from === 'end' && start > 0) this.#reader.report(partition, { movedFrom: -1 })
     }
     if (added.length > 0) await this.#settings.onAssigned?.(added.map(({ request }) => toTopicPartition(request)))
   }

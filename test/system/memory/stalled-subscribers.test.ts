@@ -12,8 +12,6 @@ import { framed, RawClients } from './raw-clients.ts'
 
 const MIB = 1024 * 1024
 const SUBSCRIBERS = 200
-/** The number of subscribers that start together. */
-const WAVE = 25
 const BUDGET_MIB = 128
 /** An idle broker, its budget, and for each subscriber a batch that is still arriving, which the budget does not count. */
 const RSS_MIB_MAX = 130 + BUDGET_MIB + SUBSCRIBERS
@@ -80,9 +78,8 @@ describe('stalled subscribers @slow', () => {
           if (stream.readableLength > 1_000) waiting.delete(name)
           if (isGroup) stream.read()
         })
-        if (waiting.size < WAVE) continue
-        await until(() => (waiting.size === 0 ? undefined : `${waiting.size} subscribers have no records`), 30_000)
       }
+      await until(() => (waiting.size === 0 ? undefined : `${waiting.size} subscribers have no records`), 60_000)
 
       expect(await slow.ackAll().ended).to.equal('OK: OK')
       expect(slow.values.map((value) => value.trim())).to.deep.equal(values)

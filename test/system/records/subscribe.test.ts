@@ -73,6 +73,36 @@ describe('Records.Subscribe', () => {
     expect(await stream.received(1)).to.deep.equal(['new'])
   })
 
+  it('tells a group what from_end skips, and skips nothing in added partitions', async () => {
+    const topic = await filledTopic(5)
+    const open = { topics: [topic], group: topic, fromEnd: true }
+    const stream = through(1).subscribe(open).ackAll()
+    await until(() => (stream.responses.length > 0 ? undefined : 'no notice'))
+    expect(stream.responses[0]!.notice).to.include({ reason: 'STARTED_AT_END' })
+    await fixture.weir.admin.addPartitions(topic, 2, { force: true })
+    await through(2).publish({ topic, partition: 1, records: [record('new')] })
+    expect(await stream.received(1)).to.deep.equal(['new'])
+  })
+
+  it('accepts a start offset after the start of an open transaction', async () => {
+    const topic = await filledTopic(1)
+    await fixture.weir.producer({ transactionalId: topic }).transaction(async (transaction) => {
+      await transaction.send({ topic, value: 'open' })
+      const offsets = [{ topic, partition: 0, offset: 2, topicId: '' }]
+      expect(await through(1).subscribe({ offsets, untilEnd: true }).ended).to.equal(OK)
+    })
+  })
+
+  it('rejects a stream without sending headers, so that a retry policy applies', async () => {
+    const stream = through(1).subscribe({ topics: ['missing'] })
+    let hasHeaders = false
+    stream.call.on('metadata', () => {
+      hasHeaders = true
+    })
+    await stream.ended
+    expect(hasHeaders).to.equal(false)
+  })
+
   it('omits aborted records by default, and commits past their markers', async () => {
     const topic = await filledTopic(1)
     const producer = fixture.weir.producer({ transactionalId: topic })
