@@ -105,6 +105,18 @@ external:
   # Allows external access without tls.enabled.
   allowPlaintext: false
 
+# Access for generated gRPC clients outside Kubernetes, through one Service for all brokers.
+externalGrpc:
+  # The name or IPv4 address that clients connect to, for the brokers' certificates. An empty value disables the Service.
+  host: ''
+  # 0 selects 7201. With NodePort, this is the node port, and must be set.
+  port: 0
+  # These are the same as in `external`.
+  type: LoadBalancer
+  annotations: {}
+  sourceRanges: []
+  allowPlaintext: false
+
 # The bucket for continuous backups and tiered storage. Only the brokers access it.
 bucket:
   # s3://BUCKET/PREFIX. An empty value disables both.

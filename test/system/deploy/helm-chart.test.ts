@@ -8,11 +8,12 @@ import { parseDocument } from 'yaml'
 import { RELEASE_VERSION } from '../../../src/base/release.ts'
 import { makeTempDir } from '../../support/paths.ts'
 import { read } from '../docs/pages.ts'
-import { CHART, ofKind, podsOf, render, renderChart, selects, setArguments } from './helm-chart.ts'
+import { CHART, ofKind, podsOf, render, renderChart, selects, setArguments, type Resource } from './helm-chart.ts'
 import { requirePrograms, run } from './programs.ts'
 
 const TLS = ['tls.enabled=true', 'tls.controllerSecret=a', 'tls.brokerSecret=b']
 const EXTERNAL = 'external.host=b$(WEIR_NODE_ID).example.com'
+const GRPC = 'externalGrpc.host=grpc.example.com'
 const FEATURES = ['tls.enabled=true', 'tls.issuerRef.name=ca', EXTERNAL, 'backup.claimName=b', 'broker.rackLabel=zone']
 
 describe('the Helm chart', () => {
@@ -24,7 +25,7 @@ describe('the Helm chart', () => {
     const optional = ['podMonitor.enabled=true', 'broker.antiAffinity=preferred', 'broker.priorityClassName=high']
     for (const values of [
       [],
-      FEATURES,
+      [...FEATURES, GRPC],
       [...TLS, ...optional, 'broker.tolerations[0].key=a', 'image.pullSecrets[0]=b']
     ]) {
       await run('helm', ['lint', '--strict', '--kube-version', '1.28.0', CHART, ...setArguments(values)])
@@ -173,6 +174,29 @@ describe('the Helm chart', () => {
     expect(ofKind(resources, 'Certificate').at(-1)!.spec).to.nested.include({ 'dnsNames[2]': 'b3.example.com' })
   })
 
+  it('exposes gRPC only on request, through one Service for the ready brokers, and restarts no pod for it', async () => {
+    const isGrpc = ({ metadata }: Resource) => metadata.name === 'weir-grpc'
+    const [without, exposed] = [await render(...FEATURES), await render(...FEATURES, GRPC)]
+    expect(without.filter(isGrpc)).to.deep.equal([])
+    const { spec } = exposed.find(isGrpc)!
+    expect(spec).to.deep.include({ type: 'LoadBalancer', ports: [{ name: 'grpc', port: 7201, targetPort: 'grpc' }] })
+    expect(spec).to.not.have.property('publishNotReadyAddresses')
+    const sets = ofKind(exposed, 'StatefulSet')
+    expect(sets.map((set) => selects(spec.selector, set.spec.template))).to.deep.equal([false, true])
+    expect(sets).to.deep.equal(ofKind(without, 'StatefulSet'))
+    const onNodes = await render(...TLS, GRPC, 'externalGrpc.type=NodePort,externalGrpc.port=30201')
+    expect(onNodes.find(isGrpc)!.spec).to.nested.include({ 'ports[0].nodePort': 30201 })
+  })
+
+  it('lists the external gRPC host in the certificate of every broker', async () => {
+    for (const [field, host] of Object.entries({ 'dnsNames[3]': 'grpc.example.com', 'ipAddresses[0]': '192.0.2.1' })) {
+      const certificates = ofKind(await render(...FEATURES, `externalGrpc.host=${host}`), 'Certificate')
+      expect(certificates).to.have.length(6)
+      expect(JSON.stringify(certificates.slice(0, 3))).to.not.include(host)
+      for (const { spec } of certificates.slice(3)) expect(spec).to.nested.include({ [field]: host })
+    }
+  })
+
   it('leaves no update to the StatefulSet controller, unless it is told to', async () => {
     for (const [values, type, rollouts] of [
       [[], 'OnDelete', 1],
@@ -217,6 +241,8 @@ describe('the Helm chart', () => {
     ['tls.enabled=true', /brokerSecret/],
     ['tls.issuerRef.name=ca', /no effect without tls\.enabled/],
     [EXTERNAL, /set tls\.enabled or external\.allowPlaintext/],
+    [GRPC, /set tls\.enabled or externalGrpc\.allowPlaintext/],
+    [`${GRPC},externalGrpc.allowPlaintext=true,externalGrpc.type=NodePort`, /to a node port/],
     ['external.host=kafka,external.allowPlaintext=true', /its own address/],
     ['broker.rackLabel=zone,config.rack=a', /the chart sets rack itself/],
     ['controller.config.rack=a', /move it to broker\.config/],

@@ -10,9 +10,9 @@
 {{- $addresses := list }}
 {{- if eq $role "broker" }}
 {{- $hosts = append $hosts (printf "%s.%s.svc.%s" (include "weir.name" $) $.Release.Namespace $.Values.clusterDomain) }}
-{{- with ($.Values.external).host }}
+{{- range list ($.Values.external).host ($.Values.externalGrpc).host | compact | uniq }}
 {{- $host := include "weir.withId" (dict "text" . "id" $of.id) }}
-{{- if regexMatch "^[0-9.]+$" $host }}{{ $addresses = list $host }}{{ else }}{{ $hosts = append $hosts $host }}{{ end }}
+{{- if regexMatch "^[0-9.]+$" $host }}{{ $addresses = append $addresses $host }}{{ else }}{{ $hosts = append $hosts $host }}{{ end }}
 {{- end }}
 {{- end }}
 ---
