@@ -4,7 +4,7 @@ MOCHA := node_modules/.bin/mocha
 SOURCE_DIRS := src controller broker test
 
 # Tests that have their own targets, because they take minutes each or need third-party clients.
-LONG := $(addprefix dist/test/system/,e2e/long/% interop/% console/browser/% buckets/% deploy/% kubernetes/%)
+LONG := $(addprefix dist/test/system/,e2e/long/% interop/% console/browser/% buckets/% deploy/% examples/% kubernetes/%)
 # The system tests and the tests of tools. They belong to `make test-slow`, except for SMOKE.
 SLOW_DIRS := dist/test/system/% dist/test/tools/%
 SMOKE := dist/test/system/e2e/failover.test.js dist/test/system/docs/manual.test.js

@@ -1,13 +1,14 @@
-"""A queue worker. Usage: python worker.py BROKER GROUP TOPIC. See docs/queues.md for how to generate the stubs."""
+"""A queue worker. Usage: python worker.py ADDRESS GROUP TOPIC"""
 import queue, sys, time
 import grpc
-import queues_pb2 as pb, queues_pb2_grpc
+from weir.v1 import queues_pb2 as pb, queues_pb2_grpc
+from connection import connect, wait_or_exit
 
 def handle(job):
     print(job.partition, job.offset, job.attempt, job.value.decode(), flush=True)
 
-broker, group, topic = sys.argv[1:]
-queues = queues_pb2_grpc.QueuesStub(grpc.insecure_channel(broker))
+address, group, topic = sys.argv[1:]
+queues = queues_pb2_grpc.QueuesStub(connect(address))
 while True:
     outbox = queue.SimpleQueue()
     outbox.put(pb.WorkRequest(open=pb.WorkOpen(group=group, topics=[topic])))
@@ -25,6 +26,6 @@ while True:
                     settlement = pb.Settlement(id=job.id, outcome=pb.RETRY, reason=repr(error))
                 outbox.put(pb.WorkRequest(settle=[settlement]))
     except grpc.RpcError as error:
-        print("reconnecting:", error.details(), file=sys.stderr)
+        wait_or_exit(error)
     outbox.put(None)
     time.sleep(0.2)

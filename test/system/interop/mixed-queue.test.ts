@@ -34,7 +34,7 @@ describe('interop: one queue of Kafka, gRPC and SDK workers', function () {
     /** The jobs that each worker has processed, as `value#attempt`. */
     const done = { java: [] as string[], python: [] as string[], sdk: [] as string[] }
     using java = new JavaShareConsumer(jars.classpath, cluster.kafkaBootstrap, NAME)
-    const args = [repoPath('examples/python/worker.py'), cluster.bootstrap[0]!, NAME, NAME]
+    const args = ['-B', repoPath('examples/python/worker.py'), cluster.bootstrap[0]!, NAME, NAME]
     const child = startChild(installed.python, args, { env: { PYTHONPATH: installed.stubs } })
     using python = { lines: createInterface({ input: child.stdout! }), [Symbol.dispose]: () => killChild(child) }
     python.lines.on('line', (line) => {

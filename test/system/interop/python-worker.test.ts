@@ -28,7 +28,7 @@ describe('interop: the Python example of a worker', function () {
   })
 
   function start(group: string, topic: string) {
-    const args = [repoPath('examples/python/worker.py'), fixture.cluster.broker(1).address, group, topic]
+    const args = ['-B', repoPath('examples/python/worker.py'), fixture.cluster.broker(1).address, group, topic]
     const child = startChild(python, args, { env: { PYTHONPATH: stubs } })
     const values = new Set<string>()
     createInterface({ input: child.stdout! }).on('line', (line) => values.add(line.split(' ')[3]!))
