@@ -243,10 +243,12 @@ export class Subscription {
     this.#commitTimer ??= this.#subscriber.boundary.after(COMMIT_DELAY_MS, () => {
       const acknowledged = this.#acknowledged
       const committed = this.#source.member!.commit().catch(noop)
-      void committed.then(() => {
-        this.#commitTimer = undefined
-        if (this.#acknowledged > acknowledged && !this.#isStopped) this.#scheduleCommit()
-      })
+      this.#subscriber.boundary.spawn(
+        committed.then(() => {
+          this.#commitTimer = undefined
+          if (this.#acknowledged > acknowledged && !this.#isStopped) this.#scheduleCommit()
+        })
+      )
     })
   }
 

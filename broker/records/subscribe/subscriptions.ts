@@ -1,5 +1,6 @@
 // Accepts the Subscribe streams of a broker, and ends them when their topics, permissions or broker go away.
 
+import { SerialQueue, sleep } from '../../../src/base/async.ts'
 import { fault, throwIf, WeirError, type Fault } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
@@ -29,6 +30,7 @@ const OPEN_FILES_FRACTION = 1 / 6
 const PREFETCH_BYTES_MIN = 64 * 1024
 const PREFETCH_BYTES_MAX = 4 * 1024 * 1024
 const OPEN_TIMEOUT_MS = 30_000
+const START_INTERVAL_MS = 5
 const TICK_MS = 500
 const ERROR_CONTEXT = { method: methods.records.subscribe.path }
 const OPEN_EXPECTED = fault('INVALID_REQUEST', 'expected `open` in the first message, and only `ack` in later ones')
@@ -60,6 +62,8 @@ export class Subscriptions {
   readonly #deps: SubscriptionsDependencies
   readonly #active = new Set<ActiveSubscription>()
   readonly #peers = new Map<string, Peer>()
+  readonly #turns = new SerialQueue()
+  #waitingCount = 0
   #timer: Timer | undefined
   #closed: Fault | undefined
 
@@ -77,6 +81,7 @@ export class Subscriptions {
       stream.pause()
       try {
         const options = subscribeOptions(request)
+        await this.#waitForTurn()
         const image = await this.#admit(caller.principal, options)
         if (isClosed) return
         subscription = this.#start({ stream, caller, boundary }, options, image)
@@ -132,6 +137,17 @@ export class Subscriptions {
     for (const peer of this.#peers.values()) peer.close()
   }
 
+  /**
+   * When a broker fails, all its subscribers arrive at once. Starting them together would delay heartbeats and lookups
+   * beyond their timeouts. At most one starts in each event loop iteration, so the rate falls as the load rises.
+   */
+  async #waitForTurn(): Promise<void> {
+    throwIf(this.#checkCapacity())
+    this.#waitingCount++
+    await this.#turns.run(() => sleep(this.#deps.timers, START_INTERVAL_MS))
+    this.#waitingCount--
+  }
+
   #admit(principal: Principal, options: SubscribeOptions): Promise<MetadataImage> {
     throwIf(checkConnected(this.#deps) ?? this.#authorize(principal, options))
     const expected = [...options.topics.map((topic) => ({ topic })), ...options.offsets]
@@ -154,7 +170,7 @@ export class Subscriptions {
     }
     const affordable = Math.ceil((openFilesMax * OPEN_FILES_FRACTION) / this.#deps.image().brokers.size)
     const limit = Math.min(affordable, SUBSCRIPTIONS_MAX)
-    if (this.#active.size < limit) return undefined
+    if (this.#active.size + this.#waitingCount < limit) return undefined
     const cause = limit < SUBSCRIPTIONS_MAX ? ` with an open file limit (ulimit -n) of ${openFilesMax}` : ''
     return unavailable(this.#deps, `already serves the maximum of ${limit} subscriptions${cause}`)
   }
@@ -197,7 +213,7 @@ export class Subscriptions {
     return subscription
   }
 
-  /** The nth subscription gets 1/16n of the response memory. For 2,000 subscriptions, these add up to half of it. */
+  /** The nth subscription gets 1 / (16 × n) of the response memory, so 2,000 of them get half of it. */
   #prefetchBytes(): number {
     const share = Math.floor(this.#deps.memory.pools.responses.limitBytes / (16 * (this.#active.size + 1)))
     return Math.min(Math.max(share, PREFETCH_BYTES_MIN), PREFETCH_BYTES_MAX)
