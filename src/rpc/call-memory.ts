@@ -1,25 +1,16 @@
 // Applies the memory budget to calls over HTTP/2. grpc-js reports a message only when it is complete, so this module
-// reads the progress from private fields of its call object. The tests of the budget fail if these fields change.
+// reads the progress from private fields of its call object.
 
 import type { ClientMemory } from '../base/memory/client-memory.ts'
 import type { MemoryBudget } from '../base/memory/memory-budget.ts'
 import { TransferMemory } from '../base/memory/transfer-memory.ts'
-
-interface CallInternals {
-  readonly stream: {
-    readonly session: { destroy(): void } | undefined
-    on(event: 'data' | 'close', listener: () => void): void
-    pause(): void
-    resume(): void
-  }
-  readonly decoder: { readonly readMessageSize: number; readonly readMessageRemaining: number }
-}
+import { internalsOf } from './call-internals.ts'
 
 const bySession = new WeakMap<object, ClientMemory>()
 
 /** Pauses the call while a request waits for memory. Returns undefined if the call has already been closed. */
 export function meterCall(budget: MemoryBudget, call: { getPeer(): string }): TransferMemory | undefined {
-  const { decoder, stream } = call as unknown as CallInternals
+  const { decoder, stream } = internalsOf(call)
   if (stream.session === undefined) return undefined
   const admit = () => {
     const { readMessageRemaining: missing, readMessageSize: length } = decoder

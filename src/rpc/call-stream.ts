@@ -7,14 +7,13 @@ import { assert } from '../base/assert.ts'
 import type { Fault } from '../base/error-code.ts'
 import type { TransferMemory } from '../base/memory/transfer-memory.ts'
 import { NetworkError, type MessageStream, type StreamHandlers } from '../ports.ts'
+import { FRAME_BYTES } from './call-internals.ts'
 import { statusOfFault } from './grpc-status.ts'
 
 /** `send` returns false when more than this many bytes are buffered. */
 const HIGH_WATER_BYTES = 1024 * 1024
 /** `drain` is called when the buffer falls below this size. The gap to the high-water mark keeps `drain` infrequent. */
 const LOW_WATER_BYTES = HIGH_WATER_BYTES / 2
-/** The size of the header that precedes each gRPC message. */
-const FRAME_BYTES = 5
 
 /**
  * The transport underneath a stream. It reports events by calling `received`, `peerEnded` and `closed` on the stream.

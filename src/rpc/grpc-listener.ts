@@ -20,6 +20,7 @@ import { certificateUser } from '../os/certificate-identity.ts'
 import { listenForSockets, type SocketListener } from '../os/sockets.ts'
 import type { ErrorBoundary } from '../error-boundary.ts'
 import type { Handler, Listener, Method, Ports, Timer } from '../ports.ts'
+import { internalsOf, sendWithoutCopy } from './call-internals.ts'
 import { asBuffer } from './call-stream.ts'
 import { ConnectionLimits, type LimitedConnection, type ListenerLimits } from './connection-limits.ts'
 import { DecodeQueue, isNodeMethod } from './decode-queue.ts'
@@ -27,7 +28,9 @@ import { statusDetails } from './grpc-status.ts'
 import { addHealth, HEALTH_SERVICE } from './health-service.ts'
 import { defaultDeadlineMs, IncomingCall, type CertificateIdentity } from './incoming-call.ts'
 import { IncomingStream, type StreamHandler } from './incoming-stream.ts'
+import { BULK_BYTES } from './message-parts.ts'
 import { limitPublicCall } from './public-calls.ts'
+import type { WithEncodedRecords } from './record-encoder.ts'
 import { sharedPort } from './shared-port.ts'
 import { runStepsYielding } from './steps.ts'
 import type { DirectMethods } from './direct-methods.ts'
@@ -78,6 +81,8 @@ export async function listenGrpc(
     'grpc.keepalive_time_ms': KEEPALIVE_MS,
     'grpc.keepalive_timeout_ms': KEEPALIVE_MS,
     'grpc.max_concurrent_streams': options.limits.streams,
+    // Nothing reads these statistics, which are updated for every call and message.
+    'grpc.enable_channelz': 0,
     interceptors: [interceptor(byPath, connections, { options, errors, decodeQueue })]
   })
   for (const {
@@ -208,14 +213,20 @@ function startCall(call: ServerCall, boundary: ErrorBoundary, listener: Paramete
 const NO_BYTES = Buffer.alloc(0)
 const passThrough = (bytes: Buffer): Buffer => bytes
 
-function identityOf(call: Pick<ServerCall, 'getAuthContext'>, tls: ServerTls | undefined): CertificateIdentity {
-  let context: ReturnType<ServerCall['getAuthContext']> | undefined
+/** Parsing a certificate is expensive, so it is done once for each connection. */
+const identityBySession = new WeakMap<object, CertificateIdentity>()
+
+function identityOf(call: ServerCall, tls: ServerTls | undefined): CertificateIdentity {
+  const { session } = internalsOf(call).stream
+  const known = session && identityBySession.get(session)
+  if (known !== undefined) return known
   // grpc-js provides the peer certificate only if it was verified.
-  const certificate = () => (context ??= call.getAuthContext()).sslPeerCertificate
-  return {
-    node: () => nodeOf(tls, () => certificate()?.subjectaltname),
-    certificate: () => certificateUser(certificate(), tls?.principalMapping)
-  }
+  const certificate = call.getAuthContext().sslPeerCertificate
+  const names = certificate?.subjectaltname
+  const user = certificateUser(certificate, tls?.principalMapping)
+  const identity = { node: () => nodeOf(tls, () => names), certificate: () => user }
+  if (session !== undefined) identityBySession.set(session, identity)
+  return identity
 }
 
 /** Handles a unary call. The request is read only after the caller has been authenticated. */
@@ -340,6 +351,14 @@ async function invokeHandler(
 
 // ---- streams ----------------------------------------------------------------------------------------------
 
+/** Encodes a response. If it has many encoded records, they follow as a second part, which saves three copies. */
+function encodeParts(method: Method<unknown, unknown>, message: WithEncodedRecords): Uint8Array[] {
+  const { encodedRecords } = message
+  return encodedRecords === undefined || encodedRecords.length < BULK_BYTES
+    ? [method.encodeResponse(message)]
+    : [method.encodeResponse({ ...message, encodedRecords: undefined }), encodedRecords]
+}
+
 function runStream(
   handler: StreamHandler,
   call: ServerCall,
@@ -353,8 +372,10 @@ function runStream(
     decodeQueue,
     memory,
     windowBytes: INFLIGHT_BYTES_MAX,
-    write: ([bytes], done) => {
-      call.sendMessage(asBuffer(bytes!), done)
+    encode: (message) => encodeParts(handler.method, message as WithEncodedRecords),
+    write: ([head, records], done) => {
+      if (records === undefined) call.sendMessage(asBuffer(head!), done)
+      else sendWithoutCopy(call, head!, records, done)
     },
     read: () => {
       call.startRead()

@@ -21,7 +21,7 @@ export function defaultDeadlineMs(path: string): number {
   return LONG_POLLS.has(path) ? LONG_POLL_DEADLINE_MS : DEFAULT_DEADLINE_MS
 }
 
-/** The identity in the caller's TLS certificate. It is computed lazily, because few handlers need it. */
+/** The identity in the caller's TLS certificate. */
 export interface CertificateIdentity {
   /** See `Caller.node`. */
   node(): string | undefined

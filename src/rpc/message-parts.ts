@@ -13,7 +13,7 @@ type MessageFields = Readonly<Record<string, unknown>> & WithEncodedRecords
 /**
  * A message with less record data than this is encoded by the general-purpose encoder, which is faster at that size.
  */
-const BULK_BYTES = 16 * 1024
+export const BULK_BYTES = 16 * 1024
 
 /**
  * Wraps `codec`, the general-purpose codec of `type`, so that large byte fields are copied once instead of three times.

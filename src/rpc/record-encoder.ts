@@ -67,8 +67,8 @@ export class RecordEncoder {
       (keyStart < 0 ? 0 : fieldBytes(keyEnd - keyStart)) +
       (valueStart < 0 ? 0 : fieldBytes(valueEnd - valueStart)) +
       this.#headers.length +
-      (timestamp === 0 ? 0 : 1 + varintBytes(timestamp)) +
-      (offset === 0 ? 0 : 1 + varintBytes(offset))
+      (timestamp === 0 ? 0 : 1 + int64Bytes(timestamp)) +
+      (offset === 0 ? 0 : 1 + int64Bytes(offset))
     return fieldBytes(this.#measuredBytes)
   }
 
@@ -77,7 +77,7 @@ export class RecordEncoder {
     writer.beginMessage(RECORDS_TAG, this.#measuredBytes)
     if (keyStart >= 0) writer.writeBytes(KEY_TAG, bytes, keyStart, keyEnd)
     if (valueStart >= 0) writer.writeBytes(VALUE_TAG, bytes, valueStart, valueEnd)
-    writer.copy(this.#headers.bytes, 0, this.#headers.length)
+    if (this.#headers.length > 0) writer.copy(this.#headers.bytes, 0, this.#headers.length)
     if (timestamp !== 0) writer.writeInt64(TIMESTAMP_TAG, timestamp)
     if (offset !== 0) writer.writeInt64(OFFSET_TAG, offset)
     this.payloadBytes +=
@@ -99,6 +99,8 @@ class FieldWriter {
   bytes: Uint8Array = NO_BYTES
   length = 0
   readonly #initialBytes: number
+  #source: Uint8Array = NO_BYTES
+  #sourceBuffer: ArrayBufferLike = NO_BYTES.buffer
 
   constructor(initialBytes: number) {
     this.#initialBytes = initialBytes
@@ -125,16 +127,25 @@ class FieldWriter {
   copy(source: Uint8Array, start: number, end: number): void {
     const { bytes, length: at } = this
     const count = end - start
-    if (count > SHORT_BYTES) bytes.set(source.subarray(start, end), at)
+    if (count > SHORT_BYTES) bytes.set(this.#view(source, start, count), at)
     else for (let index = 0; index < count; index++) bytes[at + index] = source[start + index]!
     this.length += count
+  }
+
+  /** This is faster than `subarray`, especially on a Buffer, provided that `source.buffer` is not read each time. */
+  #view(source: Uint8Array, start: number, count: number): Uint8Array {
+    if (source !== this.#source) {
+      this.#source = source
+      this.#sourceBuffer = source.buffer
+    }
+    return new Uint8Array(this.#sourceBuffer, source.byteOffset + start, count)
   }
 
   writeInt64(tag: number, value: number): void {
     this.bytes[this.length++] = tag
     const high = Math.floor(value / TWO_28)
     if (high === 0) return this.#writeUint32(value | 0)
-    this.#writeGroups(value - high * TWO_28, 4)
+    this.#writeGroups((value - high * TWO_28) | 0, 4)
     if (high > 0) return this.#writeUint32(high | 0)
     // The arithmetic shift extends the sign to 63 bits, and the last byte holds the sign bit.
     this.#writeGroups(high, 5)
@@ -143,24 +154,31 @@ class FieldWriter {
 
   /** Writes the lowest `count` groups of seven bits, each with the continuation bit. */
   #writeGroups(bits: number, count: number): void {
-    for (let group = 0; group < count; group++) this.bytes[this.length++] = ((bits >> (7 * group)) & 0x7f) | 0x80
+    const { bytes, length: at } = this
+    for (let group = 0; group < count; group++) bytes[at + group] = (bits >> (7 * group)) | 0x80
+    this.length += count
   }
 
   #writeUint32(value: number): void {
+    const { bytes } = this
+    let at = this.length
     let rest = value
-    for (; rest >= 0x80; rest >>>= 7) this.bytes[this.length++] = (rest & 0x7f) | 0x80
-    this.bytes[this.length++] = rest
+    for (; rest >= 0x80; rest >>= 7) bytes[at++] = rest | 0x80
+    bytes[at] = rest
+    this.length = at + 1
   }
 }
 
 /** Returns the encoded size of a length-delimited field, including its tag and length prefix. */
 function fieldBytes(length: number): number {
-  return 1 + varintBytes(length) + length
+  return 1 + uint32Bytes(length) + length
 }
 
-function varintBytes(value: number): number {
+function uint32Bytes(value: number): number {
+  return value < 0x80 ? 1 : ((38 - Math.clz32(value)) / 7) | 0
+}
+
+function int64Bytes(value: number): number {
   if (value < 0) return NEGATIVE_VARINT_BYTES
-  let size = 1
-  for (let end = 0x80; value >= end; end *= 0x80) size++
-  return size
+  return value < TWO_28 ? uint32Bytes(value | 0) : 4 + uint32Bytes((value / TWO_28) | 0)
 }

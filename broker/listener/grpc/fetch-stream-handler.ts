@@ -163,7 +163,7 @@ function open(
     for (const [index, result] of partitions.entries()) continueAfter(session, pushes[index]!, result)
     const messages = splitIntoMessages(partitions)
     const last = messages.pop()!
-    for (const message of messages) incoming.send({ partitions: message })
+    for (const results of messages) incoming.send({ partitions: results })
     return incoming.send({ partitions: last }, whenSent)
   }
   const session = new PushStream(

@@ -439,3 +439,34 @@ for (const [how, direct, dropped] of WAYS)
       expect(secondEnd.messages).to.have.length(1)
     })
   })
+
+describe('a gRPC stream with encoded records', () => {
+  it('delivers small and large lists in order, beyond the send window, and then its status', async () => {
+    const { subscribe } = methods.records
+    const sizes = [10, 300 * KIBIBYTE, 20, 20 * KIBIBYTE, 600 * KIBIBYTE]
+    const empty = subscribe.decodeResponse(new Uint8Array(0))
+    const network = grpcNetwork()
+    const listener = await network.listen('127.0.0.1:0', [
+      stream(subscribe, (incoming) => {
+        record(incoming)
+        for (const size of sizes) {
+          const records = [{ value: new Uint8Array(size), headers: [], timestamp: 1, offset: 1 }]
+          const message = { ...empty, number: size, encodedRecords: subscribe.encodeResponse({ ...empty, records }) }
+          incoming.send(message)
+        }
+        incoming.end()
+      })
+    ])
+    const peer = network.dial(listener.address)
+    try {
+      const { closed, messages } = record(peer.open(subscribe))
+      expect(await closed).to.equal(undefined)
+      expect(messages.map(({ number, records }) => [number, records[0]!.value!.length])).to.deep.equal(
+        sizes.map((size) => [size, size])
+      )
+    } finally {
+      peer.close()
+      await listener.close(0)
+    }
+  })
+})
