@@ -47,7 +47,7 @@ export class AppendLink {
 
   /** Returns a function that forgets the append. It must be called after `done`, or to abandon the append. */
   forward({ host, name, type }: Principal, append: LeaderAppend, done: Forwarded['done']): () => void {
-    const { partitions, timeoutMs, tokenIssuedMs, topic, topicId } = append
+    const { fencingId, partitions, timeoutMs, tokenIssuedMs, topic, topicId } = append
     const id = this.#nextId++
     const request = {
       id,
@@ -58,6 +58,7 @@ export class AppendLink {
       topicId,
       timeoutMs,
       tokenIssuedMs,
+      fencingId,
       partitions
     }
     this.#pending.set(id, { request, done })

@@ -12,6 +12,7 @@ import { checkConnected, checkExists, unavailable, type AdmissionDependencies } 
 import { AppendLink } from './append-link.ts'
 import type { CallBatch } from './call-batches.ts'
 import { APPEND_BATCHES_MAX, appendAsLeader, type BatchResult, type LeaderAppendDependencies } from './leader-append.ts'
+import type { ProducerToken } from './producer-token.ts'
 
 /** Batches of this total size fit in a request with the smallest max.request.bytes. A larger record travels alone. */
 export const APPEND_BYTES_MAX = 1_000_000
@@ -34,7 +35,7 @@ export interface RoutedCall {
   readonly caller: Caller
   readonly topic: string
   readonly topicId: string
-  readonly tokenIssuedMs: number | undefined
+  readonly token: ProducerToken | undefined
   /** On the monotonic clock. */
   readonly deadlineMs: number
 }
@@ -160,7 +161,7 @@ export class BatchRouter {
 
   /** Never rejects. An attempt outlives a canceled call, so that the call's memory lease covers the leader's copy. */
   #send(call: RoutedCall, group: LeaderGroup): Promise<readonly BatchResult[] | Fault> {
-    const { caller, deadlineMs, tokenIssuedMs, topic, topicId } = call
+    const { caller, deadlineMs, token, topic, topicId } = call
     const { leader, queues } = group
     if (this.#closed !== undefined) return Promise.resolve(this.#closed)
     if (leader < 0) {
@@ -173,7 +174,14 @@ export class BatchRouter {
       batch: isLocal ? Buffer.from(next!.bytes) : next!.bytes
     }))
     const timeoutMs = Math.max(Math.floor(deadlineMs - this.#deps.clock.monotonicMs()), 1)
-    const append = { topic, topicId, timeoutMs, tokenIssuedMs, partitions }
+    const append = {
+      topic,
+      topicId,
+      timeoutMs,
+      tokenIssuedMs: token?.issuedMs,
+      fencingId: token?.firstProducerId,
+      partitions
+    }
     return new Promise((resolve) => {
       let forget = noop
       const finish: Attempt['finish'] = (results) => {

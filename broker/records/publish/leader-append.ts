@@ -35,7 +35,7 @@ export interface LeaderAppendDependencies extends ProduceDependencies {
 
 export type LeaderAppend = Pick<
   AppendPublishedRequest,
-  'topic' | 'topicId' | 'timeoutMs' | 'tokenIssuedMs' | 'partitions'
+  'topic' | 'topicId' | 'timeoutMs' | 'tokenIssuedMs' | 'fencingId' | 'partitions'
 >
 
 /** The base offset of a batch, or the reason why it is not known to be stored. */
@@ -69,7 +69,7 @@ export async function appendAsLeader(
 async function appendNow(
   deps: LeaderAppendDependencies,
   principal: Principal,
-  { partitions: batches, timeoutMs, tokenIssuedMs, topic, topicId }: LeaderAppend
+  { fencingId, partitions: batches, timeoutMs, tokenIssuedMs, topic, topicId }: LeaderAppend
 ): Promise<readonly BatchResult[]> {
   if (tokenIssuedMs !== undefined) {
     const expired = checkTokenAge(deps.clock.wallMs() - tokenIssuedMs, deps.producerIdExpirationMs())
@@ -77,7 +77,7 @@ async function appendNow(
   }
   const partitions = batches.map(({ batch, partition }) => ({ topic, topicId, partition, leaderEpoch: -1, batch }))
   const outcomes = await new Promise<ProduceOutcome[]>((resolve) => {
-    produce(deps, { principal, origin: 'publish', acks: -1, timeoutMs, partitions }, resolve)
+    produce(deps, { principal, origin: 'publish', fencingId, acks: -1, timeoutMs, partitions }, resolve)
   })
   const results: BatchResult[] = []
   for (const [index, { baseOffset: offset, fault: error, isDuplicate }] of outcomes.entries()) {

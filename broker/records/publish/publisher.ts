@@ -66,7 +66,7 @@ export class Publisher {
       keylessPartition: nextWithLeader(topic, token?.keylessPartition ?? deps.random.below(topic.partitions.length)),
       batchBytesMax: Math.min(config['max.message.bytes'], config['segment.bytes'], APPEND_BYTES_MAX)
     }
-    const call = { caller, topic: name, topicId: topic.id, tokenIssuedMs: token?.issuedMs, deadlineMs }
+    const call = { caller, topic: name, topicId: topic.id, token, deadlineMs }
     const needsToken = token !== undefined || records.count === 0
     const positions = await this.#store(call, records, {
       placement: token ?? current,

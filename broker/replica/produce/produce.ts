@@ -59,6 +59,8 @@ export interface ProduceRequest {
   readonly clientId?: string
   /** Default: 'client'. It is 'broker' for dead letters. */
   readonly origin?: AppendOrigin
+  /** A producer id whose epoch fences the batches, in addition to that of their own producer. */
+  readonly fencingId?: number | undefined
   readonly acks: number
   /** How long to wait for replication, or for a batch whose append is deferred. */
   readonly timeoutMs: number
@@ -333,7 +335,7 @@ function appendToLeader(append: Append): StageResult {
   const { batch, deps, index, leader, partition, pending, request } = append
   // Check this before appending. If the request failed after the append, a retry could duplicate the batch.
   const notReplicable = request.acks === -1 ? checkCanReplicate(append) : undefined
-  const error = notReplicable ?? checkFirstSequence(request, partition, batch)
+  const error = notReplicable ?? checkFirstSequence(request, partition, batch) ?? checkFenced(request, partition, batch)
   if (error !== undefined) return error
   const endBefore = partition.log.logEndOffset
   const result = leader.append(batch, request.acks === -1, request.origin)
@@ -363,6 +365,13 @@ function checkFirstSequence({ transaction }: ProduceRequest, { log }: Partition,
         'OUT_OF_ORDER_SEQUENCE_NUMBER',
         `the first batch of producer ${producerId(batch)} has sequence ${baseSequence(batch)}, expected 0`
       )
+}
+
+function checkFenced({ fencingId }: ProduceRequest, { log }: Partition, batch: Uint8Array): Fault | undefined {
+  const epoch = fencingId === undefined ? undefined : log.producers.find(fencingId)?.epoch
+  return epoch === undefined || epoch <= producerEpoch(batch)
+    ? undefined
+    : fault('INVALID_PRODUCER_EPOCH', `producer fenced: epoch ${producerEpoch(batch)} is older than ${epoch}`)
 }
 
 function checkBatchSize(batch: Uint8Array, maxMessageBytes: number): Fault | undefined {

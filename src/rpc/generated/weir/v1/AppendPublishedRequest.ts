@@ -13,8 +13,10 @@ export interface AppendPublishedRequest {
   'timeoutMs'?: (number);
   'tokenIssuedMs'?: (number | string | Long);
   'partitions'?: (_weir_v1_PublishedBatch)[];
+  'fencingId'?: (number | string | Long);
   '_host'?: "host";
   '_tokenIssuedMs'?: "tokenIssuedMs";
+  '_fencingId'?: "fencingId";
 }
 
 export interface AppendPublishedRequest__Output {
@@ -27,6 +29,8 @@ export interface AppendPublishedRequest__Output {
   'timeoutMs': (number);
   'tokenIssuedMs'?: (number);
   'partitions': (_weir_v1_PublishedBatch__Output)[];
+  'fencingId'?: (number);
   '_host'?: "host";
   '_tokenIssuedMs'?: "tokenIssuedMs";
+  '_fencingId'?: "fencingId";
 }
