@@ -33,7 +33,7 @@ const HORIZON_MAX_MS = 2 ** 51
 export interface RetentionRules {
   /** The base offset of the segment that follows the segments being merged. */
   readonly endOffset: number
-  /** The last offset of the newest batch of each active producer. */
+  /** The last offset of each batch that holds the state of an active producer. */
   readonly producerEnds: readonly number[]
   /**
    * The current epoch of each active producer, keyed by producer id. A producer is listed only if it has not yet
@@ -88,7 +88,7 @@ export class BatchRetention implements RecordFilter {
   /**
    * Returns the retained part of the batch at `at`, or undefined if the whole batch is removed. Must be called for
    * every batch, in offset order. The following batches are retained even if all of their records are removed:
-   *   - The newest batch of each active producer, because it holds the producer's last sequence number. If the producer
+   *   - The latest batches of each active producer, from which a new replica recognizes retries. If the producer
    *     has no batch in its current epoch, the marker that records the epoch is retained instead.
    *   - The first batch of each leader epoch, because followers and recovery derive the epoch's start offset from it. A
    *     later start offset could hide the divergence of a replica that rejoins.

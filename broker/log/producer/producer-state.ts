@@ -181,9 +181,14 @@ export class ProducerState {
     return this.active.filter((producer) => this.#findLocal(producer.producerId) === undefined)
   }
 
-  /** The last offset of each producer's newest batch. That batch holds the producer's last sequence number. */
+  /**
+   * The last offsets of the batches from which a new replica recognizes retries. A transactional producer needs only
+   * its newest batch, because it retries only within an open transaction, which is never compacted.
+   */
   get lastOffsets(): readonly number[] {
-    return [...this.#producers.values()].flatMap(({ batches }) => batches.at(-1)?.lastOffset ?? [])
+    return [...this.#producers.values()].flatMap(({ batches, coordinatorEpoch }) =>
+      batches.slice(coordinatorEpoch === NO_COORDINATOR_EPOCH ? 0 : -1).map((batch) => batch.lastOffset)
+    )
   }
 
   /**

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { Flusher } from '../../../../broker/log/flusher.ts'
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
+import { ProducerState } from '../../../../broker/log/producer/producer-state.ts'
 import { deferred, noop } from '../../../../src/base/async.ts'
 import { DiskError } from '../../../../src/ports.ts'
 import { deleteHorizonMs } from '../../../../src/records/batch.ts'
@@ -23,6 +24,19 @@ import {
   RETENTION_MS
 } from './purge-fixture.ts'
 import { concat } from './samples.ts'
+
+describe('compacting the batches of an idempotent producer', () => {
+  it('lets a new replica recognize a retry of each of the last five', async () => {
+    const sent = (baseSequence: number) => record('a', '1', { producerId: 9, producerEpoch: 0, baseSequence })
+    const { log, passAfter } = await filled([0, 1, 2, 3, 4, 5].map(sent))
+    expect(await passAfter(1)).to.equal('first a')
+    const rebuilt = new ProducerState()
+    for (const batch of split(await readAll(log))) rebuilt.update(batch, 0)
+    for (const sequence of [1, 2, 3, 4, 5]) {
+      expect(rebuilt.check(sent(sequence), 0, 0)).to.have.nested.property('value.baseOffset', sequence + 1)
+    }
+  })
+})
 
 describe('purging tombstones and markers', () => {
   it('keeps a marker for delete.retention.ms after the pass that removed its last record', async () => {
