@@ -65,7 +65,11 @@ export function checkExists(
 ): Fault | undefined {
   const found = topicByName(image, topic)
   if (found === undefined) {
-    return fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} does not exist`, 'create it with `weir topic create`')
+    return fault(
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      `topic ${topic} does not exist`,
+      'see `weir topic create` or `weir topic undelete`'
+    )
   }
   if (topicId !== '' && topicId !== found.id) {
     return fault('UNKNOWN_TOPIC_ID', `topic ${topic} was deleted and re-created`, 'its earlier offsets are not valid')

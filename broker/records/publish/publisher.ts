@@ -61,9 +61,13 @@ export class Publisher {
     )
     const topic = topicByName(image, name)!
     const { needsKeys, topic: config } = deps.replicas.configsOf(topic.id, image)
+    const keyless =
+      token === undefined
+        ? deps.random.below(topic.partitions.length)
+        : token.keylessPartition + Number(usesKeylessPartition(request))
     const current: Placement = {
       partitionCount: topic.partitions.length,
-      keylessPartition: nextWithLeader(topic, token?.keylessPartition ?? deps.random.below(topic.partitions.length)),
+      keylessPartition: firstWithLeader(topic, keyless),
       batchBytesMax: Math.min(config['max.message.bytes'], config['segment.bytes'], APPEND_BYTES_MAX)
     }
     const call = { caller, topic: name, topicId: topic.id, token, deadlineMs }
@@ -119,11 +123,18 @@ export class Publisher {
   }
 }
 
-/** Returns the first partition after `previous` that has a leader, or `previous` if no other has one. */
-function nextWithLeader({ partitions }: TopicImage, previous: number): number {
-  for (let step = 1; step < partitions.length; step++) {
-    const index = (previous + step) % partitions.length
+/** Only such a call advances the rotation. Otherwise, alternating kinds of calls would skip every other partition. */
+function usesKeylessPartition({ partition, records }: Indexed<PublishRequest>): boolean {
+  if (partition !== undefined) return false
+  for (let index = 0; index < records.count; index++) if (records.keyStart(index) < 0) return true
+  return false
+}
+
+/** Returns the first partition from `start` on that has a leader, if any has one. The search wraps around. */
+function firstWithLeader({ partitions }: TopicImage, start: number): number {
+  for (let step = 0; step < partitions.length; step++) {
+    const index = (start + step) % partitions.length
     if (partitions[index]!.leader >= 0) return index
   }
-  return previous
+  return start % partitions.length
 }

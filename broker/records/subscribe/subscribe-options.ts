@@ -10,6 +10,7 @@ const OFFSETS_MAX = 10_000
 /** The defaults are those of max.poll.records and max.poll.interval.ms in Kafka's consumer. */
 const MAX_RECORDS = { min: 1, max: 10_000, default: 500 }
 const ACK_TIMEOUT_MS = { min: 1_000, max: 86_400_000, default: 300_000 }
+const CLOCK_SKEW_MS = 60_000
 const NOT_NEGATIVE = { min: 0, max: Number.MAX_SAFE_INTEGER }
 
 export interface SubscribeOptions {
@@ -27,7 +28,7 @@ export interface SubscribeOptions {
 }
 
 /** Throws WeirError if the request is invalid. */
-export function subscribeOptions(open: SubscribeOpen): SubscribeOptions {
+export function subscribeOptions(open: SubscribeOpen, nowMs: number): SubscribeOptions {
   const { fromEnd, fromTimeMs, group, offsets, topics, untilEnd, untilTimeMs } = open
   const maxRecords = open.maxRecords || MAX_RECORDS.default
   const ackTimeoutMs = open.ackTimeoutMs || ACK_TIMEOUT_MS.default
@@ -37,6 +38,7 @@ export function subscribeOptions(open: SubscribeOpen): SubscribeOptions {
       checkRange('max_records', maxRecords, MAX_RECORDS) ??
       checkRange('ack_timeout_ms', ackTimeoutMs, ACK_TIMEOUT_MS) ??
       checkRange('from_time_ms', fromTimeMs ?? 0, NOT_NEGATIVE) ??
+      checkNotFuture(fromTimeMs ?? 0, nowMs) ??
       checkRange('until_time_ms', untilTimeMs ?? 0, NOT_NEGATIVE) ??
       checkTopicLengths(offsets) ??
       checkOffsets(open)
@@ -61,6 +63,16 @@ export function subscribeOptions(open: SubscribeOpen): SubscribeOptions {
 function positionOf(isEnd: boolean | undefined, timestamp: number | undefined): Position | undefined {
   if (timestamp !== undefined) return { timestamp }
   return isEnd === true ? 'end' : undefined
+}
+
+/** A time in microseconds would resolve to the end, and a group would commit past its whole backlog. */
+function checkNotFuture(fromTimeMs: number, nowMs: number): Fault | undefined {
+  if (fromTimeMs <= nowMs + CLOCK_SKEW_MS) return undefined
+  return fault(
+    'INVALID_REQUEST',
+    `from_time_ms=${fromTimeMs} is more than ${CLOCK_SKEW_MS} ms after the broker's time, ${nowMs}`,
+    'send milliseconds since the Unix epoch, or use from_end'
+  )
 }
 
 function checkOffsets({ group, offsets }: SubscribeOpen): Fault | undefined {

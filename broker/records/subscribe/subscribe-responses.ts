@@ -1,10 +1,17 @@
-// Builds the responses and notices of a Subscribe stream.
+// Builds the responses, notices and errors of a Subscribe stream.
 
+import { ErrorCode, fault, type Fault, type WeirError } from '../../../src/base/error-code.ts'
 import type { FetchedChunk } from '../../../src/client/consumer/chunk-queue.ts'
 import type { FetchedPartition } from '../../../src/client/consumer/fetched-partition.ts'
 import type { SubscribeNotice, SubscribeResponse } from '../../../src/rpc/messages.ts'
 import type { WithEncodedRecords } from '../../../src/rpc/record-encoder.ts'
 import type { RecordList } from './response-cutter.ts'
+
+const MEMBERSHIP_LOST: ReadonlySet<number> = new Set([
+  ErrorCode.STALE_MEMBER_EPOCH,
+  ErrorCode.FENCED_MEMBER_EPOCH,
+  ErrorCode.UNKNOWN_MEMBER_ID
+])
 
 export const ACK_REQUIRED: SubscribeNotice = {
   reason: 'ACK_REQUIRED',
@@ -44,4 +51,14 @@ export function noticeOf({ movedFrom, nextOffset, partition }: FetchedChunk): Su
   }
   const message = `${name} ends before offset ${movedFrom}, so reading resumes at offset ${nextOffset}`
   return { reason: 'OFFSET_RESET', message, previousOffset: movedFrom }
+}
+
+/** Translates an error of the consumer, whose code and hint may suit only a client that is a group member itself. */
+export function streamFault(error: WeirError): Fault {
+  const { code, hint, message } = error
+  if (MEMBERSHIP_LOST.has(code))
+    return fault('COORDINATOR_NOT_AVAILABLE', message, 'open a new stream to rejoin the group')
+  if (code === ErrorCode.GROUP_ID_NOT_FOUND) return fault('INCONSISTENT_GROUP_PROTOCOL', message, hint)
+  if (code === ErrorCode.OFFSET_OUT_OF_RANGE) return { code, message, hint: 'correct or remove its entry in `offsets`' }
+  return error.fault()
 }

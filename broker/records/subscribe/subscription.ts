@@ -2,7 +2,7 @@
 
 import type { Quotas } from '../../../src/access/quotas.ts'
 import { noop, withTimeout, yieldToEventLoop } from '../../../src/base/async.ts'
-import { ErrorCode, fault, weirError, WeirError, type Fault } from '../../../src/base/error-code.ts'
+import { fault, weirError, WeirError, type Fault } from '../../../src/base/error-code.ts'
 import type { Lease } from '../../../src/base/memory/memory-pool.ts'
 import type { FetchedChunk } from '../../../src/client/consumer/chunk-queue.ts'
 import type { ChunkSource } from '../../../src/client/consumer/chunk-source.ts'
@@ -12,7 +12,7 @@ import type { SubscribeRequest, SubscribeResponse } from '../../../src/rpc/messa
 import { AckWindow } from './ack-window.ts'
 import { ResponseCutter, type CutterDependencies, type RecordList } from './response-cutter.ts'
 import type { SubscribeOptions } from './subscribe-options.ts'
-import { ACK_REQUIRED, heartbeat, LEFT_EARLY, noticeOf, partitionResponse } from './subscribe-responses.ts'
+import { ACK_REQUIRED, heartbeat, LEFT_EARLY, noticeOf, partitionResponse, streamFault } from './subscribe-responses.ts'
 
 const HEARTBEAT_MS = 5_000
 /** The acks that arrive within this time share a commit. */
@@ -26,11 +26,6 @@ const STEPS_PER_TURN = 200
 const PREFETCH_POOL_FRACTION = 3 / 4
 const QUOTA = 'consumer_byte_rate'
 const NO_BYTES = new Uint8Array(0)
-const MEMBERSHIP_LOST: ReadonlySet<number> = new Set([
-  ErrorCode.STALE_MEMBER_EPOCH,
-  ErrorCode.FENCED_MEMBER_EPOCH,
-  ErrorCode.UNKNOWN_MEMBER_ID
-])
 
 export interface SubscriptionDependencies extends CutterDependencies {
   readonly clock: Clock
@@ -258,7 +253,6 @@ export class Subscription {
 
   #fail(error: unknown): void {
     if (!(error instanceof WeirError)) throw error
-    if (!MEMBERSHIP_LOST.has(error.code)) return this.stop(error.fault())
-    this.stop(fault('COORDINATOR_NOT_AVAILABLE', error.message, 'open a new stream to rejoin the group'))
+    this.stop(streamFault(error))
   }
 }

@@ -80,7 +80,7 @@ export class Subscriptions {
       boundary.cancel(openTimer)
       stream.pause()
       try {
-        const options = subscribeOptions(request)
+        const options = subscribeOptions(request, this.#deps.clock.wallMs())
         await this.#waitForTurn()
         const image = await this.#admit(caller.principal, options)
         if (isClosed) return

@@ -45,7 +45,7 @@ export function checkRecords(records: RecordIndex): Fault | undefined {
     if (timestamp < NO_TIMESTAMP || timestamp >= TIMESTAMP_END) {
       return fault(
         'INVALID_TIMESTAMP',
-        `invalid timestamp ${timestamp}: expected a value from -1 to 2^53−2`,
+        `invalid timestamp ${timestamp}: expected a value from -1 to 2^53−2 in records[${index}]`,
         "send milliseconds since the Unix epoch, or 0 to use the broker's time"
       )
     }

@@ -57,13 +57,14 @@ describe('Records.Publish', () => {
   })
 
   it('rotates records without a key, and honors an explicit partition', async () => {
-    const topic = await newTopic({ partitions: 3 })
+    const topic = await newTopic({ partitions: 4 })
     const client = through(1)
     let response = await client.publish({ topic })
-    for (const value of numbered(3)) {
+    for (const value of numbered(4)) {
+      response = await client.publish({ topic, producerToken: response.producerToken })
       response = await client.publish({ topic, producerToken: response.producerToken, records: [record(value)] })
     }
-    expect((await stored(topic)).map(({ partition }) => partition)).to.have.members([0, 1, 2])
+    expect((await stored(topic)).map(({ partition }) => partition)).to.have.members([0, 1, 2, 3])
     const { positions } = await client.publish({ topic, partition: 0, records: keyed(9) })
     expect(positions.filter(({ partition }) => partition !== 0)).to.deep.equal([])
   })

@@ -258,6 +258,7 @@ describe('Records.Subscribe', () => {
       { topics, maxRecords: 10_001 },
       { topics, ackTimeoutMs: 1 },
       { topics, fromTimeMs: -1 },
+      { topics, fromTimeMs: Date.now() * 1_000 },
       { topics, group: 'g', offsets: [start] },
       { offsets: [start, start] },
       { offsets: [{ ...start, offset: -1 }] }
