@@ -1,7 +1,7 @@
 // Accesses the private fields of a grpc-js server call, for what its public interface cannot do. The tests of streams,
 // TLS and the memory budget fail if these fields change.
 
-import type { ServerInterceptingCallInterface } from '@grpc/grpc-js'
+import { Metadata, type ServerInterceptingCallInterface } from '@grpc/grpc-js'
 
 /** The size of the header that precedes each gRPC message: a compression flag and the length. */
 export const FRAME_BYTES = 5
@@ -27,7 +27,7 @@ export function internalsOf(call: Pick<ServerInterceptingCallInterface, 'getPeer
 
 /**
  * Like `sendMessage`, for the message that consists of `head` and `bulk`, but does not copy `bulk`. The caller must have
- * sent the metadata and checked the size. If the write fails, the stream closes and `done` is not called.
+ * checked the size. If the write fails, the stream closes and `done` is not called.
  */
 export function sendWithoutCopy(
   call: ServerInterceptingCallInterface,
@@ -37,6 +37,8 @@ export function sendWithoutCopy(
 ): void {
   const { stream } = internalsOf(call)
   if (!stream.writable) return
+  // This does nothing if the headers have already been sent.
+  call.sendMetadata(new Metadata())
   const start = Buffer.allocUnsafe(FRAME_BYTES + head.length)
   start[0] = 0
   start.writeUInt32BE(head.length + bulk.length, 1)

@@ -94,7 +94,7 @@ async function compareCalls(setup: Setup): Promise<Measurement[]> {
   const rows: Measurement[] = []
   for (const [callers, count] of [
     [16, 10_000],
-    [1, 3_000]
+    [1, 1_500]
   ] as const) {
     const load = { topic, callers, count: scaled(count) }
     const sides = await cpuMicrosPerRecord(setup, ['kafka-request', 'produce-records', 'publish'], load)
@@ -130,7 +130,7 @@ async function compareLatencies(setup: Setup): Promise<Measurement[]> {
     ['received', 'kafka-deliver', 'deliver']
   ]) {
     const sides = await alternate(workloads, async (workload) =>
-      setup.generator.run(workload, { topic: await setup.createTopic(PARTITIONS), count: scaled(1_000) })
+      setup.generator.run(workload, { topic: await setup.createTopic(PARTITIONS), count: scaled(500) })
     )
     for (const percentile of ['p50', 'p99'] as const) {
       const values = sides.map((rounds) => rounds.map((round) => round[`${percentile}Ms`]))

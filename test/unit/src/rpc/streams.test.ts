@@ -443,7 +443,7 @@ for (const [how, direct, dropped] of WAYS)
 describe('a gRPC stream with encoded records', () => {
   it('delivers small and large lists in order, beyond the send window, and then its status', async () => {
     const { subscribe } = methods.records
-    const sizes = [10, 300 * KIBIBYTE, 20, 20 * KIBIBYTE, 600 * KIBIBYTE]
+    const sizes = [300 * KIBIBYTE, 20, 20 * KIBIBYTE, 600 * KIBIBYTE]
     const empty = subscribe.decodeResponse(new Uint8Array(0))
     const network = grpcNetwork()
     const listener = await network.listen('127.0.0.1:0', [
