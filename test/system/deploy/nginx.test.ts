@@ -2,10 +2,13 @@
 
 import { expect } from 'chai'
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:http2'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { PortReservations } from '../../../src/os/port-reservations.ts'
+import { parseProtos } from '../../../src/rpc/proto-files.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { until } from '../../support/ledger.ts'
 import { scratch } from '../../support/scratch.ts'
@@ -18,6 +21,7 @@ import { requirePrograms, run } from './programs.ts'
 
 const NGINX_DEFAULT_TIMEOUT_MS = 60_000
 const VALUE = 'aGk='
+const LARGE_VALUES = Array.from({ length: 6 }, () => Buffer.alloc(500_000).toString('base64'))
 
 describe('gRPC through nginx', () => {
   const newDir = scratch('nginx')
@@ -67,8 +71,7 @@ describe('gRPC through nginx', () => {
     const commands = codeBlocks(read('docs/grpc.md'), 'sh').find((block) => block.startsWith('grpcurl'))!
     expect(await run('sh', ['-ec', commands.replaceAll('127.0.0.1:7201', address)])).to.include(VALUE)
     await fixture.cluster.broker(1).kill()
-    const values = Array.from({ length: 6 }, () => Buffer.alloc(500_000).toString('base64'))
-    for (let call = 0; call < 3; call++) await publish('orders', values)
+    for (let call = 0; call < 3; call++) await publish('orders', LARGE_VALUES)
   })
 
   it('keeps an idle subscriber and an idle worker connected @slow', async () => {
@@ -84,6 +87,33 @@ describe('gRPC through nginx', () => {
     await sleep(NGINX_DEFAULT_TIMEOUT_MS + 10_000)
     await publish('idle', [VALUE])
     await until(() => Promise.resolve(streams.find(({ output }) => !output.includes(VALUE))?.output))
+  })
+
+  it('keeps a group member connected while it does not read @slow', async () => {
+    await startRecipe('backlog')
+    await publish('backlog', LARGE_VALUES)
+    // gRPC libraries read ahead by varying amounts, whereas a plain HTTP/2 stream has a fixed window.
+    const session = connect(`http://${address}`)
+    try {
+      const stream = session.request({
+        ':method': 'POST',
+        ':path': '/weir.v1.Records/Subscribe',
+        'content-type': 'application/grpc',
+        te: 'trailers'
+      })
+      let outcome: unknown
+      stream
+        .on('trailers', (trailers: Record<string, unknown>) => (outcome = trailers['grpc-status']))
+        .on('error', (error: Error) => (outcome = error))
+      const open = { topics: ['backlog'], group: 'busy' }
+      const message = parseProtos().lookupType('SubscribeRequest').encode({ open }).finish()
+      stream.write(Buffer.from([0, 0, 0, 0, message.length, ...message]))
+      await sleep(NGINX_DEFAULT_TIMEOUT_MS + 10_000)
+      expect((await buffer(stream.end())).length).to.be.above(3_000_000)
+      expect(outcome).to.equal('0')
+    } finally {
+      session.destroy()
+    }
   })
 
   it("passes TLS and a client certificate through the compose file's proxy", async () => {
