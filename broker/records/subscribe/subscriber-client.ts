@@ -22,12 +22,27 @@ export interface SubscriberClientDependencies {
 }
 
 export class SubscriberClient extends ClusterClient {
+  readonly #deps: SubscriberClientDependencies
+  #refreshedOffset = -1
+  #refreshed = Promise.resolve()
+
   /** Without a `user`, the calls are not delegated. */
   constructor(deps: SubscriberClientDependencies, boundary: ErrorBoundary, user: DelegatedUser | undefined) {
     const network = new SubscriberNetwork(deps, boundary, user)
     const ownAddress = deps.image().brokers.get(deps.brokerId)?.address ?? ''
     super({ clock: deps.clock, random: deps.random, timers: boundary, network }, [ownAddress], TIMEOUT_MS)
+    this.#deps = deps
     this.lifetime.onEnd(() => boundary.soon(() => network.closeStreams()))
+  }
+
+  /** An idle consumer refreshes every second, which is skipped while this broker's metadata is unchanged. */
+  override refresh(): Promise<void> {
+    const { offset } = this.#deps.image()
+    if (offset === this.#refreshedOffset) return this.#refreshed
+    this.#refreshedOffset = offset
+    // A refresh that is still in progress has read older metadata, so this one must not join it.
+    this.#refreshed = this.#refreshed.catch(noop).then(() => super.refresh())
+    return this.#refreshed
   }
 
   /** This broker always stays the first choice for requests that any broker can serve. */
@@ -73,7 +88,7 @@ class SubscriberNetwork implements Network {
   }
 
   /**
-   * Responds from this broker's metadata, and omits unchanged topics, because an idle consumer refreshes every second.
+   * Responds from this broker's metadata, and omits unchanged topics, which may have thousands of partitions.
    * The subscription itself checks that its topics exist and may be read.
    */
   #describe({ topics: names }: GetMetadataRequest): GetMetadataResponse {
