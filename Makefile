@@ -138,7 +138,7 @@ proto: node_modules/.package-lock.json
 proto-check: node_modules/.package-lock.json
 	@rm -rf .cache/generated .cache/flat-protos && mkdir -p .cache/flat-protos
 	@$(call PROTO_FLAT,.cache/flat-protos)
-	@diff -x weir proto .cache/flat-protos \
+	@diff -x weir -x buf.yaml proto .cache/flat-protos \
 		|| { echo 'the flat copies do not match proto/weir: edit only proto/weir, and run `make proto`'; exit 1; }
 	@$(PROTO_GEN) --outDir=.cache/generated
 	@$(call PROTO_MESSAGES,.cache/generated)

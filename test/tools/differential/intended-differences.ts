@@ -388,6 +388,12 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'The partition is copied again, and an offline follower delays tombstone removal on its leader'
   },
   {
+    here: 'Compaction keeps the headers of the last five batches of an idempotent producer',
+    kafka: 'Keeps only the last one',
+    why: 'A replica that has copied the compacted log still recognizes every retry',
+    cost: 'Up to four more empty batches for each active producer'
+  },
+  {
     rank: 'migration',
     here: 'Offsets and timestamps are integers within ±(2^53−1)',
     kafka: 'Offsets and timestamps are 64-bit integers',
