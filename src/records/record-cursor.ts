@@ -44,6 +44,13 @@ export class RecordCursor {
   }
 
   #longVarint(): number {
+    // Most lengths and offset deltas take two bytes.
+    const { at, bytes } = this
+    if (at + 1 < this.end && bytes[at + 1]! < 0x80) {
+      this.at = at + 2
+      const short = (bytes[at]! & 0x7f) | (bytes[at + 1]! << 7)
+      return (short >>> 1) ^ -(short & 1)
+    }
     let raw = 0
     for (let shift = 0; shift < 35; shift += 7) {
       if (this.at >= this.end) return this.fail('a varint is truncated')

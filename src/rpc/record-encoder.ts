@@ -18,7 +18,7 @@ import {
 
 const TWO_28 = 2 ** 28
 const NEGATIVE_VARINT_BYTES = 10
-const NO_BYTES = new Uint8Array(0)
+const NO_BYTES: Uint8Array = Buffer.alloc(0)
 
 /** A message with the field `repeated Record records = 6`. The codec writes `encodedRecords` after its other fields. */
 export interface WithEncodedRecords {
@@ -52,12 +52,12 @@ export class RecordEncoder {
     }
     const valueBytes = cursor.skipBytes('a header value', true)
     const writer = this.#headers
-    writer.beginMessage(
+    let at = writer.addMessage(
       HEADER_TAG,
       (keyBytes > 0 ? fieldBytes(keyBytes) : 0) + (valueBytes >= 0 ? fieldBytes(valueBytes) : 0)
     )
-    if (keyBytes > 0) writer.writeBytes(KEY_TAG, key, keyEnd - keyBytes, keyEnd)
-    if (valueBytes >= 0) writer.writeBytes(VALUE_TAG, cursor.bytes, cursor.at - valueBytes, cursor.at)
+    if (keyBytes > 0) at = writer.putBytes(at, KEY_TAG, key, keyEnd - keyBytes, keyBytes)
+    if (valueBytes >= 0) writer.putBytes(at, VALUE_TAG, cursor.bytes, cursor.at - valueBytes, valueBytes)
     this.#headerPayloadBytes += keyBytes + Math.max(valueBytes, 0)
   }
 
@@ -74,12 +74,12 @@ export class RecordEncoder {
 
   add({ bytes, keyEnd, keyStart, offset, timestamp, valueEnd, valueStart }: RecordWalker): void {
     const writer = this.#records
-    writer.beginMessage(RECORDS_TAG, this.#measuredBytes)
-    if (keyStart >= 0) writer.writeBytes(KEY_TAG, bytes, keyStart, keyEnd)
-    if (valueStart >= 0) writer.writeBytes(VALUE_TAG, bytes, valueStart, valueEnd)
-    if (this.#headers.length > 0) writer.copy(this.#headers.bytes, 0, this.#headers.length)
-    if (timestamp !== 0) writer.writeInt64(TIMESTAMP_TAG, timestamp)
-    if (offset !== 0) writer.writeInt64(OFFSET_TAG, offset)
+    let at = writer.addMessage(RECORDS_TAG, this.#measuredBytes)
+    if (keyStart >= 0) at = writer.putBytes(at, KEY_TAG, bytes, keyStart, keyEnd - keyStart)
+    if (valueStart >= 0) at = writer.putBytes(at, VALUE_TAG, bytes, valueStart, valueEnd - valueStart)
+    if (this.#headers.length > 0) at = writer.copy(at, this.#headers.bytes, 0, this.#headers.length)
+    if (timestamp !== 0) at = putInt64(writer.bytes, at, TIMESTAMP_TAG, timestamp)
+    if (offset !== 0) putInt64(writer.bytes, at, OFFSET_TAG, offset)
     this.payloadBytes +=
       (keyStart < 0 ? 0 : keyEnd - keyStart) + (valueStart < 0 ? 0 : valueEnd - valueStart) + this.#headerPayloadBytes
     this.#headers.length = 0
@@ -106,30 +106,32 @@ class FieldWriter {
     this.#initialBytes = initialBytes
   }
 
-  /** Starts a nested message, and reserves the space for its `size` bytes of fields. */
-  beginMessage(tag: number, size: number): void {
-    const end = this.length + fieldBytes(size)
-    if (end > this.bytes.length) {
-      const grown = Buffer.allocUnsafe(Math.max(end, 2 * this.bytes.length, this.#initialBytes))
-      grown.set(this.bytes.subarray(0, this.length))
-      this.bytes = grown
-    }
-    this.bytes[this.length++] = tag
-    this.#writeUint32(size)
+  /** Appends a nested message with `size` bytes of fields. Returns the position at which to write them. */
+  addMessage(tag: number, size: number): number {
+    const start = this.length
+    this.length += fieldBytes(size)
+    if (this.length > this.bytes.length) this.#grow(start)
+    this.bytes[start] = tag
+    return putUint32(this.bytes, start + 1, size)
   }
 
-  writeBytes(tag: number, source: Uint8Array, start: number, end: number): void {
-    this.bytes[this.length++] = tag
-    this.#writeUint32(end - start)
-    this.copy(source, start, end)
+  #grow(usedBytes: number): void {
+    const grown = Buffer.allocUnsafe(Math.max(this.length, 2 * this.bytes.length, this.#initialBytes))
+    grown.set(this.bytes.subarray(0, usedBytes))
+    this.bytes = grown
   }
 
-  copy(source: Uint8Array, start: number, end: number): void {
-    const { bytes, length: at } = this
-    const count = end - start
+  /** Like the `put` functions, it writes at the position `at` and returns the next position. */
+  putBytes(at: number, tag: number, source: Uint8Array, start: number, count: number): number {
+    this.bytes[at] = tag
+    return this.copy(putUint32(this.bytes, at + 1, count), source, start, count)
+  }
+
+  copy(at: number, source: Uint8Array, start: number, count: number): number {
+    const { bytes } = this
     if (count > SHORT_BYTES) bytes.set(this.#view(source, start, count), at)
     else for (let index = 0; index < count; index++) bytes[at + index] = source[start + index]!
-    this.length += count
+    return at + count
   }
 
   /** This is faster than `subarray`, especially on a Buffer, provided that `source.buffer` is not read each time. */
@@ -140,33 +142,35 @@ class FieldWriter {
     }
     return new Uint8Array(this.#sourceBuffer, source.byteOffset + start, count)
   }
+}
 
-  writeInt64(tag: number, value: number): void {
-    this.bytes[this.length++] = tag
-    const high = Math.floor(value / TWO_28)
-    if (high === 0) return this.#writeUint32(value | 0)
-    this.#writeGroups((value - high * TWO_28) | 0, 4)
-    if (high > 0) return this.#writeUint32(high | 0)
-    // The arithmetic shift extends the sign to 63 bits, and the last byte holds the sign bit.
-    this.#writeGroups(high, 5)
-    this.bytes[this.length++] = 1
-  }
+function putInt64(to: Uint8Array, at: number, tag: number, value: number): number {
+  to[at] = tag
+  const high = Math.floor(value / TWO_28) | 0
+  if (high === 0) return putUint32(to, at + 1, value | 0)
+  put28Bits(to, at + 1, (value - high * TWO_28) | 0)
+  if (high > 0) return putUint32(to, at + 5, high)
+  // The remaining bits of a negative safe integer are all set.
+  put28Bits(to, at + 5, high)
+  to[at + 9] = 0xff
+  to[at + 10] = 1
+  return at + 1 + NEGATIVE_VARINT_BYTES
+}
 
-  /** Writes the lowest `count` groups of seven bits, each with the continuation bit. */
-  #writeGroups(bits: number, count: number): void {
-    const { bytes, length: at } = this
-    for (let group = 0; group < count; group++) bytes[at + group] = (bits >> (7 * group)) | 0x80
-    this.length += count
-  }
+/** Writes four groups of seven bits, each with the continuation bit. */
+function put28Bits(to: Uint8Array, at: number, bits: number): void {
+  to[at] = bits | 0x80
+  to[at + 1] = (bits >> 7) | 0x80
+  to[at + 2] = (bits >> 14) | 0x80
+  to[at + 3] = (bits >> 21) | 0x80
+}
 
-  #writeUint32(value: number): void {
-    const { bytes } = this
-    let at = this.length
-    let rest = value
-    for (; rest >= 0x80; rest >>= 7) bytes[at++] = rest | 0x80
-    bytes[at] = rest
-    this.length = at + 1
-  }
+function putUint32(to: Uint8Array, start: number, value: number): number {
+  let at = start
+  let rest = value
+  for (; rest >= 0x80; rest >>= 7) to[at++] = rest | 0x80
+  to[at] = rest
+  return at + 1
 }
 
 /** Returns the encoded size of a length-delimited field, including its tag and length prefix. */
