@@ -68,6 +68,7 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['broker/coordinator/p21.ts', 'broker/log/segment/segment.ts', 'broker/coordinator/ imports only allowed layers'],
   ['broker/group/p22.ts', 'broker/replica/produce/produce.ts', 'broker/group/ imports only allowed layers'],
   ['broker/share/p135.ts', 'broker/log/segment/segment.ts', 'broker/share/ imports only allowed layers'],
+  ['broker/records/p179.ts', 'broker/group/state.ts', 'broker/records/ imports only allowed layers'],
   ['broker/schema/p171.ts', 'broker/replica/produce/produce.ts', 'broker/schema/ imports only allowed layers'],
   ['broker/transaction/p23.ts', 'broker/replica/produce/produce.ts', 'broker/transaction/ imports only allowed layers'],
   ['broker/listener/grpc/p24.ts', 'broker/log/segment/segment.ts', 'broker/listener/grpc/ imports only allowed layers'],

@@ -82,6 +82,8 @@ async function appendNow(
   const results: BatchResult[] = []
   for (const [index, { baseOffset: offset, fault: error, isDuplicate }] of outcomes.entries()) {
     const sent = partitions[index]!
+    // A call that its quota delays beyond the deadline could never finish if each repeat paid for the stored batches.
+    if (isDuplicate) deps.quotas.record({ principal }, QUOTA, -sent.batch.length)
     if (error !== undefined)
       results.push(STALE_TOKEN_ERRORS.has(error.code) ? staleToken(topic, sent.partition) : error)
     else if (isDuplicate) results.push((await checkSameAsStored(deps, { ...sent, offset }, sent.batch)) ?? offset)

@@ -1,4 +1,4 @@
-// Tests a Publish call that continues on its entry broker after its client has given it up.
+// Tests a Publish call that continues on its entry broker after its client has given it up, and a throttled one.
 
 import { expect } from 'chai'
 
@@ -33,4 +33,33 @@ describe('a Publish call that was given up', () => {
         expect(outcome).to.have.property('name', 'INVALID_PRODUCER_EPOCH')
       }))
   }
+})
+
+describe('a Publish call that its quota delays beyond its deadline', () => {
+  it('is completed by repeating it', () =>
+    scenario(1, 2, async ({ cluster, leader, weir, world }) => {
+      await weir.admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'max.message.bytes': '1024' } })
+      await weir.admin.setQuota({ user: 'ANONYMOUS' }, { producer_byte_rate: 1_000 })
+      await world.sleep(1_000)
+      const peer = cluster.clientPorts('publisher').network.dial(leader().address)
+      const { publish } = methods.records
+      const { producerToken } = await peer.call(
+        publish,
+        { topic: 't', producerToken: new Uint8Array(0), records: [] },
+        3_000
+      )
+      const record = {
+        value: Buffer.alloc(600),
+        headers: [{ key: 'id', value: Buffer.from(PUBLISHER) }],
+        timestamp: 0,
+        offset: 0
+      }
+      const request = { topic: 't', producerToken, records: Array.from({ length: 15 }, () => record) }
+      const outcomes = []
+      while (outcomes.length < 10 && outcomes.at(-1) !== 'OK') {
+        outcomes.push(await peer.call(publish, request, 3_000).then(() => 'OK', String))
+      }
+      expect(outcomes).to.have.length.above(2).and.include('OK')
+      expect(await drain(weir.consumer({ topics: ['t'], from: 'start' }))).to.have.length(15)
+    }))
 })
