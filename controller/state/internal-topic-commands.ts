@@ -10,15 +10,21 @@ import { topicByName, type ConfigEntries, type MetadataImage, type TopicImage } 
 import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
-import { isInternalTopic } from '../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { partitionChange } from './partition-change.ts'
 import type { Placement } from './placement.ts'
 import { startReassignment } from './reassignment-commands.ts'
 import type { ReplicaCapacity } from './replica-capacity.ts'
 
-/** If a client created an ordinary topic under an internal name, returns that topic. The internal topic replaces it. */
+/** True if a user's topic has this name. The name of the topic of dead jobs was not reserved until release 0.4. */
+export function isUserTopic(image: MetadataImage, name: string): boolean {
+  if (!image.topicIdByName.has(name)) return false
+  return !isInternalTopic(name) || (name === DEAD_JOBS_TOPIC && coordinatorTopic(image, name) === undefined)
+}
+
+/** If a client created an ordinary topic under one of Kafka's internal names, returns it. The internal topic replaces it. */
 export function replacedTopic(image: MetadataImage, name: string): TopicImage | undefined {
-  return isInternalTopic(name) && coordinatorTopic(image, name) === undefined ? topicByName(image, name) : undefined
+  return !isUserTopic(image, name) && coordinatorTopic(image, name) === undefined ? topicByName(image, name) : undefined
 }
 
 /** Returns the configuration of a new topic. Internal topics get their cleanup policy regardless of who creates them. */

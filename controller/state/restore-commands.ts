@@ -8,10 +8,11 @@ import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord, RecordKind } from '../../src/metadata/records.ts'
 import { REMOTE_LEVEL } from '../../src/metadata/remote.ts'
 import { epochCeiling, isSameSource, type RestoreSource } from '../../src/metadata/restore.ts'
-import { DEAD_JOBS_TOPIC, isInternalTopic, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
+import { isUserTopic } from './internal-topic-commands.ts'
 import { createTopics, type CreateTopics } from './topic-commands.ts'
 
 const IMPORTED_KINDS: ReadonlySet<RecordKind> = new Set([
@@ -99,7 +100,7 @@ function checkEmpty(image: MetadataImage, { archives }: BeginRestore): Fault | u
       hint
     )
   }
-  const topics = [...image.topicIdByName.keys()].filter((name) => !isInternalTopic(name)).length
+  const topics = [...image.topicIdByName.keys()].filter((name) => isUserTopic(image, name)).length
   // A deleted topic would lose its group offsets and dead jobs with the internal topics.
   const deleted = image.deletedTopics.size
   if (topics + deleted + image.mirrors.size === 0) return undefined

@@ -84,6 +84,14 @@ describe('the metadata of a restore', () => {
     }))
   })
 
+  it("replaces no user's topic that has the name of the topic of dead jobs, and nor does creating it", () => {
+    const name = '__weir_dead_jobs'
+    target.image = imageAfter(target.image, [{ kind: 'topic', topicId: 'from-0.3', name }])
+    expect(target.try(begin)).to.have.nested.property('fault.message').that.includes('needs an empty cluster')
+    expect(target.create(name).fault?.message).to.include('already exists')
+    expect(target.topicId(name)).to.equal('from-0.3')
+  })
+
   it('adds denials before grants, all ACLs before topics, and the offsets last, each exactly once', () => {
     target.run(begin)
     const from = target.log.length
