@@ -26,6 +26,7 @@ interface MoveOptions {
   readonly to?: readonly number[]
   readonly queue?: boolean
   readonly cancel?: boolean
+  readonly yes?: boolean
 }
 interface MovesOptions extends HostOption {
   readonly topic?: readonly string[]
@@ -42,6 +43,7 @@ export function addMoves(partition: Command, cli: CommandLine): void {
     .option('--to <ids>', 'target broker ids, preferred leader first, such as 1,2,3', option(parseIds))
     .option('--queue', 'add the move to the queue of moves and return without waiting')
     .option('--cancel', 'cancel the reassignment in progress and restore the original replicas')
+    .option('-y, --yes', 'skip the prompt before leaving fewer replicas than min.insync.replicas')
     .action(cli.action(move))
   partition
     .command('moves')
@@ -54,7 +56,7 @@ export function addMoves(partition: Command, cli: CommandLine): void {
     .action(cli.action(moves))
 }
 
-async function move(run: CommandRun, target: TopicPartition, { to, queue, cancel }: MoveOptions): Promise<void> {
+async function move(run: CommandRun, target: TopicPartition, { to, queue, cancel, yes }: MoveOptions): Promise<void> {
   if ((to === undefined) === (cancel !== true)) throw new UsageError('specify exactly one of --to and --cancel')
   if (queue === true && to === undefined) throw new UsageError('--queue requires --to')
   const { admin } = await run.connect()
@@ -65,7 +67,8 @@ async function move(run: CommandRun, target: TopicPartition, { to, queue, cancel
       throw new WeirError({ ...tooLow, hint: `omit --queue to start it now, or ${tooLow.hint}` })
   }
   const name = `${target.topic}:${target.partition}`
-  if (to !== undefined) await warnIfFewer(run, admin, target, to.length)
+  const isFewer = to !== undefined && (await warnIfFewer(run, admin, target, to.length))
+  if (isFewer && !(await confirmBelowMinIsr(run, admin, target.topic, to.length, yes))) return
   const [outcome] = await admin.movePartitions([{ ...target, replicas: to ?? [] }], { queue: queue === true })
   if (outcome?.error !== undefined) throw outcome.error
   if (queue === true) {
@@ -91,19 +94,37 @@ export function orNone<T>(lookup: Promise<readonly T[]>): Promise<readonly T[]> 
   })
 }
 
-/** `--to 2` is easily mistaken for a move of one replica, or of the leadership. */
-async function warnIfFewer(run: CommandRun, admin: Admin, target: TopicPartition, count: number): Promise<void> {
+/** `--to 2` is easily mistaken for a move of one replica, or of the leadership. Resolves with true if it warned. */
+async function warnIfFewer(run: CommandRun, admin: Admin, target: TopicPartition, count: number): Promise<boolean> {
   const isTarget = ({ partition }: TopicPartition) => partition === target.partition
   const replicas = (await orNone(admin.listPartitions([target.topic]))).find(isTarget)?.replicas ?? []
-  if (count >= replicas.length) return
+  if (count >= replicas.length) return false
   const adding = (await orNone(admin.listMoves([target.topic]))).find(isTarget)?.adding ?? []
   const original = replicas.filter((id) => !adding.includes(id))
-  if (count >= original.length) return
+  if (count >= original.length) return false
   const name = `${target.topic}:${target.partition}`
   run.note(
     `warning: this reduces ${name} from ${original.length} replicas to ${count}, because --to replaces all of them; ` +
       `undo with \`weir partition move ${name} --to ${original.join(',')}\``
   )
+  return true
+}
+
+/** Without a terminal it only warns, because scripts for earlier releases do not pass `--yes`. */
+async function confirmBelowMinIsr(
+  run: CommandRun,
+  admin: Admin,
+  topic: string,
+  count: number,
+  yes = false
+): Promise<boolean> {
+  const settings = await orNone(admin.describeConfigs({ scope: 'topic', name: topic }))
+  const minIsr = Number(settings.find(({ key }) => key === 'min.insync.replicas')?.value ?? 1)
+  if (count >= minIsr) return true
+  const warning = `warning: the partition will have fewer replicas (${count}) than min.insync.replicas=${minIsr}`
+  if (run.io.canPrompt && !yes) return run.confirm(warning, yes)
+  run.note(warning)
+  return true
 }
 
 /** Warns about the draining brokers that the canceled moves were leaving. */

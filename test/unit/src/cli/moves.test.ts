@@ -30,6 +30,7 @@ function cluster(polls: readonly PartitionMove[]) {
       return Promise.resolve(moves.map(({ topic, partition }) => ({ topic, partition, error: undefined })))
     },
     listMoves: () => Promise.resolve(left.splice(0, 1)),
+    describeConfigs: () => Promise.resolve([{ key: 'min.insync.replicas', value: '2' }] as never),
     listPartitions: () =>
       Promise.resolve([
         { topic: 'a', partition: 1, leader: 4, leaderEpoch: 1, partitionEpoch: 3, replicas: [4, 2], isr: [4, 2] }
@@ -72,6 +73,20 @@ describe('weir partition move', () => {
     const reduced = await run([addPartition], args, { weir: cluster([]).weir })
     expect(reduced.err).to.contain('from 2 replicas to 1').and.contain('`weir partition move a:1 --to 4,2`')
     expect((await run([addPartition], args, { weir: cluster([MOVE]).weir })).err).to.equal('')
+  })
+
+  it('asks on a terminal before it leaves fewer replicas than min.insync.replicas, and warns a script', async () => {
+    for (const [terminal, flags, moves] of [
+      [{ answer: 'n' }, [], 0],
+      [{ answer: 'y' }, [], 1],
+      [{ answer: 'n' }, ['--yes'], 1],
+      [{}, [], 1]
+    ] as const) {
+      const { weir, requests } = cluster([])
+      const ran = await run([addPartition], ['partition', 'move', 'a:1', '--to', '2', ...flags], { weir, ...terminal })
+      expect(requests).to.have.length(moves)
+      if (!('answer' in terminal)) expect(ran.err).to.contain('fewer replicas (1) than min.insync.replicas=2')
+    }
   })
 
   it('stops waiting at the timeout without canceling the reassignment', async () => {
