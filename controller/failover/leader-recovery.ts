@@ -64,7 +64,7 @@ export class LeaderRecovery implements ElectionEvidence {
     if (state?.leader !== -1) return []
     const logs = currentLogs(image, state, this.logsOf(topicId, partition))
     if (logs.length === 0) return []
-    const { trusted } = compareLogs(logs, state)
+    const { trusted } = compareLogs(image, logs, state)
     return logs.map((log) => ({
       brokerId: log.brokerId,
       condition: eligibleOf(state).includes(log.brokerId) && !trusted.includes(log) ? 'incomplete' : log.condition

@@ -6,7 +6,8 @@
 // at least as complete.
 
 import type { LogCondition } from '../../src/base/log-condition.ts'
-import type { PartitionImage } from '../../src/metadata/image.ts'
+import { countHosts } from '../../src/metadata/broker-host.ts'
+import type { MetadataImage, PartitionImage } from '../../src/metadata/image.ts'
 import { completeReplicas, SAFE_COPIES } from './eligibility.ts'
 
 /** What a replica reports about its log. */
@@ -35,7 +36,11 @@ export interface LogComparison {
 }
 
 /** Compares at least one log. Of equal logs, the first one wins. */
-export function compareLogs(logs: readonly LogReport[], partition: PartitionImage): LogComparison {
+export function compareLogs(
+  image: MetadataImage,
+  logs: readonly LogReport[],
+  partition: PartitionImage
+): LogComparison {
   const eligible = completeReplicas(partition)
   const isEligible = ({ brokerId }: LogReport) => eligible.includes(brokerId)
   // An unclean election may have discarded what was committed before it.
@@ -50,11 +55,19 @@ export function compareLogs(logs: readonly LogReport[], partition: PartitionImag
   )
   const candidates = repairable.some(isTrusted) ? repairable : consistent
   const trusted = candidates.filter(isTrusted)
-  // Of any two intact eligible logs, one is on a healthy disk. A log that contains both, or disproves one, is complete.
+  // Of two independent, intact and eligible logs, one is on a healthy disk. A log that contains both, or disproves one,
+  // is complete.
   const intact = logs.filter((log) => isEligible(log) && isIntact(log))
   const certain = trusted.filter((log) => {
     const included = intact.filter((other) => contains(log, other, other.endOffset) || !consistent.includes(other))
-    return log.condition === 'open' || included.length >= SAFE_COPIES
+    return (
+      log.condition === 'open' ||
+      areIndependent(
+        image,
+        partition,
+        included.map(({ brokerId }) => brokerId)
+      )
+    )
   })
   const base = newestOf([certain, trusted].find(({ length }) => length > 0) ?? candidates)
   // Retention may have deleted all records that would show where an overruled log diverges.
@@ -68,6 +81,14 @@ export function compareLogs(logs: readonly LogReport[], partition: PartitionImag
     certain,
     isCertain: certain.length > 0
   }
+}
+
+/**
+ * True if one faulty disk cannot affect all of these replicas. The brokers of a host may share a volume or a snapshot.
+ * If all replicas are on one host, there is no better witness to wait for, so each of them counts.
+ */
+export function areIndependent(image: MetadataImage, { replicas }: PartitionImage, ids: readonly number[]): boolean {
+  return (countHosts(image, replicas) > 1 ? countHosts(image, ids) : ids.length) >= SAFE_COPIES
 }
 
 /** True if `log` has all records of `other`, and none that `other` has deleted. */

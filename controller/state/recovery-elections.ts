@@ -11,6 +11,7 @@ import { canReach, connectedReplicas, type Disconnections } from './disconnected
 import { activeIn, uncleanElectionEnabled, unfencedIn } from './election.ts'
 import { completeReplicas, tracksEligibility } from './eligibility.ts'
 import {
+  areIndependent,
   commonEnd,
   compareLogs,
   covers,
@@ -56,7 +57,7 @@ export function electNewestLogs(
     const logs = currentLogs(image, old, reported)
     if (logs.length === 0) continue
     const change = awaitsLogEnds(old)
-      ? electAfterQuorumRecovery(old, logs)
+      ? electAfterQuorumRecovery(image, old, logs)
       : electCleanly(image, topicId, old, { logs, disconnections })
     if (change !== undefined) records.push(partitionChange(topic, partition, change))
     else if (mayForceElection(image, topic, old, logs)) {
@@ -92,7 +93,7 @@ function electCleanly(
 ): PartitionUpdate | undefined {
   if (!tracksEligibility(image)) return undefined
   if (isSoleEligible(old)) return { leader: old.replicas[0]!, isr: old.replicas }
-  const compared = compareLogs(logs, old)
+  const compared = compareLogs(image, logs, old)
   const { certain, isCertain, newest, trusted } = compared
   const connected = disconnections.has(newest.brokerId) ? connectedReplicas(image, disconnections, topicId, old) : []
   if (!connected.includes(newest.brokerId)) {
@@ -141,7 +142,8 @@ function cleanChange(
   const isInSync = (log: LogReport) =>
     eligibleOf(old).includes(log.brokerId) && activeIn(image)(log.brokerId) && isIntact(log) && covers(log, leader)
   const isr = logs.filter((log) => log === leader || isInSync(log)).map(({ brokerId }) => brokerId)
-  const unverified = compared.isCertain || !tracksEligibility(image) ? undefined : unverifiedElection(old, logs, leader)
+  const unverified =
+    compared.isCertain || !tracksEligibility(image) ? undefined : unverifiedElection(image, old, logs, leader)
   return {
     leader: leader.brokerId,
     isr,
@@ -153,9 +155,10 @@ function cleanChange(
 
 /** Describes an election whose winner may lack records. Returns undefined if no other replica can have more. */
 function unverifiedElection(
+  image: MetadataImage,
   old: PartitionImage,
   logs: readonly LogReport[],
-  { endOffset }: LogReport
+  { brokerId: winner, endOffset }: LogReport
 ): UnverifiedElection | undefined {
   const absent = old.replicas.filter((id) => !logs.some(({ brokerId }) => brokerId === id))
   const longer = logs.filter((log) => log.endOffset > endOffset && log.corruptEnd === 0).map(({ brokerId }) => brokerId)
@@ -171,15 +174,21 @@ function unverifiedElection(
     leaderEpoch: old.leaderEpoch + 1,
     endOffset: Math.min(endOffset, earlier.endOffset),
     uncompared: [...new Set([...earlier.uncompared, ...absent, ...longer])],
-    witnesses: absent.filter((id) => eligibleOf(old).includes(id) && verifiesEarlier(id))
+    witnesses: absent.filter(
+      (id) => eligibleOf(old).includes(id) && areIndependent(image, old, [winner, id]) && verifiesEarlier(id)
+    )
   }
 }
 
 /** The recovered quorum does not know which replicas were in sync, so all of them must report. */
-function electAfterQuorumRecovery(old: PartitionImage, logs: readonly ReportedLog[]): PartitionUpdate | undefined {
+function electAfterQuorumRecovery(
+  image: MetadataImage,
+  old: PartitionImage,
+  logs: readonly ReportedLog[]
+): PartitionUpdate | undefined {
   if (logs.length < old.replicas.length || logs.some(isAheadOfRecovery)) return undefined
   // As after an unclean election, the ISR initially contains only the leader.
-  return electedChange({ leader: compareLogs(logs, old).newest.brokerId, unclean: true }, undefined)
+  return electedChange({ leader: compareLogs(image, logs, old).newest.brokerId, unclean: true }, undefined)
 }
 
 /**
@@ -227,7 +236,7 @@ export function forceElection(
   { logs, broker }: { readonly logs: readonly LogReport[]; readonly broker?: number | undefined }
 ): Result<Decision<ForcedElection>> {
   const old = topic.partitions[partition]!
-  const compared = logs.length === 0 ? undefined : compareLogs(logs, old)
+  const compared = logs.length === 0 ? undefined : compareLogs(image, logs, old)
   // Brokers of release 0.3 and earlier do not report their logs.
   const leader =
     broker ?? compared?.newest.brokerId ?? [...completeReplicas(old), ...old.replicas].find(activeIn(image))
