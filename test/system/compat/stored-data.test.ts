@@ -28,6 +28,8 @@ const KEEP_EVERYTHING = {
   'log.cleaner.backoff.ms': '86400000'
 }
 const WITH_ACLS = { 'super.users': 'User:admin' }
+/** The topic `empty` enables unclean elections, so it has one if its out-of-sync replica happens to start first. */
+const STARTUP_ELECTION = /^loss \{"topic":"empty",.*"cause":"unclean-election"/
 const TIMEOUT_MS = 10_000
 
 describe('data stored by earlier releases', () => {
@@ -70,7 +72,7 @@ describe('data stored by earlier releases', () => {
 
       it('returns every record, batch, producer, replica assignment and setting', async () => {
         const then = stored.filter((line) => !isAcl(line))
-        const now = await storedLines(weir)
+        const now = (await storedLines(weir)).filter((line) => then.includes(line) || !STARTUP_ELECTION.test(line))
         expect(
           then.filter((line) => !now.includes(line)),
           'lost or changed'

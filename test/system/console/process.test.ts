@@ -29,7 +29,11 @@ describe('console of a broker process', () => {
   it('is not part of the script that a broker loads', () => {
     const modules = readFileSync(repoPath('dist/bundle/broker.js'), 'utf8').match(/^\/\/ \S+\.[cm]?js$/gm) ?? []
     expect(modules).to.include('// dist/src/console/gateway/gateway.js')
-    expect(modules.filter((module) => /\/hono\/|\/console\/server\/|\/src\/client\//.test(module))).to.deep.equal([])
+    // Of the SDK, a broker needs only the consumers, which serve `Records.Subscribe`.
+    const consumers =
+      /\/src\/client\/((arguments|cluster|consumer|group)\/|errors|lifetime|transaction\/transaction-offsets)/
+    const others = modules.filter((module) => !consumers.test(module))
+    expect(others.filter((module) => /\/hono\/|\/console\/server\/|\/src\/client\//.test(module))).to.deep.equal([])
   })
 
   it("audits the user and the browser's address, and does not outlive a killed broker", async () => {
