@@ -69,9 +69,6 @@ export class RecordIndex {
   keyEnd(index: number): number {
     return this.#cell(index, KEY_END)
   }
-  hasValue(index: number): boolean {
-    return this.#cell(index, VALUE_START) >= 0
-  }
   timestamp(index: number): number {
     return this.#cell(index, TIMESTAMP)
   }
