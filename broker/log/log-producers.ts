@@ -39,6 +39,11 @@ export class LogProducers {
     return this.#core.producers.aborted
   }
 
+  /** See `ProducerState.evictedUntilMs`. */
+  get evictedUntilMs(): number {
+    return this.#core.producers.evictedUntilMs
+  }
+
   /** Returns the state of a producer, or undefined if it has never written to this log or its state has expired. */
   find(id: number): ProducerView | undefined {
     return this.#core.producers.find(id)

@@ -27,7 +27,7 @@ import { OpenTransactions } from './open-transactions.ts'
 
 /** The number of batches remembered per producer. It equals the maximum number that a producer may have in flight. */
 export const PRODUCER_WINDOW = 5
-const PRODUCERS_MAX = 50_000
+export const PRODUCERS_MAX = 50_000
 /** How long to wait for a client to retry a rejected batch. */
 const AWAITED_MS = 10_000
 const AWAITED_MAX = 1_000
@@ -130,6 +130,17 @@ export class ProducerState {
   get oldestSeenMs(): number {
     const [oldest] = this.#producers.values()
     return oldest?.lastSeenMs ?? Infinity
+  }
+
+  /**
+   * Producers that were last seen at or before this time may have been evicted rather than expired. The time is derived
+   * from the state, so a new leader knows it too.
+   */
+  get evictedUntilMs(): number {
+    if (this.#producers.size < this.#maxProducers) return -Infinity
+    // A transaction postpones eviction, so only a producer without one shows how far eviction has come.
+    for (const [id, { lastSeenMs }] of this.#producers) if (!this.transactions.has(id)) return lastSeenMs
+    return Infinity
   }
 
   /** Notes that a replay skipped corrupt batches starting at `offset`. */

@@ -5,6 +5,7 @@ import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { streamBoundary } from '../../../src/error-boundary.ts'
 import type { Caller, MessageStream } from '../../../src/ports.ts'
+import { BATCH_HEADER_BYTES, producerId } from '../../../src/records/batch.ts'
 import type {
   AppendPublishedRequest,
   AppendPublishedResponse,
@@ -15,7 +16,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import type { QuotaWaits } from '../../../src/access/quota-waits.ts'
 import { produce, type ProduceDependencies, type ProduceOutcome } from '../../replica/produce/produce.ts'
-import { checkTokenAge, staleToken } from './producer-token.ts'
+import { checkNotEvicted, checkTokenAge, staleToken } from './producer-token.ts'
 import { checkSameAsStored } from './stored-duplicate.ts'
 
 /** The batches of one append are written in one event loop iteration, and each may have to create a file. */
@@ -66,15 +67,32 @@ export async function appendAsLeader(
   return partitions.map(() => throttled)
 }
 
+/** Returns an error if a partition might not recognize the append as a repeat. */
+function checkRemembered(
+  deps: LeaderAppendDependencies,
+  { partitions, tokenIssuedMs, topic, topicId }: LeaderAppend
+): Fault | undefined {
+  if (tokenIssuedMs === undefined) return undefined
+  const nowMs = deps.clock.wallMs()
+  const ageMs = nowMs - tokenIssuedMs
+  let expired = checkTokenAge(ageMs, deps.producerIdExpirationMs())
+  for (const { batch, partition } of partitions) {
+    const producers = deps.replicas.partition(topicId, partition)?.log.producers
+    if (producers === undefined || batch.length < BATCH_HEADER_BYTES || producers.find(producerId(batch)) !== undefined)
+      continue
+    expired ??= checkNotEvicted(ageMs, nowMs - producers.evictedUntilMs, `${topic}-${partition}`)
+  }
+  return expired
+}
+
 async function appendNow(
   deps: LeaderAppendDependencies,
   principal: Principal,
-  { fencingId, partitions: batches, timeoutMs, tokenIssuedMs, topic, topicId }: LeaderAppend
+  append: LeaderAppend
 ): Promise<readonly BatchResult[]> {
-  if (tokenIssuedMs !== undefined) {
-    const expired = checkTokenAge(deps.clock.wallMs() - tokenIssuedMs, deps.producerIdExpirationMs())
-    if (expired !== undefined) return batches.map(() => expired)
-  }
+  const { fencingId, partitions: batches, timeoutMs, topic, topicId } = append
+  const expired = checkRemembered(deps, append)
+  if (expired !== undefined) return batches.map(() => expired)
   const partitions = batches.map(({ batch, partition }) => ({ topic, topicId, partition, leaderEpoch: -1, batch }))
   const outcomes = await new Promise<ProduceOutcome[]>((resolve) => {
     produce(deps, { principal, origin: 'publish', fencingId, acks: -1, timeoutMs, partitions }, resolve)

@@ -6,6 +6,7 @@ import { err, fault, ok, type Fault, type Result } from '../../../src/base/error
 import { ANONYMOUS, principalText, type Principal } from '../../../src/base/principal.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import { crc32c } from '../../../src/records/crc32c.ts'
+import { PRODUCERS_MAX } from '../../log/producer/producer-state.ts'
 
 const VERSION = 1
 const TOKEN_BYTES = 59
@@ -124,6 +125,17 @@ export function checkTokenAge(ageMs: number, expirationMs: number): Fault | unde
     `producer_token has expired: it is ${ageMs} ms old, and the limit is ${limitMs} ms ` +
       `with producer.id.expiration.ms=${expirationMs}`,
     'renew it with a call without records'
+  )
+}
+
+/** The same for a partition that does not know the token's producer, and remembers only the last `windowMs`. */
+export function checkNotEvicted(ageMs: number, windowMs: number, partition: string): Fault | undefined {
+  if (ageMs < windowMs * VALID_FRACTION) return undefined
+  return fault(
+    'UNKNOWN_PRODUCER_ID',
+    `producer_token has expired: it is ${ageMs} ms old, and ${partition} may have forgotten it, because it has ` +
+      `reached the limit of ${PRODUCERS_MAX} producers`,
+    'renew it with a call without records, and do not get a new token for each call'
   )
 }
 

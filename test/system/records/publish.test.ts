@@ -8,6 +8,7 @@ import { Partitioners } from 'kafkajs'
 import { describe, it } from 'mocha'
 import protobuf from 'protobufjs'
 
+import { PRODUCERS_MAX } from '../../../broker/log/producer/producer-state.ts'
 import {
   decodeToken,
   encodeToken,
@@ -15,13 +16,16 @@ import {
   type ProducerToken
 } from '../../../broker/records/publish/producer-token.ts'
 import { valueOf } from '../../../src/base/error-code.ts'
+import { buildBatch } from '../../../src/records/builder.ts'
 import { crc32c } from '../../../src/records/crc32c.ts'
+import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
 import type { PublishRequest } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { othersOf } from '../../support/cluster-fixture.ts'
 import { compact, EAGER_COMPACTION, FAST_CLEANER } from '../../support/compacted-topics.ts'
 import { failureOf } from '../../support/failures.ts'
 import { until } from '../../support/ledger.ts'
+import { leaderAddress } from '../compat/stored.ts'
 import { useRecordsCluster } from './records-fixture.ts'
 import { numbered, record } from './thin-client.ts'
 
@@ -153,6 +157,37 @@ describe('Records.Publish', () => {
     expect(await stored(topic)).to.deep.equal([])
     expect(await refusal((await client.publish({ topic, producerToken: expired })).producerToken)).to.equal('OK')
   })
+
+  it('rejects a repeat that a partition has forgotten because of too many other producers @slow', async () => {
+    const topic = await newTopic()
+    const client = through(1)
+    const request = { topic, producerToken: await client.token(topic), records: [record('once')] }
+    await client.publish(request)
+    const leader = grpcNetwork().dial(await leaderAddress(fixture.weir, topic, 0))
+    const produceAs = (producerId: number) => {
+      const batch = buildBatch([{ key: null, value: null, headers: [], timestamp: Date.now() }], {
+        producerId,
+        producerEpoch: 0,
+        baseSequence: 0
+      })
+      return leader.call(
+        methods.data.produce,
+        { acks: 1, timeoutMs: 0, partitions: [{ topic, partition: 0, batch }] },
+        60_000
+      )
+    }
+    try {
+      for (let first = 0; first < PRODUCERS_MAX; first += 100) {
+        await Promise.all(numbered(100, 1_000_000 + first).map((id) => produceAs(Number(id))))
+      }
+    } finally {
+      leader.close()
+    }
+    expect(await client.refusal(request)).to.match(/^FAILED_PRECONDITION: .* limit of 50000 producers/)
+    const { producerToken } = await client.publish({ ...request, records: [] })
+    await client.publish({ topic, producerToken, records: [record('next')] })
+    expect((await storedValues(topic)).filter((value) => value !== '')).to.deep.equal(['once', 'next'])
+  }).timeout(180_000)
 
   it('repeats a call unchanged after partitions were added, and uses them from the next token on', async () => {
     const topic = await newTopic({ partitions: 2 })
