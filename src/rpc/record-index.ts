@@ -142,7 +142,7 @@ export class RecordIndex {
       } else {
         budget.addElement()
         if (tag === HEADER_TAG) this.#readHeader(reader, budget, row)
-        else reader.skipField(tag)
+        else reader.skipField(tag, budget)
         if (--budget.fieldsLeft <= 0) return false
         continue
       }
@@ -165,7 +165,7 @@ export class RecordIndex {
       const tag = reader.tag()
       const range = tag === KEY_TAG ? key : tag === VALUE_TAG ? value : -1
       if (range < 0 || ranges[range]! > 0) budget.addElement()
-      if (range < 0) reader.skipField(tag)
+      if (range < 0) reader.skipField(tag, budget)
       else readRange(reader, ranges, range)
       if (range === key) this.#checkKey(ranges[key]!, reader.pos, budget)
     }

@@ -183,7 +183,7 @@ class Decoder implements DecodeBudget {
     } else if (field?.isRepeated === true && wireType === LENGTH_DELIMITED) {
       this.#enter(open.plan, open.message, field)
     } else {
-      reader.skipField(tag)
+      reader.skipField(tag, this)
     }
   }
 

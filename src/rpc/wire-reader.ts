@@ -8,6 +8,7 @@ import { clampInt64 } from '../base/int64.ts'
 const TWO_28 = 2 ** 28
 const TWO_56 = 2 ** 56
 const START_GROUP = 3
+const END_GROUP = 4
 
 /**
  * A reader that returns `bytes` fields as views of the input. A caller can copy such a view with `slice`, because it is
@@ -30,11 +31,19 @@ export class WireReader extends protobuf.Reader {
     return end
   }
 
-  /** Skips the value of an unknown field whose tag has been read. */
-  skipField(tag: number): void {
-    // Groups have no length prefix, so they cannot be skipped incrementally. proto3 does not use them.
-    if ((tag & 7) === START_GROUP) throw new RangeError(`field ${tag >>> 3} uses the unsupported group wire type`)
-    this.skipType(tag & 7, 0, tag >>> 3)
+  /**
+   * Skips the value of an unknown field whose tag has been read. A proto2 group has no length prefix, so its fields are
+   * skipped one by one, and each counts toward the budget.
+   */
+  skipField(tag: number, budget: { addElement(): void }): void {
+    const endTags: number[] = []
+    for (let next = tag; ; next = this.tag()) {
+      if (next === endTags.at(-1)) endTags.pop()
+      else if ((next & 7) === START_GROUP && next >>> 3 > 0) endTags.push(next - START_GROUP + END_GROUP)
+      else this.skipType(next & 7, 0, next >>> 3)
+      if (endTags.length === 0) return
+      budget.addElement()
+    }
   }
 
   // The base class declares the return type as Long, but the code that protobufjs generates also accepts a number.

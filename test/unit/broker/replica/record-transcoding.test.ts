@@ -165,10 +165,11 @@ describe('transcoding protobuf to batches', () => {
         )
       },
       { weight: 1, arbitrary: fc.uint8Array({ maxLength: 3 }).map((bytes) => field(1, bytes)) },
-      // The filter leaves out the group wire type, which only protobufjs accepts.
+      { weight: 1, arbitrary: fc.uint8Array({ maxLength: 3 }) },
+      // Unknown proto2 groups: empty, nested, with the wrong end tag, and without one.
       {
-        weight: 1,
-        arbitrary: fc.uint8Array({ maxLength: 3 }).filter((bytes) => bytes.every((byte) => (byte & 7) !== 3))
+        weight: 2,
+        arbitrary: fc.constantFrom('4b4c', '4b530801544c', '4b54', '4b0801').map((hex) => Buffer.from(hex, 'hex'))
       }
     )
     const message = (at: number, fields: fc.Arbitrary<Uint8Array>) =>
