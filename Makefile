@@ -20,10 +20,10 @@ SLICE := $(foreach dir,src/base src/records src/rpc controller/raft broker/log,'
 
 # These flags must match the loader options in src/rpc/protos.ts, so that the types describe the decoded messages.
 PROTO_FLAGS := --longs=Number --enums=Number --defaults --oneofs --grpcLib=@grpc/grpc-js
-PROTO_SOURCES := $(wildcard proto/weir/v1/*.proto proto/weir/v1/internal/*.proto)
+PROTO_SOURCES := $(wildcard src/proto/weir/v1/*.proto src/proto/weir/v1/internal/*.proto)
 # common.proto is included through imports. Listing it here would generate unused declarations, which tsc rejects.
 PROTO_GEN := node_modules/.bin/proto-loader-gen-types \
-	$(filter-out %/common.proto,$(PROTO_SOURCES:proto/%=%)) --includeDirs=proto \
+	$(filter-out %/common.proto,$(PROTO_SOURCES:src/proto/%=%)) --includeDirs=src/proto \
 	--importFileExtension=.ts $(PROTO_FLAGS)
 GENERATED := src/rpc/generated
 # Exports a `Message` type (src/rpc/message.ts) per message and enum. `Record` is renamed: TypeScript has its own.
@@ -32,9 +32,10 @@ PROTO_MESSAGES = { echo "import type { Message } from '../message.ts'"; \
 	| sed -E "s/.* (.*)__Output/export type \1 = Message<import('.\/weir\/v1\/\1.ts').\1__Output>/; s/type Record =/type WireRecord =/"; \
 	} > $(1)/messages.ts
 # Writes the flat copies, which have the import paths of release 0.4. They omit the Go and Java options, which would
-# rename the packages and classes of existing clients.
+# rename the packages and classes of existing clients. The sources are outside proto/, because Maven, Gradle and buf
+# compile it recursively and would find every name twice.
 PROTO_FLAT = for source in $(PROTO_SOURCES); do \
-	{ printf '// Generated from %s for builds that use flat import paths. Do not edit.\n\n' "$${source\#proto/}"; \
+	{ printf '// Generated from %s for builds that use flat import paths. Do not edit.\n\n' "$${source\#src/proto/}"; \
 	sed -E '/^option (go|java)_/d; s|^import "weir/v1/(internal/)?|import "|' "$$source" | cat -s; \
 	} > $(1)/$$(basename "$$source"); done
 
@@ -127,23 +128,23 @@ fix: node_modules/.package-lock.json
 	node_modules/.bin/oxlint --fix $(SOURCE_DIRS) deploy/helm
 	node_modules/.bin/biome format --write
 
-# Generates the TypeScript types and the flat copies (proto/*.proto) from proto/weir.
+# Generates the TypeScript types and the flat copies (proto/*.proto) from src/proto/weir.
 proto: node_modules/.package-lock.json
 	rm -rf $(GENERATED) proto/*.proto
 	@$(call PROTO_FLAT,proto)
 	$(PROTO_GEN) --outDir=$(GENERATED)
 	$(call PROTO_MESSAGES,$(GENERATED))
 
-# Checks that the generated types and the flat copies match proto/weir.
+# Checks that the generated types and the flat copies match src/proto/weir.
 proto-check: node_modules/.package-lock.json
 	@rm -rf .cache/generated .cache/flat-protos && mkdir -p .cache/flat-protos
 	@$(call PROTO_FLAT,.cache/flat-protos)
-	@diff -x weir -x buf.yaml proto .cache/flat-protos \
-		|| { echo 'the flat copies do not match proto/weir: edit only proto/weir, and run `make proto`'; exit 1; }
+	@diff proto .cache/flat-protos \
+		|| { echo 'the flat copies do not match src/proto/weir: edit only src/proto/weir, and run `make proto`'; exit 1; }
 	@$(PROTO_GEN) --outDir=.cache/generated
 	@$(call PROTO_MESSAGES,.cache/generated)
 	@diff -r $(GENERATED) .cache/generated \
-		|| { echo '$(GENERATED) does not match proto/: run `make proto`'; exit 1; }
+		|| { echo '$(GENERATED) does not match src/proto: run `make proto`'; exit 1; }
 
 $(BUF):
 	npm install --prefix .cache/buf-$(BUF_VERSION) --no-save --no-package-lock --no-audit --no-fund @bufbuild/buf@$(BUF_VERSION)

@@ -4,11 +4,11 @@ import { basename } from 'node:path'
 
 import { loadSync, type PackageDefinition } from '@grpc/proto-loader'
 
-import { PROTO_DIRECTORY, PROTO_FILES } from './proto-files.ts'
+import { FLAT_PROTO_DIRECTORY, PROTO_FILES } from './proto-files.ts'
 
 /** Loads Weir's .proto files and those in `others`, preserving field names. Reads the files on every call. */
 export function packageDefinition(others: readonly string[] = []): PackageDefinition {
   // The loader merges a package into one file, which would get the Go and Java options of the last source.
   const flatCopies = PROTO_FILES.map((file) => basename(file))
-  return loadSync([...flatCopies, ...others], { includeDirs: [PROTO_DIRECTORY], keepCase: true })
+  return loadSync([...flatCopies, ...others], { includeDirs: [FLAT_PROTO_DIRECTORY], keepCase: true })
 }

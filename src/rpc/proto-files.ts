@@ -30,9 +30,10 @@ export const PROTO_FILES = [
  */
 const found = ['../../proto', '../../../proto', '../../../../proto']
   .map((path) => fileURLToPath(new URL(path, import.meta.url)))
-  .find((path) => existsSync(join(path, PROTO_FILES[0]!)))
+  .find((path) => existsSync(join(path, 'data.proto')))
 assert(found !== undefined, 'the proto/ directory is missing from the installed package')
-export const PROTO_DIRECTORY = found
+export const FLAT_PROTO_DIRECTORY = found
+export const PROTO_DIRECTORY = join(found, '../src/proto')
 
 export function parseProtos(): protobuf.Root {
   const root = new protobuf.Root()

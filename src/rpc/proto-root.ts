@@ -1,4 +1,4 @@
-// The parsed proto/weir/v1 files. The build inlines the result into this module, so bundles do not need proto/.
+// The parsed src/proto files. The build inlines the result into this module, so bundles do not need them.
 
 import { parseProtos } from './proto-files.ts'
 

@@ -1,4 +1,4 @@
-// Creates a `Method` for each RPC in proto/weir/v1.
+// Creates a `Method` for each RPC in src/proto.
 
 import type protobuf from 'protobufjs'
 import type { MethodDefinition } from '@grpc/proto-loader'

@@ -1,6 +1,6 @@
 // Implements `make compat-sample`, which records the interfaces and data of a release for testing later releases.
 
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { repoPath } from '../../../support/paths.ts'
@@ -32,6 +32,8 @@ for (const [path, text] of typeFiles(release)) {
   writeFileSync(file, text)
 }
 cpSync(join(release.root, 'proto'), join(into, 'proto'), { recursive: true })
+const protoSources = join(release.root, 'src/proto')
+if (existsSync(protoSources)) cpSync(protoSources, join(into, 'proto-sources'), { recursive: true })
 
 const up = await release.up(['--ephemeral', '--port', String(PORT)])
 try {

@@ -42,7 +42,7 @@ export async function buildLoadGenerator(): Promise<string> {
     salt: version,
     inputs: [
       ...readdirSync(repoPath(SOURCES)).map((name) => `${SOURCES}/${name}`),
-      ...PROTOS.map((name) => `proto/${name}`)
+      ...PROTOS.map((name) => `src/proto/${name}`)
     ],
     fill: async (directory) => {
       cpSync(repoPath(SOURCES), directory, { recursive: true })
@@ -53,7 +53,7 @@ export async function buildLoadGenerator(): Promise<string> {
         `--plugin=${directory}/bin/protoc-gen-${name}`,
         `--${name}_out=module=weir:${directory}`
       ])
-      const protoc = ['-m', 'grpc_tools.protoc', `--proto_path=${repoPath('proto')}`, ...outputs, ...PROTOS]
+      const protoc = ['-m', 'grpc_tools.protoc', `--proto_path=${repoPath('src/proto')}`, ...outputs, ...PROTOS]
       const stubs = await run(join(python.directory, 'bin', 'python'), protoc, limit)
       return stubs.code === 0 ? run('go', ['build', '-C', directory, '-o', 'program'], limit) : stubs
     }

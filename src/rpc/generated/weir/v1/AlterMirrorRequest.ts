@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { CreateMirrorChange as _weir_v1_CreateMirrorChange, CreateMirrorChange__Output as _weir_v1_CreateMirrorChange__Output } from '../../weir/v1/CreateMirrorChange.ts';
 import type { UpdateMirrorChange as _weir_v1_UpdateMirrorChange, UpdateMirrorChange__Output as _weir_v1_UpdateMirrorChange__Output } from '../../weir/v1/UpdateMirrorChange.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { AlterPartition as _weir_v1_AlterPartition, AlterPartition__Output as _weir_v1_AlterPartition__Output } from '../../weir/v1/AlterPartition.ts';
 import type { Long } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from '../../weir/v1/Status.ts';
 import type { AlterPartitionResult as _weir_v1_AlterPartitionResult, AlterPartitionResult__Output as _weir_v1_AlterPartitionResult__Output } from '../../weir/v1/AlterPartitionResult.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { BeginRestoreChange as _weir_v1_BeginRestoreChange, BeginRestoreChange__Output as _weir_v1_BeginRestoreChange__Output } from '../../weir/v1/BeginRestoreChange.ts';
 import type { RestoreStep as _weir_v1_RestoreStep, RestoreStep__Output as _weir_v1_RestoreStep__Output } from '../../weir/v1/RestoreStep.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { UserAlteration as _weir_v1_UserAlteration, UserAlteration__Output as _weir_v1_UserAlteration__Output } from '../../weir/v1/UserAlteration.ts';
 

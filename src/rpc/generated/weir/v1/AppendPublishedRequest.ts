@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { PublishedBatch as _weir_v1_PublishedBatch, PublishedBatch__Output as _weir_v1_PublishedBatch__Output } from '../../weir/v1/PublishedBatch.ts';
 import type { Long } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { RestoredArchive as _weir_v1_RestoredArchive, RestoredArchive__Output as _weir_v1_RestoredArchive__Output } from '../../weir/v1/RestoredArchive.ts';
 import type { Long } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { StopReason as _weir_v1_StopReason, StopReason__Output as _weir_v1_StopReason__Output } from '../../weir/v1/StopReason.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/groups.proto
+// Original file: src/proto/weir/v1/groups.proto
 
 import type { OffsetToCommit as _weir_v1_OffsetToCommit, OffsetToCommit__Output as _weir_v1_OffsetToCommit__Output } from '../../weir/v1/OffsetToCommit.ts';
 import type { Transaction as _weir_v1_Transaction, Transaction__Output as _weir_v1_Transaction__Output } from '../../weir/v1/Transaction.ts';

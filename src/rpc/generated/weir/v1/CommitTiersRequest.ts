@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { TierProposal as _weir_v1_TierProposal, TierProposal__Output as _weir_v1_TierProposal__Output } from '../../weir/v1/TierProposal.ts';
 import type { Long } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { GroupCopy as _weir_v1_GroupCopy, GroupCopy__Output as _weir_v1_GroupCopy__Output } from '../../weir/v1/GroupCopy.ts';
 import type { Long } from '@grpc/proto-loader';

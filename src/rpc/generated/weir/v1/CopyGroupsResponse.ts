@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { GroupCopyResult as _weir_v1_GroupCopyResult, GroupCopyResult__Output as _weir_v1_GroupCopyResult__Output } from '../../weir/v1/GroupCopyResult.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/mirrors.proto
+// Original file: src/proto/weir/v1/mirrors.proto
 
 import type { MirrorPlannedTopic as _weir_v1_MirrorPlannedTopic, MirrorPlannedTopic__Output as _weir_v1_MirrorPlannedTopic__Output } from '../../weir/v1/MirrorPlannedTopic.ts';
 import type { MirrorProblem as _weir_v1_MirrorProblem, MirrorProblem__Output as _weir_v1_MirrorProblem__Output } from '../../weir/v1/MirrorProblem.ts';

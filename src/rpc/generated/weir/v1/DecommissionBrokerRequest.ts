@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { DecommissionedBrokers as _weir_v1_DecommissionedBrokers, DecommissionedBrokers__Output as _weir_v1_DecommissionedBrokers__Output } from '../../weir/v1/DecommissionedBrokers.ts';
 

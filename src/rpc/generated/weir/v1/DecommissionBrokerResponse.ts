@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { LeaderlessPartition as _weir_v1_LeaderlessPartition, LeaderlessPartition__Output as _weir_v1_LeaderlessPartition__Output } from '../../weir/v1/LeaderlessPartition.ts';
 

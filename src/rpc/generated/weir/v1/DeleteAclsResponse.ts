@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { DeletedAcls as _weir_v1_DeletedAcls, DeletedAcls__Output as _weir_v1_DeletedAcls__Output } from '../../weir/v1/DeletedAcls.ts';
 

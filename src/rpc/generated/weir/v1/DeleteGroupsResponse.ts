@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/groups.proto
+// Original file: src/proto/weir/v1/groups.proto
 
 import type { DeletedGroup as _weir_v1_DeletedGroup, DeletedGroup__Output as _weir_v1_DeletedGroup__Output } from '../../weir/v1/DeletedGroup.ts';
 

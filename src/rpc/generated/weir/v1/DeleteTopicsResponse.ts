@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { TopicStatus as _weir_v1_TopicStatus, TopicStatus__Output as _weir_v1_TopicStatus__Output } from '../../weir/v1/TopicStatus.ts';
 

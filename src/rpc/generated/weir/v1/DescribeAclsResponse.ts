@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { Acl as _weir_v1_Acl, Acl__Output as _weir_v1_Acl__Output } from '../../weir/v1/Acl.ts';
 

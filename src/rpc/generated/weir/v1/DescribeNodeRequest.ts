@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/node.proto
+// Original file: src/proto/weir/v1/node.proto
 
 
 export interface DescribeNodeRequest {

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/node.proto
+// Original file: src/proto/weir/v1/node.proto
 
 import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from '../../weir/v1/NodeEndpoint.ts';
 import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_JoinStatus__Output } from '../../weir/v1/JoinStatus.ts';

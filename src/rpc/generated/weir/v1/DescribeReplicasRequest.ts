@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/data.proto
+// Original file: src/proto/weir/v1/data.proto
 
 
 export interface DescribeReplicasRequest {

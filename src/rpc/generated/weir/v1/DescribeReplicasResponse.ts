@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/data.proto
+// Original file: src/proto/weir/v1/data.proto
 
 import type { PartitionReplica as _weir_v1_PartitionReplica, PartitionReplica__Output as _weir_v1_PartitionReplica__Output } from '../../weir/v1/PartitionReplica.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from '../../weir/v1/ConfigEntry.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/data.proto
+// Original file: src/proto/weir/v1/data.proto
 
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from '../../weir/v1/ConfigEntry.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { DiscardedTopic as _weir_v1_DiscardedTopic, DiscardedTopic__Output as _weir_v1_DiscardedTopic__Output } from '../../weir/v1/DiscardedTopic.ts';
 import type { Long } from '@grpc/proto-loader';

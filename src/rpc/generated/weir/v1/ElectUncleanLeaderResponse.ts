@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { ElectionLoss as _weir_v1_ElectionLoss, ElectionLoss__Output as _weir_v1_ElectionLoss__Output } from '../../weir/v1/ElectionLoss.ts';
 import type { ComparedReplica as _weir_v1_ComparedReplica, ComparedReplica__Output as _weir_v1_ComparedReplica__Output } from '../../weir/v1/ComparedReplica.ts';

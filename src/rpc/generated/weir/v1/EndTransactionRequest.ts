@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/transactions.proto
+// Original file: src/proto/weir/v1/transactions.proto
 
 import type { Transaction as _weir_v1_Transaction, Transaction__Output as _weir_v1_Transaction__Output } from '../../weir/v1/Transaction.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { FailedReplica as _weir_v1_FailedReplica, FailedReplica__Output as _weir_v1_FailedReplica__Output } from '../../weir/v1/FailedReplica.ts';
 import type { Long } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { GroupCopyTopic as _weir_v1_GroupCopyTopic, GroupCopyTopic__Output as _weir_v1_GroupCopyTopic__Output } from '../../weir/v1/GroupCopyTopic.ts';
 

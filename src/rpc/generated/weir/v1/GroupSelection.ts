@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/groups.proto
+// Original file: src/proto/weir/v1/groups.proto
 
 
 export interface GroupSelection {

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { InspectedShare as _weir_v1_InspectedShare, InspectedShare__Output as _weir_v1_InspectedShare__Output } from '../../weir/v1/InspectedShare.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { ShareInspection as _weir_v1_ShareInspection, ShareInspection__Output as _weir_v1_ShareInspection__Output } from '../../weir/v1/ShareInspection.ts';
 

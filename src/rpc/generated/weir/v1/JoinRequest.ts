@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/groups.proto
+// Original file: src/proto/weir/v1/groups.proto
 
 import type { JoinGroup as _weir_v1_JoinGroup, JoinGroup__Output as _weir_v1_JoinGroup__Output } from '../../weir/v1/JoinGroup.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { ConfigScope as _weir_v1_ConfigScope, ConfigScope__Output as _weir_v1_ConfigScope__Output } from '../../weir/v1/ConfigScope.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { DeletedTopicListing as _weir_v1_DeletedTopicListing, DeletedTopicListing__Output as _weir_v1_DeletedTopicListing__Output } from '../../weir/v1/DeletedTopicListing.ts';
 

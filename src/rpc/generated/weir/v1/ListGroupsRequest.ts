@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/groups.proto
+// Original file: src/proto/weir/v1/groups.proto
 
 import type { GroupSelection as _weir_v1_GroupSelection, GroupSelection__Output as _weir_v1_GroupSelection__Output } from '../../weir/v1/GroupSelection.ts';
 

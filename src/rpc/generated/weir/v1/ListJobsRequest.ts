@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/queues.proto
+// Original file: src/proto/weir/v1/queues.proto
 
 import type { JobPosition as _weir_v1_JobPosition, JobPosition__Output as _weir_v1_JobPosition__Output } from '../../weir/v1/JobPosition.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/queues.proto
+// Original file: src/proto/weir/v1/queues.proto
 
 import type { QueueJob as _weir_v1_QueueJob, QueueJob__Output as _weir_v1_QueueJob__Output } from '../../weir/v1/QueueJob.ts';
 import type { JobPosition as _weir_v1_JobPosition, JobPosition__Output as _weir_v1_JobPosition__Output } from '../../weir/v1/JobPosition.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/mirrors.proto
+// Original file: src/proto/weir/v1/mirrors.proto
 
 import type { MirrorListing as _weir_v1_MirrorListing, MirrorListing__Output as _weir_v1_MirrorListing__Output } from '../../weir/v1/MirrorListing.ts';
 

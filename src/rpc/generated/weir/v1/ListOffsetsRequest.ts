@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/data.proto
+// Original file: src/proto/weir/v1/data.proto
 
 import type { ListOffsetsPartition as _weir_v1_ListOffsetsPartition, ListOffsetsPartition__Output as _weir_v1_ListOffsetsPartition__Output } from '../../weir/v1/ListOffsetsPartition.ts';
 import type { Isolation as _weir_v1_Isolation, Isolation__Output as _weir_v1_Isolation__Output } from '../../weir/v1/Isolation.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { User as _weir_v1_User, User__Output as _weir_v1_User__Output } from '../../weir/v1/User.ts';
 

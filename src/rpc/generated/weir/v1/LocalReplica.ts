@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/data.proto
+// Original file: src/proto/weir/v1/data.proto
 
 import type { FollowerProgress as _weir_v1_FollowerProgress, FollowerProgress__Output as _weir_v1_FollowerProgress__Output } from '../../weir/v1/FollowerProgress.ts';
 import type { OffsetRange as _weir_v1_OffsetRange, OffsetRange__Output as _weir_v1_OffsetRange__Output } from '../../weir/v1/OffsetRange.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/mirrors.proto
+// Original file: src/proto/weir/v1/mirrors.proto
 
 import type { MirrorSecrets as _weir_v1_MirrorSecrets, MirrorSecrets__Output as _weir_v1_MirrorSecrets__Output } from '../../weir/v1/MirrorSecrets.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/mirrors.proto
+// Original file: src/proto/weir/v1/mirrors.proto
 
 import type { MirrorFilter as _weir_v1_MirrorFilter, MirrorFilter__Output as _weir_v1_MirrorFilter__Output } from '../../weir/v1/MirrorFilter.ts';
 import type { Long } from '@grpc/proto-loader';

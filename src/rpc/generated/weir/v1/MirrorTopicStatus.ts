@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/mirrors.proto
+// Original file: src/proto/weir/v1/mirrors.proto
 
 import type { MirrorProgress as _weir_v1_MirrorProgress, MirrorProgress__Output as _weir_v1_MirrorProgress__Output } from '../../weir/v1/MirrorProgress.ts';
 import type { MirrorPartitionStatus as _weir_v1_MirrorPartitionStatus, MirrorPartitionStatus__Output as _weir_v1_MirrorPartitionStatus__Output } from '../../weir/v1/MirrorPartitionStatus.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { MoveProgress as _weir_v1_MoveProgress, MoveProgress__Output as _weir_v1_MoveProgress__Output } from '../../weir/v1/MoveProgress.ts';
 import type { MoveStall as _weir_v1_MoveStall, MoveStall__Output as _weir_v1_MoveStall__Output } from '../../weir/v1/MoveStall.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { PartitionMove as _weir_v1_PartitionMove, PartitionMove__Output as _weir_v1_PartitionMove__Output } from '../../weir/v1/PartitionMove.ts';
 

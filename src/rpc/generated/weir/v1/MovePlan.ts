@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { PlannedBroker as _weir_v1_PlannedBroker, PlannedBroker__Output as _weir_v1_PlannedBroker__Output } from '../../weir/v1/PlannedBroker.ts';
 import type { PlannedMove as _weir_v1_PlannedMove, PlannedMove__Output as _weir_v1_PlannedMove__Output } from '../../weir/v1/PlannedMove.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 
 export interface PauseMirrorChange {

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/data.proto
+// Original file: src/proto/weir/v1/data.proto
 
 import type { RecordList as _weir_v1_RecordList, RecordList__Output as _weir_v1_RecordList__Output } from '../../weir/v1/RecordList.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/records.proto
+// Original file: src/proto/weir/v1/records.proto
 
 import type { RecordPosition as _weir_v1_RecordPosition, RecordPosition__Output as _weir_v1_RecordPosition__Output } from '../../weir/v1/RecordPosition.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { QuotaPart as _weir_v1_QuotaPart, QuotaPart__Output as _weir_v1_QuotaPart__Output } from '../../weir/v1/QuotaPart.ts';
 import type { QuotaLimit as _weir_v1_QuotaLimit, QuotaLimit__Output as _weir_v1_QuotaLimit__Output } from '../../weir/v1/QuotaLimit.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/raft.proto
+// Original file: src/proto/weir/v1/internal/raft.proto
 
 import type { RaftMembership as _weir_v1_RaftMembership, RaftMembership__Output as _weir_v1_RaftMembership__Output } from '../../weir/v1/RaftMembership.ts';
 import type { Long } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/raft.proto
+// Original file: src/proto/weir/v1/internal/raft.proto
 
 import type { RaftMember as _weir_v1_RaftMember, RaftMember__Output as _weir_v1_RaftMember__Output } from '../../weir/v1/RaftMember.ts';
 import type { Long } from '@grpc/proto-loader';

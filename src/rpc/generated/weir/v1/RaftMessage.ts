@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/raft.proto
+// Original file: src/proto/weir/v1/internal/raft.proto
 
 import type { RaftEntry as _weir_v1_RaftEntry, RaftEntry__Output as _weir_v1_RaftEntry__Output } from '../../weir/v1/RaftEntry.ts';
 import type { RaftSnapshotChunk as _weir_v1_RaftSnapshotChunk, RaftSnapshotChunk__Output as _weir_v1_RaftSnapshotChunk__Output } from '../../weir/v1/RaftSnapshotChunk.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { CopiedMarker as _weir_v1_CopiedMarker, CopiedMarker__Output as _weir_v1_CopiedMarker__Output } from '../../weir/v1/CopiedMarker.ts';
 

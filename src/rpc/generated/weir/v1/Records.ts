@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/records.proto
+// Original file: src/proto/weir/v1/records.proto
 
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'

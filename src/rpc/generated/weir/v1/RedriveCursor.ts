@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/queues.proto
+// Original file: src/proto/weir/v1/queues.proto
 
 import type { RedriveRange as _weir_v1_RedriveRange, RedriveRange__Output as _weir_v1_RedriveRange__Output } from '../../weir/v1/RedriveRange.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/queues.proto
+// Original file: src/proto/weir/v1/queues.proto
 
 import type { RedriveCursor as _weir_v1_RedriveCursor, RedriveCursor__Output as _weir_v1_RedriveCursor__Output } from '../../weir/v1/RedriveCursor.ts';
 import type { SkippedDeadLetter as _weir_v1_SkippedDeadLetter, SkippedDeadLetter__Output as _weir_v1_SkippedDeadLetter__Output } from '../../weir/v1/SkippedDeadLetter.ts';

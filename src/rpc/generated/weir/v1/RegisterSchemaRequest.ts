@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/schemas.proto
+// Original file: src/proto/weir/v1/schemas.proto
 
 import type { SchemaDefinition as _weir_v1_SchemaDefinition, SchemaDefinition__Output as _weir_v1_SchemaDefinition__Output } from '../../weir/v1/SchemaDefinition.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { RelayPartition as _weir_v1_RelayPartition, RelayPartition__Output as _weir_v1_RelayPartition__Output } from '../../weir/v1/RelayPartition.ts';
 import type { JobClaim as _weir_v1_JobClaim, JobClaim__Output as _weir_v1_JobClaim__Output } from '../../weir/v1/JobClaim.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { RelayedWorker as _weir_v1_RelayedWorker, RelayedWorker__Output as _weir_v1_RelayedWorker__Output } from '../../weir/v1/RelayedWorker.ts';
 import type { RelayAssignment as _weir_v1_RelayAssignment, RelayAssignment__Output as _weir_v1_RelayAssignment__Output } from '../../weir/v1/RelayAssignment.ts';

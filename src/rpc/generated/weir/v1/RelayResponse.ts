@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { Job as _weir_v1_Job, Job__Output as _weir_v1_Job__Output } from '../../weir/v1/Job.ts';
 import type { FailedSettlement as _weir_v1_FailedSettlement, FailedSettlement__Output as _weir_v1_FailedSettlement__Output } from '../../weir/v1/FailedSettlement.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { ReplicaPush as _weir_v1_ReplicaPush, ReplicaPush__Output as _weir_v1_ReplicaPush__Output } from '../../weir/v1/ReplicaPush.ts';
 

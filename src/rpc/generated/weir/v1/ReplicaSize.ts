@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/data.proto
+// Original file: src/proto/weir/v1/data.proto
 
 import type { CompactionProgress as _weir_v1_CompactionProgress, CompactionProgress__Output as _weir_v1_CompactionProgress__Output } from '../../weir/v1/CompactionProgress.ts';
 import type { Long } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { ReplicaLoad as _weir_v1_ReplicaLoad, ReplicaLoad__Output as _weir_v1_ReplicaLoad__Output } from '../../weir/v1/ReplicaLoad.ts';
 import type { Long } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { MissingRecords as _weir_v1_MissingRecords, MissingRecords__Output as _weir_v1_MissingRecords__Output } from '../../weir/v1/MissingRecords.ts';
 import type { Long } from '@grpc/proto-loader';

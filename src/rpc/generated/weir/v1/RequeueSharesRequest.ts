@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { RequeuedShare as _weir_v1_RequeuedShare, RequeuedShare__Output as _weir_v1_RequeuedShare__Output } from '../../weir/v1/RequeuedShare.ts';
 

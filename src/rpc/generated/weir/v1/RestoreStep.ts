@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { RestoreStepTopic as _weir_v1_RestoreStepTopic, RestoreStepTopic__Output as _weir_v1_RestoreStepTopic__Output } from '../../weir/v1/RestoreStepTopic.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/schemas.proto
+// Original file: src/proto/weir/v1/schemas.proto
 
 import type { SchemaReference as _weir_v1_SchemaReference, SchemaReference__Output as _weir_v1_SchemaReference__Output } from '../../weir/v1/SchemaReference.ts';
 

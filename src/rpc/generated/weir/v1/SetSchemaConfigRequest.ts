@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/schemas.proto
+// Original file: src/proto/weir/v1/schemas.proto
 
 import type { SchemaConfig as _weir_v1_SchemaConfig, SchemaConfig__Output as _weir_v1_SchemaConfig__Output } from '../../weir/v1/SchemaConfig.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/schemas.proto
+// Original file: src/proto/weir/v1/schemas.proto
 
 
 export interface SetSchemaModeRequest {

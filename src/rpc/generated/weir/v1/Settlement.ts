@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/queues.proto
+// Original file: src/proto/weir/v1/queues.proto
 
 import type { JobOutcome as _weir_v1_JobOutcome, JobOutcome__Output as _weir_v1_JobOutcome__Output } from '../../weir/v1/JobOutcome.ts';
 import type { Long } from '@grpc/proto-loader';

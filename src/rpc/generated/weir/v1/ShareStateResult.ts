@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Output } from '../../weir/v1/Status.ts';
 import type { SharePage as _weir_v1_SharePage, SharePage__Output as _weir_v1_SharePage__Output } from '../../weir/v1/SharePage.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/common.proto
+// Original file: src/proto/weir/v1/common.proto
 
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from '../../weir/v1/Leader.ts';
 

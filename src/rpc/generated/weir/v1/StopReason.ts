@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { AffectedPartition as _weir_v1_AffectedPartition, AffectedPartition__Output as _weir_v1_AffectedPartition__Output } from '../../weir/v1/AffectedPartition.ts';
 

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { StoredMirrorSource as _weir_v1_StoredMirrorSource, StoredMirrorSource__Output as _weir_v1_StoredMirrorSource__Output } from '../../weir/v1/StoredMirrorSource.ts';
 import type { StoredMirrorSecrets as _weir_v1_StoredMirrorSecrets, StoredMirrorSecrets__Output as _weir_v1_StoredMirrorSecrets__Output } from '../../weir/v1/StoredMirrorSecrets.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { StoredNameFilter as _weir_v1_StoredNameFilter, StoredNameFilter__Output as _weir_v1_StoredNameFilter__Output } from '../../weir/v1/StoredNameFilter.ts';
 import type { Long } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/records.proto
+// Original file: src/proto/weir/v1/records.proto
 
 import type { StartOffset as _weir_v1_StartOffset, StartOffset__Output as _weir_v1_StartOffset__Output } from '../../weir/v1/StartOffset.ts';
 import type { Long } from '@grpc/proto-loader';

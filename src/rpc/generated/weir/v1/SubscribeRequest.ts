@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/records.proto
+// Original file: src/proto/weir/v1/records.proto
 
 import type { SubscribeOpen as _weir_v1_SubscribeOpen, SubscribeOpen__Output as _weir_v1_SubscribeOpen__Output } from '../../weir/v1/SubscribeOpen.ts';
 import type { Long } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { TopicToSync as _weir_v1_TopicToSync, TopicToSync__Output as _weir_v1_TopicToSync__Output } from '../../weir/v1/TopicToSync.ts';
 import type { Long } from '@grpc/proto-loader';

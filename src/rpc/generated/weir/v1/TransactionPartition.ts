@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/transactions.proto
+// Original file: src/proto/weir/v1/transactions.proto
 
 
 export interface TransactionPartition {

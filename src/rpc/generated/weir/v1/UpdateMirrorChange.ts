@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { StoredMirrorConnection as _weir_v1_StoredMirrorConnection, StoredMirrorConnection__Output as _weir_v1_StoredMirrorConnection__Output } from '../../weir/v1/StoredMirrorConnection.ts';
 import type { StoredMirrorSettings as _weir_v1_StoredMirrorSettings, StoredMirrorSettings__Output as _weir_v1_StoredMirrorSettings__Output } from '../../weir/v1/StoredMirrorSettings.ts';

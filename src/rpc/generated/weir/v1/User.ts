@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/admin.proto
+// Original file: src/proto/weir/v1/admin.proto
 
 import type { UserMechanism as _weir_v1_UserMechanism, UserMechanism__Output as _weir_v1_UserMechanism__Output } from '../../weir/v1/UserMechanism.ts';
 

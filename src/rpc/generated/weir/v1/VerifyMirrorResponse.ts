@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/mirrors.proto
+// Original file: src/proto/weir/v1/mirrors.proto
 
 import type { MirrorDifference as _weir_v1_MirrorDifference, MirrorDifference__Output as _weir_v1_MirrorDifference__Output } from '../../weir/v1/MirrorDifference.ts';
 import type { Long } from '@grpc/proto-loader';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/link.proto
+// Original file: src/proto/weir/v1/internal/link.proto
 
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from '../../weir/v1/DamagedRange.ts';
 import type { BrokerFile as _weir_v1_BrokerFile, BrokerFile__Output as _weir_v1_BrokerFile__Output } from '../../weir/v1/BrokerFile.ts';

@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/queues.proto
+// Original file: src/proto/weir/v1/queues.proto
 
 import type { JobClaim as _weir_v1_JobClaim, JobClaim__Output as _weir_v1_JobClaim__Output } from '../../weir/v1/JobClaim.ts';
 import type { QueueSettings as _weir_v1_QueueSettings, QueueSettings__Output as _weir_v1_QueueSettings__Output } from '../../weir/v1/QueueSettings.ts';

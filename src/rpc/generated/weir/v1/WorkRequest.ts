@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/queues.proto
+// Original file: src/proto/weir/v1/queues.proto
 
 import type { WorkOpen as _weir_v1_WorkOpen, WorkOpen__Output as _weir_v1_WorkOpen__Output } from '../../weir/v1/WorkOpen.ts';
 import type { Settlement as _weir_v1_Settlement, Settlement__Output as _weir_v1_Settlement__Output } from '../../weir/v1/Settlement.ts';

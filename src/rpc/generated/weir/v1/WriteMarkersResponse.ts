@@ -1,4 +1,4 @@
-// Original file: proto/weir/v1/internal/replica.proto
+// Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { MarkerResult as _weir_v1_MarkerResult, MarkerResult__Output as _weir_v1_MarkerResult__Output } from '../../weir/v1/MarkerResult.ts';
 
