@@ -152,6 +152,8 @@ class ChangeList {
       case 'queueMove':
       case 'cancelQueuedMove':
       case 'brokerHost':
+      case 'brokerLineage':
+      case 'internalTopic':
       case 'restore':
       case 'topicRestore':
       case 'producerIds':

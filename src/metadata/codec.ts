@@ -13,7 +13,9 @@ import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from
 import { NEWEST_FEATURE_LEVEL } from './feature-level.ts'
 import type { MirrorRegistry, MirrorSecrets, MirrorSettings, MirrorSource, MirrorStop, NameFilter } from './mirror.ts'
 import type {
+  BrokerIntent,
   ConfigScope,
+  DisplacedReplica,
   MetadataRecord,
   RecordKind,
   ScramMechanism,
@@ -41,8 +43,8 @@ interface MetadataFieldCodec<T> {
   /** The first record version that has this field. When an older version is read, the field is set to `absent`. */
   readonly since?: number
   readonly absent?: T
-  /** True if the field exists only in the version after the schema's, which is written only when such a field is set. */
-  readonly isExtension?: boolean
+  /** How many versions after the schema's the field was added. That version is written only when a field needs it. */
+  readonly extension?: number
 }
 
 /** A 32-bit integer of at least −1, used for ids, partition numbers and partition epochs. */
@@ -155,7 +157,7 @@ function named<Name extends string>(numbers: Readonly<Record<Name, number>>): Me
     }
   }
 }
-const brokerIntent = named({ drain: 0, decommission: 1, 'decommission-stopping': 2 })
+const brokerIntent = named({ drain: 0, decommission: 1, 'decommission-stopping': 2, standby: 3 })
 function optional<T>(field: MetadataFieldCodec<T>): MetadataFieldCodec<T | undefined> {
   return {
     write: (to, value) => {
@@ -186,6 +188,7 @@ function struct<T>(fields: { readonly [Name in keyof T]: MetadataFieldCodec<T[Na
     read: (from) => Object.fromEntries(names.map((name) => [name, fields[name].read(from)])) as T
   }
 }
+const displacedReplicas = listOf(struct<DisplacedReplica>({ brokerId: int, directoryId: text, epochs: listOf(offset) }))
 const mirrorSecrets = struct<MirrorSecrets>({ password: longText, token: longText, key: longText })
 const nameFilter = struct<NameFilter>({ include: listOf(text), exclude: listOf(text) })
 const objectRef = struct<StoredRef>({ key: text, bytes: int, crc: offset })
@@ -220,11 +223,17 @@ function since<T>(version: number, field: MetadataFieldCodec<T>, absent: T): Met
   return { ...field, since: version, absent }
 }
 
-function extended<T>(field: MetadataFieldCodec<T>): MetadataFieldCodec<T | undefined> {
-  return { ...optional(field), isExtension: true }
+function extended<T>(field: MetadataFieldCodec<T>, extension = 1): MetadataFieldCodec<T | undefined> {
+  return { ...optional(field), extension }
 }
 
-function partitionLevel({ eligible, unclean, unverified }: RecordBody<'partitionChange'>): number {
+function intentLevel({ intent }: { readonly intent?: BrokerIntent }): number {
+  if (intent === 'standby') return 4
+  return intent === undefined ? 1 : 3
+}
+
+function partitionLevel({ displaced, eligible, unclean, unverified }: RecordBody<'partitionChange'>): number {
+  if (displaced !== undefined) return 4
   return (eligible ?? unclean ?? unverified) === undefined ? 1 : 3
 }
 
@@ -276,7 +285,8 @@ const SCHEMAS: Schemas = {
       leaderRecovering: flag,
       eligible: extended(ids),
       unclean: extended(uncleanElection),
-      unverified: extended(unverifiedElection)
+      unverified: extended(unverifiedElection),
+      displaced: extended(displacedReplicas, 2)
     }
   },
   partitionChange: {
@@ -295,12 +305,14 @@ const SCHEMAS: Schemas = {
       removing: optional(ids),
       eligible: extended(ids),
       unclean: extended(uncleanElection),
-      unverified: extended(unverifiedElection)
+      unverified: extended(unverifiedElection),
+      displaced: extended(displacedReplicas, 2)
     }
   },
   queueMove: { number: 21, version: 0, level: 2, fields: { topicId, partition: int, replicas: ids } },
   cancelQueuedMove: { number: 22, version: 0, level: 2, fields: { topicId, partition: int } },
   jobTopic: { number: 25, version: 0, level: 3, fields: { topicId } },
+  internalTopic: { number: 50, version: 0, level: 4, fields: { topicId } },
   checkedEpochs: { number: 33, version: 0, level: 3, fields: { topicId, epochs: ids } },
   removeTopic: { number: 5, version: 0, level: 1, fields: { topicId } },
   retainTopic: {
@@ -339,7 +351,7 @@ const SCHEMAS: Schemas = {
   registerBroker: {
     number: 7,
     version: 1,
-    level: ({ intent }) => (intent === undefined ? 1 : 3),
+    level: intentLevel,
     fields: {
       brokerId: int,
       brokerEpoch: offset,
@@ -355,7 +367,7 @@ const SCHEMAS: Schemas = {
   brokerChange: {
     number: 8,
     version: 0,
-    level: ({ intent }) => (intent === undefined ? 1 : 3),
+    level: intentLevel,
     fields: {
       brokerId: int,
       brokerEpoch: offset,
@@ -365,6 +377,12 @@ const SCHEMAS: Schemas = {
     }
   },
   brokerHost: { number: 26, version: 0, level: 3, fields: { brokerId: int, brokerEpoch: offset, hostId: text } },
+  brokerLineage: {
+    number: 49,
+    version: 0,
+    level: 4,
+    fields: { brokerId: int, brokerEpoch: offset, directoryEpoch: offset, isCleanStart: flag }
+  },
   unregisterBroker: { number: 9, version: 0, level: 1, fields: { brokerId: int, brokerEpoch: offset } },
   producerIds: { number: 10, version: 0, level: 1, fields: { nextProducerId: offset } },
   request: { number: 11, version: 0, level: 1, fields: { requestId: text, command: text, reply: longText } },
@@ -501,14 +519,14 @@ interface LooseSchema {
   readonly number: number
   readonly version: number
   readonly fields: readonly (readonly [string, MetadataFieldCodec<unknown>])[]
-  /** The names of the `extended` fields. */
-  readonly extensions: readonly string[]
+  /** The `extended` fields, oldest first. */
+  readonly extensions: readonly { readonly name: string; readonly extension: number }[]
 }
 const SCHEMA_BY_KIND = new Map<RecordKind, LooseSchema>(
   RECORD_KINDS.map((kind) => {
     const { number, version } = SCHEMAS[kind]
     const fields = Object.entries(SCHEMAS[kind].fields as Record<string, MetadataFieldCodec<unknown>>)
-    const extensions = fields.filter(([, { isExtension }]) => isExtension).map(([name]) => name)
+    const extensions = fields.flatMap(([name, { extension }]) => (extension === undefined ? [] : [{ name, extension }]))
     return [kind, { kind, number, version, fields, extensions }]
   })
 )
@@ -546,10 +564,10 @@ export function encodeJoined(records: Iterable<MetadataRecord>): Uint8Array {
 function writeRecord(to: ByteWriter, record: MetadataRecord): void {
   const schema = SCHEMA_BY_KIND.get(record.kind)!
   const values = record as unknown as Readonly<Record<string, unknown>>
-  const isExtended = schema.extensions.some((name) => values[name] !== undefined)
+  const extension = schema.extensions.findLast(({ name }) => values[name] !== undefined)?.extension ?? 0
   to.int8(schema.number)
-  to.int8(schema.version + Number(isExtended))
-  for (const [name, field] of schema.fields) if (isExtended || !field.isExtension) field.write(to, values[name])
+  to.int8(schema.version + extension)
+  for (const [name, field] of schema.fields) if ((field.extension ?? 0) <= extension) field.write(to, values[name])
 }
 
 /** Decodes a record. The result does not reference `bytes`. Throws MetadataCodecError if the record is unreadable. */
@@ -565,7 +583,7 @@ export function decodeRecord(bytes: Uint8Array): MetadataRecord {
       `unknown metadata record kind ${number}; it may have been written by a newer release`
     )
   }
-  const newest = schema.version + Number(schema.extensions.length > 0)
+  const newest = schema.version + (schema.extensions.at(-1)?.extension ?? 0)
   if (version > newest) {
     throw new MetadataCodecError(
       'UNKNOWN_VERSION',
@@ -574,7 +592,7 @@ export function decodeRecord(bytes: Uint8Array): MetadataRecord {
   }
   const record: Record<string, unknown> = { kind: schema.kind }
   for (const [name, field] of schema.fields) {
-    if (field.isExtension && version < newest) break
+    if (field.extension !== undefined && version < schema.version + field.extension) break
     const value = (field.since ?? 0) > version ? field.absent : field.read(from)
     if (value !== undefined) record[name] = value
   }

@@ -26,6 +26,7 @@ import { moveQueueDifference, MoveQueueDraft } from './move-queue.ts'
 import type {
   BrokerChangeRecord,
   BrokerFileRecord,
+  BrokerLineageRecord,
   ConfigRecord,
   DeletedTopicRecord,
   GroupConfigRecord,
@@ -53,6 +54,7 @@ interface TopicDraft {
   readonly partitions: PartitionImage[]
   readonly touched: Set<number>
   hasJobs?: true
+  isInternal?: true
   missedMarkers?: readonly MissedMarker[]
   firstCheckedEpochs?: readonly number[]
   mirror?: TopicMirror
@@ -159,6 +161,9 @@ export class MetadataDelta {
       case 'jobTopic':
         this.#draft(record.topicId).hasJobs = true
         return
+      case 'internalTopic':
+        this.#draft(record.topicId).isInternal = true
+        return
       case 'partition': {
         // An empty change copies the state without the record's other fields.
         const state = withChange(record, { partitionEpoch: record.partitionEpoch })
@@ -189,6 +194,8 @@ export class MetadataDelta {
       case 'brokerHost':
         this.#brokers.set(record.brokerId, { ...this.#registered(record), hostId: record.hostId })
         return
+      case 'brokerLineage':
+        return this.#setLineage(record)
       case 'unregisterBroker':
         this.#brokers.set(this.#registered(record).id, undefined)
         this.#moves.removeTarget(record.brokerId)
@@ -412,6 +419,11 @@ export class MetadataDelta {
     return broker
   }
 
+  #setLineage(record: BrokerLineageRecord): void {
+    const { brokerId, directoryEpoch, isCleanStart } = record
+    this.#brokers.set(brokerId, { ...this.#registered(record), directoryEpoch, isCleanStart })
+  }
+
   #changeBroker(record: BrokerChangeRecord): void {
     const { intent: before, ...broker } = this.#registered(record)
     const intent = record.draining === false ? undefined : (record.intent ?? before)
@@ -430,7 +442,8 @@ export class MetadataDelta {
       before === undefined || epoch >= before.epoch,
       () => `the epoch of broker ${id} must not decrease to ${epoch}`
     )
-    this.#brokers.set(id, { id, epoch, ...registration, fenced: true, draining: record.intent !== undefined })
+    const draining = record.intent !== undefined && record.intent !== 'standby'
+    this.#brokers.set(id, { id, epoch, ...registration, fenced: true, draining })
   }
 
   // ---- users --------------------------------------------------------------------------------------------
@@ -620,6 +633,7 @@ function* topicDifference(old: TopicImage | undefined, next: TopicImage): Genera
     yield { kind: 'checkedEpochs', topicId: next.id, epochs: next.firstCheckedEpochs }
   }
   if (next.restored && !old.restored) yield { kind: 'topicRestore', topicId: next.id, ...next.restored }
+  if (next.isInternal && !old.isInternal) yield { kind: 'internalTopic', topicId: next.id }
   if (next.hasJobs && !old.hasJobs) yield { kind: 'jobTopic', topicId: next.id }
   for (const [partition, image] of next.partitions.entries()) {
     // Every change increments the partition epoch, so a partition is unchanged if its epoch is unchanged.

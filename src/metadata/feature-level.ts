@@ -30,6 +30,9 @@ export const SCHEMA_REGISTRY_LEVEL = 3
 /** The level at which every broker serves the gRPC `Records` service: `Publish` and `Subscribe`. */
 export const RECORDS_SERVICE_LEVEL = 4
 
+/** The level that adds directory epochs, displaced replicas and complete segment layouts. */
+export const LINEAGE_LEVEL = 4
+
 /** The release that this node reports. */
 export const OWN_RELEASE: NodeRelease = { version: RELEASE_VERSION, featureLevel: NEWEST_FEATURE_LEVEL }
 

@@ -46,9 +46,13 @@ export interface BrokerImage {
   readonly fenced: boolean
   /** A draining broker becomes a leader only if no other ISR member can. See also `canJoinIsr`. */
   readonly draining: boolean
-  /** Set if the broker keeps draining after a restart. */
+  /** The operator's intent, which outlasts a restart. */
   readonly intent?: BrokerIntent
   readonly directoryId: string
+  /** The latest broker epoch that the data directory is known to have stored. A copy with an earlier one is outdated. */
+  readonly directoryEpoch?: number
+  /** True if the previous registration ended with a clean shutdown of the same copy of the directory. */
+  readonly isCleanStart?: boolean
 }
 
 export interface TopicImage {
@@ -56,6 +60,8 @@ export interface TopicImage {
   readonly name: string
   /** The topic's partitions, indexed by partition number. */
   readonly partitions: readonly PartitionImage[]
+  /** Set if the brokers own the topic although its name is not reserved. Use `isInternalTopic`. */
+  readonly isInternal?: true
   /** Set once the topic has had a delayed job, or a queue that can schedule jobs. */
   readonly hasJobs?: true
   /** For each partition, the leader epoch before which a delayed job may not have set `hasJobs`. The default is 0. */
@@ -186,6 +192,8 @@ export function withChange(
   }
   const { eligible = eligibleOf(old), unclean = old.unclean, unverified = old.unverified } = change
   if (eligible.length > 0) next.eligible = eligible
+  const displaced = (change.displaced ?? old.displaced)?.filter(({ brokerId }) => next.replicas.includes(brokerId))
+  if (next.leader === -1 && displaced !== undefined && displaced.length > 0) next.displaced = displaced
   if (unclean !== undefined)
     next.unclean = { ...unclean, overruled: unclean.overruled.filter((id) => !next.isr.includes(id)) }
   if (unverified !== undefined) {
@@ -286,16 +294,28 @@ function liveRecords(image: MetadataImage): MetadataRecord[] {
 }
 
 export function brokerRecords(broker: BrokerImage): MetadataRecord[] {
-  const { id: brokerId, epoch: brokerEpoch, fenced: _fenced, draining: _draining, hostId, ...registration } = broker
+  const {
+    id: brokerId,
+    epoch: brokerEpoch,
+    fenced: _fenced,
+    draining: _draining,
+    hostId,
+    directoryEpoch,
+    isCleanStart = false,
+    ...registration
+  } = broker
   const records: MetadataRecord[] = [{ kind: 'registerBroker', brokerId, brokerEpoch, ...registration }]
   if (hostId !== undefined) records.push({ kind: 'brokerHost', brokerId, brokerEpoch, hostId })
+  if (directoryEpoch !== undefined)
+    records.push({ kind: 'brokerLineage', brokerId, brokerEpoch, directoryEpoch, isCleanStart })
   if (!broker.fenced || broker.draining) {
     records.push({
       kind: 'brokerChange',
       brokerId,
       brokerEpoch,
       fenced: broker.fenced,
-      draining: broker.draining
+      // `draining: false` would clear the intent of a standby.
+      ...((broker.draining || broker.intent === undefined) && { draining: broker.draining })
     })
   }
   return records
@@ -311,6 +331,7 @@ export function topicRecords(topic: TopicImage): MetadataRecord[] {
   if (topic.restored) records.push({ kind: 'topicRestore', topicId: topic.id, ...topic.restored })
   if (topic.firstCheckedEpochs)
     records.push({ kind: 'checkedEpochs', topicId: topic.id, epochs: topic.firstCheckedEpochs })
+  if (topic.isInternal) records.push({ kind: 'internalTopic', topicId: topic.id })
   if (topic.hasJobs) records.push({ kind: 'jobTopic', topicId: topic.id })
   return records
 }

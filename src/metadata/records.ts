@@ -33,6 +33,16 @@ export interface PartitionImage {
   readonly unclean?: UncleanElection
   /** The latest election that had to trust one restarted replica. Needs feature level 3. */
   readonly unverified?: UnverifiedElection
+  /** Absent if there are none, and whenever the partition has a leader. Needs feature level 4. */
+  readonly displaced?: readonly DisplacedReplica[]
+}
+
+/** A replica that was complete until its broker registered with another directory. It counts again if it returns. */
+export interface DisplacedReplica {
+  readonly brokerId: number
+  readonly directoryId: string
+  /** The directory epochs that the complete copy can have. */
+  readonly epochs: readonly number[]
 }
 
 export interface UncleanElection {
@@ -87,6 +97,12 @@ export interface JobTopicRecord {
   readonly topicId: string
 }
 
+/** Sets `TopicImage.isInternal`. Needs feature level 4. */
+export interface InternalTopicRecord {
+  readonly kind: 'internalTopic'
+  readonly topicId: string
+}
+
 /** Creates a partition or replaces its entire state. A topic's partitions must be created in ascending order. */
 export interface PartitionRecord extends PartitionImage {
   readonly kind: 'partition'
@@ -113,6 +129,7 @@ export interface PartitionChangeRecord {
   readonly eligible?: readonly number[]
   readonly unclean?: UncleanElection
   readonly unverified?: UnverifiedElection
+  readonly displaced?: readonly DisplacedReplica[]
 }
 
 /** A reassignment that has not started yet. `replicas` is its target, with the preferred leader first. */
@@ -214,15 +231,16 @@ export interface RegisterBrokerRecord {
   readonly kafkaAddress: string
   readonly rack: string
   readonly directoryId: string
-  /** If set, the broker is draining from the start. Needs feature level 3. */
+  /** If set, the broker is draining from the start, unless it is a standby. Needs feature level 3. */
   readonly intent?: BrokerIntent
 }
 
 /**
  * Why an operator has taken a broker out of service. `decommission-stopping` replaces `decommission` from a controlled
- * shutdown or a temporary drain until the next registration.
+ * shutdown or a temporary drain until the next registration. From feature level 4, `standby` replaces `drain` at a
+ * restart: the broker is active again, but leads only the partitions that no other broker can.
  */
-export type BrokerIntent = 'drain' | 'decommission' | 'decommission-stopping'
+export type BrokerIntent = 'drain' | 'standby' | 'decommission' | 'decommission-stopping'
 
 export interface BrokerChangeRecord {
   readonly kind: 'brokerChange'
@@ -240,6 +258,15 @@ export interface BrokerHostRecord {
   readonly brokerId: number
   readonly brokerEpoch: number
   readonly hostId: string
+}
+
+/** Sets the fields of `BrokerImage` with these names for one registration. Needs feature level 4. */
+export interface BrokerLineageRecord {
+  readonly kind: 'brokerLineage'
+  readonly brokerId: number
+  readonly brokerEpoch: number
+  readonly directoryEpoch: number
+  readonly isCleanStart: boolean
 }
 
 export interface UnregisterBrokerRecord {
@@ -366,11 +393,13 @@ export type MetadataRecord =
   | BrokerFileRecord
   | GroupConfigRecord
   | JobTopicRecord
+  | InternalTopicRecord
   | CheckedEpochsRecord
   | RestoreRecord
   | RegisterBrokerRecord
   | BrokerChangeRecord
   | BrokerHostRecord
+  | BrokerLineageRecord
   | UnregisterBrokerRecord
   | ProducerIdsRecord
   | RequestRecord

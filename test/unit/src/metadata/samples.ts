@@ -212,6 +212,13 @@ export function samplesFor(random: () => number) {
     ...recoverySamples(random),
     checkedEpochs: () => ({ topicId: text(), epochs: [int(), int()] }),
     schemaIdSkips: () => ({ count: int() }),
+    internalTopic: () => ({ topicId: text() }),
+    brokerLineage: () => ({
+      brokerId: int(),
+      brokerEpoch: Math.abs(int()),
+      directoryEpoch: Math.abs(int()),
+      isCleanStart: int() % 2 === 0
+    }),
     jobTopic: () => ({ topicId: text() }),
     groupConfig: () => ({ group: text(), key: text(), value: flag() ? null : text() }),
     mirror: () => ({ ...MIRROR, name: text(), id: offset(), source: { ...MIRROR.source, ca: text().repeat(200) } }),
@@ -287,6 +294,7 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'brokerChange', brokerId: 1, brokerEpoch: 1, fenced: false },
   { kind: 'brokerChange', brokerId: 2, brokerEpoch: 2, draining: true },
   { kind: 'brokerHost', brokerId: 2, brokerEpoch: 2, hostId: 'h' },
+  { kind: 'brokerLineage', brokerId: 2, brokerEpoch: 2, directoryEpoch: 1, isCleanStart: true },
   { kind: 'unregisterBroker', brokerId: 3, brokerEpoch: 3 },
   { kind: 'topic', topicId: 't1', name: '__proto__' },
   {
@@ -333,6 +341,7 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'topicRestore', topicId: 't1', leaderEpoch: 1, startOffsets: [0, 2], endOffsets: [4, 2] },
   { kind: 'checkedEpochs', topicId: 't1', epochs: [1, 4] },
   { kind: 'jobTopic', topicId: 't1' },
+  { kind: 'internalTopic', topicId: 't1' },
   { kind: 'schemaIdSkips', count: 2 },
   { kind: 'archive', id: 'a', url: 's3://bucket', state: 'current', generation: 0 },
   { kind: 'tierHead', topicId: 't1', partition: 1, head: { ...NO_TIER, sequence: 1 } },
