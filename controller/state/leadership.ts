@@ -1,9 +1,11 @@
 // Computes leader and ISR changes for brokers that join, leave or drain, and for leader rebalancing.
 
 import { err, ok, type Result } from '../../src/base/error-code.ts'
-import { eligibleOf, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
+import { LINEAGE_LEVEL } from '../../src/metadata/feature-level.ts'
+import { eligibleOf, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { accept, type CommandResult, type Decision, type KeepAlive } from './command-result.ts'
+import { withDirectoryChange, type DirectoryChange } from './displaced-replicas.ts'
 import { activeIn, electLeader, electSuccessor, successionOrder, unfencedIn, type CanLead } from './election.ts'
 import { completeReplicas, tracksEligibility } from './eligibility.ts'
 import { legacyElection, legacyRemoval } from './legacy-elections.ts'
@@ -15,6 +17,8 @@ export interface RemovalOptions {
   readonly diskLost: boolean
   /** True if a new incarnation of the broker has registered. */
   readonly restarted?: boolean
+  /** Set by a registration. It has no effect below `LINEAGE_LEVEL`. */
+  readonly directory?: DirectoryChange | undefined
   /**
    * The brokers that have a working connection to the controller. If none of them remains in an ISR, the removed broker
    * stays eligible, because it could be the first to come back online. By default, all brokers count as responsive.
@@ -26,19 +30,21 @@ export interface RemovalOptions {
 export function removeFromPartitions(
   image: MetadataImage,
   brokerId: number,
-  { diskLost, responsive, restarted = false }: RemovalOptions,
+  { directory, diskLost, responsive, restarted = false }: RemovalOptions,
   keepAlive: KeepAlive
 ): PartitionChangeRecord[] {
   const remaining = responsive && new Set(responsive.filter(unfencedIn(image)))
   const isResponsivePeer = (id: number) => id !== brokerId && (remaining?.has(id) ?? true)
-  return changePartitions(image, (topic, old) => {
+  const remove = (topic: TopicImage, old: PartitionImage) => {
     keepAlive()
     if (!old.isr.includes(brokerId) && !(diskLost && eligibleOf(old).includes(brokerId))) return undefined
     const hasResponsivePeer = old.isr.some(isResponsivePeer)
     return tracksEligibility(image)
       ? removeReplica(image, old, { brokerId, diskLost, hasResponsivePeer })
       : legacyRemoval(image, topic, old, { brokerId, diskLost, hasResponsivePeer, restarted })
-  })
+  }
+  if (directory === undefined || image.featureLevel < LINEAGE_LEVEL) return changePartitions(image, remove)
+  return changePartitions(image, (topic, old) => withDirectoryChange(old, brokerId, directory, remove(topic, old)))
 }
 
 /** Returns the change that takes a replica out of service. If the ISR becomes empty, the logs will be compared. */

@@ -113,7 +113,7 @@ function checkComplete(image: MetadataImage, deleted: DeletedTopic): Fault | und
 }
 
 function leaderless(deleted: DeletedTopic, old: PartitionImage, leaderEpoch: number): PartitionImage {
-  const { eligible: _eligible, ...kept } = old
+  const { displaced: _displaced, eligible: _eligible, ...kept } = old
   const eligible = completeReplicas(old).filter((id) => !deleted.discardedBy.includes(id))
   return {
     ...kept,

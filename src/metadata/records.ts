@@ -37,7 +37,10 @@ export interface PartitionImage {
   readonly displaced?: readonly DisplacedReplica[]
 }
 
-/** A replica that was complete until its broker registered with another directory. It counts again if it returns. */
+/**
+ * A replica that was complete until its broker registered with another directory. If the first one returns, the entry
+ * stays, and the broker is listed in `eligible` again.
+ */
 export interface DisplacedReplica {
   readonly brokerId: number
   readonly directoryId: string

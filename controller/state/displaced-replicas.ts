@@ -1,0 +1,41 @@
+// Ties a replica's eligibility to its data directory, so that a broker that once starts without its volume loses nothing.
+// Entries exist only while the partition has no leader (see `withChange`), so nothing is committed without them.
+
+import { eligibleOf, type PartitionImage } from '../../src/metadata/image.ts'
+import type { DisplacedReplica } from '../../src/metadata/records.ts'
+import { completeReplicas } from './eligibility.ts'
+import type { PartitionUpdate } from './partition-change.ts'
+
+/** The data directories of a broker's previous and new registration. */
+export interface DirectoryChange {
+  /** The previous directory, if the new one is a replacement or an older copy. */
+  readonly left?: Omit<DisplacedReplica, 'brokerId'> | undefined
+  /** A directory that has lost its epoch could be any copy, so it regains no eligibility. */
+  readonly arrived: { readonly directoryId: string; readonly epoch: number | undefined }
+}
+
+/**
+ * Completes `removal`, the change that a broker's registration makes otherwise. An entry stays after its directory has
+ * returned, because a registration that needs several Raft entries is evaluated again, and may be interrupted.
+ */
+export function withDirectoryChange(
+  old: PartitionImage,
+  brokerId: number,
+  { arrived, left }: DirectoryChange,
+  removal: PartitionUpdate | undefined
+): PartitionUpdate | undefined {
+  if ((removal?.leader ?? old.leader) !== -1) return removal
+  const { displaced = [] } = old
+  const own = displaced.find((one) => one.brokerId === brokerId)
+  const isComplete = completeReplicas(old).includes(brokerId)
+  if (own?.directoryId === arrived.directoryId && own.epochs.some((epoch) => epoch === arrived.epoch)) {
+    return isComplete ? undefined : { eligible: [...eligibleOf(old), brokerId] }
+  }
+  if (!isComplete) return removal
+  // The registration that restored the eligibility was interrupted, so the registered directory is not the complete one.
+  if (own !== undefined && own.directoryId !== (left ?? arrived).directoryId) {
+    return { eligible: eligibleOf(old).filter((id) => id !== brokerId) }
+  }
+  if (left === undefined) return removal
+  return { ...removal, displaced: [...displaced.filter((one) => one !== own), { brokerId, ...left }] }
+}
