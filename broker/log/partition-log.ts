@@ -354,6 +354,11 @@ export class PartitionLog {
     return new LogPin(this.#core)
   }
 
+  /** Like `checkFiles`, but only for a log that was loaded from its summary and has not been checked since. */
+  async confirmFiles(): Promise<void> {
+    if (this.#core.segments.isUnconfirmed) await this.checkFiles()
+  }
+
   /** Takes the log offline if its directory or one of its segments was deleted externally. */
   checkFiles(): Promise<void> {
     return this.#core.runExclusive(() => this.#core.segments.checkFiles())

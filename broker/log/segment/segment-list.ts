@@ -46,6 +46,9 @@ export class SegmentList {
   get isEmpty(): boolean {
     return this.#segments.length === 1 && this.active.sizeBytes === 0
   }
+  get isUnconfirmed(): boolean {
+    return this.#isUnconfirmed
+  }
   get hasRetired(): boolean {
     return this.#retired?.isEmpty === false
   }
