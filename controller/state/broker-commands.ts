@@ -107,7 +107,7 @@ export function registerBroker(
       kafkaAddress,
       rack,
       directoryId,
-      ...keptIntent(before)
+      ...keptIntent(image, before)
     },
     ...hostRecords(image, { brokerId, brokerEpoch, hostId: command.hostId })
   ])

@@ -12,12 +12,14 @@ import { partitionsOn } from './stop-partitions.ts'
 
 /** The feature level from which an intent is stored. Below it, a restart resumes the broker. */
 export const INTENT_LEVEL = 3
+/** The feature level from which a restart turns a drained broker into a standby. */
+const STANDBY_LEVEL = 4
 
 /** Moves leadership away from a broker. The command can be repeated to move partitions that could not move before. */
 export interface DrainBroker extends BrokerSelection {
   readonly kind: 'drainBroker'
   readonly onlyIfSafe?: boolean | undefined
-  /** If true, the broker stays drained after a restart. */
+  /** If true, a restart does not resume the broker. See `BrokerIntent`. */
   readonly persistent?: boolean | undefined
 }
 
@@ -80,8 +82,10 @@ export function drainRecords(
 }
 
 /** Returns the field that carries a broker's intent over to its next registration. */
-export function keptIntent(before: BrokerImage | undefined): Pick<BrokerImage, 'intent'> {
-  return before?.intent === undefined ? {} : { intent: before.intent === 'drain' ? 'drain' : 'decommission' }
+export function keptIntent(image: MetadataImage, before: BrokerImage | undefined): Pick<BrokerImage, 'intent'> {
+  if (before?.intent === undefined) return {}
+  if (before.intent !== 'drain' && before.intent !== 'standby') return { intent: 'decommission' }
+  return { intent: image.featureLevel < STANDBY_LEVEL ? 'drain' : 'standby' }
 }
 
 export interface ResumeBroker extends BrokerSelection {
@@ -95,7 +99,7 @@ export function resumeBroker(
 ): CommandResult<undefined> {
   const brokers = selectBrokers(image, command)
   if (!brokers.ok) return brokers
-  const drained = brokers.value.filter(({ draining }) => draining)
+  const drained = brokers.value.filter(({ draining, intent }) => draining || intent === 'standby')
   const unfenced = drained.filter(({ fenced }) => !fenced).map(({ id }) => id)
   return accept(undefined, [
     ...(unfenced.length === 0 ? [] : electWhereLeaderless(image, unfenced, keepAlive)),

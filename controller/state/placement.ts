@@ -209,7 +209,8 @@ function loadOf(
     host,
     declaredHost: declaredHost(image, broker.id),
     active,
-    isLeaving: image.featureLevel < INTENT_LEVEL ? broker.draining : keptIntent(broker).intent === 'decommission',
+    isLeaving:
+      image.featureLevel < INTENT_LEVEL ? broker.draining : keptIntent(image, broker).intent === 'decommission',
     penalty: !active ? 2 : full.includes(broker.id) ? 1 : 0,
     topicLeaders: 0,
     topicReplicas: 0,

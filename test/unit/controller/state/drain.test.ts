@@ -10,8 +10,21 @@ import { StateCluster } from './cluster.ts'
 describe("an operator's intent", () => {
   const drain = { kind: 'drainBroker', brokerId: 1, persistent: true } as const
 
-  it('survives a restart and a snapshot, unlike a controlled shutdown', () => {
+  it('makes a restarted broker a standby, through further restarts and snapshots, until it is resumed', () => {
     const cluster = new StateCluster().brokers(1, 2)
+    const stored = () => decodeSnapshot(encodeSnapshot(cluster.image), 0).brokers.get(1)!
+    for (const persistent of [true, false, true]) {
+      cluster.run({ ...drain, persistent })
+      expect(canJoinIsr(stored())).to.equal(false)
+      cluster.brokers(1)
+      expect([stored().intent, canJoinIsr(stored())]).to.deep.equal(['standby', true])
+    }
+    cluster.run({ kind: 'resumeBroker', brokerId: 1 })
+    expect(stored()).not.to.have.property('intent')
+  })
+
+  it('survives a restart and a snapshot at feature level 3, unlike a controlled shutdown', () => {
+    const cluster = new StateCluster(3).brokers(1, 2)
     cluster.run(drain)
     for (const brokerId of [1, 2]) cluster.run({ kind: 'drainBroker', brokerId })
     const { brokers } = decodeSnapshot(encodeSnapshot(cluster.brokers(1, 2).image), 0)
