@@ -4,8 +4,9 @@
 import { assert } from '../../src/base/assert.ts'
 import { err, errFrom, ok, type Err, type Result } from '../../src/base/error-code.ts'
 import { awaitParked } from '../../src/base/timed-wait.ts'
+import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { Caller, Timers } from '../../src/ports.ts'
-import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
+import { internalTopicFault } from '../../src/metadata/topic-name.ts'
 import {
   authorizeAndFindLeader,
   checkWritable,
@@ -58,7 +59,8 @@ function deleteOnLeader(
   request: DeleteRecordsRequest,
   timeoutMs: number
 ): Promise<Result<{ readonly logStartOffset: number }>> {
-  if (isInternalTopic(partition.topic)) return Promise.resolve(errFrom(internalTopicFault(partition.topic)))
+  if (isInternalTopic(deps.image(), partition.topic))
+    return Promise.resolve(errFrom(internalTopicFault(partition.topic)))
   const { leader, log } = partition
   assert(leader !== undefined, 'the lookup must return a leader replica')
   const readOnly = checkWritable(deps, partition)

@@ -12,7 +12,7 @@ import { canJoinIsr, EMPTY_IMAGE, partitionOf, type MetadataImage } from '../../
 import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/metadata/local-changes.ts'
 import { RECOVERY_GAP } from '../../src/metadata/recovered-partition.ts'
 import { changedHeads } from '../../src/metadata/remote.ts'
-import { isInternalTopic } from '../../src/metadata/topic-name.ts'
+import { isReservedName } from '../../src/metadata/topic-name.ts'
 import { DiskError, type Ports, type Timer } from '../../src/ports.ts'
 import { LOG_CONCURRENCY } from '../log/hosted-log.ts'
 import type { LogEnd, MissingRecords } from '../../src/rpc/messages.ts'
@@ -208,7 +208,7 @@ export class ReplicaManager {
     }
     // Start with internal topics, which all groups and transactions depend on, and handle leaders before followers.
     const roles = [...of('lead'), ...of('follow'), ...of('stop')].sort(
-      (a, b) => Number(isInternalTopic(b.topic)) - Number(isInternalTopic(a.topic))
+      (a, b) => Number(isReservedName(b.topic)) - Number(isReservedName(a.topic))
     )
     await this.#takeRoles(roles, next)
     await forEachYielding(timers, of('update'), 1, (change) => {
@@ -475,7 +475,7 @@ export class ReplicaManager {
     // Internal topics are never deleted. If the deleted topic has the name of an internal topic, a client must have
     // created it, and the controller has now replaced it with the internal topic. Keep the records that the client
     // wrote.
-    const mayHoldRecords = isInternalTopic(change.topic) && !image.topics.has(change.topicId)
+    const mayHoldRecords = isReservedName(change.topic) && !image.topics.has(change.topicId)
     await this.#guard(change, () => this.#deps.logs.delete(change, mayHoldRecords || hasConflict || keepsFiles))
   }
 

@@ -11,10 +11,11 @@ import {
   topicLayers
 } from '../../src/config/resolver.ts'
 import type { BrokerFile, Layer } from '../../src/config/resolver.ts'
+import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import { firstLocalEpoch, isMirrored } from '../../src/metadata/mirror.ts'
 import { NO_TIER, tierHeadOf } from '../../src/metadata/remote.ts'
-import { DEAD_JOBS_TOPIC, isInternalTopic } from '../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_NAMES, isReservedName } from '../../src/metadata/topic-name.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import { buildLogConfig } from './topic-log-config.ts'
 
@@ -49,7 +50,7 @@ export class TopicConfigs {
     if (isCurrent) return false
     this.#inherited = brokerLayers(image, this.#broker)
     this.#isCleanupPaused = resolve('log.cleanup.paused', BROKER_KEYS['log.cleanup.paused'], this.#inherited) === true
-    const defaults = JSON.stringify([this.#resolve('', NO_CONFIGS), this.#isCleanupPaused])
+    const defaults = JSON.stringify([this.#resolve('', NO_CONFIGS, false), this.#isCleanupPaused])
     if (defaults === this.#defaults) return false
     this.#defaults = defaults
     this.#cache = new WeakMap()
@@ -58,9 +59,10 @@ export class TopicConfigs {
 
   of(topicId: string, image: MetadataImage): ResolvedConfigs {
     const name = image.topics.get(topicId)?.name ?? ''
-    const entries = image.configs.topics.get(topicId) ?? (isInternalTopic(name) ? new Map() : NO_CONFIGS)
+    const entries = image.configs.topics.get(topicId) ?? (isReservedName(name) ? new Map() : NO_CONFIGS)
     let configs = this.#cache.get(entries)
-    if (configs === undefined) this.#cache.set(entries, (configs = this.#resolve(name, entries)))
+    if (configs === undefined)
+      this.#cache.set(entries, (configs = this.#resolve(name, entries, isInternalTopic(image, name))))
     return configs
   }
 
@@ -79,11 +81,11 @@ export class TopicConfigs {
     return isMirrored(topic) ? { ...log, copy, retentionMs: -1, retentionBytes: -1 } : { ...log, copy }
   }
 
-  #resolve(name: string, entries: ConfigEntries): ResolvedConfigs {
-    const layers = topicLayers(name, entries, this.#inherited)
+  #resolve(name: string, entries: ConfigEntries, isInternal: boolean): ResolvedConfigs {
+    const layers = topicLayers(isInternal, entries, this.#inherited)
     const topic = topicConfig(layers)
     const log = buildLogConfig(topic, this.#config)
-    const isPaused = this.#isCleanupPaused && (!isInternalTopic(name) || name === DEAD_JOBS_TOPIC)
+    const isPaused = this.#isCleanupPaused && (!isInternal || DEAD_JOBS_NAMES.includes(name))
     return {
       topic,
       needsKeys: mayBeCompacted(layers),

@@ -5,6 +5,7 @@ import { DELAY_MS_MAX, maxDelayMs } from '../../src/base/due-time.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import { TOPIC_KEYS } from '../../src/config/keys.ts'
 import { mayBeCompacted, publishedLayers, resolve, topicLayers } from '../../src/config/resolver.ts'
+import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { NO_CONFIGS, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { JOB_QUEUE_LEVEL } from '../group/share/delivery-state.ts'
 
@@ -18,7 +19,11 @@ export function topicMaxDelayMs(
   if (image.featureLevel < JOB_QUEUE_LEVEL) return undefined
   // The exact limit reveals the topic's settings. The leader enforces it in any case.
   if (!access.isAuthorized(principal, 'describeTopicConfigs', name)) return DELAY_MS_MAX
-  const layers = topicLayers(name, image.configs.topics.get(id) ?? NO_CONFIGS, publishedLayers(image, brokerId))
+  const layers = topicLayers(
+    isInternalTopic(image, name),
+    image.configs.topics.get(id) ?? NO_CONFIGS,
+    publishedLayers(image, brokerId)
+  )
   const retentionMs = Number(resolve('retention.ms', TOPIC_KEYS['retention.ms'], layers))
   return maxDelayMs({ retentionMs, isCompacted: mayBeCompacted(layers) })
 }

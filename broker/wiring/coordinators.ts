@@ -4,7 +4,7 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { NODE } from '../../src/base/principal.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { Ports } from '../../src/ports.ts'
 import { fetchLogStarts } from '../cluster/high-watermarks.ts'
 import { InternalTopics } from '../cluster/internal-topic-creator.ts'
@@ -98,7 +98,7 @@ export function createCoordinators(
   })
   const internalTopics = new InternalTopics(
     { brokerId, clock, timers, logger, onInternalError, calls: adminCalls, image },
-    [...hosted.map(({ topic }) => topic), deadJobsTopic(config)]
+    [...hosted.map(({ topic }) => topic), ...DEAD_JOBS_NAMES.map((name) => deadJobsTopic(name, config))]
   )
   const shares = createShares(config, ports, membership, { access, groups, internalTopics, replicas })
   const keptBytesMax = () => config['group.share.delayed.retention.bytes']

@@ -4,7 +4,6 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { DAY_MS, MIB } from '../../src/config/key.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import { internalPolicy } from '../../src/metadata/coordinator-topic.ts'
-import { DEAD_JOBS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { Ports } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { InternalTopics } from '../cluster/internal-topic-creator.ts'
@@ -65,7 +64,7 @@ export function createShares(
       image,
       recompress: replicas.recompress,
       requestBytesMax: config['max.request.bytes'],
-      createInternalTopic: () => internalTopics.ensure(DEAD_JOBS_TOPIC)
+      createInternalTopic: (name) => internalTopics.ensure(name)
     }),
     settingsOf: createShareSettings(config, image),
     requestPermits: createPermitClient({ brokerId, brokerCalls, groups, image }),
@@ -81,16 +80,13 @@ export function createShares(
 }
 
 /** The topic is created when it gets its first letter. An administrator can then change its retention. */
-export function deadJobsTopic(config: BrokerConfig): MissingTopic {
+export function deadJobsTopic(name: string, config: BrokerConfig): MissingTopic {
   // With a size limit, the dead jobs of one queue would push out those of the others.
   const limits = { 'retention.ms': 30 * DAY_MS, 'retention.bytes': -1, 'segment.bytes': 128 * MIB }
   return {
-    name: DEAD_JOBS_TOPIC,
+    name,
     partitions: 4,
     replicationFactor: config['offsets.topic.replication.factor'],
-    configs: [
-      internalPolicy(DEAD_JOBS_TOPIC),
-      ...Object.entries(limits).map(([key, value]) => ({ key, value: String(value) }))
-    ]
+    configs: [internalPolicy(name), ...Object.entries(limits).map(([key, value]) => ({ key, value: String(value) }))]
   }
 }

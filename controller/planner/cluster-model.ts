@@ -1,8 +1,8 @@
 // Builds the planner's input from the metadata and the brokers' load reports.
 
 import { declaredHost, hostOfBroker, needlesslyColocatedIn } from '../../src/metadata/broker-host.ts'
+import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
-import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { pendingTarget } from '../state/planned-moves.ts'
 import type { BrokerLimits } from '../state/replica-capacity.ts'
 import { shouldYieldAt } from './layout.ts'
@@ -124,7 +124,7 @@ export function* modelOf(cluster: ClusterState, goal: Goal): Work<PlannerInput<M
  */
 export function needsSpreadingIn(image: MetadataImage): (topic: TopicImage, state: PartitionImage) => boolean {
   const isColocated = needlesslyColocatedIn(image)
-  return ({ name }, { replicas }) => isInternalTopic(name) && isColocated(replicas)
+  return ({ name }, { replicas }) => isInternalTopic(image, name) && isColocated(replicas)
 }
 
 /** A broker that was unregistered while it still had replicas counts as leaving for every goal. */

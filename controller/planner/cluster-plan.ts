@@ -3,9 +3,9 @@
 import { errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { topicSetting } from '../../src/config/resolver.ts'
 import { countHosts } from '../../src/metadata/broker-host.ts'
+import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import { isActive, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
-import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { needsMovesOff } from '../state/decommission.ts'
 import { pendingTarget, type ConditionalMove } from '../state/planned-moves.ts'
 import { isLeaving, modelOf, type ClusterState, type Goal, type ModelPartition } from './cluster-model.ts'
@@ -165,7 +165,7 @@ function unplacedFault(image: MetadataImage, goal: Goal, { partition, replicas }
     )
   }
   // An internal topic gets its missing replicas back when another broker joins.
-  if (isInternalTopic(topic.name) && replicas.length > 0 && goal.kind === 'decommission') return undefined
+  if (isInternalTopic(image, topic.name) && replicas.length > 0 && goal.kind === 'decommission') return undefined
   // A lost broker prevents finalization, so the hint must name a command that works at the current level.
   const command =
     image.featureLevel === OLDEST_FEATURE_LEVEL

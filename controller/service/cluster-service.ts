@@ -9,12 +9,12 @@ import { safestValues } from '../../src/config/deletion-settings.ts'
 import type { NodeAddress } from '../../src/config/keys.ts'
 import { topicSetting } from '../../src/config/resolver.ts'
 import { colocatedIn, hostOfBroker } from '../../src/metadata/broker-host.ts'
+import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { dataLosses } from '../../src/metadata/data-loss.ts'
 import { type BrokerImage, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { conflictsByPartition, partitionConflicts, type StoredConflict } from '../../src/metadata/log-conflict.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { isUnderReplicated, replicationFactor, targetReplicas } from '../../src/metadata/reassignment.ts'
-import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import type { Clock, Handler } from '../../src/ports.ts'
 import type {
   BrokerDescription,
@@ -152,7 +152,8 @@ export function describeCluster(
       if (isColocated(targetReplicas(partition))) colocated++
       const isUnderMinIsr = partition.isr.length < Math.min(minIsr, replicationFactor(partition))
       if (isUnderMinIsr) health.underMinIsr++
-      if ((isUnderMinIsr || partition.leader === -1) && isInternalTopic(topic.name)) unavailableInternal.add(topic.name)
+      if ((isUnderMinIsr || partition.leader === -1) && isInternalTopic(image, topic.name))
+        unavailableInternal.add(topic.name)
       leads.set(partition.leader, (leads.get(partition.leader) ?? 0) + 1)
       for (const id of partition.replicas) replicas.set(id, (replicas.get(id) ?? 0) + 1)
     }

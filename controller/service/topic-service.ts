@@ -8,11 +8,18 @@ import { findTopic, visibleTopics } from '../../src/access/visible-topics.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ControllerConfig } from '../../src/config/keys.ts'
+import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { checkItemCount, checkSettingCount } from '../../src/metadata/item-limit.ts'
 import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { selectsTopic } from '../../src/metadata/mirror-filter.ts'
 import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
-import { isInternalTopic, SCHEMAS_TOPIC, topicNameFault } from '../../src/metadata/topic-name.ts'
+import {
+  DEAD_JOBS_TOPIC,
+  isReservedName,
+  RESERVED_DEAD_JOBS_TOPIC,
+  SCHEMAS_TOPIC,
+  topicNameFault
+} from '../../src/metadata/topic-name.ts'
 import type { Caller, Clock, Handler, Network, Random } from '../../src/ports.ts'
 import type {
   AddPartitionsRequest,
@@ -31,7 +38,7 @@ import type { CommandOf } from '../state/commands.ts'
 import { AutoCreationPause } from './auto-creation-pause.ts'
 import type { Forwarder } from './forwarder.ts'
 import { checkAddedPartitions } from './ordering-guards.ts'
-import { viaOf } from './request-origin.ts'
+import { requestedBy, viaOf } from './request-origin.ts'
 
 /** The maximum time to wait for brokers to apply a change. */
 const CATCH_UP_MS = 1_000
@@ -138,7 +145,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
             topicId: id,
             partitions: partitions.length,
             ...replicationFactorRange(partitions),
-            internal: isInternalTopic(name)
+            internal: isInternalTopic(image, name)
           }))
           .sort((a, b) => (a.name < b.name ? -1 : 1))
       }
@@ -194,9 +201,15 @@ export function placementOptions(
   }
 }
 
+/** The name is checked too, because a client with a node's certificate can auto-create ordinary topics. */
+function isForBrokers({ cause }: Partial<Origin>, name: string): boolean {
+  return cause === 'internal-topic' && (isReservedName(name) || name === DEAD_JOBS_TOPIC)
+}
+
 /** A client that arrives before the copy does must not cause a name clash. */
 function checkMirroredName(image: MetadataImage, caller: Caller, name: string): Fault | undefined {
   if (viaOf(caller) !== 'auto-creation' || image.topicIdByName.has(name) || topicNameFault(name)) return undefined
+  if (isForBrokers(requestedBy(caller), name)) return undefined
   const mirror = [...image.mirrors.values()].find((one) => selectsTopic(one, name))
   return (
     mirror &&
@@ -208,10 +221,11 @@ function checkMirroredName(image: MetadataImage, caller: Caller, name: string): 
   )
 }
 
-/** A client could create the registry's topic with too few replicas, and nobody could delete it again. */
+/** A client could create such a topic with too few replicas, and nobody could delete it again. */
 function checkReservedName(caller: Caller, name: string): Fault | undefined {
-  if (name !== SCHEMAS_TOPIC || viaOf(caller) === 'auto-creation') return undefined
-  return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} is reserved: the schema registry creates it on first use`)
+  if ((name !== SCHEMAS_TOPIC && name !== RESERVED_DEAD_JOBS_TOPIC) || viaOf(caller) === 'auto-creation')
+    return undefined
+  return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} is reserved: the brokers create it on first use`)
 }
 
 async function createTopics(
@@ -226,6 +240,7 @@ async function createTopics(
       ...placementOptions(deps),
       topics: request.topics.map(({ name, partitions, replicationFactor, configs, assignment }) => ({
         name,
+        isInternal: isForBrokers(origin, name),
         topicId: deps.random.id(),
         partitions,
         replicationFactor,
@@ -284,13 +299,13 @@ function describeTopic(access: Access, principal: Principal, image: MetadataImag
   const found = findTopic(access, principal, image, name)
   if (!found.ok) {
     const status = statusOf(found.fault)
-    return { topic: { status, name, topicId: '', partitions: [], internal: isInternalTopic(name) }, configs: [] }
+    return { topic: { status, name, topicId: '', partitions: [], internal: isInternalTopic(image, name) }, configs: [] }
   }
   const topic = found.value
   const showsConfigs = access.isAuthorized(principal, 'describeTopicConfigs', name)
   const configs = (showsConfigs ? image.configs.topics.get(topic.id) : undefined) ?? NO_CONFIGS
   return {
-    topic: topicMetadata(topic, isInternalTopic(name)),
+    topic: topicMetadata(topic, isInternalTopic(image, name)),
     configs: [...configs].map(([key, value]) => ({ key, value })),
     ...describeCopy(image, topic)
   }

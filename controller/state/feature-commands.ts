@@ -3,6 +3,7 @@
 import { err, type Err, type Fault } from '../../src/base/error-code.ts'
 import { RELEASE_VERSION, versionText, type NodeRelease } from '../../src/base/release.ts'
 import { topicSettingLevel } from '../../src/config/admin-keys.ts'
+import { coordinatorTopic, internalFlag } from '../../src/metadata/coordinator-topic.ts'
 import {
   checkFeatureLevel,
   firstReleaseOf,
@@ -61,6 +62,9 @@ export function finalizeUpgrade(image: MetadataImage, command: FinalizeUpgrade):
   if (image.featureLevel < JOB_TOPIC_LEVEL && level >= JOB_TOPIC_LEVEL) {
     for (const { id: topicId, partitions } of image.topics.values())
       records.push({ kind: 'checkedEpochs', topicId, epochs: partitions.map(({ leaderEpoch }) => leaderEpoch + 1) })
+  }
+  for (const { id, isInternal, name } of image.topics.values()) {
+    if (!isInternal && coordinatorTopic(image, name) !== undefined) records.push(...internalFlag(level, id))
   }
   return error ?? accept(reply, validateOnly ? [] : records)
 }

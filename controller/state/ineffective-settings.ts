@@ -12,8 +12,8 @@ import {
   type ConfigSource,
   type Layer
 } from '../../src/config/resolver.ts'
+import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
-import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { alterBroker, altered, imageAfter, type ConfigAlteration } from './config-commands.ts'
 import { brokersText, describeMismatch, valueText } from './retention-mismatches.ts'
 
@@ -67,7 +67,7 @@ export function explainIneffective(
 function layersOf(image: MetadataImage, { scope, name }: ConfigAlteration, entries: ConfigEntries): readonly Layer[] {
   if (scope === 'topic') {
     return topicLayers(
-      name,
+      isInternalTopic(image, name),
       entries,
       publishedLayers(image, topicByName(image, name)?.partitions[0]?.replicas[0] ?? -1)
     )
@@ -103,7 +103,8 @@ function explainForTopic(image: MetadataImage, change: ConfigAlteration, names: 
   const unmet = dependent.flatMap((name) => {
     const [other, needed] = PREREQUISITES.get(name)!
     const value = String(config[other])
-    if (value.split(',').includes(needed)) return isInternalTopic(change.name) ? [] : explainPause(image, name, name)
+    if (value.split(',').includes(needed))
+      return isInternalTopic(image, change.name) ? [] : explainPause(image, name, name)
     return `${name} has no effect while ${other} is ${valueText(value)}: it applies only with ${needed}`
   })
   return [...unmet, ...explainStoppedUploads(config, names)]
@@ -169,7 +170,7 @@ function explainTopicOverrides(
   const topics: string[] = []
   for (const [id, entries] of image.configs.topics) {
     const topic = entries.has(topicSetting) ? image.topics.get(id)?.name : undefined
-    if (topic === undefined || isInternalTopic(topic) || !isVisible(topic)) continue
+    if (topic === undefined || isInternalTopic(image, topic) || !isVisible(topic)) continue
     if (topics.push(topic) > TOPICS_LISTED_MAX) break
   }
   if (topics.length === 0) return []

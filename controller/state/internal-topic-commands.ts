@@ -10,36 +10,32 @@ import { topicByName, type ConfigEntries, type MetadataImage, type TopicImage } 
 import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
-import { DEAD_JOBS_TOPIC, isInternalTopic } from '../../src/metadata/topic-name.ts'
+import { isReservedName } from '../../src/metadata/topic-name.ts'
 import { partitionChange } from './partition-change.ts'
 import type { Placement } from './placement.ts'
 import { startReassignment } from './reassignment-commands.ts'
 import type { ReplicaCapacity } from './replica-capacity.ts'
 
-/** True if a user's topic has this name. The name of the topic of dead jobs was not reserved until release 0.4. */
-export function isUserTopic(image: MetadataImage, name: string): boolean {
-  if (!image.topicIdByName.has(name)) return false
-  return !isInternalTopic(name) || (name === DEAD_JOBS_TOPIC && coordinatorTopic(image, name) === undefined)
-}
-
 /** If a client created an ordinary topic under one of Kafka's internal names, returns it. The internal topic replaces it. */
 export function replacedTopic(image: MetadataImage, name: string): TopicImage | undefined {
-  return !isUserTopic(image, name) && coordinatorTopic(image, name) === undefined ? topicByName(image, name) : undefined
+  return isReservedName(name) && coordinatorTopic(image, name) === undefined ? topicByName(image, name) : undefined
 }
 
 /** Returns the configuration of a new topic. Internal topics get their cleanup policy regardless of who creates them. */
 export function newTopicConfigs(
   name: string,
-  configs: readonly { readonly key: string; readonly value: string }[]
+  configs: readonly { readonly key: string; readonly value: string }[],
+  isInternal: boolean
 ): ConfigEntries {
   const entries = new StringMap(configs.map(({ key, value }) => [key, normalizeSetting('topic', key, value)]))
   const { key, value } = internalPolicy(name)
-  return isInternalTopic(name) && !entries.has(key) ? new StringMap([[key, value], ...entries]) : entries
+  return isInternal && !entries.has(key) ? new StringMap([[key, value], ...entries]) : entries
 }
 
+/** Returns an error if an internal topic would lack its cleanup policy. */
 export function compactionFault(name: string, configs: ConfigEntries): Fault | undefined {
   const { key, value } = internalPolicy(name)
-  if (!isInternalTopic(name) || configs.get(key) === value) return undefined
+  if (configs.get(key) === value) return undefined
   return fault(
     'INVALID_CONFIG',
     `${key}=${configs.get(key) ?? 'delete'} is not allowed for ${name} because committed state would be lost`,

@@ -3,16 +3,16 @@
 
 import { bucketUrlFault } from '../../src/base/bucket-url.ts'
 import { err, errFrom, fault, valueOf, type Fault } from '../../src/base/error-code.ts'
+import { isUserTopic } from '../../src/metadata/coordinator-topic.ts'
 import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord, RecordKind } from '../../src/metadata/records.ts'
 import { REMOTE_LEVEL } from '../../src/metadata/remote.ts'
 import { epochCeiling, isSameSource, type RestoreSource } from '../../src/metadata/restore.ts'
-import { DEAD_JOBS_TOPIC, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
-import { isUserTopic } from './internal-topic-commands.ts'
 import { createTopics, type CreateTopics } from './topic-commands.ts'
 
 const IMPORTED_KINDS: ReadonlySet<RecordKind> = new Set([
@@ -27,6 +27,7 @@ const IMPORTED_KINDS: ReadonlySet<RecordKind> = new Set([
   'topicMirror',
   'checkedEpochs',
   'jobTopic',
+  'internalTopic',
   'schemaIdSkips',
   'tierHead'
 ])
@@ -75,7 +76,7 @@ export function beginRestore(image: MetadataImage, command: BeginRestore): Comma
 
 /** Clients that wait for the restore may have caused these topics to be created, and an operator cannot delete them. */
 function replacedTopics(image: MetadataImage) {
-  return [OFFSETS_TOPIC, DEAD_JOBS_TOPIC].flatMap((name) => topicByName(image, name) ?? [])
+  return [OFFSETS_TOPIC, ...DEAD_JOBS_NAMES].flatMap((name) => topicByName(image, name) ?? [])
 }
 
 function checkEmpty(image: MetadataImage, { archives }: BeginRestore): Fault | undefined {

@@ -6,7 +6,7 @@
 import { err, ok, type Err, type Result } from '../../src/base/error-code.ts'
 import { retainValuesOf } from '../../src/config/deletion-settings.ts'
 import { BROKER_KEYS } from '../../src/config/keys.ts'
-import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
+import { COORDINATOR_POLICY, deadJobsTopicName, internalFlag } from '../../src/metadata/coordinator-topic.ts'
 import { brokerFileDifference, MetadataDelta } from '../../src/metadata/delta.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import {
@@ -17,7 +17,7 @@ import {
   type TopicImage
 } from '../../src/metadata/image.ts'
 import type { MetadataRecord, PartitionRecord } from '../../src/metadata/records.ts'
-import { DEAD_JOBS_TOPIC, isInternalTopic } from '../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_NAMES, isReservedName, RESERVED_DEAD_JOBS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { dropIneffectiveSettings } from './broker-settings.ts'
 import { PARTITIONS_MAX } from '../../src/metadata/item-limit.ts'
 import { discardRecords } from './deleted-topic-commands.ts'
@@ -203,9 +203,14 @@ function* surveyRecords(
       continue
     }
     yield { kind: 'topic', topicId: current.id, name }
+    // A directory does not say who created its topic. Dead jobs must not become readable, so they are assumed.
+    const hasDeadJobs = name === deadJobsTopicName(backup) && !found.has(RESERVED_DEAD_JOBS_TOPIC)
+    if (isReservedName(name) || hasDeadJobs) yield* internalFlag(backup.featureLevel, current.id)
     differences.push(...emptyPartitions(name, [], current.holders))
     yield* partitionRecords(current.id, [], current.holders, surviving)
-    for (const setting of isInternalTopic(name) && name !== DEAD_JOBS_TOPIC ? INTERNAL_SETTINGS : KEEP_EVERYTHING) {
+    for (const setting of isReservedName(name) && !DEAD_JOBS_NAMES.includes(name)
+      ? INTERNAL_SETTINGS
+      : KEEP_EVERYTHING) {
       yield { kind: 'config', scope: 'topic', name: current.id, ...setting }
     }
   }

@@ -10,9 +10,9 @@ import { PARTITIONS_MAX } from '../../src/metadata/item-limit.ts'
 import { mirroredTopicFault } from '../../src/metadata/mirror.ts'
 import { targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord, PartitionRecord } from '../../src/metadata/records.ts'
-import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
+import { coordinatorTopic, internalFlag, isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { epochCeiling } from '../../src/metadata/restore.ts'
-import { isInternalTopic, TopicCollisions, topicNameFault } from '../../src/metadata/topic-name.ts'
+import { TopicCollisions, topicNameFault } from '../../src/metadata/topic-name.ts'
 import { ReplicaCapacity, NO_LIMITS, type BrokerLimits } from './replica-capacity.ts'
 import { activeIn, type CanLead } from './election.ts'
 import { checkTopicSettingLevels } from './feature-commands.ts'
@@ -25,6 +25,8 @@ const RESTORING = err('LEADER_NOT_AVAILABLE', 'a restore is creating the topics 
 
 export interface NewTopic {
   readonly name: string
+  /** True if a broker creates the topic for its own use. */
+  readonly isInternal?: boolean
   /** A new, unique id of 32 hex digits. */
   readonly topicId: string
   /** The number of partitions, or 0 for the default. */
@@ -130,16 +132,18 @@ interface TopicCreation {
 }
 
 function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['defaults']): Result<TopicCreation> {
-  const configs = newTopicConfigs(topic.name, topic.configs)
-  const replaced = replacedTopic(batch.image, topic.name)
+  const isInternal = topic.isInternal === true || isInternalTopic(batch.image, topic.name)
+  const configs = newTopicConfigs(topic.name, topic.configs, isInternal)
+  const replaced = topic.isInternal === true ? replacedTopic(batch.image, topic.name) : undefined
   const invalid =
     checkName(batch, topic.name, replaced) ??
     checkTopicConfigs(configs) ??
     checkTopicSettingLevels(batch.image, configs) ??
     checkTierSettings(batch.image, topic.name, configs) ??
-    compactionFault(topic.name, configs)
+    (isInternal ? compactionFault(topic.name, configs) : undefined)
   if (invalid !== undefined) return errFrom(invalid)
-  const chosen = topic.assignment.length > 0 ? checkAssignment(batch, topic) : assign(batch, topic, defaults)
+  const chosen =
+    topic.assignment.length > 0 ? checkAssignment(batch, topic) : assign(batch, { ...topic, isInternal }, defaults)
   if (!chosen.ok) return chosen
   const assignment = chosen.value
   const full = batch.capacity.reserve(assignment)
@@ -152,6 +156,7 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
     records: [
       ...(replaced === undefined ? [] : [{ kind: 'removeTopic', topicId: replaced.id } as const]),
       { kind: 'topic', topicId: topic.topicId, name: topic.name },
+      ...(isInternal ? internalFlag(batch.image.featureLevel, topic.topicId) : []),
       ...assignment.map((replicas, partition) => newPartition(batch, start, partition, replicas)),
       ...[...configs].map(
         ([key, value]) => ({ kind: 'config', scope: 'topic', name: topic.topicId, key, value }) as const
@@ -232,7 +237,7 @@ function assign(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['d
   const partitions = topic.partitions === 0 ? defaults.partitions : topic.partitions
   const requestedFactor = topic.replicationFactor === 0 ? defaults.replicationFactor : topic.replicationFactor
   const defaultMax = topic.replicationFactor === 0 ? defaultReplicasMax(batch.image) : Infinity
-  const factor = Math.min(requestedFactor, isInternalTopic(topic.name) ? placement.brokers : defaultMax)
+  const factor = Math.min(requestedFactor, topic.isInternal === true ? placement.brokers : defaultMax)
   if (partitions < 1 || partitions > PARTITIONS_MAX) {
     return err('INVALID_PARTITIONS', `invalid partition count ${partitions}: expected 1 to ${PARTITIONS_MAX}`)
   }

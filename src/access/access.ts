@@ -1,6 +1,8 @@
 // Creates a node's authorizer from its configuration.
 
+import { isUserTopic } from '../metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import { DEAD_JOBS_TOPIC } from '../metadata/topic-name.ts'
 import { Authorizer, OPEN_ACCESS, type Access } from './authorizer.ts'
 import type { AuditLog } from './audit.ts'
 
@@ -12,7 +14,7 @@ export interface AccessConfig {
 /** Returns undefined if `super.users` is empty, which disables authorization. */
 export function createAuthorizer(
   config: AccessConfig,
-  image: () => Pick<MetadataImage, 'acls' | 'offset'>,
+  image: () => MetadataImage,
   audit: AuditLog
 ): Authorizer | undefined {
   const superUsers = new Set(
@@ -26,6 +28,7 @@ export function createAuthorizer(
     : new Authorizer({
         superUsers,
         acls: () => image().acls,
+        isDeadJobsNameTaken: () => isUserTopic(image(), DEAD_JOBS_TOPIC),
         hasMetadata: () => image().offset >= 0,
         allowsIfNoAclFound: config['allow.everyone.if.no.acl.found'],
         onChange: (principal, change) => {

@@ -6,7 +6,7 @@ import { getOrCreate, groupByKey } from '../base/maps.ts'
 import { canonicalHost, principalText, type Principal } from '../base/principal.ts'
 import { StringMap } from '../base/string-map.ts'
 import { CLUSTER_NAME, WILDCARD, OPERATIONS, type Acl, type Operation, type ResourceType } from '../metadata/acl.ts'
-import { DEAD_JOBS_TOPIC, SCHEMAS_TOPIC } from '../metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, RESERVED_DEAD_JOBS_TOPIC, SCHEMAS_TOPIC } from '../metadata/topic-name.ts'
 import { AclIndex } from './acl-index.ts'
 import { ACTIONS, type ActionName, type ProtectedResource } from './actions.ts'
 import type { AuditedChange } from './audit.ts'
@@ -23,6 +23,7 @@ const IMPLIED_BY: Readonly<Partial<Record<Operation, readonly Operation[]>>> = {
 /** These topics have data that other ACLs protect, so even a wildcard ACL on topics could bypass a DENY. */
 const SUPER_USER_OPERATIONS = new Map<string, readonly Operation[]>([
   [DEAD_JOBS_TOPIC, ['READ']],
+  [RESERVED_DEAD_JOBS_TOPIC, ['READ']],
   [SCHEMAS_TOPIC, ['READ', 'ALTER_CONFIGS']]
 ])
 
@@ -89,6 +90,8 @@ export interface AclDecision {
 
 export interface AuthorizerDependencies {
   acls(): ReadonlyMap<string, Acl>
+  /** True if a user's topic is named DEAD_JOBS_TOPIC, so that only its ACLs protect it. */
+  isDeadJobsNameTaken?(): boolean
   /** False until the node has loaded the cluster metadata. */
   hasMetadata(): boolean
   /** The super users, in the format of ACL principals (`User:name`). */
@@ -105,6 +108,7 @@ export class Authorizer implements Access {
   readonly #deps: AuthorizerDependencies
   readonly #watchers = new Set<() => void>()
   #acls: ReadonlyMap<string, Acl>
+  #isDeadJobsNameTaken = false
   readonly #index = new AclIndex()
   #decisionCache = new WeakMap<Principal, Map<string, Fault | undefined>>()
   readonly #comparisonCache = new StringMap<boolean>()
@@ -118,7 +122,9 @@ export class Authorizer implements Access {
   /** Reloads the ACLs if they have changed. Call this after every metadata update. */
   refresh(): void {
     const acls = this.#deps.acls()
-    if (acls === this.#acls) return
+    const isTaken = this.#deps.isDeadJobsNameTaken?.() === true
+    if (acls === this.#acls && isTaken === this.#isDeadJobsNameTaken) return
+    this.#isDeadJobsNameTaken = isTaken
     this.#index.update(this.#acls.values(), acls.values())
     this.#acls = acls
     this.#decisionCache = new WeakMap()
@@ -199,7 +205,8 @@ export class Authorizer implements Access {
     const principalName = principalText(principal)
     if (principal.type === 'Node' || this.#deps.superUsers.has(principalName))
       return { isAllowed: true, by: 'super user' }
-    if (type === 'TOPIC' && SUPER_USER_OPERATIONS.get(name)?.includes(operation) === true)
+    const isOrdinary = name === DEAD_JOBS_TOPIC && this.#isDeadJobsNameTaken
+    if (type === 'TOPIC' && !isOrdinary && SUPER_USER_OPERATIONS.get(name)?.includes(operation) === true)
       return { isAllowed: false, by: 'only super users' }
     const acls = this.#index.matching(type, nameOf(type, name))
     const matching = acls.filter((acl) => matchesPrincipal(acl, principal, principalName))

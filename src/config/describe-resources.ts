@@ -1,6 +1,7 @@
 // Describes the settings of topics and brokers from a metadata image, in the same way on controllers and brokers.
 
 import { err, ok, type Result } from '../base/error-code.ts'
+import { isInternalTopic } from '../metadata/coordinator-topic.ts'
 import { NO_CONFIGS, topicByName, type BrokerImage, type ConfigEntries, type MetadataImage } from '../metadata/image.ts'
 import {
   ADMIN_KEYS,
@@ -19,7 +20,7 @@ export function describeTopic(image: MetadataImage, name: string): Result<Descri
   const set = image.configs.topics.get(topic.id) ?? NO_CONFIGS
   // Defaults can differ between brokers. Describe those of the preferred leader of the first partition.
   const inherited = publishedLayers(image, topic.partitions[0]?.replicas[0] ?? -1)
-  return ok(describeValues(ADMIN_KEYS.topic, topicLayers(topic.name, set, inherited)))
+  return ok(describeValues(ADMIN_KEYS.topic, topicLayers(isInternalTopic(image, topic.name), set, inherited)))
 }
 
 export function findBroker(image: MetadataImage, name: string): Result<BrokerImage> {

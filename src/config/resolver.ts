@@ -3,8 +3,8 @@
 // another broker precedes the broker's own layers; see deletion-settings.ts.
 
 import { getOrCreate } from '../base/maps.ts'
+import { isInternalTopic } from '../metadata/coordinator-topic.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../metadata/image.ts'
-import { isInternalTopic } from '../metadata/topic-name.ts'
 import { withAgreedValues } from './broker-files.ts'
 import { saferThan } from './deletion-settings.ts'
 import { groupDefaultsOf } from './group-keys.ts'
@@ -83,8 +83,12 @@ function withFile(image: MetadataImage, file: ConfigEntries, ...stored: readonly
 }
 
 /** Returns the layers of a topic that sets `entries`. `inherited` are the layers of a broker or of the cluster. */
-export function topicLayers(topic: string, entries: ConfigEntries, inherited: readonly Layer[]): readonly Layer[] {
-  if (!isInternalTopic(topic)) return [['topic', entries], ...inherited]
+export function topicLayers(
+  isInternal: boolean,
+  entries: ConfigEntries,
+  inherited: readonly Layer[]
+): readonly Layer[] {
+  if (!isInternal) return [['topic', entries], ...inherited]
   const allowed = inherited.map(
     ([source, all]): Layer => [source, new Map([...all].filter(([name]) => name === INHERITED_BY_INTERNAL_TOPICS))]
   )
@@ -170,7 +174,11 @@ export function topicSetting<Name extends 'flush.mode' | 'min.insync.replicas' |
   name: Name
 ): TopicConfig[Name] {
   const entries = image.configs.topics.get(topicId) ?? NO_CONFIGS
-  const layers = topicLayers(image.topics.get(topicId)?.name ?? '', entries, clusterLayers(image))
+  const layers = topicLayers(
+    isInternalTopic(image, image.topics.get(topicId)?.name ?? ''),
+    entries,
+    clusterLayers(image)
+  )
   return resolve(name, TOPIC_KEYS[name], layers) as TopicConfig[Name]
 }
 

@@ -1,14 +1,34 @@
-// Looks up the internal topics in which coordinators store their state, such as `__consumer_offsets`. These topics are
-// compacted, so the latest state for each key is retained indefinitely.
+// Recognizes the internal topics, in which brokers store their own state.
 
+import { INTERNAL_FLAG_LEVEL, JOB_TOPIC_LEVEL } from './feature-level.ts'
 import { topicByName, type MetadataImage, type TopicImage } from './image.ts'
-import { DEAD_JOBS_TOPIC, isInternalTopic } from './topic-name.ts'
+import type { InternalTopicRecord } from './records.ts'
+import {
+  DEAD_JOBS_NAMES,
+  DEAD_JOBS_TOPIC,
+  isReservedName,
+  RESERVED_DEAD_JOBS_TOPIC,
+  TopicCollisions
+} from './topic-name.ts'
 
 export const COORDINATOR_POLICY = { key: 'cleanup.policy', value: 'compact' } as const
 
 /** Returns the cleanup policy that an internal topic must have. Only the topic of dead jobs is not compacted. */
 export function internalPolicy(name: string): { readonly key: string; readonly value: string } {
-  return name === DEAD_JOBS_TOPIC ? { ...COORDINATOR_POLICY, value: 'delete' } : COORDINATOR_POLICY
+  return DEAD_JOBS_NAMES.includes(name) ? { ...COORDINATOR_POLICY, value: 'delete' } : COORDINATOR_POLICY
+}
+
+/** True if the topic belongs to the brokers, or would if a client created it. */
+export function isInternalTopic(image: MetadataImage, name: string): boolean {
+  if (isReservedName(name)) return true
+  const topic = topicByName(image, name)
+  if (image.featureLevel !== JOB_TOPIC_LEVEL) return topic?.isInternal === true
+  // Release 0.4 has no flag. It uses any topic that has this name and sets the policy.
+  return name === DEAD_JOBS_TOPIC && (topic === undefined || hasInternalPolicy(image, topic))
+}
+
+export function isUserTopic(image: MetadataImage, name: string): boolean {
+  return image.topicIdByName.has(name) && !isInternalTopic(image, name)
 }
 
 /**
@@ -17,7 +37,29 @@ export function internalPolicy(name: string): { readonly key: string; readonly v
  * clients to create an uncompacted topic with an internal name.
  */
 export function coordinatorTopic(image: MetadataImage, name: string): TopicImage | undefined {
-  const topic = isInternalTopic(name) ? topicByName(image, name) : undefined
-  const policy = topic && image.configs.topics.get(topic.id)?.get(COORDINATOR_POLICY.key)
-  return policy === internalPolicy(name).value ? topic : undefined
+  const topic = isInternalTopic(image, name) ? topicByName(image, name) : undefined
+  return topic && hasInternalPolicy(image, topic) ? topic : undefined
+}
+
+function hasInternalPolicy({ configs }: MetadataImage, { id, name }: TopicImage): boolean {
+  return configs.topics.get(id)?.get(COORDINATOR_POLICY.key) === internalPolicy(name).value
+}
+
+export function isDeadJobsTopic(image: MetadataImage, name: string): boolean {
+  return DEAD_JOBS_NAMES.includes(name) && isInternalTopic(image, name)
+}
+
+/** Returns the name that the topic of dead jobs has or will get. It never takes a name that a user's topic needs. */
+export function deadJobsTopicName(image: MetadataImage): string {
+  if (image.featureLevel < INTERNAL_FLAG_LEVEL) return DEAD_JOBS_TOPIC
+  const existing = DEAD_JOBS_NAMES.find((name) => coordinatorTopic(image, name) !== undefined)
+  if (existing !== undefined) return existing
+  const names = [...image.topicIdByName.keys(), ...Array.from(image.deletedTopics.values(), ({ topic }) => topic.name)]
+  const isTaken = names.includes(DEAD_JOBS_TOPIC) || new TopicCollisions(names).check(DEAD_JOBS_TOPIC) !== undefined
+  return isTaken ? RESERVED_DEAD_JOBS_TOPIC : DEAD_JOBS_TOPIC
+}
+
+/** Returns the record that flags an internal topic, if the feature level has the flag. */
+export function internalFlag(featureLevel: number, topicId: string): InternalTopicRecord[] {
+  return featureLevel < INTERNAL_FLAG_LEVEL ? [] : [{ kind: 'internalTopic', topicId }]
 }

@@ -33,6 +33,9 @@ export const RECORDS_SERVICE_LEVEL = 4
 /** The level that adds directory epochs, displaced replicas and complete segment layouts. */
 export const LINEAGE_LEVEL = 4
 
+/** The level that adds `TopicImage.isInternal`. */
+export const INTERNAL_FLAG_LEVEL = 4
+
 /** The release that this node reports. */
 export const OWN_RELEASE: NodeRelease = { version: RELEASE_VERSION, featureLevel: NEWEST_FEATURE_LEVEL }
 

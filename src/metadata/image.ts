@@ -60,7 +60,7 @@ export interface TopicImage {
   readonly name: string
   /** The topic's partitions, indexed by partition number. */
   readonly partitions: readonly PartitionImage[]
-  /** Set if the brokers own the topic although its name is not reserved. Use `isInternalTopic`. */
+  /** Set if the brokers own the topic. Use `isInternalTopic`, which also works below feature level 4. */
   readonly isInternal?: true
   /** Set once the topic has had a delayed job, or a queue that can schedule jobs. */
   readonly hasJobs?: true

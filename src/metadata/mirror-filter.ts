@@ -1,7 +1,7 @@
 // Decides which topics and groups a mirror selects.
 
 import type { MirrorImage, NameFilter } from './mirror.ts'
-import { isInternalTopic, METADATA_TOPIC } from './topic-name.ts'
+import { isReservedName, METADATA_TOPIC } from './topic-name.ts'
 
 export function matchesFilter({ include, exclude }: NameFilter, name: string): boolean {
   const matches = (pattern: string) => matchesGlob(pattern, name)
@@ -11,7 +11,7 @@ export function matchesFilter({ include, exclude }: NameFilter, name: string): b
 /** True if the mirror starts copying a topic with this name when it finds one at the source. */
 export function selectsTopic(mirror: Pick<MirrorImage, 'state' | 'settings' | 'promotedNames'>, name: string): boolean {
   if (mirror.state === 'promoted' || mirror.promotedNames.has(name)) return false
-  return !isInternalTopic(name) && name !== METADATA_TOPIC && matchesFilter(mirror.settings.topics, name)
+  return !isReservedName(name) && name !== METADATA_TOPIC && matchesFilter(mirror.settings.topics, name)
 }
 
 /** Backtracks only to the last `*`. A regular expression could take exponential time. */

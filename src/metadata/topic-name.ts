@@ -7,24 +7,27 @@ const LENGTH_MAX = 249
 export const OFFSETS_TOPIC = '__consumer_offsets'
 /** The internal topic that stores the state of transactions. */
 export const TRANSACTIONS_TOPIC = '__transaction_state'
-/** The internal topic that stores the copies of dead jobs that no dead-letter topic has. */
+/** The internal topic that stores the copies of dead jobs that no dead-letter topic has. Users may have this name too. */
 export const DEAD_JOBS_TOPIC = '__weir_dead_jobs'
+/** The name of that topic if a user has the usual one. */
+export const RESERVED_DEAD_JOBS_TOPIC = '__weir~dead_jobs'
+export const DEAD_JOBS_NAMES: readonly string[] = [DEAD_JOBS_TOPIC, RESERVED_DEAD_JOBS_TOPIC]
 /** The internal topic that stores the schema registry. Because of the `~`, no user's topic can have this name. */
 export const SCHEMAS_TOPIC = '__weir~schemas'
 /** The name by which Kafka's tools refer to the metadata log, which is not a topic. */
 export const METADATA_TOPIC = '__cluster_metadata'
-/** The topics in which brokers store their own state. They create them with dedicated settings. */
-const INTERNAL: ReadonlySet<string> = new Set([
+/** Kafka's internal topics, and names that are not legal for users. Never add a legal name: a user may have it. */
+const RESERVED: ReadonlySet<string> = new Set([
   OFFSETS_TOPIC,
   TRANSACTIONS_TOPIC,
-  DEAD_JOBS_TOPIC,
+  RESERVED_DEAD_JOBS_TOPIC,
   SCHEMAS_TOPIC,
   '__share_group_state'
 ])
 
-/** True if `name` is reserved for the brokers. Such a topic is never auto-created with default settings. */
-export function isInternalTopic(name: string): boolean {
-  return INTERNAL.has(name)
+/** True if `name` is reserved for the brokers. To classify a topic, use `isInternalTopic`. */
+export function isReservedName(name: string): boolean {
+  return RESERVED.has(name)
 }
 
 /** Returns the error for a client that tries to produce to an internal topic or to delete its records. */
@@ -34,7 +37,7 @@ export function internalTopicFault(name: string): Fault {
 
 /** Returns an error if `name` is not a valid topic name. */
 export function topicNameFault(name: string): Fault | undefined {
-  if (name === SCHEMAS_TOPIC) return undefined
+  if (isReservedName(name)) return undefined
   if (/^[A-Za-z0-9._-]+$/.test(name) && name.length <= LENGTH_MAX && name !== '.' && name !== '..') return undefined
   return fault(
     'INVALID_TOPIC_EXCEPTION',

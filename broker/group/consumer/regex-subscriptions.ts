@@ -2,8 +2,8 @@
 // event loop.
 
 import { err, ok, type Result } from '../../../src/base/error-code.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 import type { Timers } from '../../../src/ports.ts'
 
 export interface TopicPattern {
@@ -75,7 +75,8 @@ export class TopicExpressions {
     const found = new Set<string>()
     let steps = 0
     for (const name of names.keys()) {
-      if (known.has(name) ? matching.has(name) : !isInternalTopic(name) && pattern.matches(name)) found.add(name)
+      if (known.has(name) ? matching.has(name) : !isInternalTopic(this.#image(), name) && pattern.matches(name))
+        found.add(name)
       if (!known.has(name)) steps += pattern.steps
       if (steps < SLICE_STEPS) continue
       steps = 0

@@ -5,8 +5,9 @@ import { findTopic, visibleTopics } from '../../../src/access/visible-topics.ts'
 import { forEachYielding } from '../../../src/base/async.ts'
 import type { Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
+import { isReservedName } from '../../../src/metadata/topic-name.ts'
 import type { Timers } from '../../../src/ports.ts'
 import type { GetMetadataResponse, TopicMetadata } from '../../../src/rpc/messages.ts'
 import { repeatedTopicChecker } from '../../../src/metadata/repeated-names.ts'
@@ -35,12 +36,15 @@ export async function describeMetadata({
   principal
 }: MetadataQuery): Promise<GetMetadataResponse> {
   const checkRepeated = repeatedTopicChecker(image)
-  const topics = names.length === 0 ? visibleTopics(access, principal, image).map(describe) : []
+  const topics =
+    names.length === 0 ? visibleTopics(access, principal, image).map((topic) => describe(image, topic)) : []
   await forEachYielding(timers, names, 1, (name) => {
     checkRepeated(name)
     const topic = findTopic(access, principal, image, name)
     topics.push(
-      topic.ok ? { ...describe(topic.value), maxDelayMs: maxDelayMs(topic.value) } : topicError(name, topic.fault)
+      topic.ok
+        ? { ...describe(image, topic.value), maxDelayMs: maxDelayMs(topic.value) }
+        : topicError(name, topic.fault)
     )
   })
   return {
@@ -52,10 +56,10 @@ export async function describeMetadata({
   }
 }
 
-function describe(topic: TopicImage): TopicMetadata {
-  return topicMetadata(topic, isInternalTopic(topic.name))
+function describe(image: MetadataImage, topic: TopicImage): TopicMetadata {
+  return topicMetadata(topic, isInternalTopic(image, topic.name))
 }
 
 function topicError(name: string, error: Fault): TopicMetadata {
-  return { status: statusOf(error), name, topicId: '', partitions: [], internal: isInternalTopic(name) }
+  return { status: statusOf(error), name, topicId: '', partitions: [], internal: isReservedName(name) }
 }

@@ -3,7 +3,8 @@
 import type { Access } from '../../../src/access/authorizer.ts'
 import type { Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
-import { isInternalTopic, METADATA_TOPIC, topicNameFault } from '../../../src/metadata/topic-name.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
+import { METADATA_TOPIC, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { createMissingTopics, type TopicCreationDependencies } from '../../cluster/topic-creation.ts'
 import type { MapPaced } from './paced-handler.ts'
 
@@ -42,7 +43,7 @@ export class AutoCreation {
       (name) =>
         !this.#deps.image().topicIdByName.has(name) &&
         topicNameFault(name) === undefined &&
-        !isInternalTopic(name) &&
+        !isInternalTopic(this.#deps.image(), name) &&
         name !== METADATA_TOPIC &&
         this.#deps.access.isAuthorized(principal, 'createTopic', name)
     )

@@ -6,8 +6,9 @@ import { findTopic, visibleTopics } from '../../../src/access/visible-topics.ts'
 import { ErrorCode, fault, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { describeCluster, describeTopicPartitions, metadata } from '../../../src/kafka/messages/cluster-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
+import { isDeadJobsTopic, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/metadata/image.ts'
-import { DEAD_JOBS_TOPIC, SCHEMAS_TOPIC, isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
+import { SCHEMAS_TOPIC, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AutoCreation } from './auto-creation.ts'
 import { handler, type ApiHandler, type ConnectionContext } from './dispatch.ts'
 import { brokerEndpoints, lacksListener, type ClientOrigin } from './endpoints.ts'
@@ -114,7 +115,7 @@ async function topicsOf(
     const image = deps.image()
     // Some clients match subscription patterns such as `.*jobs` against this list, including its internal topics.
     return visibleTopics(access, principal, image)
-      .filter(({ name }) => name !== DEAD_JOBS_TOPIC && name !== SCHEMAS_TOPIC)
+      .filter(({ name }) => !isDeadJobsTopic(image, name) && name !== SCHEMAS_TOPIC)
       .map((topic) => topicMetadata(image, view, topic, operationsOn(topic.name)))
   }
   if (request.allowAutoTopicCreation) {
@@ -182,7 +183,7 @@ function topicMetadata(
     errorCode: 0,
     name,
     topicId: id,
-    isInternal: isInternalTopic(name),
+    isInternal: isInternalTopic(image, name),
     topicAuthorizedOperations: operations,
     partitions: partitions.map((partition, index) => partitionMetadata(image, view, partition, index))
   }
@@ -284,7 +285,7 @@ async function topicPartitions(
       errorCode: 0,
       name,
       topicId: topic.id,
-      isInternal: isInternalTopic(name),
+      isInternal: isInternalTopic(image, name),
       partitions,
       topicAuthorizedOperations
     })

@@ -8,8 +8,9 @@ import { ADMIN_KEYS, checkTopicConfigs, describeValues, normalizeSetting } from 
 import { publishedLayers, topicLayers } from '../../../src/config/resolver.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { isInternalTopic, TopicCollisions, topicNameFault } from '../../../src/metadata/topic-name.ts'
+import { TopicCollisions, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { resultOf, type AdminCaller, type AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, type AdminDependencies } from './admin-requests.ts'
 import { configEntries } from './describe-config-apis.ts'
@@ -120,8 +121,13 @@ function configDescriber(image: MetadataImage): (topic: ControllerNewTopic) => K
   const shared = new Map<string, ReturnType<typeof configEntries>>()
   return ({ name, configs }) => {
     const own = new StringMap(configs.map(({ key, value }) => [key, value]))
-    const entries = getOrCreate(shared, [isInternalTopic(name) ? name : '', ...own.keys()].join(), () =>
-      configEntries(describeValues(ADMIN_KEYS.topic, topicLayers(name, own, publishedLayers(image, brokerId))))
+    const entries = getOrCreate(shared, [isInternalTopic(image, name) ? name : '', ...own.keys()].join(), () =>
+      configEntries(
+        describeValues(
+          ADMIN_KEYS.topic,
+          topicLayers(isInternalTopic(image, name), own, publishedLayers(image, brokerId))
+        )
+      )
     )
     return entries.map((entry) => (own.has(entry.name) ? { ...entry, value: own.get(entry.name)! } : entry))
   }

@@ -15,9 +15,9 @@ import {
   WILDCARD,
   type Acl
 } from '../../../src/metadata/acl.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isMirrored, type MirrorImage } from '../../../src/metadata/mirror.ts'
-import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { aclCommands } from './acl-advice.ts'
 import { distinct, problem, type Findings } from './problems.ts'
@@ -107,7 +107,7 @@ export function aclTargetOf(
   { copiedAcls, name, settings: { groups, topics } }: Pick<MirrorImage, 'copiedAcls' | 'name' | 'settings'>
 ): AclTarget {
   const own = [...image.topics.values()].filter(
-    (topic) => !isInternalTopic(topic.name) && !(topic.mirror?.name === name && isMirrored(topic))
+    (topic) => !isInternalTopic(image, topic.name) && !(topic.mirror?.name === name && isMirrored(topic))
   )
   const isAlone = own.length === 0 && [...image.mirrors.keys()].every((other) => other === name)
   const wasWhole = [...copiedAcls]

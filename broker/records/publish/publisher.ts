@@ -2,8 +2,9 @@
 
 import { throwIf, valueOf, WeirError } from '../../../src/base/error-code.ts'
 import { TaskQueue } from '../../../src/base/task-queue.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../../src/metadata/image.ts'
-import { internalTopicFault, isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
+import { internalTopicFault, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { Caller } from '../../../src/ports.ts'
 import type { PublishRequest, PublishResponse, RecordPosition } from '../../../src/rpc/messages.ts'
 import type { Indexed, RecordIndex } from '../../../src/rpc/record-index.ts'
@@ -51,7 +52,7 @@ export class Publisher {
     const marginMs = Math.min(DEADLINE_MARGIN_MS, caller.timeoutMs / 10)
     const deadlineMs = deps.clock.monotonicMs() + Math.min(caller.timeoutMs - marginMs, PUBLISH_TIMEOUT_MS_MAX)
     throwIf(checkConnected(deps) ?? topicNameFault(name) ?? deps.access.authorize(principal, 'produce', name))
-    if (isInternalTopic(name)) throw new WeirError(internalTopicFault(name))
+    if (isInternalTopic(deps.image(), name)) throw new WeirError(internalTopicFault(name))
     const token = producerToken.length === 0 ? undefined : valueOf(decodeToken(producerToken))
     const image = await requireMetadata(
       deps,

@@ -5,6 +5,7 @@ import type { RestorePoint } from '../../../src/archive/backup/point.ts'
 import { valuesFromBrokers } from '../../../src/config/deletion-settings.ts'
 import { BROKER_KEYS, lookup } from '../../../src/config/keys.ts'
 import { encodeJoined } from '../../../src/metadata/codec.ts'
+import { internalFlag, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { configDifference, groupConfigDifference } from '../../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { mirrorRecords } from '../../../src/metadata/mirror-records.ts'
@@ -31,12 +32,16 @@ interface Unit {
 }
 
 /** Yields at least one step. All ACLs precede the users and the topics, so that no record is exposed in between. */
-export function* metadataSteps(point: RestorePoint, names: readonly string[]): Generator<RestoreStep> {
+export function* metadataSteps(
+  point: RestorePoint,
+  names: readonly string[],
+  featureLevel: number
+): Generator<RestoreStep> {
   const topics = selectTopics(point, names)
   const groups = [
     ...grouped([...accessUnits(point.image), ...settingUnits(point.image), { records: [skipSchemaIds(point.image)] }]),
     ...selectMirrors(point.image, names, topics).map((mirror) => [mirrorUnit(mirror)]),
-    ...grouped(topics.map((topic) => topicUnit(point, topic)))
+    ...grouped(topics.map((topic) => topicUnit(point, topic, featureLevel)))
   ]
   for (const [step, units] of groups.entries()) {
     yield {
@@ -107,9 +112,10 @@ function mirrorUnit(mirror: MirrorImage): Unit {
   }
 }
 
-function topicUnit(point: RestorePoint, topic: SelectedTopic): Unit {
+function topicUnit(point: RestorePoint, topic: SelectedTopic, featureLevel: number): Unit {
   const { backups, firstCheckedEpochs, hasJobs, id: topicId, mirror, name, replicationFactor } = topic
   const records: MetadataRecord[] = settingRecords('topic', topicId, point.image.configs.topics.get(topicId))
+  if (isInternalTopic(point.image, name)) records.push(...internalFlag(featureLevel, topicId))
   if (hasJobs) records.push({ kind: 'jobTopic', topicId })
   if (firstCheckedEpochs) records.push({ kind: 'checkedEpochs', topicId, epochs: firstCheckedEpochs })
   if (mirror) {

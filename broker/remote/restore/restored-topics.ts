@@ -3,10 +3,11 @@
 import { partitionKey, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
 import type { RestorePoint } from '../../../src/archive/backup/point.ts'
 import { byText } from '../../../src/base/compare.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { TopicImage } from '../../../src/metadata/image.ts'
 import { replicationFactor } from '../../../src/metadata/reassignment.ts'
 import { tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
-import { DEAD_JOBS_TOPIC, isInternalTopic, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
 
 export interface SelectedTopic extends TopicImage {
   readonly replicationFactor: number
@@ -17,13 +18,13 @@ export interface SelectedTopic extends TopicImage {
 /** The offsets topic comes last, because a group coordinator deletes the offsets of topics that do not exist. */
 export function selectTopics({ image, partitions }: RestorePoint, names: readonly string[]): readonly SelectedTopic[] {
   const named = new Set([
-    ...names.filter((name) => !isInternalTopic(name)),
-    DEAD_JOBS_TOPIC,
+    ...names.filter((name) => !isInternalTopic(image, name)),
+    ...DEAD_JOBS_NAMES.filter((name) => isInternalTopic(image, name)),
     OFFSETS_TOPIC,
     SCHEMAS_TOPIC
   ])
   return [...image.topics.values()]
-    .filter(({ name }) => named.has(name) || (names.length === 0 && !isInternalTopic(name)))
+    .filter(({ name }) => named.has(name) || (names.length === 0 && !isInternalTopic(image, name)))
     .sort((a, b) => Number(a.name === OFFSETS_TOPIC) - Number(b.name === OFFSETS_TOPIC) || byText(a.name, b.name))
     .map((topic) => ({
       ...topic,

@@ -85,7 +85,7 @@ export class RunningRestore {
     const image = deps.image()
     if ([...image.brokers.values()].some(({ fenced, id }) => !fenced && id < deps.brokerId)) return
     if (image.restore?.state === 'metadata') {
-      for (const step of metadataSteps(await this.#loadPoint(), this.#source.topics)) {
+      for (const step of metadataSteps(await this.#loadPoint(), this.#source.topics, this.#deps.image().featureLevel)) {
         if (step.step >= image.restore.steps && this.#timer !== undefined) await alterRestore(deps, { step })
       }
       return

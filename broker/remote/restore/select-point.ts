@@ -5,8 +5,8 @@ import { listPoints, pointAt, readMetadata, readRound } from '../../../src/archi
 import type { Bucket } from '../../../src/archive/bucket.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { timeText } from '../../../src/base/time-text.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 import type { BackupProblem } from '../../../src/rpc/messages.ts'
 
 const ARCHIVE_ID = /^[0-9a-f]{32}$/
@@ -48,7 +48,7 @@ export async function selectPoint(bucket: Bucket, query: PointQuery, pause: () =
       ...candidate,
       clusterId: image.clusterId,
       ...(image.restore && { restore: image.restore }),
-      topics: [...image.topicIdByName.keys()].filter((name) => !isInternalTopic(name)).length,
+      topics: [...image.topicIdByName.keys()].filter((name) => !isInternalTopic(image, name)).length,
       formerIds: former.map(({ id }) => id)
     })
   }

@@ -3,9 +3,9 @@
 
 import { fault, WeirError, type Fault } from '../../../src/base/error-code.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { JOB_TOPIC_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 import { NetworkError, type Timer } from '../../../src/ports.ts'
 
 export interface JobTopicMarkerDependencies extends BoundaryDependencies {
@@ -41,7 +41,12 @@ export class JobTopicMarker {
   needsMark(topicId: string): boolean {
     const { featureLevel, topics } = this.#deps.image()
     const topic = topics.get(topicId)
-    return featureLevel >= JOB_TOPIC_LEVEL && topic !== undefined && !topic.hasJobs && !isInternalTopic(topic.name)
+    return (
+      featureLevel >= JOB_TOPIC_LEVEL &&
+      topic !== undefined &&
+      !topic.hasJobs &&
+      !isInternalTopic(this.#deps.image(), topic.name)
+    )
   }
 
   /** True if the topic is marked, or if this broker is trying to mark it. */

@@ -11,8 +11,9 @@ import type { Principal } from '../../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../../src/base/producer-id-and-epoch.ts'
 import { DEAD_LETTER_ALLOWANCE_BYTES } from '../../../src/base/size-limits.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../../src/error-boundary.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { Clock, Metrics, Timer } from '../../../src/ports.ts'
-import { DEAD_JOBS_TOPIC, internalTopicFault, isInternalTopic } from '../../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_NAMES, internalTopicFault } from '../../../src/metadata/topic-name.ts'
 import { baseSequence, isTransactional, producerEpoch, producerId } from '../../../src/records/batch.ts'
 import {
   OVER_ALLOWANCE,
@@ -132,7 +133,10 @@ function processPartition(
     if (batch.uncompressed === undefined) return pending.reject(index, batch)
     return pending.rejectBatch(index, { partition, batch: batch.uncompressed }, batch)
   }
-  if (isInternalTopic(partition.topic) && !(request.origin === 'broker' && partition.topic === DEAD_JOBS_TOPIC))
+  if (
+    isInternalTopic(deps.image(), partition.topic) &&
+    !(request.origin === 'broker' && DEAD_JOBS_NAMES.includes(partition.topic))
+  )
     return pending.reject(index, internalTopicFault(partition.topic))
   const { leader } = partition
   assert(leader !== undefined, 'the lookup must return a leader replica')

@@ -7,7 +7,12 @@ import { ErrorCode, fault, throwIf, weirError, WeirError } from '../../../src/ba
 import { NODE } from '../../../src/base/principal.ts'
 import { DEAD_LETTER_ALLOWANCE_BYTES } from '../../../src/base/size-limits.ts'
 import { mayBeCompacted, publishedLayers, topicConfig, topicLayers } from '../../../src/config/resolver.ts'
-import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
+import {
+  coordinatorTopic,
+  deadJobsTopicName,
+  isDeadJobsTopic,
+  isInternalTopic
+} from '../../../src/metadata/coordinator-topic.ts'
 import { isPurged } from '../../../src/metadata/deleted-topics.ts'
 import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../../src/metadata/image.ts'
 import { partitionOfId } from '../../../src/metadata/partition-of-id.ts'
@@ -30,7 +35,7 @@ export interface LetterTopicsDependencies {
   /** max.request.bytes */
   readonly requestBytesMax: number
   image(): MetadataImage
-  createInternalTopic(): Promise<void>
+  createInternalTopic(name: string): Promise<void>
 }
 
 /** The share partition in which a job has died. */
@@ -59,13 +64,13 @@ const FORM_BATCHES = 1
 const CACHE = { batches: 8, batchBytes: 512 * 1024 }
 const NOT_CREATED = fault(
   'LEADER_NOT_AVAILABLE',
-  `${DEAD_JOBS_TOPIC} has not been created yet`,
+  'the topic of dead jobs has not been created yet',
   'if this lasts, check the controllers and max.partitions'
 )
 const NAME_TAKEN = fault(
   'INVALID_CONFIG',
-  `a client has created the topic ${DEAD_JOBS_TOPIC}, whose name is now reserved`,
-  'copy its records, and delete it'
+  `a client has created the topic ${DEAD_JOBS_TOPIC}, whose name feature level 3 needs for dead jobs`,
+  'run `weir cluster upgrade finalize`'
 )
 
 export class LetterTopics {
@@ -89,17 +94,20 @@ export class LetterTopics {
 
   /** Prefers the partitions with the most in-sync replicas, because the index can refer to any of them. */
   async internalTarget({ groupId, partition }: LetterSource): Promise<LetterTarget> {
-    if (!this.#deps.image().topicIdByName.has(DEAD_JOBS_TOPIC)) await this.#deps.createInternalTopic()
+    const name = deadJobsTopicName(this.#deps.image())
+    if (!this.#deps.image().topicIdByName.has(name)) await this.#deps.createInternalTopic(name)
     const image = this.#deps.image()
-    const topic = coordinatorTopic(image, DEAD_JOBS_TOPIC)
-    if (topic === undefined) throw new WeirError(image.topicIdByName.has(DEAD_JOBS_TOPIC) ? NAME_TAKEN : NOT_CREATED)
+    const topic = coordinatorTopic(image, name)
+    if (topic === undefined)
+      throw new WeirError(image.topicIdByName.has(deadJobsTopicName(image)) ? NAME_TAKEN : NOT_CREATED)
     const inSync = topic.partitions.map(({ isr, leader }) => (leader < 0 ? 0 : isr.length))
     const usual = (partitionOfId(groupId, inSync.length) + partition) % inSync.length
     return this.#target(topic, [...inSync, ...inSync].indexOf(Math.max(...inSync), usual))
   }
 
   isInternal({ topicId }: PartitionId): boolean {
-    return this.#deps.image().topics.get(topicId)?.name === DEAD_JOBS_TOPIC
+    const image = this.#deps.image()
+    return isDeadJobsTopic(image, image.topics.get(topicId)?.name ?? '')
   }
 
   /** A deleted topic counts as offline until it is purged, because an undelete brings its letters back. */
@@ -111,7 +119,11 @@ export class LetterTopics {
   #target({ id: topicId, name: topic, partitions }: TopicImage, index: number): LetterTarget {
     const [image, partition] = [this.#deps.image(), index % partitions.length]
     const { leader } = this.#locate({ topicId, partition })
-    const layers = topicLayers(topic, image.configs.topics.get(topicId) ?? NO_CONFIGS, publishedLayers(image, leader))
+    const layers = topicLayers(
+      isInternalTopic(image, topic),
+      image.configs.topics.get(topicId) ?? NO_CONFIGS,
+      publishedLayers(image, leader)
+    )
     if (mayBeCompacted(layers)) throw unsuitable(topic, 'is compacted, which would delete dead letters')
     const requestBytes = this.#deps.requestBytesMax - 2 * DEAD_LETTER_ALLOWANCE_BYTES
     return { topic, topicId, partition, bytesMax: Math.min(topicConfig(layers)['max.message.bytes'], requestBytes) }

@@ -1,6 +1,7 @@
 // Creates the copies of a source's topics, and follows their partition counts and settings.
 
 import { err, fault, valueOf, type Fault } from '../../../src/base/error-code.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import { checkSettingCount } from '../../../src/metadata/item-limit.ts'
 import type { MirrorChanges, SourceTopic } from '../../../src/metadata/mirror-changes.ts'
@@ -49,7 +50,7 @@ function checkTopic({ image, mirror }: MirrorContext, topic: SourceTopic): Fault
     return fault('INVALID_PARTITIONS', `topic ${name} needs a start offset of at least 0 for each partition`)
   }
   if (local === undefined) {
-    if (selectsTopic(mirror, name)) return undefined
+    if (selectsTopic(mirror, name) && !isInternalTopic(image, name)) return undefined
     return fault('INVALID_REQUEST', `mirror ${mirror.name} does not select topic ${name}`)
   }
   if (local.mirror?.name !== mirror.name || !isMirrored(local)) {

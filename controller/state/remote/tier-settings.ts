@@ -3,9 +3,9 @@
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { TopicConfig } from '../../../src/config/keys.ts'
 import { clusterLayers, topicConfig, topicLayers } from '../../../src/config/resolver.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
 import { hasRemoteRecords, isTieringEnabled } from '../../../src/metadata/remote.ts'
-import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 
 /** `topicId` is empty for a new topic. A conflict that a changed default has caused does not block other changes. */
 export function checkTierSettings(
@@ -18,7 +18,7 @@ export function checkTierSettings(
   const [wasEnabled, isEnabled] = [isTieringEnabled(before), isTieringEnabled(after)]
   const isTiered = isEnabled || hasRemoteRecords(image, topicId)
   if (!wasEnabled && !isTiered) return undefined
-  const config = topicConfig(topicLayers(name, after, clusterLayers(image)))
+  const config = topicConfig(topicLayers(isInternalTopic(image, name), after, clusterLayers(image)))
   const isTurnedOn = isEnabled && !wasEnabled
   const changes = (...keys: string[]) => isTurnedOn || keys.some((key) => before.get(key) !== after.get(key))
   if (wasEnabled && !isEnabled && !config['remote.log.delete.on.disable']) {
@@ -47,9 +47,9 @@ export function checkTierSettings(
   )
 }
 
-function checkAvailable({ configs }: MetadataImage, name: string): Fault | undefined {
-  if (isInternalTopic(name)) return fault('INVALID_CONFIG', `the internal topic ${name} cannot be tiered`)
-  if ([...configs.files.values()].some((file) => file.has('remote.storage.url'))) return undefined
+function checkAvailable(image: MetadataImage, name: string): Fault | undefined {
+  if (isInternalTopic(image, name)) return fault('INVALID_CONFIG', `the internal topic ${name} cannot be tiered`)
+  if ([...image.configs.files.values()].some((file) => file.has('remote.storage.url'))) return undefined
   return fault('INVALID_CONFIG', 'remote.storage.enable=true needs a bucket', 'set remote.storage.url on every broker')
 }
 

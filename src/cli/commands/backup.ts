@@ -4,7 +4,7 @@ import type { Command } from 'commander'
 
 import { count } from '../../client/diagnosis/wording.ts'
 import type { Admin, BackupStatus, RestoreStatus } from '../../client/types.ts'
-import { isInternalTopic } from '../../metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, isReservedName } from '../../metadata/topic-name.ts'
 import { EXIT, option, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
 import { backupText, restorePlanText } from '../output/bucket-text.ts'
 import { startProgress } from '../output/progress-bar.ts'
@@ -88,7 +88,10 @@ async function restore(run: CommandRun, options: RestoreOptions): Promise<ExitCo
     await run.print({ ...plan, dryRun }, () => `${restorePlanText(plan)}dry run: nothing was changed\n`)
     return EXIT.success
   }
-  const topics = count(plan.topics.filter(({ name }) => !isInternalTopic(name)).length, 'topic')
+  const topics = count(
+    plan.topics.filter(({ name }) => !isReservedName(name) && name !== DEAD_JOBS_TOPIC).length,
+    'topic'
+  )
   run.io.note(restorePlanText(plan))
   if (!(await run.confirm(`this restores ${topics} into this cluster`, yes))) return EXIT.failure
   // The old cluster may still add restore points, so request the one that was confirmed.

@@ -1,7 +1,7 @@
 // Derives a health report from the cluster state that `health-observer.ts` collects. This module performs no I/O.
 
 import { conflictText, lossText } from '../../base/loss-text.ts'
-import { DEAD_JOBS_TOPIC, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../metadata/topic-name.ts'
+import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../metadata/topic-name.ts'
 import type {
   BrokerDescription,
   ClusterDescription,
@@ -242,7 +242,7 @@ function partitionProblems({ health }: ClusterDescription): HealthProblem[] {
         code: 'internal-topic-unavailable',
         message:
           `${topic} has partitions that reject writes: some ` +
-          (topic === DEAD_JOBS_TOPIC
+          (DEAD_JOBS_NAMES.includes(topic)
             ? 'queues cannot store dead jobs'
             : topic === SCHEMAS_TOPIC
               ? 'clients cannot register schemas'

@@ -1,7 +1,7 @@
 // Tells why the oldest records of a partition have been neither deleted nor compacted. It follows the rules of the
 // leader's log, with the leader's clock and settings. This module performs no I/O.
 
-import { isInternalTopic } from '../../metadata/topic-name.ts'
+import { isReservedName } from '../../metadata/topic-name.ts'
 import type { LocalReplica, ReplicaStorage, ReplicaTier, SegmentDescription } from '../../rpc/messages.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
@@ -45,7 +45,7 @@ export function assessStorage({ brokers, topic }: ReplicaObservation, observed: 
     setting: (key) => Number(text(key)),
     alter: (key) => command('topic alter', topic, `--set ${key}=VALUE`)
   }
-  if (text('log.cleanup.paused') === 'true' && !isInternalTopic(topic)) {
+  if (text('log.cleanup.paused') === 'true' && !isReservedName(topic)) {
     return [
       {
         code: 'cleanup-paused',

@@ -1,7 +1,7 @@
 // Derives the explanation of a topic or partition from what `topic-observer.ts` collects. This module performs no I/O.
 
 import { ErrorCode, WeirError } from '../../base/error-code.ts'
-import { isInternalTopic } from '../../metadata/topic-name.ts'
+import { isReservedName } from '../../metadata/topic-name.ts'
 import { describePartition, leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
 import { failureReason } from '../errors.ts'
@@ -75,7 +75,7 @@ function missingFinding({ lastChange, topic }: TopicObservation, error: WeirErro
 
 function accessFindings({ brokers, topic }: ReplicaObservation): Finding[] {
   const response = [...brokers.values()].find((broker) => broker.response !== undefined)?.response
-  if (response === undefined || isInternalTopic(topic)) return []
+  if (response === undefined || isReservedName(topic)) return []
   const missing = [...(response.canWrite ? [] : ['write']), ...(response.canRead ? [] : ['read'])]
   if (missing.length === 0) return []
   return [

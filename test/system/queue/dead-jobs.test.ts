@@ -221,3 +221,21 @@ function contentOf({ headers, key, offset, timestamp, value }: Job): string {
   const pairs = headers.map((header) => [header.key, textOf(header.value)])
   return JSON.stringify([offset, timestamp, textOf(key), textOf(value), pairs])
 }
+
+describe("dead jobs beside a user's topic that has their topic's name", () => {
+  const fixture = useCluster({ controllers: 1, brokers: 1 })
+
+  it('are kept elsewhere, and leave that topic writable and deletable', async () => {
+    const { admin } = fixture.weir
+    await admin.createTopic({ name: INTERNAL, partitions: 1, configs: { 'cleanup.policy': 'delete' } })
+    await using producer = fixture.weir.producer()
+    await producer.send({ topic: INTERNAL, value: 'first' })
+    const queue = await new TestQueue(fixture.weir, 'beside').create({}, NO_TOPIC)
+    await queue.produce(1)
+    await queue.reject(1)
+    expect(await producer.send({ topic: INTERNAL, value: 'second' })).to.include({ offset: 1 })
+    expect(String(await failureOf(producer.send({ topic: '__weir~dead_jobs', value: 'x' })))).to.contain('read-only')
+    await admin.deleteTopic(INTERNAL)
+    expect(await admin.redriveQueue(queue.group)).to.include({ redriven: 1, error: undefined })
+  })
+})

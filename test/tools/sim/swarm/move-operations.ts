@@ -3,7 +3,7 @@
 import type { BrokerConfig } from '../../../../src/config/keys.ts'
 import { topicByName, type MetadataImage } from '../../../../src/metadata/image.ts'
 import { copyingReplicas, isReassigning } from '../../../../src/metadata/reassignment.ts'
-import { isInternalTopic, SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, isReservedName, SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import type { SimCluster } from '../cluster.ts'
 import type { Feature } from './features.ts'
 import {
@@ -29,7 +29,11 @@ export class MoveOperations implements OperationGroup {
   readonly operations: readonly Operation[] = [
     ['added broker', 5_000, () => this.#addBroker()],
     ['moved replicas', 4_000, (step) => this.#move('moved replicas', step, (name) => name === step.topic.name)],
-    ['moved internal replicas', 4_000, (step) => this.#move('moved internal replicas', step, isInternalTopic)],
+    [
+      'moved internal replicas',
+      4_000,
+      (step) => this.#move('moved internal replicas', step, (name) => isReservedName(name) || name === DEAD_JOBS_TOPIC)
+    ],
     ['throttled moves', 4_000, (step) => this.#moveThrottled(step)],
     ['queued moves', 5_000, (step) => this.#queue(step)],
     ['canceled moves', 3_000, (step) => this.#moveAndCancel(step)]

@@ -3,7 +3,7 @@
 import { WeirError } from '../../../../src/base/error-code.ts'
 import type { Admin, ConfigResource, TopicPartition } from '../../../../src/client/types.ts'
 import { topicByName } from '../../../../src/metadata/image.ts'
-import { isInternalTopic } from '../../../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, isReservedName } from '../../../../src/metadata/topic-name.ts'
 import type { Random } from '../../../../src/ports.ts'
 import type { TopicPlan } from '../plan.ts'
 import type { Feature } from './features.ts'
@@ -102,7 +102,7 @@ export class Operator {
   usedOnce(feature: Feature, topic: string, hasMoved: () => boolean): void {
     const { swarm } = this
     void swarm.world.until(hasMoved, MOVED_WITHIN_MS, 500).then((isMet) => {
-      if (isMet) swarm.used(feature, isInternalTopic(topic) ? undefined : topic)
+      if (isMet) swarm.used(feature, isReservedName(topic) || topic === DEAD_JOBS_TOPIC ? undefined : topic)
     })
   }
 }

@@ -2,7 +2,7 @@
 // those features on two shared topics. The simulation starts with a long outage, and then injects the random faults of
 // a regular simulation.
 
-import { isInternalTopic } from '../../../../src/metadata/topic-name.ts'
+import { isInternalTopic } from '../../../../src/metadata/coordinator-topic.ts'
 import { codecByName } from '../../../../src/records/compression.ts'
 import { ClusterCheckers } from '../checkers/cluster-checkers.ts'
 import { findColocation, findMissingHostId, HostPlacement } from '../checkers/host-placement.ts'
@@ -227,7 +227,9 @@ async function expectSettled(swarm: Swarm): Promise<void> {
   await swarm.expectNo(
     'every move has finished',
     MOVED_WITHIN_MS,
-    () => findDueMove(cluster, cluster.image!) ?? findColocation(cluster, ({ name }) => isInternalTopic(name))
+    () =>
+      findDueMove(cluster, cluster.image!) ??
+      findColocation(cluster, ({ name }) => isInternalTopic(cluster.image!, name))
   )
   await swarm.expectNo('every replica is in sync', RECOVERED_WITHIN_MS, () => findUnderReplicated(cluster))
 }

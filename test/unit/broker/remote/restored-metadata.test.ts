@@ -76,7 +76,7 @@ describe('the metadata of a restore', () => {
       validateOnly: false
     }
     const point: Partial<RestorePoint> = { image, partitions: new Map() }
-    steps = Array.from(metadataSteps(point as RestorePoint, []), (step) => ({
+    steps = Array.from(metadataSteps(point as RestorePoint, [], target.image.featureLevel), (step) => ({
       kind: 'importRestored',
       ...common,
       ...step,

@@ -24,6 +24,7 @@ export class MemoryLetters {
     createInternalTopic: () => Promise.resolve(void this.configs.set('cleanup.policy', 'delete')),
     image: () => ({
       ...EMPTY_IMAGE,
+      featureLevel: 3,
       topics: new Map(
         this.state === 'live' ? [['id', { id: 'id', name: DEAD_JOBS_TOPIC, partitions: this.partitions }]] : []
       ),

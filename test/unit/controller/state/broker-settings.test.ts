@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { publishedSettings } from '../../../../src/config/broker-files.ts'
 import { publishedLayers, topicConfig, topicLayers, topicSetting } from '../../../../src/config/resolver.ts'
+import { isInternalTopic } from '../../../../src/metadata/coordinator-topic.ts'
 import { NO_CONFIGS } from '../../../../src/metadata/image.ts'
 import { StateCluster } from './cluster.ts'
 
@@ -22,7 +23,7 @@ function publish(cluster: StateCluster, brokerId: number, settings: Settings): v
 }
 
 const configOn = ({ image }: StateCluster, brokerId: number, topic = 't') =>
-  topicConfig(topicLayers(topic, NO_CONFIGS, publishedLayers(image, brokerId)))
+  topicConfig(topicLayers(isInternalTopic(image, topic), NO_CONFIGS, publishedLayers(image, brokerId)))
 
 describe('broker and cluster settings', () => {
   it('are stored as plain numbers, and a broker overrides the cluster, which overrides the file', () => {

@@ -96,11 +96,12 @@ describe('internal topics', () => {
     expect(partitions(cluster).map(({ adding }) => adding)).to.deep.equal([[3], [3], [3], [3], [], []])
   })
 
-  it('replace an ordinary topic that a client created under the same name', () => {
+  it('replace an ordinary topic that a client created under the same name, but only at the request of a broker', () => {
     const cluster = ofClient()
     const before = cluster.topicId(OFFSETS)
     const { leaderEpoch } = cluster.partition(OFFSETS)
-    expect(nameOf(create(cluster))).to.equal('')
+    expect(nameOf(create(cluster))).to.equal('TOPIC_ALREADY_EXISTS')
+    expect(nameOf(create(cluster, { isInternal: true }))).to.equal('')
     expect(cluster.topicId(OFFSETS)).not.to.equal(before)
     expect(cluster.image.topics.has(before)).to.equal(false)
     expect(policy(cluster)).to.equal('compact')
