@@ -42,6 +42,7 @@ import { HistoryRecorder } from './history/history-recorder.ts'
 import { originRecord } from './history/metadata-history.ts'
 import { originOf } from './history/origins.ts'
 import { handle, type Command, type CommandResult, type Decision, type ReplyOf } from './state/commands.ts'
+import { NO_FAULTS, type Observations } from './state/leaders/facts.ts'
 
 export interface CommittedEntry {
   readonly index: number
@@ -77,6 +78,8 @@ export interface ActiveControllerDependencies {
   readBarrier(): Promise<void>
   /** Called for each record that is generated, proposed or applied. See `RaftKeepAlive`. */
   readonly keepAlive?: () => void
+  /** Returns the faults that elections take into account. */
+  readonly observe?: () => Observations
   /** See `HistoryRecorder`. */
   readonly postpone?: (task: () => void) => void
   /** Returns the host:port of a controller, for use in NOT_CONTROLLER responses. */
@@ -110,8 +113,7 @@ const SPLITTABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'unfenceBroker',
   'drainBroker',
   'resumeBroker',
-  'avoidFaultyDisks',
-  'avoidDisconnections',
+  'reconcileLeaders',
   'removeFencedPeers',
   'unregisterBroker'
 ])
@@ -131,6 +133,7 @@ interface ProposedChange {
 interface Submission<C extends Command> {
   readonly command: C
   readonly requestId: string
+  readonly observed: Observations
   /** Undefined if the history does not record the command. */
   readonly origin: Origin | undefined
 }
@@ -224,10 +227,12 @@ export class ActiveController {
     const role = this.#role
     const offset = this.#deps.lastIndex()
     if (offset > role.speculative.offset) role.speculative = { ...role.speculative, offset }
+    const observed = this.#deps.observe?.() ?? NO_FAULTS
     const { result, proposed } = this.#proposeDecision(
       role,
-      { command, requestId, origin: originOf(role.speculative, command, origin) },
-      replayedReply(role.speculative, command, requestId) ?? handle(role.speculative, command, this.#deps.keepAlive)
+      { command, requestId, observed, origin: originOf(role.speculative, command, origin, observed) },
+      replayedReply(role.speculative, command, requestId) ??
+        handle(role.speculative, command, this.#deps.keepAlive, observed)
     )
     if (!proposed.ok) return Promise.reject(new WeirError(proposed.fault))
     const proposal = proposed.value
@@ -287,7 +292,7 @@ export class ActiveController {
     const first = this.#propose(role.speculative, leadingRecords(this.#withKeepAlive(result.value.records)), origin)
     if (!first.ok) return { result, proposed: first }
     role.speculative = first.value.next
-    const rest = handle(role.speculative, command, this.#deps.keepAlive)
+    const rest = handle(role.speculative, command, this.#deps.keepAlive, submission.observed)
     // The handler of a split command runs several times. Keep the reply from the first run, because its counts cover
     // all partitions. A broker registration uses the last reply instead, because the broker epoch must be the offset of
     // the final entry.

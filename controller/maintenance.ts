@@ -10,14 +10,15 @@ import { AutoBalancer, type BalanceSettings } from './balancing/auto-balancer.ts
 import { Balancer } from './balancing/balancer.ts'
 import { DeletedTopicExpiry } from './deleted-topic-expiry.ts'
 import { BrokerSessions } from './failover/broker-sessions.ts'
-import { DisconnectionMonitor } from './failover/disconnection-monitor.ts'
-import { DiskFaultMonitor } from './failover/disk-fault-monitor.ts'
+import { LeaderReconciler } from './failover/leader-reconciler.ts'
+import { observe, unfitBrokers } from './failover/observations.ts'
 import type { Origin } from './history/events.ts'
 import { IsrCleanup } from './failover/isr-cleanup.ts'
 import { LeaderRecovery } from './failover/leader-recovery.ts'
 import { LoadReports } from './balancing/load-reports.ts'
 import { MoveScheduler } from './balancing/move-scheduler.ts'
 import type { Command } from './state/commands.ts'
+import type { Observations } from './state/leaders/facts.ts'
 import { PreferredLeaderRebalancer } from './balancing/preferred-leader-rebalancer.ts'
 
 export interface MaintenanceDependencies extends BoundaryDependencies {
@@ -52,8 +53,7 @@ export class Maintenance {
   readonly #deps: MaintenanceDependencies
   readonly #boundary: ErrorBoundary
   readonly #rebalancer: PreferredLeaderRebalancer
-  readonly #disconnections: DisconnectionMonitor
-  readonly #diskFaults: DiskFaultMonitor
+  readonly #reconciler: LeaderReconciler
   readonly #isrCleanup: IsrCleanup
   readonly #moves: MoveScheduler
   readonly #expiry: DeletedTopicExpiry
@@ -65,7 +65,7 @@ export class Maintenance {
     const timers = new ErrorBoundary(deps, { task: 'controller maintenance' })
     this.#deps = deps
     this.#boundary = timers
-    this.leaderRecovery = new LeaderRecovery(deps, () => this.#disconnections.current())
+    this.leaderRecovery = new LeaderRecovery(deps)
     this.sessions = new BrokerSessions({
       clock,
       timers,
@@ -112,21 +112,12 @@ export class Maintenance {
     const reports = (this.loadReports = new LoadReports({ timers, image }))
     const balancer = (this.balancer = new Balancer(deps, reports, () => this.sessions.limits()))
     this.#autoBalancer = new AutoBalancer({ boundary: timers, clock, logger, metrics, settings, balancer, image })
-    this.#disconnections = new DisconnectionMonitor({
+    this.#reconciler = new LeaderReconciler({
       boundary: timers,
       logger,
-      image: () => deps.controller().image,
-      reportedBy: (brokerId) => this.sessions.disconnectedPeers(brokerId),
-      isSuspecting: (brokerId, peerId) => this.sessions.isSuspecting(brokerId, peerId),
-      responsive: () => this.sessions.responsive(),
-      avoid: (disconnections, unresponsive, isolated) =>
-        this.#submit({ kind: 'avoidDisconnections', disconnections, unresponsive, isolated })
-    })
-    this.#diskFaults = new DiskFaultMonitor({
-      timers,
-      sessions: this.sessions,
-      brokers: () => [...image().brokers.keys()],
-      submit
+      image,
+      observe: () => this.observe(),
+      submit: (command) => this.#submit(command)
     })
     this.#rebalancer = new PreferredLeaderRebalancer({
       clock,
@@ -135,11 +126,15 @@ export class Maintenance {
         return deps.rebalanceDelayMs
       },
       image: () => deps.controller().image,
-      unfit: () => [...this.#disconnections.current().keys(), ...this.#diskFaults.unfitBrokers()],
+      unfit: () => unfitBrokers(image(), this.sessions),
       rebalance: (brokers, max) => {
         submit({ kind: 'rebalanceLeaders', brokers, max })
       }
     })
+  }
+
+  observe(): Observations {
+    return observe(this.#deps.controller().image, this.sessions)
   }
 
   /** Called when this controller becomes active. */
@@ -148,8 +143,7 @@ export class Maintenance {
     this.#deps.metrics.gauge('weir_controller_active', 1)
     this.sessions.start()
     this.#rebalancer.start()
-    this.#diskFaults.start()
-    this.#disconnections.start()
+    this.#reconciler.start()
     this.#autoBalancer.start()
     this.#expiry.schedule()
     this.#moves.metadataChanged(image.topics.keys())
@@ -171,8 +165,7 @@ export class Maintenance {
     this.#deps.metrics.gauge('weir_controller_active', 0)
     this.sessions.stop()
     this.#rebalancer.stop()
-    this.#diskFaults.stop()
-    this.#disconnections.stop()
+    this.#reconciler.stop()
     this.#autoBalancer.stop()
     this.loadReports.stop()
     this.leaderRecovery.stop()

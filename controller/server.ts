@@ -190,6 +190,7 @@ function connect(live: LiveConfig<typeof CONTROLLER_KEYS>, ports: Ports, store: 
     keepAlive: () => {
       keepAlive.step()
     },
+    observe: () => maintenance.observe(),
     activated: () => {
       maintenance.start()
       announcer.start()

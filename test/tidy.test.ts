@@ -135,6 +135,17 @@ describe('tidy', () => {
     expect(findMatches(guarded, 'void', /\bvoid [\w(]/)).to.deep.equal([])
   })
 
+  it('leaves the choice of leaders to decidePartition', () => {
+    const others = production.filter((file) => /^controller\/(?!state\/leaders\/)/.test(file))
+    expect(
+      findMatches(others, 'a partition change', /kind: 'partitionChange'|leaders\/(ranking|legacy-elections)\.ts'/)
+    ).to.deep.equal([])
+    // New, undeleted and restored partitions are written whole, and must start without a leader.
+    const writers = others.filter((file) => /kind: 'partition'|function recoveredImage/.test(text(file)))
+    expect(writers).to.include('controller/state/topic-commands.ts')
+    expect(findMatches(writers, 'a leader', /(^|[{,])\s*leader(: (?!-1\b)|,|$| \})/)).to.deep.equal([])
+  })
+
   it('forbids generic file names', () => {
     const generic = /\/(utils?|helpers?|common|misc|shared|index)((\.test)?\.tsx?$|\/)/
     expect(files.filter((file) => generic.test(`/${file}`) && !ROOTS.includes(file))).to.deep.equal([])

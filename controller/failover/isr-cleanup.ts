@@ -1,7 +1,7 @@
 // Removes fenced brokers from ISRs. A fenced broker is kept in an ISR while no other member is responsive. Once another
 // member becomes responsive, the fenced broker must be removed, because it holds back the high watermark. Runs only on
 // the active controller, and has an effect only on ISRs from below feature level 3
-// (controller/state/legacy-elections.ts).
+// (controller/state/leaders/legacy-elections.ts).
 
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'

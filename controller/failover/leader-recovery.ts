@@ -13,11 +13,10 @@ import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import type { Clock, Logger } from '../../src/ports.ts'
 import type { LogEnd, ReportLogEndsRequest, ReportMissingRecordsRequest } from '../../src/rpc/messages.ts'
 import type { ActiveController } from '../active-controller.ts'
-import type { Disconnections } from '../state/disconnected-brokers.ts'
 import { unfencedIn } from '../state/election.ts'
 import { compareLogs, type LogReport } from '../state/log-comparison.ts'
 import type { ElectionEvidence } from '../state/requested-elections.ts'
-import { currentLogs, isAheadOfRecovery, type ReportedLog } from '../state/recovery-elections.ts'
+import { currentLogs, isAheadOfRecovery, type ReportedLog } from '../state/leaders/recovery-elections.ts'
 
 export interface LeaderRecoveryDependencies {
   readonly clock: Clock
@@ -34,14 +33,12 @@ type TimedLog = ReportedLog & { readonly sinceMs: number }
 
 export class LeaderRecovery implements ElectionEvidence {
   readonly #deps: LeaderRecoveryDependencies
-  readonly #disconnections: () => Disconnections
   readonly #logs: ByPartition<readonly TimedLog[]> = new Map()
   /** These advance with every write, so they are not stored with the conflicts. */
   readonly #leaderHighWatermarks: ByPartition<number> = new Map()
 
-  constructor(deps: LeaderRecoveryDependencies, disconnections: () => Disconnections) {
+  constructor(deps: LeaderRecoveryDependencies) {
     this.#deps = deps
-    this.#disconnections = disconnections
   }
 
   logsOf(topicId: string, partition: number): readonly TimedLog[] {
@@ -94,8 +91,7 @@ export class LeaderRecovery implements ElectionEvidence {
         )
         .map(({ topicId, partition }) => ({ topicId, partition, logs: this.logsOf(topicId, partition) }))
       if (partitions.length === 0) continue
-      const disconnections = this.#disconnections()
-      const elected = await controller.submit({ kind: 'electNewestLogs', partitions, disconnections }, '', { cause })
+      const elected = await controller.submit({ kind: 'electNewestLogs', partitions }, '', { cause })
       if (elected > 0)
         this.#deps.logger.info('elected the most up-to-date replicas as leaders', { partitions: elected })
     }

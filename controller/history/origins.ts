@@ -4,6 +4,7 @@ import type { HistoryCause } from '../../src/base/history-kinds.ts'
 import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Command, CommandKind, CommandOf } from '../state/commands.ts'
+import type { Handicap, Observations } from '../state/leaders/facts.ts'
 import type { Origin } from './events.ts'
 
 const DISCONNECTIONS_MAX = 10
@@ -25,22 +26,25 @@ const CAUSES: Readonly<Partial<Record<CommandKind, HistoryCause>>> = {
   applyPlannedMoves: 'balance',
   decommissionBroker: 'decommission',
   failReplicas: 'log-failed',
-  avoidFaultyDisks: 'log-failed',
   electNewestLogs: 'quorum-recovery',
   reportMissingRecords: 'log-failed',
-  avoidDisconnections: 'disconnection',
   removeFencedPeers: 'broker-fenced'
 }
 
 /** Returns the origin of a command that is evaluated against `image`. `known` is what only its submitter knows. */
-export function originOf(image: MetadataImage, command: Command, known: Partial<Origin>): Origin | undefined {
+export function originOf(
+  image: MetadataImage,
+  command: Command,
+  known: Partial<Origin>,
+  observed: Observations
+): Origin | undefined {
   if (command.kind === 'allocateProducerIds' || command.kind === 'markJobTopic') return undefined
   if (command.kind === 'commitBackup') return undefined
   if (command.kind === 'startArchive' || command.kind === 'commitTiers') return undefined
-  return { cause: CAUSES[command.kind] ?? 'admin-request', ...detailsOf(image, command), ...known }
+  return { cause: CAUSES[command.kind] ?? 'admin-request', ...detailsOf(image, command, observed), ...known }
 }
 
-function detailsOf(image: MetadataImage, command: Command): Partial<Origin> {
+function detailsOf(image: MetadataImage, command: Command, observed: Observations): Partial<Origin> {
   if (command.kind === 'registerBroker') return { cause: registrationCause(image, command), broker: command.brokerId }
   if (command.kind === 'electLeaders') return command.unclean ? { cause: 'unclean-election' } : {}
   if (command.kind === 'reportMissingRecords' && image.featureLevel >= DISK_FAULT_LEVEL) {
@@ -51,24 +55,28 @@ function detailsOf(image: MetadataImage, command: Command): Partial<Origin> {
     const isAutomatic = ['syncTopics', 'syncAcls', 'stopTopics'].includes(command.change.action)
     return isAutomatic ? { cause: 'mirror', detail: command.name } : {}
   }
-  if (command.kind === 'avoidFaultyDisks') return diskFaultOrigin(image, command)
-  if (command.kind === 'avoidDisconnections') {
-    const pairs = [...command.disconnections].flatMap(([id, peers]) =>
-      peers.filter((peer) => id < peer).map((peer) => `${id} and ${peer}`)
-    )
-    const more = pairs.length > DISCONNECTIONS_MAX ? ['others'] : []
-    return { detail: [...pairs.slice(0, DISCONNECTIONS_MAX), ...more].join(', ') }
-  }
+  if (command.kind === 'reconcileLeaders') return handicapOrigin(image, command.cause, observed)
   // In these two commands, `brokerId` is a healthy broker and not the one whose state causes the change.
   if (command.kind === 'alterPartition' || command.kind === 'removeFencedPeers') return {}
   return 'brokerId' in command ? { broker: command.brokerId } : {}
 }
 
-function diskFaultOrigin(image: MetadataImage, { cause, faulty }: CommandOf<'avoidFaultyDisks'>): Partial<Origin> {
+function handicapOrigin(
+  image: MetadataImage,
+  cause: Handicap,
+  { disconnections, hung }: Observations
+): Partial<Origin> {
+  if (cause === 'disconnection') {
+    const pairs = [...disconnections].flatMap(([id, peers]) =>
+      peers.filter((peer) => id < peer).map((peer) => `${id} and ${peer}`)
+    )
+    const more = pairs.length > DISCONNECTIONS_MAX ? ['others'] : []
+    return { cause, detail: [...pairs.slice(0, DISCONNECTIONS_MAX), ...more].join(', ') }
+  }
   if (cause !== 'disk-hung') return { cause }
   // Release 0.3 cannot list an event whose cause it does not know.
-  if (image.featureLevel < DISK_FAULT_LEVEL) return { cause: 'log-failed', broker: faulty[0]!.brokerId }
-  return { cause, detail: faulty.map(({ brokerId }) => brokerId).join(' or ') }
+  if (image.featureLevel < DISK_FAULT_LEVEL) return { cause: 'log-failed', broker: hung[0]! }
+  return { cause, detail: hung.join(' or ') }
 }
 
 function registrationCause(image: MetadataImage, { brokerId, directoryId }: CommandOf<'registerBroker'>): HistoryCause {

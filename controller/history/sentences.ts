@@ -102,6 +102,7 @@ const REASONS: Readonly<Record<HistoryCause, Phrase>> = {
   'disk-hung': ({ detail }) => `the disk of broker ${detail} was hung`,
   'disk-full': () => "the previous leader's disk was full",
   'corrupt-replica': () => "the previous leader's replica had corrupt records",
+  standby: () => 'the previous leader was a standby',
   disconnection: ({ detail }) => `brokers ${detail} could not reach each other`,
   'follower-lag': () => 'replication from the leader had fallen behind or stopped',
   'follower-caught-up': () => 'replication from the leader had caught up',

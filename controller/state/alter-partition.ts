@@ -8,8 +8,8 @@ import { canJoinIsr, withChange, type MetadataImage, type PartitionImage } from 
 import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
-import { eligibilityRule, tracksEligibility } from './eligibility.ts'
-import { partitionChange } from './partition-change.ts'
+import { tracksEligibility } from './eligibility.ts'
+import type { Elector } from './leaders/elector.ts'
 import { completeReassignment } from './reassignment-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
@@ -49,12 +49,12 @@ export interface AlterPartitionResult {
 
 export function alterPartition(
   image: MetadataImage,
-  command: AlterPartition
+  command: AlterPartition,
+  elector: Elector
 ): CommandResult<readonly AlterPartitionResult[]> {
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)
   if (stale !== undefined) return errFrom(stale)
   const records: MetadataRecord[] = []
-  const withEligible = eligibilityRule(image)
   const seen = new StringSet()
   const reply = command.partitions.map((proposal): AlterPartitionResult => {
     const { topicId, partition } = proposal
@@ -72,18 +72,17 @@ export function alterPartition(
     // After this error, the high watermark no longer waits for the proposed members. A new partition epoch keeps a
     // delayed copy of the proposal from adding them once they are eligible again.
     if (invalid?.code === ErrorCode.INELIGIBLE_REPLICA && proposal.isRetry === true) {
-      records.push(partitionChange(topic, partition, {}))
+      records.push(...elector.decide(topic, partition, { kind: 'alter', change: {} }).records)
     }
     if (invalid !== undefined) return { topicId, partition, fault: invalid, image: undefined }
     const recovered = old.leaderRecovering ? { leaderRecovering: false } : {}
-    const completed = isReassigning(old) ? completeReassignment(image, { ...old, isr }) : undefined
+    const completed = isReassigning(old) ? completeReassignment({ ...old, isr }) : undefined
     const cleared = proposal.clearsEligible === true && tracksEligibility(image) ? { eligible: [] } : {}
-    const renewed = proposal.renewsEpoch === true ? { leader: old.leader } : {}
-    const change = withEligible(
-      partitionChange(topic, partition, { isr, ...renewed, ...recovered, ...completed, ...cleared })
-    )
-    records.push(change)
-    return { topicId, partition, fault: undefined, image: withChange(old, change) }
+    const change = { isr, ...recovered, ...completed, ...cleared }
+    const decided = elector.decide(topic, partition, { kind: 'alter', change, renewsEpoch: proposal.renewsEpoch })
+    records.push(...decided.records)
+    const next = withChange(old, { partitionEpoch: old.partitionEpoch + 1, ...decided.change })
+    return { topicId, partition, fault: undefined, image: next }
   })
   return accept(reply, records)
 }

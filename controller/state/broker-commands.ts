@@ -23,7 +23,8 @@ import { keptIntent } from './drain.ts'
 import { checkBrokerRelease } from './feature-commands.ts'
 import { completeReplicas } from './eligibility.ts'
 import { removeFromPartitions, transferLeaderships, electWhereLeaderless } from './leadership.ts'
-import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
+import { accept, type CommandResult } from './command-result.ts'
+import type { Elector } from './leaders/elector.ts'
 
 const ID_LENGTH_MAX = 64
 const ADDRESS_LENGTH_MAX = 255
@@ -65,7 +66,7 @@ export interface RegisterReply {
 export function registerBroker(
   image: MetadataImage,
   command: RegisterBroker,
-  keepAlive: KeepAlive
+  elector: Elector
 ): CommandResult<RegisterReply> {
   const error =
     checkRegistration(image, command) ??
@@ -96,7 +97,7 @@ export function registerBroker(
   return accept({ brokerEpoch }, [
     ...(diskLost ? retainFileOf(image, brokerId) : []),
     ...(diskLost ? discardRecords(image.deletedTopics.values(), [brokerId]) : []),
-    ...(before === undefined ? [] : removeFromPartitions(image, brokerId, removal, keepAlive)),
+    ...(before === undefined ? [] : removeFromPartitions(elector, brokerId, removal)),
     {
       kind: 'registerBroker',
       brokerId,
@@ -217,15 +218,11 @@ export interface FenceBroker {
   readonly responsive?: readonly number[]
 }
 
-export function fenceBroker(
-  image: MetadataImage,
-  command: FenceBroker,
-  keepAlive: KeepAlive
-): CommandResult<undefined> {
+export function fenceBroker(image: MetadataImage, command: FenceBroker, elector: Elector): CommandResult<undefined> {
   const { brokerId, brokerEpoch, responsive } = command
   return withBroker(image, command, (broker) => [
     ...(broker.fenced ? [] : [{ kind: 'brokerChange', brokerId, brokerEpoch, fenced: true } as const]),
-    ...removeFromPartitions(image, brokerId, { diskLost: false, responsive }, keepAlive)
+    ...removeFromPartitions(elector, brokerId, { diskLost: false, responsive })
   ])
 }
 
@@ -239,7 +236,7 @@ export interface UnfenceBroker {
 export function unfenceBroker(
   image: MetadataImage,
   command: UnfenceBroker,
-  keepAlive: KeepAlive
+  elector: Elector
 ): CommandResult<undefined> {
   const { brokerId, brokerEpoch } = command
   return withBroker(image, command, (broker) =>
@@ -247,9 +244,9 @@ export function unfenceBroker(
       ? []
       : [
           // Elect the broker for leaderless partitions even if it is draining, because no other broker can lead them.
-          ...electWhereLeaderless(image, [brokerId], keepAlive),
+          ...electWhereLeaderless(elector, [brokerId]),
           // A draining broker may still be in the ISR of partitions that gained a leader while the broker was fenced.
-          ...(broker.draining ? transferLeaderships(image, [brokerId], keepAlive).records : []),
+          ...(broker.draining ? transferLeaderships(elector, [brokerId]).records : []),
           { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false }
         ]
   )
@@ -276,7 +273,7 @@ export interface UnregisterBroker {
 export function unregisterBroker(
   image: MetadataImage,
   { brokerId }: UnregisterBroker,
-  keepAlive: KeepAlive
+  elector: Elector
 ): CommandResult<undefined> {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return notRegistered(brokerId)
@@ -295,7 +292,7 @@ export function unregisterBroker(
     )
   }
   return accept(undefined, [
-    ...removeFromPartitions(image, brokerId, { diskLost: true }, keepAlive),
+    ...removeFromPartitions(elector, brokerId, { diskLost: true }),
     ...unregistrationRecords(image, [broker])
   ])
 }

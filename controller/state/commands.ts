@@ -17,15 +17,13 @@ import { alterConfigs, publishBrokerFile } from './config-commands.ts'
 import { acknowledgeDataLosses } from './data-loss-commands.ts'
 import { decommissionBroker } from './decommission.ts'
 import { drainBroker, resumeBroker } from './drain.ts'
-import { avoidDisconnections } from './disconnected-brokers.ts'
 import { finalizeUpgrade, formCluster } from './feature-commands.ts'
 import { failReplicas } from './failed-replica-commands.ts'
-import { tracksEligibility, withEligibility } from './eligibility.ts'
-import { rebalanceLeaders } from './leadership.ts'
-import { removeFencedPeers, withUnknownLosses } from './legacy-elections.ts'
+import { Elector } from './leaders/elector.ts'
+import type { Observations } from './leaders/facts.ts'
+import { electNewestLogs, rebalanceLeaders, reconcileLeaders, removeFencedPeers } from './leadership.ts'
 import { reportMissingRecords } from './missing-records.ts'
 import { electLeaders, electUncleanLeader } from './requested-elections.ts'
-import { avoidFaultyDisks } from './faulty-disks.ts'
 import { startQueuedMoves } from './move-queue-commands.ts'
 import { applyPlannedMoves } from './planned-moves.ts'
 import { completeMoves, movePartitions } from './reassignment-commands.ts'
@@ -47,7 +45,6 @@ import { markJobTopic } from './job-topics.ts'
 import { alterMirror } from './mirror/alter-mirror.ts'
 import { withMirrorManagers } from './mirror/managers.ts'
 import { alterQuotas } from './quota-commands.ts'
-import { electNewestLogs } from './recovery-elections.ts'
 import { beginRestore, finishRestore, importRestored } from './restore-commands.ts'
 import { startArchive } from './remote/archive-commands.ts'
 import { commitTiers, withPurgedTiers } from './remote/tier-commands.ts'
@@ -119,8 +116,7 @@ const HANDLERS = {
   finishRestore,
   electNewestLogs,
   reportMissingRecords,
-  avoidFaultyDisks,
-  avoidDisconnections,
+  reconcileLeaders,
   removeFencedPeers,
   recordChange
 }
@@ -131,24 +127,21 @@ export type Command = CommandOf<CommandKind>
 type HandledBy<K extends CommandKind> = ReturnType<(typeof HANDLERS)[K]>
 export type ReplyOf<K extends CommandKind> = Extract<HandledBy<K>, { readonly ok: true }>['value']['reply']
 
-/** The commands that compare logs, and therefore record their own losses. */
-const COMPARING_COMMANDS: ReadonlySet<CommandKind> = new Set(['electLeaders', 'electUncleanLeader', 'electNewestLogs'])
-
 /** Evaluates a command. `image` must include the effects of all earlier commands, even uncommitted ones. */
 export function handle<C extends Command>(
   image: MetadataImage,
   command: C,
-  keepAlive: KeepAlive = noop
+  keepAlive: KeepAlive = noop,
+  observed?: Observations
 ): CommandResult<ReplyOf<C['kind']>> {
   const handler = HANDLERS[command.kind] as (
     image: MetadataImage,
     command: Command,
-    keepAlive: KeepAlive
+    elector: Elector
   ) => CommandResult<ReplyOf<C['kind']>>
-  const result = handler(image, command, keepAlive)
+  const result = handler(image, command, new Elector(image, observed, keepAlive))
   if (!result.ok) return result
   const { reply } = result.value
   const records = withMirrorManagers(image, withAbandonedRecords(image, withPurgedTiers(image, result.value.records)))
-  if (tracksEligibility(image)) return accept(reply, withEligibility(image, records))
-  return accept(reply, COMPARING_COMMANDS.has(command.kind) ? records : withUnknownLosses(image, records))
+  return accept(reply, records)
 }

@@ -26,11 +26,11 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { checkBrokerKey, checkBrokerLayers, storedBrokerValues } from './broker-settings.ts'
 import { accept, type CommandResult } from './command-result.ts'
-import { uncleanElectionEnabled } from './election.ts'
+import { activeIn, uncleanElectionEnabled } from './election.ts'
 import { checkTopicSettingLevels } from './feature-commands.ts'
 import { checkGroup, checkGroupCount, checkGroupKey, checkGroupValue } from './group-settings.ts'
 import { compactionFault } from './internal-topic-commands.ts'
-import { electUncleanly } from './legacy-elections.ts'
+import { Elector } from './leaders/elector.ts'
 import { checkTierSettings } from './remote/tier-settings.ts'
 
 export interface ConfigAlteration {
@@ -193,10 +193,12 @@ export function imageAfter(image: MetadataImage, records: readonly MetadataRecor
 function withElections(image: MetadataImage, records: readonly MetadataRecord[]): readonly MetadataRecord[] {
   if (!records.some((record) => 'key' in record && record.key === 'unclean.leader.election.enable')) return records
   const next = imageAfter(image, records)
-  const enabled = [...image.topics.values()].filter(
-    ({ id }) => uncleanElectionEnabled(next, id) && !uncleanElectionEnabled(image, id)
+  const brokerIds = [...image.brokers.keys()].filter(activeIn(image))
+  const isEnabled = (id: string) => uncleanElectionEnabled(next, id) && !uncleanElectionEnabled(image, id)
+  const elections = new Elector(next).decideAll(
+    (old, { id }) => old.leader === -1 && isEnabled(id) && { kind: 'join', brokerIds }
   )
-  return [...records, ...enabled.flatMap((topic) => electUncleanly(next, topic))]
+  return [...records, ...elections]
 }
 
 function checkTopicKey(name: string): Fault | undefined {

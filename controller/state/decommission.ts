@@ -12,6 +12,7 @@ import { drainRecords, INTENT_LEVEL } from './drain.ts'
 import { completeReplicas } from './eligibility.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { pendingTarget, PLANNED_MOVES_MAX, plannedMoveRecords, type ConditionalMove } from './planned-moves.ts'
+import type { Elector } from './leaders/elector.ts'
 import { startMove } from './reassignment-commands.ts'
 
 /** The maximum number of leaderless partitions listed in one reply. */
@@ -52,7 +53,8 @@ export interface LeaderlessPartition {
 
 export function decommissionBroker(
   image: MetadataImage,
-  { brokerId, host, moves, onlyIfStarted = false, togetherWith = [] }: DecommissionBroker
+  { brokerId, host, moves, onlyIfStarted = false, togetherWith = [] }: DecommissionBroker,
+  elector: Elector
 ): CommandResult<DecommissionReply> {
   const selected = selectBrokers(image, { brokerId, host })
   const ids = selected.ok ? selected.value.map(({ id }) => id) : [brokerId]
@@ -107,7 +109,7 @@ export function decommissionBroker(
     const key = moveKey(topic.id, partition)
     const target = (planned.get(key) ?? queuedMoveOf(image, topic.id, partition))?.replicas
     planned.delete(key)
-    const records = target === undefined ? undefined : startMove(image, topic, partition, target)
+    const records = target === undefined ? undefined : startMove(image, elector, topic, partition, target)
     return records?.ok === true ? records.value : []
   })
   return accept(
@@ -122,7 +124,7 @@ export function decommissionBroker(
     [
       ...draining,
       ...started.slice(0, PLANNED_MOVES_MAX),
-      ...[...planned.values()].flatMap((move) => plannedMoveRecords(image, move)),
+      ...[...planned.values()].flatMap((move) => plannedMoveRecords(image, elector, move)),
       ...(forgotten ? unregistrationRecords(image, selected.value) : [])
     ]
   )

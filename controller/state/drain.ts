@@ -5,7 +5,8 @@ import { brokerStopReasons } from '../../src/base/stop-check.ts'
 import { canJoinIsr, type BrokerImage, type MetadataImage } from '../../src/metadata/image.ts'
 import type { BrokerChangeRecord, BrokerIntent } from '../../src/metadata/records.ts'
 import { selectBrokers, type BrokerSelection } from './broker-selection.ts'
-import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
+import { accept, type CommandResult } from './command-result.ts'
+import type { Elector } from './leaders/elector.ts'
 import { unfencedIn } from './election.ts'
 import { electWhereLeaderless, transferLeaderships, type DrainReply } from './leadership.ts'
 import { partitionsOn } from './stop-partitions.ts'
@@ -23,17 +24,13 @@ export interface DrainBroker extends BrokerSelection {
   readonly persistent?: boolean | undefined
 }
 
-export function drainBroker(
-  image: MetadataImage,
-  command: DrainBroker,
-  keepAlive: KeepAlive
-): CommandResult<DrainReply> {
+export function drainBroker(image: MetadataImage, command: DrainBroker, elector: Elector): CommandResult<DrainReply> {
   const brokers = selectBrokers(image, command)
   if (!brokers.ok) return brokers
   const ids = brokers.value.map(({ id }) => id)
   const refusal = command.onlyIfSafe === true ? checkDrain(image, ids, command) : undefined
   if (refusal !== undefined) return refusal
-  const { reply, records } = transferLeaderships(image, ids, keepAlive)
+  const { reply, records } = transferLeaderships(elector, ids)
   const draining = brokers.value.flatMap((broker) => {
     const untilRestart = broker.intent === 'decommission' ? 'decommission-stopping' : broker.intent
     return drainRecords(image, broker, command.persistent === true ? 'drain' : untilRestart)
@@ -92,17 +89,13 @@ export interface ResumeBroker extends BrokerSelection {
   readonly kind: 'resumeBroker'
 }
 
-export function resumeBroker(
-  image: MetadataImage,
-  command: ResumeBroker,
-  keepAlive: KeepAlive
-): CommandResult<undefined> {
+export function resumeBroker(image: MetadataImage, command: ResumeBroker, elector: Elector): CommandResult<undefined> {
   const brokers = selectBrokers(image, command)
   if (!brokers.ok) return brokers
   const drained = brokers.value.filter(({ draining, intent }) => draining || intent === 'standby')
   const unfenced = drained.filter(({ fenced }) => !fenced).map(({ id }) => id)
   return accept(undefined, [
-    ...(unfenced.length === 0 ? [] : electWhereLeaderless(image, unfenced, keepAlive)),
+    ...(unfenced.length === 0 ? [] : electWhereLeaderless(elector, unfenced)),
     ...drained.map(
       ({ id, epoch }) => ({ kind: 'brokerChange', brokerId: id, brokerEpoch: epoch, draining: false }) as const
     )

@@ -3,12 +3,9 @@
 
 import { errFrom } from '../../src/base/error-code.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
-import { tracksEligibility } from './eligibility.ts'
-import { removeReplica } from './leadership.ts'
-import { legacyFailure } from './legacy-elections.ts'
-import { partitionChange } from './partition-change.ts'
+import type { Elector } from './leaders/elector.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 export interface FailReplicas {
@@ -32,20 +29,21 @@ interface ReplicaFailureReport {
  * Each affected partition gets a new leader epoch, even if the failed replica was only a follower. The reason is that
  * the reopened log may lack records that the replica had acknowledged.
  */
-export function failReplicas(image: MetadataImage, command: FailReplicas): CommandResult<readonly number[]> {
+export function failReplicas(
+  image: MetadataImage,
+  command: FailReplicas,
+  elector: Elector
+): CommandResult<readonly number[]> {
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)
   if (stale !== undefined) return errFrom(stale)
-  const changes = new Map<string, PartitionChangeRecord>()
+  const changes = new Map<string, MetadataRecord[]>()
   const reply = command.replicas.map(({ topicId, partition, lost = false }) => {
     const topic = image.topics.get(topicId)
     const old = topic?.partitions[partition]
     if (topic === undefined || old?.replicas.includes(command.brokerId) !== true) return -1
-    const { brokerId } = command
-    const change = tracksEligibility(image)
-      ? { leader: old.leader, ...removeReplica(image, old, { brokerId, diskLost: lost, hasResponsivePeer: true }) }
-      : legacyFailure(image, topic, old, { brokerId, lost })
-    changes.set(`${topicId}/${partition}`, partitionChange(topic, partition, change))
+    const intent = { kind: 'fail', brokerId: command.brokerId, diskLost: lost } as const
+    changes.set(`${topicId}/${partition}`, elector.decide(topic, partition, intent).records)
     return old.leaderEpoch + 1
   })
-  return accept(reply, [...changes.values()])
+  return accept(reply, [...changes.values()].flat())
 }

@@ -9,11 +9,11 @@ import { coordinatorTopic, internalPolicy } from '../../src/metadata/coordinator
 import { topicByName, type ConfigEntries, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
-import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { isReservedName } from '../../src/metadata/topic-name.ts'
-import { partitionChange } from './partition-change.ts'
+import type { Elector } from './leaders/elector.ts'
 import type { Placement } from './placement.ts'
-import { startReassignment } from './reassignment-commands.ts'
+import { startMove } from './reassignment-commands.ts'
 import type { ReplicaCapacity } from './replica-capacity.ts'
 
 /** If a client created an ordinary topic under one of Kafka's internal names, returns it. The internal topic replaces it. */
@@ -49,10 +49,11 @@ export function compactionFault(name: string, configs: ConfigEntries): Fault | u
  */
 export function addReplicas(
   image: MetadataImage,
+  elector: Elector,
   placement: Placement,
   capacity: ReplicaCapacity,
   { name, replicationFactor }: { readonly name: string; readonly replicationFactor: number }
-): readonly PartitionChangeRecord[] {
+): readonly MetadataRecord[] {
   const topic = coordinatorTopic(image, name)
   if (topic === undefined) return []
   placement.startTopic(topic.partitions.map(({ replicas }) => replicas))
@@ -60,7 +61,7 @@ export function addReplicas(
     if (isReassigning(state) || queuedMoveOf(image, topic.id, partition) !== undefined) return []
     const target = placement.extend(state.replicas, replicationFactor)
     if (capacity.reserve([target.filter((id) => !state.replicas.includes(id))]) !== undefined) return []
-    const change = startReassignment(image, state, target)
-    return change.ok && Object.keys(change.value).length > 0 ? [partitionChange(topic, partition, change.value)] : []
+    const started = startMove(image, elector, topic, partition, target)
+    return started.ok ? started.value : []
   })
 }

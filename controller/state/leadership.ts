@@ -1,83 +1,24 @@
-// Computes leader and ISR changes for brokers that join, leave or drain, and for leader rebalancing.
+// Selects the partitions that an event affects, and passes them to `decidePartition`.
 
-import { err, ok, type Result } from '../../src/base/error-code.ts'
-import { LINEAGE_LEVEL } from '../../src/metadata/feature-level.ts'
-import { eligibleOf, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
-import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
-import { accept, type CommandResult, type Decision, type KeepAlive } from './command-result.ts'
-import { withDirectoryChange, type DirectoryChange } from './displaced-replicas.ts'
-import { activeIn, electLeader, electSuccessor, successionOrder, unfencedIn, type CanLead } from './election.ts'
-import { completeReplicas, tracksEligibility } from './eligibility.ts'
-import { legacyElection, legacyRemoval } from './legacy-elections.ts'
-import { changePartitions, type PartitionUpdate } from './partition-change.ts'
-import { isSoleEligible } from './recovery-elections.ts'
-
-export interface RemovalOptions {
-  /** If true, the broker's replicas are gone, so it is not eligible to lead either. */
-  readonly diskLost: boolean
-  /** True if a new incarnation of the broker has registered. */
-  readonly restarted?: boolean
-  /** Set by a registration. It has no effect below `LINEAGE_LEVEL`. */
-  readonly directory?: DirectoryChange | undefined
-  /**
-   * The brokers that have a working connection to the controller. If none of them remains in an ISR, the removed broker
-   * stays eligible, because it could be the first to come back online. By default, all brokers count as responsive.
-   */
-  readonly responsive?: readonly number[] | undefined
-}
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { accept, type CommandResult, type Decision } from './command-result.ts'
+import { activeIn, unfencedIn } from './election.ts'
+import type { RemovalOptions } from './leaders/decide-partition.ts'
+import { Elector } from './leaders/elector.ts'
+import type { Handicap, Observations } from './leaders/facts.ts'
+import { eligibleSuccessors } from './leaders/reconciliation.ts'
+import type { ReportedLog } from './leaders/recovery-elections.ts'
 
 /** Removes `brokerId` from every ISR, and elects a successor wherever it was the leader. */
-export function removeFromPartitions(
-  image: MetadataImage,
-  brokerId: number,
-  { directory, diskLost, responsive, restarted = false }: RemovalOptions,
-  keepAlive: KeepAlive
-): PartitionChangeRecord[] {
-  const remaining = responsive && new Set(responsive.filter(unfencedIn(image)))
-  const isResponsivePeer = (id: number) => id !== brokerId && (remaining?.has(id) ?? true)
-  const remove = (topic: TopicImage, old: PartitionImage) => {
-    keepAlive()
-    if (!old.isr.includes(brokerId) && !(diskLost && eligibleOf(old).includes(brokerId))) return undefined
-    const hasResponsivePeer = old.isr.some(isResponsivePeer)
-    return tracksEligibility(image)
-      ? removeReplica(image, old, { brokerId, diskLost, hasResponsivePeer })
-      : legacyRemoval(image, topic, old, { brokerId, diskLost, hasResponsivePeer, restarted })
-  }
-  if (directory === undefined || image.featureLevel < LINEAGE_LEVEL) return changePartitions(image, remove)
-  return changePartitions(image, (topic, old) => withDirectoryChange(old, brokerId, directory, remove(topic, old)))
-}
-
-/** Returns the change that takes a replica out of service. If the ISR becomes empty, the logs will be compared. */
-export function removeReplica(
-  image: MetadataImage,
-  old: PartitionImage,
-  removal: { readonly brokerId: number; readonly diskLost: boolean; readonly hasResponsivePeer: boolean }
-): PartitionUpdate {
-  const { brokerId, diskLost, hasResponsivePeer } = removal
-  const isr = old.isr.filter((id) => id !== brokerId)
-  const change =
-    old.leader === brokerId
-      ? { leader: electSuccessor(image, { replicas: successionOrder(image, old), isr }, brokerId, false).leader, isr }
-      : { isr }
-  if (diskLost) return { ...change, eligible: eligibleOf(old).filter((id) => id !== brokerId) }
-  return hasResponsivePeer ? change : { eligible: completeReplicas(old).filter((id) => !isr.includes(id)), ...change }
+export function removeFromPartitions(elector: Elector, brokerId: number, options: RemovalOptions): MetadataRecord[] {
+  const intent = { kind: 'remove', brokerId, ...options } as const
+  return elector.decideAll((old) => old.replicas.includes(brokerId) && intent)
 }
 
 /** Elects brokers that have just become available for each leaderless partition that needs no log comparison. */
-export function electWhereLeaderless(
-  image: MetadataImage,
-  brokerIds: readonly number[],
-  keepAlive: KeepAlive
-): PartitionChangeRecord[] {
-  const isAvailable = (id: number) => brokerIds.includes(id)
-  return changePartitions(image, (topic, old) => {
-    keepAlive()
-    if (old.leader !== -1 || !old.replicas.some(isAvailable)) return undefined
-    const leader = old.isr.find(isAvailable)
-    if (leader !== undefined) return { leader }
-    if (isSoleEligible(old)) return { leader: old.replicas[0]!, isr: old.replicas, eligible: [] }
-    return legacyElection(image, topic, old, isAvailable)
-  })
+export function electWhereLeaderless(elector: Elector, brokerIds: readonly number[]): MetadataRecord[] {
+  return elector.decideAll((old) => old.leader === -1 && { kind: 'join', brokerIds })
 }
 
 export interface DrainReply {
@@ -87,33 +28,17 @@ export interface DrainReply {
   readonly remaining: number
 }
 
-/**
- * Transfers the leaderships of the given brokers to other ISR members. Also removes the brokers from the ISR of each
- * partition that another broker leads. A broker stays in the ISR of a leaderless partition, because the other members
- * may never come back online.
- */
-export function transferLeaderships(
-  image: MetadataImage,
-  brokerIds: readonly number[],
-  keepAlive: KeepAlive
-): Decision<DrainReply> {
-  const active = activeIn(image)
-  let moved = 0
-  let remaining = 0
-  const records = changePartitions(image, (_topic, old) => {
-    keepAlive()
-    const others = old.isr.filter((id) => !brokerIds.includes(id))
-    if (!brokerIds.includes(old.leader))
-      return old.leader !== -1 && others.length < old.isr.length ? { isr: others } : undefined
-    const { leader } = electLeader({ replicas: successionOrder(image, old), isr: others }, active, false)
-    if (leader === -1) {
-      remaining++
-      return undefined
+/** Transfers the brokers' leaderships to other ISR members, and removes them from the ISRs that other brokers lead. */
+export function transferLeaderships(elector: Elector, brokerIds: readonly number[]): Decision<DrainReply> {
+  const reply = { moved: 0, remaining: 0 }
+  const records = elector.decideAll(
+    (old) => old.isr.some((id) => brokerIds.includes(id)) && { kind: 'handOver', brokerIds },
+    ({ change }, old) => {
+      if (brokerIds.includes(old.leader)) reply[change === undefined ? 'remaining' : 'moved']++
+      return true
     }
-    moved++
-    return { leader, isr: others }
-  })
-  return { reply: { moved, remaining }, records }
+  )
+  return { reply, records }
 }
 
 /** True if any partition that `brokerId` leads has another replica on an active broker, whether in sync or not. */
@@ -125,21 +50,6 @@ export function canTransferAny(image: MetadataImage, brokerId: number): boolean 
     }
   }
   return false
-}
-
-export function electPreferred(old: PartitionImage, canLead: CanLead): Result<PartitionUpdate> {
-  const preferred = old.replicas[0]!
-  if (old.leader === preferred) {
-    return err('ELECTION_NOT_NEEDED', `the preferred leader ${preferred} is already the leader`)
-  }
-  if (!old.isr.includes(preferred) || !canLead(preferred)) {
-    return err(
-      'PREFERRED_LEADER_NOT_AVAILABLE',
-      `the preferred leader ${preferred} is ${canLead(preferred) ? 'not in the ISR' : 'fenced or draining'}`,
-      'retry once the preferred leader is active and in sync'
-    )
-  }
-  return ok({ leader: preferred })
 }
 
 export interface RebalanceLeaders {
@@ -154,16 +64,120 @@ export interface RebalanceLeaders {
  * Moves leadership of up to `max` partitions back to their preferred leaders. Replies with the number of leaders
  * changed.
  */
-export function rebalanceLeaders(image: MetadataImage, command: RebalanceLeaders): CommandResult<number> {
-  const active = activeIn(image)
-  const canLead: CanLead = (id) => command.brokers.includes(id) && active(id)
-  let left = command.max
-  const records = changePartitions(image, (_topic, old) => {
-    if (left === 0 || old.leader === -1) return undefined
-    const change = electPreferred(old, canLead)
-    if (!change.ok) return undefined
-    left--
-    return change.value
-  })
+export function rebalanceLeaders(
+  _image: MetadataImage,
+  { brokers, max }: RebalanceLeaders,
+  elector: Elector
+): CommandResult<number> {
+  let left = max
+  const records = elector.decideAll(
+    (old) => left > 0 && old.leader !== -1 && brokers.includes(old.replicas[0]!) && { kind: 'preferred' },
+    ({ change }) => change !== undefined && left-- > 0
+  )
   return accept(records.length, records)
+}
+
+export interface ElectNewestLogs {
+  readonly kind: 'electNewestLogs'
+  /** The partitions to elect leaders for, without duplicates. */
+  readonly partitions: readonly {
+    readonly topicId: string
+    readonly partition: number
+    readonly logs: readonly ReportedLog[]
+  }[]
+}
+
+/** Elects a leader for each partition whose reports suffice. The reply is the number of leaders elected. */
+export function electNewestLogs(
+  image: MetadataImage,
+  command: ElectNewestLogs,
+  elector: Elector
+): CommandResult<number> {
+  const records = command.partitions.flatMap(({ logs, partition, topicId }) => {
+    elector.keepAlive()
+    const topic = image.topics.get(topicId)
+    if (topic?.partitions[partition] === undefined) return []
+    return elector.decide(topic, partition, { kind: 'compare', logs }).records
+  })
+  return accept(records.filter((record) => 'leader' in record).length, records)
+}
+
+/**
+ * Removes fenced brokers from every ISR that contains `brokerId`. The broker `brokerId` must have a working connection
+ * to the controller.
+ */
+export interface RemoveFencedPeers {
+  readonly kind: 'removeFencedPeers'
+  readonly brokerId: number
+}
+
+export function removeFencedPeers(
+  image: MetadataImage,
+  { brokerId }: RemoveFencedPeers,
+  elector: Elector
+): CommandResult<undefined> {
+  const isUnfenced = unfencedIn(image)
+  const records = elector.decideAll((old) => {
+    if (!old.isr.includes(brokerId) || !isUnfenced(brokerId)) return false
+    // Keep the leader even if it is fenced, which happens only while a multi-entry command is incomplete.
+    const isr = old.isr.filter((id) => id === old.leader || isUnfenced(id))
+    return isr.length < old.isr.length && { kind: 'alter', change: { isr } }
+  })
+  return accept(undefined, records)
+}
+
+export interface ReconcileLeaders {
+  readonly kind: 'reconcileLeaders'
+  readonly cause: Handicap
+  /** The partitions whose leader may resign, as keys of `isolatedPartitions`. */
+  readonly isolated?: readonly string[]
+}
+
+/** Makes the leader and ISR changes that have the given cause. Replies with the number of partitions changed. */
+export function reconcileLeaders(
+  image: MetadataImage,
+  command: ReconcileLeaders,
+  elector: Elector
+): CommandResult<number> {
+  const { cause } = command
+  const affected = new Set(handicappedBrokers(image, elector.observed)[cause])
+  const isolated = new Set(command.isolated)
+  const records = elector.decideAll(
+    (old, topic, index) => {
+      const isAffected = cause === 'disk-hung' ? old.isr.some((id) => affected.has(id)) : affected.has(old.leader)
+      return isAffected && { kind: 'reconcile', mayResign: isolated.size > 0 && isolated.has(`${topic.id}/${index}`) }
+    },
+    ({ reason }) => reason === cause
+  )
+  return accept(records.length, records)
+}
+
+export function handicappedBrokers(image: MetadataImage, observed: Observations): Record<Handicap, readonly number[]> {
+  return {
+    'disk-hung': observed.hung,
+    disconnection: [...observed.disconnections.keys()],
+    'disk-full': observed.full,
+    'corrupt-replica': observed.corrupt.map(({ brokerId }) => brokerId),
+    standby: [...image.brokers.values()].filter(({ intent }) => intent === 'standby').map(({ id }) => id)
+  }
+}
+
+export interface IsolatedPartition {
+  readonly topicId: string
+  readonly index: number
+  readonly successors: readonly number[]
+}
+
+/** Returns the partitions that only an eligible replica outside the ISR can make writable, keyed by topic id and index. */
+export function isolatedPartitions(image: MetadataImage, observed: Observations): Map<string, IsolatedPartition> {
+  const elector = new Elector(image, observed)
+  const isolated = new Map<string, IsolatedPartition>()
+  for (const { id: topicId, partitions } of image.topics.values()) {
+    for (const [index, old] of partitions.entries()) {
+      if (old.eligible === undefined || !observed.disconnections.has(old.leader)) continue
+      const successors = eligibleSuccessors(old, elector.factsOf(topicId, index))
+      if (successors.length > 0) isolated.set(`${topicId}/${index}`, { topicId, index, successors })
+    }
+  }
+  return isolated
 }

@@ -12,7 +12,7 @@ import { accept, type CommandResult, type Decision } from './command-result.ts'
 import { lossRecords } from './data-loss-commands.ts'
 import { uncleanElectionEnabled } from './election.ts'
 import { tracksEligibility } from './eligibility.ts'
-import { partitionChange } from './partition-change.ts'
+import { Elector } from './leaders/elector.ts'
 
 /** The committed records in [fromOffset, toOffset), which the leader of `leaderEpoch` lacks. */
 export interface MissingRecords {
@@ -84,9 +84,8 @@ function decide(image: MetadataImage, brokerId: number, report: MissingRecords):
   if (isOverruled) return lose('unclean-election', uncleanEpoch)
   if (toOffset < 0) return lose('disk-fault', old.unverified?.leaderEpoch ?? leaderEpoch)
   if (tracksEligibility(image) && report.leaderHighWatermark <= fromOffset) {
-    // The ISR has proved to be incomplete, so the next election needs an eligible replica, or else this one.
-    const change = partitionChange(topic, partition, { leader: -1, isr: [], eligible: old.eligible ?? [brokerId] })
-    return { reply: 'superseded', records: [change] }
+    const { records } = new Elector(image).decide(topic, partition, { kind: 'repeatElection', brokerId })
+    return { reply: 'superseded', records }
   }
   if (uncleanElectionEnabled(image, topicId)) return lose('unclean-election', leaderEpoch)
   return { reply: 'conflict', records: [] }

@@ -2,9 +2,9 @@
 
 import { isActive, type MetadataImage } from '../../src/metadata/image.ts'
 import { reassigningPartitions } from '../../src/metadata/reassignment.ts'
-import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
-import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
-import { partitionChange } from './partition-change.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { accept, type CommandResult } from './command-result.ts'
+import type { Elector } from './leaders/elector.ts'
 import { startReassignment } from './reassignment-commands.ts'
 
 /** The maximum number of moves that one command starts. */
@@ -25,7 +25,7 @@ export interface StartQueuedMoves {
 export function startQueuedMoves(
   image: MetadataImage,
   { concurrentMax, full }: StartQueuedMoves,
-  keepAlive: KeepAlive
+  elector: Elector
 ): CommandResult<number> {
   const sending = new Map<number, number>()
   const receiving = new Map<number, number>()
@@ -44,10 +44,10 @@ export function startQueuedMoves(
       if (state.leader !== -1) occupy(state.leader, copying)
     }
   }
-  const records: PartitionChangeRecord[] = []
+  const records: MetadataRecord[] = []
   for (const { topicId, partition, replicas } of image.moveQueue.values()) {
     if (records.length === STARTS_MAX) break
-    keepAlive()
+    elector.keepAlive()
     const topic = image.topics.get(topicId)!
     const old = topic.partitions[partition]!
     if (old.leader === -1 || !hasSlot(sending, old.leader)) continue
@@ -56,7 +56,7 @@ export function startQueuedMoves(
     const change = startReassignment(image, old, replicas)
     if (!change.ok) continue
     occupy(old.leader, targets)
-    records.push(partitionChange(topic, partition, change.value))
+    records.push(...elector.decide(topic, partition, { kind: 'alter', change: change.value }).records)
   }
   return accept(records.length, records)
 }

@@ -5,6 +5,7 @@ import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning, targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
+import type { Elector } from './leaders/elector.ts'
 import { enqueueMove, startMove } from './reassignment-commands.ts'
 
 /** The maximum number of moves in one command. */
@@ -34,14 +35,19 @@ export function pendingTarget(
 }
 
 /** Replies with the number of moves that were applied. */
-export function applyPlannedMoves(image: MetadataImage, { moves }: ApplyPlannedMoves): CommandResult<number> {
-  const applied = moves.map((move) => plannedMoveRecords(image, move)).filter((records) => records.length > 0)
+export function applyPlannedMoves(
+  image: MetadataImage,
+  { moves }: ApplyPlannedMoves,
+  elector: Elector
+): CommandResult<number> {
+  const applied = moves.map((move) => plannedMoveRecords(image, elector, move)).filter((records) => records.length > 0)
   return accept(applied.length, applied.flat())
 }
 
 /** Returns the records of a move, which replaces the partition's pending move. There are none if it is skipped. */
 export function plannedMoveRecords(
   image: MetadataImage,
+  elector: Elector,
   { topicId, partition, from, replicas }: ConditionalMove
 ): readonly MetadataRecord[] {
   const topic = image.topics.get(topicId)
@@ -50,10 +56,10 @@ export function plannedMoveRecords(
   const pending = pendingTarget(image, topic, partition)
   if ((pending ?? state.replicas).join() !== from.join()) return []
   if (isReassigning(state)) {
-    const started = startMove(image, topic, partition, replicas)
+    const started = startMove(image, elector, topic, partition, replicas)
     return started.ok ? started.value : []
   }
-  const queued = enqueueMove({ ...image, moveQueue: new Map() }, topic, partition, replicas)
+  const queued = enqueueMove({ ...image, moveQueue: new Map() }, elector, topic, partition, replicas)
   if (!queued.ok) return []
   return pending === undefined ? queued.value : [{ kind: 'cancelQueuedMove', topicId, partition }, ...queued.value]
 }

@@ -15,9 +15,10 @@ import {
 import { MOVE_QUEUE_LEVEL, queuedMoveOf } from '../../src/metadata/move-queue.ts'
 import { isReassigning, reassignedLists, targetReplicas, originalReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
-import { electSuccessor, unfencedIn } from './election.ts'
+import { unfencedIn } from './election.ts'
 import { completeReplicas } from './eligibility.ts'
-import { changePartitions, partitionChange, type PartitionUpdate } from './partition-change.ts'
+import type { ListChange } from './leaders/decide-partition.ts'
+import type { Elector } from './leaders/elector.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { replicasFault } from './placement.ts'
 
@@ -41,7 +42,11 @@ export interface MoveResult {
   readonly fault: Fault | undefined
 }
 
-export function movePartitions(image: MetadataImage, command: MovePartitions): CommandResult<readonly MoveResult[]> {
+export function movePartitions(
+  image: MetadataImage,
+  command: MovePartitions,
+  elector: Elector
+): CommandResult<readonly MoveResult[]> {
   const records: MetadataRecord[] = []
   const seen = new StringSet()
   const reply = command.moves.map(({ topic: name, partition, replicas }): MoveResult => {
@@ -53,8 +58,8 @@ export function movePartitions(image: MetadataImage, command: MovePartitions): C
         : seen.has(key)
           ? err('INVALID_REQUEST', `partition ${partition} of ${name} appears more than once in the request`)
           : replicas.length === 0
-            ? cancelMove(image, topic, partition)
-            : (command.queue === true ? enqueueMove : startMove)(image, topic, partition, replicas)
+            ? cancelMove(image, elector, topic, partition)
+            : (command.queue === true ? enqueueMove : startMove)(image, elector, topic, partition, replicas)
     seen.add(key)
     if (decided.ok) records.push(...decided.value)
     return { topic: name, partition, fault: decided.ok ? undefined : decided.fault }
@@ -68,12 +73,13 @@ export function movePartitions(image: MetadataImage, command: MovePartitions): C
  */
 export function enqueueMove(
   image: MetadataImage,
+  elector: Elector,
   topic: TopicImage,
   partition: number,
   target: readonly number[]
 ): Result<readonly MetadataRecord[]> {
   const old = topic.partitions[partition]!
-  const started = startMove(image, topic, partition, target)
+  const started = startMove(image, elector, topic, partition, target)
   if (!started.ok) return started
   const pending = isReassigning(old) ? targetReplicas(old) : queuedMoveOf(image, topic.id, partition)?.replicas
   if (pending?.join() === target.join()) return ok([])
@@ -100,22 +106,29 @@ export function enqueueMove(
 /** Returns the records that start a move immediately, replacing any earlier move of the partition. */
 export function startMove(
   image: MetadataImage,
+  elector: Elector,
   topic: TopicImage,
   partition: number,
   target: readonly number[]
 ): Result<readonly MetadataRecord[]> {
   const change = startReassignment(image, topic.partitions[partition]!, target)
   if (!change.ok) return change
-  if (Object.keys(change.value).length > 0) return ok([partitionChange(topic, partition, change.value)])
-  return queuedMoveOf(image, topic.id, partition) === undefined ? ok([]) : cancelMove(image, topic, partition)
+  if (Object.keys(change.value).length > 0)
+    return ok(elector.decide(topic, partition, { kind: 'alter', change: change.value }).records)
+  return queuedMoveOf(image, topic.id, partition) === undefined ? ok([]) : cancelMove(image, elector, topic, partition)
 }
 
-function cancelMove(image: MetadataImage, topic: TopicImage, partition: number): Result<readonly MetadataRecord[]> {
+function cancelMove(
+  image: MetadataImage,
+  elector: Elector,
+  topic: TopicImage,
+  partition: number
+): Result<readonly MetadataRecord[]> {
   const topicId = topic.id
   if (queuedMoveOf(image, topicId, partition) !== undefined)
     return ok([{ kind: 'cancelQueuedMove', topicId, partition }])
   const change = cancelReassignment(image, topic.partitions[partition]!)
-  return change.ok ? ok([partitionChange(topic, partition, change.value)]) : change
+  return change.ok ? ok(elector.decide(topic, partition, { kind: 'alter', change: change.value }).records) : change
 }
 
 /** Returns the change that starts a reassignment. It is empty if `target` already is the partition's target. */
@@ -123,7 +136,7 @@ export function startReassignment(
   image: MetadataImage,
   old: PartitionImage,
   target: readonly number[]
-): Result<PartitionUpdate> {
+): Result<ListChange> {
   const reason = replicasFault(image, target)
   if (reason !== undefined) return err('INVALID_REPLICA_ASSIGNMENT', `the target assignment ${reason}`)
   if (target.join() === targetReplicas(old).join()) return ok({})
@@ -139,10 +152,10 @@ export function startReassignment(
   }
   const change = reassignedLists(old, target)
   if (target.some((id) => !old.replicas.includes(id))) return ok(change)
-  return ok({ ...change, ...completeReassignment(image, { ...old, ...change }) })
+  return ok({ ...change, ...completeReassignment({ ...old, ...change }) })
 }
 
-function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<PartitionUpdate> {
+function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<ListChange> {
   if (!isReassigning(old)) return err('NO_REASSIGNMENT_IN_PROGRESS', 'the partition is not being reassigned')
   const replicas = originalReplicas(old)
   const complete = completeReplicas(old)
@@ -150,7 +163,7 @@ function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<P
   // A fenced ISR member may never return, so do not remove other ISR members if only fenced ones would remain.
   const isSafe =
     inSync.some(unfencedIn(image)) || (complete.length > 0 && complete.every((id) => replicas.includes(id)))
-  if (isSafe) return ok(withReplicas(image, old, replicas))
+  if (isSafe) return ok(withReplicas(old, replicas))
   return err(
     'INVALID_REPLICA_ASSIGNMENT',
     `none of the original replicas ${replicas.join(', ')} is in sync, ` +
@@ -170,37 +183,22 @@ export function awaitsCompletion(state: PartitionImage): boolean {
 /** This is not part of the election, because removing a replica that the election did not compare may record a loss. */
 export function completeMoves(
   image: MetadataImage,
-  _command: { readonly kind: 'completeMoves' }
+  _command: { readonly kind: 'completeMoves' },
+  elector: Elector
 ): CommandResult<undefined> {
   const isReady = (old: PartitionImage) => awaitsCompletion(old) && targetReplicas(old).every(unfencedIn(image))
-  const records = changePartitions(image, (_, old) => (isReady(old) ? completeReassignment(image, old) : undefined))
+  const records = elector.decideAll((old) => isReady(old) && { kind: 'alter', change: completeReassignment(old)! })
   return accept(undefined, records)
 }
 
 /** Returns the change that completes a partition's reassignment, or undefined while a target replica is not in sync. */
-export function completeReassignment(image: MetadataImage, state: PartitionImage): PartitionUpdate | undefined {
+export function completeReassignment(state: PartitionImage): ListChange | undefined {
   const target = targetReplicas(state)
   const reordered = target.length === state.replicas.length && state.adding.length === 0
-  return reordered || target.every((id) => state.isr.includes(id)) ? withReplicas(image, state, target) : undefined
+  return reordered || target.every((id) => state.isr.includes(id)) ? withReplicas(state, target) : undefined
 }
 
-/**
- * Returns the change that leaves the partition with exactly `replicas`.
- *
- * Removing a replica starts a new leader epoch, which invalidates the replica's earlier acknowledgments. Otherwise a
- * replica that was quickly added back with an empty log could appear to be in sync without having the records.
- */
-function withReplicas(image: MetadataImage, state: PartitionImage, replicas: readonly number[]): PartitionUpdate {
-  const change: PartitionUpdate = {
-    replicas,
-    isr: replicas.filter((id) => state.isr.includes(id)),
-    adding: [],
-    removing: []
-  }
-  if (replicas.length === state.replicas.length) return change
-  const stays = replicas.includes(state.leader)
-  return {
-    ...change,
-    leader: stays ? state.leader : electSuccessor(image, { replicas, isr: state.isr }, state.leader, false).leader
-  }
+/** Returns the change that leaves the partition with exactly `replicas`. */
+function withReplicas(state: PartitionImage, replicas: readonly number[]): ListChange {
+  return { replicas, isr: replicas.filter((id) => state.isr.includes(id)), adding: [], removing: [] }
 }

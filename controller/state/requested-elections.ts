@@ -4,20 +4,21 @@ import { err, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { partitionConflicts, type StoredConflict } from '../../src/metadata/log-conflict.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
-import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
+import { accept, type CommandResult } from './command-result.ts'
 import { activeIn, unfencedIn } from './election.ts'
 import { completeReplicas } from './eligibility.ts'
-import { electPreferred } from './leadership.ts'
+import type { Elector } from './leaders/elector.ts'
+import type { Handicap, OffsetRange } from './leaders/facts.ts'
+import { currentLogs, type ReportedLog } from './leaders/recovery-elections.ts'
 import { epochBefore } from './log-comparison.ts'
-import { partitionChange } from './partition-change.ts'
-import {
-  currentLogs,
-  forceElection,
-  uncleanElection,
-  type ForcedElection,
-  type OffsetRange,
-  type ReportedLog
-} from './recovery-elections.ts'
+
+const HANDICAP_TEXTS: Readonly<Record<Handicap, string>> = {
+  'disk-hung': 'has a hung disk',
+  disconnection: 'cannot reach enough replicas',
+  'disk-full': 'has a full disk',
+  'corrupt-replica': 'has a corrupt replica',
+  standby: 'is a standby until `weir node resume`'
+}
 
 /** What the replicas have reported to the active controller. */
 export interface ElectionEvidence {
@@ -44,19 +45,19 @@ export interface ElectResult {
 export function electLeaders(
   image: MetadataImage,
   command: ElectLeaders,
-  keepAlive: KeepAlive
+  elector: Elector
 ): CommandResult<readonly ElectResult[]> {
   const reply: ElectResult[] = []
   const records: MetadataRecord[] = []
   const all = command.partitions.length === 0
   for (const { topic: name, partition } of all ? allPartitions(image) : command.partitions) {
-    keepAlive()
+    elector.keepAlive()
     const found = findTopic(image, name, partition)
     const change = !found.ok
       ? found
       : command.unclean
-        ? electUncleanly(image, found.value, { partition, evidence: command.evidence })
-        : electPreferredOf(image, found.value, partition)
+        ? electUncleanly(image, elector, found.value, { partition, evidence: command.evidence })
+        : electPreferredOf(image, elector, found.value, partition)
     if (change.ok) records.push(...change.value.records)
     if (change.ok || !all) reply.push({ topic: name, partition, fault: change.ok ? undefined : change.fault })
   }
@@ -73,6 +74,12 @@ export interface ElectUncleanLeader {
   readonly evidence?: ElectionEvidence | undefined
 }
 
+interface ForcedElection {
+  readonly leader: number
+  /** The committed records that the leader may lack. Undefined if it is known to have all of them. */
+  readonly loss: OffsetRange | undefined
+}
+
 export interface UncleanElectionReply extends ForcedElection {
   /** The replicas that were compared. A replica that has not reported has no condition, and offsets of -1. */
   readonly replicas: readonly {
@@ -86,12 +93,13 @@ export interface UncleanElectionReply extends ForcedElection {
 
 export function electUncleanLeader(
   image: MetadataImage,
-  command: ElectUncleanLeader
+  command: ElectUncleanLeader,
+  elector: Elector
 ): CommandResult<UncleanElectionReply> {
   const { evidence, partition, validateOnly } = command
   const found = findTopic(image, command.topic, partition)
   if (!found.ok) return found
-  const elected = electUncleanly(image, found.value, command)
+  const elected = electUncleanly(image, elector, found.value, command)
   if (!elected.ok) return elected
   const old = found.value.partitions[partition]!
   const logs = currentLogs(image, old, evidence?.logsOf(found.value.id, partition) ?? [])
@@ -110,6 +118,7 @@ export function electUncleanLeader(
 
 function electUncleanly(
   image: MetadataImage,
+  elector: Elector,
   topic: TopicImage,
   { broker, evidence, partition }: Pick<ElectUncleanLeader, 'broker' | 'evidence' | 'partition'>
 ): CommandResult<ForcedElection> {
@@ -121,8 +130,14 @@ function electUncleanly(
     return err('ELIGIBLE_LEADERS_NOT_AVAILABLE', `broker ${broker} is fenced`, 'start it, or choose another replica')
   }
   if (old.leader === -1) {
-    const logs = currentLogs(image, old, evidence?.logsOf(topic.id, partition) ?? [])
-    return forceElection(image, topic, partition, { logs, broker })
+    const logs = evidence?.logsOf(topic.id, partition) ?? []
+    const { change, loss, records } = elector.decide(topic, partition, { kind: 'unclean', logs, brokerId: broker })
+    if (change?.leader !== undefined) return accept({ leader: change.leader, loss }, records)
+    return err(
+      'ELIGIBLE_LEADERS_NOT_AVAILABLE',
+      `none of the replicas ${old.replicas.join(', ')} is active`,
+      'start one of these brokers'
+    )
   }
   const conflicts = partitionConflicts(image, topic.id, partition)
   if (conflicts.length === 0) {
@@ -138,7 +153,8 @@ function electUncleanly(
     )
   }
   const loss = lossOfChoice(conflicts, own, evidence?.leaderHighWatermarkOf(topic.id, partition))
-  return ok(uncleanElection(image, topic, partition, { leader: broker, loss }))
+  const decided = elector.decide(topic, partition, { kind: 'overrule', brokerId: broker, loss })
+  return accept({ leader: broker, loss: decided.loss }, decided.records)
 }
 
 /** Returns the committed records that the other logs lose if `chosen` wins, or by default if the leader does. */
@@ -157,9 +173,23 @@ function lossOfChoice(
   }
 }
 
-function electPreferredOf(image: MetadataImage, topic: TopicImage, partition: number): CommandResult<undefined> {
-  const change = electPreferred(topic.partitions[partition]!, activeIn(image))
-  return change.ok ? accept(undefined, [partitionChange(topic, partition, change.value)]) : change
+function electPreferredOf(
+  image: MetadataImage,
+  elector: Elector,
+  topic: TopicImage,
+  partition: number
+): CommandResult<undefined> {
+  const { leader, replicas } = topic.partitions[partition]!
+  const preferred = replicas[0]!
+  if (leader === preferred) return err('ELECTION_NOT_NEEDED', `the preferred leader ${preferred} is already the leader`)
+  const { reason, records } = elector.decide(topic, partition, { kind: 'preferred' })
+  if (records.length > 0) return accept(undefined, records)
+  const state = activeIn(image)(preferred) ? 'is not in the ISR' : 'is fenced or draining'
+  return err(
+    'PREFERRED_LEADER_NOT_AVAILABLE',
+    `the preferred leader ${preferred} ${reason === undefined ? state : HANDICAP_TEXTS[reason]}`,
+    reason === undefined ? 'retry once the preferred leader is active and in sync' : 'see `weir cluster health`'
+  )
 }
 
 function findTopic(image: MetadataImage, name: string, partition: number): Result<TopicImage> {

@@ -15,6 +15,8 @@ import { epochCeiling } from '../../src/metadata/restore.ts'
 import { TopicCollisions, topicNameFault } from '../../src/metadata/topic-name.ts'
 import { ReplicaCapacity, NO_LIMITS, type BrokerLimits } from './replica-capacity.ts'
 import { activeIn, type CanLead } from './election.ts'
+import { decidePartition } from './leaders/decide-partition.ts'
+import { Elector } from './leaders/elector.ts'
 import { checkTopicSettingLevels } from './feature-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { addReplicas, compactionFault, newTopicConfigs, replacedTopic } from './internal-topic-commands.ts'
@@ -100,13 +102,17 @@ function startBatch(
   }
 }
 
-export function createTopics(image: MetadataImage, command: CreateTopics): CommandResult<readonly CreateTopicResult[]> {
+export function createTopics(
+  image: MetadataImage,
+  command: CreateTopics,
+  elector = new Elector(image)
+): CommandResult<readonly CreateTopicResult[]> {
   const batch = startBatch(image, command)
   const records: MetadataRecord[] = []
   const reply = command.topics.map((topic): CreateTopicResult => {
-    records.push(...addReplicas(image, batch.placement, batch.capacity, topic))
+    records.push(...addReplicas(image, elector, batch.placement, batch.capacity, topic))
     const mustWait = image.restore?.state === 'metadata' && !command.isForRestore
-    const creation = mustWait ? RESTORING : createTopic(batch, topic, command.defaults)
+    const creation = mustWait ? RESTORING : createTopic(batch, elector, topic, command.defaults)
     if (!creation.ok) {
       return { name: topic.name, fault: creation.fault, topicId: '', partitions: 0, replicationFactor: 0 }
     }
@@ -131,7 +137,12 @@ interface TopicCreation {
   readonly assignment: ReplicaAssignment
 }
 
-function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['defaults']): Result<TopicCreation> {
+function createTopic(
+  batch: CreationBatch,
+  elector: Elector,
+  topic: NewTopic,
+  defaults: CreateTopics['defaults']
+): Result<TopicCreation> {
   const isInternal = topic.isInternal === true || isInternalTopic(batch.image, topic.name)
   const configs = newTopicConfigs(topic.name, topic.configs, isInternal)
   const replaced = topic.isInternal === true ? replacedTopic(batch.image, topic.name) : undefined
@@ -157,7 +168,7 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
       ...(replaced === undefined ? [] : [{ kind: 'removeTopic', topicId: replaced.id } as const]),
       { kind: 'topic', topicId: topic.topicId, name: topic.name },
       ...(isInternal ? internalFlag(batch.image.featureLevel, topic.topicId) : []),
-      ...assignment.map((replicas, partition) => newPartition(batch, start, partition, replicas)),
+      ...assignment.map((replicas, partition) => newPartition(elector, start, partition, replicas)),
       ...[...configs].map(
         ([key, value]) => ({ kind: 'config', scope: 'topic', name: topic.topicId, key, value }) as const
       )
@@ -181,25 +192,25 @@ export function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: 
 }
 
 function newPartition(
-  batch: CreationBatch,
+  elector: Elector,
   { topicId, leaderEpoch }: Pick<PartitionRecord, 'topicId' | 'leaderEpoch'>,
   partition: number,
   replicas: readonly number[]
 ): PartitionRecord {
-  const isr = replicas.filter(batch.active)
-  return {
+  const empty: PartitionRecord = {
     kind: 'partition',
     topicId,
     partition,
     replicas,
-    isr,
-    leader: isr[0] ?? -1,
+    isr: [],
+    leader: -1,
     leaderEpoch,
     partitionEpoch: 0,
     adding: [],
     removing: [],
     leaderRecovering: false
   }
+  return Object.assign(empty, decidePartition(empty, elector.factsOf(topicId, partition), { kind: 'create' }).change)
 }
 
 // ---- checks ---------------------------------------------------------------------------------------------
@@ -345,7 +356,11 @@ interface PartitionIncrease {
   readonly assignment?: ReplicaAssignment
 }
 
-export function addPartitions(image: MetadataImage, command: AddPartitions): CommandResult<readonly TopicResult[]> {
+export function addPartitions(
+  image: MetadataImage,
+  command: AddPartitions,
+  elector = new Elector(image)
+): CommandResult<readonly TopicResult[]> {
   const batch = startBatch(image, command)
   const records: MetadataRecord[] = []
   const reply = command.topics.map(({ name, total, assignment = [] }): TopicResult => {
@@ -368,7 +383,7 @@ export function addPartitions(image: MetadataImage, command: AddPartitions): Com
     const full = batch.capacity.reserve(added)
     if (full !== undefined) return { name, fault: full }
     const start = { topicId: topic.id, leaderEpoch: firstLeaderEpoch(image, name) }
-    records.push(...added.map((replicas, index) => newPartition(batch, start, first + index, replicas)))
+    records.push(...added.map((replicas, index) => newPartition(elector, start, first + index, replicas)))
     return { name, fault: undefined }
   })
   return accept(reply, command.validateOnly === true ? [] : records)

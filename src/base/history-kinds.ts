@@ -63,6 +63,7 @@ export type HistoryCause =
   | 'disk-hung'
   | 'corrupt-replica'
   | 'disconnection'
+  | 'standby'
   | 'follower-lag'
   | 'follower-caught-up'
   | 'preferred-election'

@@ -8,7 +8,7 @@ import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
 import { mirroredTopics, NO_SECRETS, type TopicMirror } from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { accept } from '../command-result.ts'
-import { partitionChange } from '../partition-change.ts'
+import { renewLeaderEpoch } from '../leaders/elector.ts'
 import { stopFollowing } from './followed-registry.ts'
 import type { MirrorContext, MirrorResult } from './mirror-request.ts'
 
@@ -70,7 +70,7 @@ function checkLeader(topic: Copy, brokerId: number, { leaderEpoch, partition }: 
 /** Starts a new leader epoch in the selected partitions. A leaderless partition gets one from its next election. */
 function renewEpochs(topic: Copy, isSelected: (partition: number) => boolean): MetadataRecord[] {
   return topic.partitions.flatMap(({ leader }, partition) =>
-    leader !== -1 && isSelected(partition) ? [partitionChange(topic, partition, { leader })] : []
+    leader !== -1 && isSelected(partition) ? [renewLeaderEpoch(topic, partition)] : []
   )
 }
 

@@ -26,7 +26,7 @@ export const DISK_FAULT_MUTANTS: readonly Mutant[] = [
     budget: 200,
     edits: [
       {
-        file: 'controller/state/recovery-elections.ts',
+        file: 'controller/state/leaders/recovery-elections.ts',
         find: 'const hasWaited =',
         replace: `const first = logs.find(({ brokerId }) => eligibleOf(old).includes(brokerId))
           if (first !== undefined) return { leader: first.brokerId, isr: [first.brokerId] }

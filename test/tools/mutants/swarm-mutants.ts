@@ -86,9 +86,9 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 200,
     edits: [
       {
-        file: 'controller/state/disconnected-brokers.ts',
-        find: 'const lost = disconnections.get(old.leader)',
-        replace: 'const lost = undefined'
+        file: 'controller/state/leaders/reconciliation.ts',
+        find: 'const isUnfenced =',
+        replace: 'if (facts.observed.disconnections.has(old.leader)) return {}; const isUnfenced ='
       },
       {
         file: 'broker/replica/replication/isr.ts',

@@ -4,13 +4,15 @@
 import { expect } from 'chai'
 
 import { BrokerSessions } from '../../../controller/failover/broker-sessions.ts'
-import { DiskFaultMonitor } from '../../../controller/failover/disk-fault-monitor.ts'
+import { observe } from '../../../controller/failover/observations.ts'
 import { FakeLogger } from '../../support/fake-ports.ts'
 import { FakeTime } from '../../support/fake-time.ts'
+import { startReconciler } from './reconciler.ts'
+import { StateCluster } from './state/cluster.ts'
 
 function fixture() {
   const time = new FakeTime()
-  const moves: string[] = []
+  const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2, 3])
   const sessions = new BrokerSessions({
     clock: time,
     timers: time,
@@ -23,16 +25,8 @@ function fixture() {
       /* No session expires in these tests. */
     }
   })
-  const monitor = new DiskFaultMonitor({
-    timers: time,
-    sessions,
-    brokers: () => [1, 2, 3],
-    submit: ({ faulty, successors }) => {
-      moves.push(`${faulty.map(({ brokerId }) => brokerId).join()} to ${successors.join()}`)
-    }
-  })
+  startReconciler(cluster, () => observe(cluster.image, sessions), time)
   sessions.start()
-  monitor.start()
   for (const id of [1, 2, 3]) sessions.ensureSession(id, 10)
   /** Sends heartbeats from all brokers for `ms` milliseconds. The brokers in `full` report a full disk. */
   const beat = async (full: readonly number[], ms: number) => {
@@ -44,26 +38,26 @@ function fixture() {
       await time.advance(100)
     }
   }
-  return { moves, beat }
+  return { cluster, beat }
 }
 
 describe('brokers with a full disk', () => {
   it('lose leadership after two seconds when other brokers have space', async () => {
-    const { moves, beat } = fixture()
-    await beat([2], 1_900)
-    expect(moves).to.deep.equal([])
-    await beat([2], 600)
-    expect(moves[0]).to.equal('2 to 1,3')
+    const { cluster, beat } = fixture()
+    await beat([1], 1_900)
+    expect(cluster.partition().leaderEpoch).to.equal(0)
+    await beat([1], 600)
+    expect(cluster.partition().leader).to.equal(2)
   })
 
   it('keep leadership when they share a disk, in whichever order they report it full or free', async () => {
-    const { moves, beat } = fixture()
+    const { cluster, beat } = fixture()
     await beat([1], 1_000)
     await beat([1, 3], 500)
     await beat([1, 2, 3], 5_000)
     await beat([1, 2], 500)
     await beat([1], 1_000)
     await beat([], 5_000)
-    expect(moves).to.deep.equal([])
+    expect(cluster.partition().leaderEpoch).to.equal(0)
   })
 })

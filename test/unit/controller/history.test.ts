@@ -15,6 +15,7 @@ import { CancellableDelays } from '../../../controller/service/cancellable-delay
 import { HistorySearches } from '../../../controller/service/history-service.ts'
 import { requestedBy } from '../../../controller/service/request-origin.ts'
 import type { Command } from '../../../controller/state/commands.ts'
+import { NO_FAULTS, type Handicap, type Observations } from '../../../controller/state/leaders/facts.ts'
 import { OPEN_ACCESS, type Access } from '../../../src/access/authorizer.ts'
 import { fault } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
@@ -29,7 +30,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { change, hard, memoryStoreFixture, optionsIn } from './store/store-fixture.ts'
 import { failOnInternalError, FakeLogger, FakeMetrics } from '../../support/fake-ports.ts'
 import { FakeTime } from '../../support/fake-time.ts'
-import { creation, newTopic, registration } from './state/cluster.ts'
+import { cutsOf, creation, newTopic, registration } from './state/cluster.ts'
 
 const ALICE = { principal: 'User:alice', host: '10.0.0.5', protocol: 'grpc' } as const
 const BY_ALICE = 'User:alice from 10.0.0.5 through gRPC'
@@ -40,12 +41,14 @@ class Node {
   readonly log: CommittedEntry[] = []
   readonly postponed: (() => void)[] = []
   steps = 0
+  observed = NO_FAULTS
   nowMs = 1_000
   readonly controller = new ActiveController({
     nodeId: 1,
     logger: new FakeLogger(),
     metrics: new FakeMetrics(),
     wallMs: () => this.nowMs,
+    observe: () => this.observed,
     keepAlive: () => void this.steps++,
     postpone: (task) => void this.postponed.push(task),
     queueMax: 100,
@@ -147,6 +150,12 @@ describe('the metadata history', () => {
       expect((await node.told(node.proposal([1, 2]))).join()).to.match(/^follower-lag: Broker 3 left the ISR/)
     })
 
+    const reconcile =
+      (cause: Handicap, observed: Partial<Observations>) =>
+      (node: Node): Command => {
+        node.observed = { ...NO_FAULTS, ...observed }
+        return { kind: 'reconcileLeaders', cause }
+      }
     const leaderChanges: Readonly<Record<string, (node: Node) => Command>> = {
       'broker-restarted': () => ({ ...registration(1), incarnationId: 'again' }),
       drain: () => ({ kind: 'drainBroker', brokerId: 1 }),
@@ -155,22 +164,9 @@ describe('the metadata history', () => {
         ...node.broker(1),
         replicas: [{ topicId: 'id-t', partition: 0 }]
       }),
-      'disk-full': () => ({ kind: 'avoidFaultyDisks', cause: 'disk-full', faulty: [{ brokerId: 1 }], successors: [2] }),
-      'corrupt-replica': () => ({
-        kind: 'avoidFaultyDisks',
-        cause: 'corrupt-replica',
-        successors: [2],
-        faulty: [{ brokerId: 1, topic: 't', partition: 0 }]
-      }),
-      disconnection: () => ({
-        kind: 'avoidDisconnections',
-        unresponsive: [],
-        disconnections: new Map([
-          [1, [2, 3]],
-          [2, [1]],
-          [3, [1]]
-        ])
-      }),
+      'disk-full': reconcile('disk-full', { full: [1] }),
+      'corrupt-replica': reconcile('corrupt-replica', { corrupt: [{ brokerId: 1, topic: 't', partition: 0 }] }),
+      disconnection: reconcile('disconnection', cutsOf('12 13')),
       move: () => move([2, 3])
     }
     for (const [cause, command] of Object.entries(leaderChanges)) {

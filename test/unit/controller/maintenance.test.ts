@@ -63,6 +63,7 @@ class MaintenanceFixture {
       lastIndex: () => this.#log.length,
       readBarrier: () => Promise.resolve(),
       addressOf: () => '',
+      observe: () => this.maintenance.observe(),
       activated: () => {
         this.maintenance.start()
       },

@@ -15,7 +15,8 @@ import {
 } from '../../../../controller/state/commands.ts'
 import type { ClusterState, Goal } from '../../../../controller/planner/cluster-model.ts'
 import { planCluster, type ClusterPlan } from '../../../../controller/planner/cluster-plan.ts'
-import type { ReportedLog } from '../../../../controller/state/recovery-elections.ts'
+import { NO_FAULTS, type Handicap, type Observations } from '../../../../controller/state/leaders/facts.ts'
+import type { ReportedLog } from '../../../../controller/state/leaders/recovery-elections.ts'
 import { NO_LIMITS } from '../../../../controller/state/replica-capacity.ts'
 import { finish } from '../planner/clusters.ts'
 
@@ -34,6 +35,7 @@ export const LOG = {
 
 export class StateCluster {
   image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
+  observed: Partial<Observations> = {}
   /** The records of the last command. */
   records: readonly MetadataRecord[] = []
   /** All records so far, grouped by entry, with the metadata offset of each entry. */
@@ -45,7 +47,7 @@ export class StateCluster {
 
   /** Executes a command and commits its records. */
   try<C extends Command>(command: C): CommandOutcome<C> {
-    const result = handle(this.image, command)
+    const result = handle(this.image, command, undefined, { ...NO_FAULTS, ...this.observed })
     this.records = result.ok ? result.value.records : []
     if (this.records.length > 0) {
       const delta = new MetadataDelta(this.image)
@@ -85,6 +87,19 @@ export class StateCluster {
 
   plan(goal: Goal, { loads = new Map(), limits = NO_LIMITS }: Partial<ClusterState> = {}): Result<ClusterPlan> {
     return finish(planCluster({ image: this.image, loads, limits }, goal, 8))
+  }
+
+  /** Makes brokers standbys without the drain and restart that would change their partitions. */
+  standbys(...ids: readonly number[]): this {
+    const brokers = new Map(this.image.brokers)
+    for (const id of ids) brokers.set(id, { ...brokers.get(id)!, intent: 'standby' })
+    this.image = { ...this.image, brokers }
+    return this
+  }
+
+  reconcile(cause: Handicap, observed: Partial<Observations>): number {
+    this.observed = observed
+    return this.run({ kind: 'reconcileLeaders', cause })
   }
 
   epoch(id: number): number {
@@ -168,6 +183,16 @@ export function registration(id: number): CommandOf<'registerBroker'> {
     rack: '',
     directoryId: `d${id}`
   }
+}
+
+/** Parses pairs of brokers that cannot reach each other, such as `12 13` for 1–2 and 1–3. */
+export function cutsOf(cuts: string): Pick<Observations, 'disconnections'> {
+  const disconnections = new Map<number, number[]>()
+  for (const pair of cuts.match(/\d\d/g) ?? []) {
+    const [a, b] = [Number(pair[0]), Number(pair[1])]
+    disconnections.set(a, [...(disconnections.get(a) ?? []), b]).set(b, [...(disconnections.get(b) ?? []), a])
+  }
+  return { disconnections }
 }
 
 export function newTopic(name: string): NewTopic {

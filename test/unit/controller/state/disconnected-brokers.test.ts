@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { StateCluster } from './cluster.ts'
+import { cutsOf, StateCluster } from './cluster.ts'
 
 interface DisconnectionCase {
   readonly title: string
@@ -152,12 +152,7 @@ const CASES: readonly DisconnectionCase[] = [
 ]
 
 function avoid(cluster: StateCluster, cuts: string, unresponsive: readonly number[] = []): number {
-  const disconnections = new Map<number, number[]>()
-  for (const pair of cuts.split(' ')) {
-    const [a, b] = [Number(pair[0]), Number(pair[1])]
-    disconnections.set(a, [...(disconnections.get(a) ?? []), b]).set(b, [...(disconnections.get(b) ?? []), a])
-  }
-  return cluster.run({ kind: 'avoidDisconnections', disconnections, unresponsive })
+  return cluster.reconcile('disconnection', { ...cutsOf(cuts), unresponsive })
 }
 
 describe('disconnected brokers', () => {

@@ -2,40 +2,24 @@
 
 import { expect } from 'chai'
 
-import { DisconnectionMonitor } from '../../../../controller/failover/disconnection-monitor.ts'
-import type { ReportedLog } from '../../../../controller/state/recovery-elections.ts'
-import { ErrorBoundary } from '../../../../src/error-boundary.ts'
-import { failOnInternalError, FakeLogger } from '../../../support/fake-ports.ts'
-import { FakeTime } from '../../../support/fake-time.ts'
-import { StateCluster } from './cluster.ts'
+import type { ReportedLog } from '../../../../controller/state/leaders/recovery-elections.ts'
+import { startReconciler } from '../reconciler.ts'
+import { cutsOf, StateCluster } from './cluster.ts'
 
 /** Broker 1 leads alone and is cut off, broker 2 is eligible, and broker 3 is behind. Broker 4 has no replica. */
 async function isolate(responsive = [1, 2, 3, 4]) {
   const network = { responsive, cutOff: [2, 3] }
-  const [time, cluster] = [new FakeTime(), new StateCluster().brokers(1, 2, 3, 4)]
+  const cluster = new StateCluster().brokers(1, 2, 3, 4)
   cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'min.insync.replicas', value: '2' }] })
   for (const id of [3, 2]) cluster.fence(id)
   for (const id of [3, 2]) cluster.unfence(id)
   expect(cluster.partition()).to.deep.include({ leader: 1, isr: [1], eligible: [2] })
-  const monitor = new DisconnectionMonitor({
-    boundary: new ErrorBoundary({ timers: time, onInternalError: failOnInternalError }, {}),
-    logger: new FakeLogger(),
-    image: () => cluster.image,
-    reportedBy: (id) => (id === 1 ? network.cutOff : [1]),
-    isSuspecting: () => false,
-    responsive: () => network.responsive,
-    avoid: (disconnections, unresponsive, isolated) => {
-      cluster.run({ kind: 'avoidDisconnections', disconnections, unresponsive, isolated })
-      return Promise.resolve(true)
-    }
-  })
-  monitor.start()
+  const { time } = startReconciler(cluster, () => ({
+    ...cutsOf(network.cutOff.map((id) => `1${id}`).join(' ')),
+    unresponsive: [1, 2, 3, 4].filter((id) => !network.responsive.includes(id))
+  }))
   await time.advance(1_000)
-  const elect = (...logs: readonly ReportedLog[]) => {
-    const partitions = [{ topicId: cluster.topicId(), partition: 0, logs }]
-    cluster.run({ kind: 'electNewestLogs', partitions, disconnections: monitor.current() })
-    return cluster.partition().leader
-  }
+  const elect = (...logs: readonly ReportedLog[]) => cluster.compare(...logs)
   return { cluster, elect, network, time, longest: cluster.report(1, { condition: 'open', endOffset: 1_000 }) }
 }
 

@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { nameOf, StateCluster } from './cluster.ts'
+import { cutsOf, nameOf, StateCluster } from './cluster.ts'
 
 function fence(cluster: StateCluster, brokerId: number, responsive: readonly number[]): void {
   cluster.run({ kind: 'fenceBroker', brokerId, brokerEpoch: cluster.epoch(brokerId), responsive })
@@ -120,14 +120,7 @@ describe('an ISR without a responsive member (feature level 2)', () => {
     const cluster = new StateCluster(2).brokers(1, 2, 3)
     cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'min.insync.replicas', value: '2' }] })
     fence(cluster, 3, [])
-    cluster.run({
-      kind: 'avoidDisconnections',
-      unresponsive: [],
-      disconnections: new Map([
-        [1, [2]],
-        [2, [1]]
-      ])
-    })
+    cluster.reconcile('disconnection', cutsOf('12'))
     expect(cluster.partition().isr).to.deep.equal([1, 2, 3])
   })
 

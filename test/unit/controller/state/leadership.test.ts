@@ -85,9 +85,7 @@ describe('brokers with a full disk', () => {
       cluster.create(name, { assignment: [assignment] })
     }
     const before = ['both', 'other'].map((name) => cluster.partition(name))
-    expect(
-      cluster.run({ kind: 'avoidFaultyDisks', cause: 'disk-full', faulty: [{ brokerId: 1 }], successors: [3] })
-    ).to.equal(1)
+    expect(cluster.reconcile('disk-full', { full: [1], recentlyFull: [1, 2] })).to.equal(1)
     expect(cluster.partition('wide')).to.deep.include({ leader: 3, isr: [1, 2, 3] })
     expect(['both', 'other'].map((name) => cluster.partition(name))).to.deep.equal(before)
   })
@@ -110,9 +108,7 @@ describe('corrupt replicas', () => {
       [2, 1],
       [3, 1]
     ].map(([brokerId, partition]) => ({ brokerId: brokerId!, topic: 't', partition: partition! }))
-    expect(
-      cluster.run({ kind: 'avoidFaultyDisks', cause: 'corrupt-replica', faulty: corrupt, successors: [1, 2, 3] })
-    ).to.equal(1)
+    expect(cluster.reconcile('corrupt-replica', { corrupt })).to.equal(1)
     expect(cluster.partition('t', 0)).to.deep.include({ leader: 3, isr: [1, 2, 3] })
     expect(cluster.partition('t', 1).leader).to.equal(1)
   })

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
-import type { ReportedLog } from '../../../../controller/state/recovery-elections.ts'
+import type { ReportedLog } from '../../../../controller/state/leaders/recovery-elections.ts'
 import { RECOVERY_GAP } from '../../../../src/metadata/recovered-partition.ts'
 import { StateCluster } from './cluster.ts'
 

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import type { MissingRecords } from '../../../../controller/state/missing-records.ts'
-import type { ReportedLog } from '../../../../controller/state/recovery-elections.ts'
+import type { ReportedLog } from '../../../../controller/state/leaders/recovery-elections.ts'
 import { dataLosses } from '../../../../src/metadata/data-loss.ts'
 import { conflictsByPartition } from '../../../../src/metadata/log-conflict.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'

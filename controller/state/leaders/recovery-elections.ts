@@ -1,15 +1,11 @@
 // Elects leaders for partitions that have no ISR member left, from the logs that their replicas report. See "Recovery
 // decisions" in docs/internals/fault-model.md.
 
-import { err, ok, type Result } from '../../src/base/error-code.ts'
-import { eligibleOf, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
-import type { MetadataRecord, UnverifiedElection } from '../../src/metadata/records.ts'
-import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
-import { accept, type CommandResult, type Decision, type KeepAlive } from './command-result.ts'
-import { lossRecords } from './data-loss-commands.ts'
-import { canReach, connectedReplicas, type Disconnections } from './disconnected-brokers.ts'
-import { activeIn, uncleanElectionEnabled, unfencedIn } from './election.ts'
-import { completeReplicas, tracksEligibility } from './eligibility.ts'
+import { eligibleOf, type MetadataImage, type PartitionImage } from '../../../src/metadata/image.ts'
+import type { UnverifiedElection } from '../../../src/metadata/records.ts'
+import { awaitsLogEnds } from '../../../src/metadata/recovered-partition.ts'
+import { activeIn, uncleanElectionEnabled, unfencedIn } from '../election.ts'
+import { completeReplicas, tracksEligibility } from '../eligibility.ts'
 import {
   areIndependent,
   commonEnd,
@@ -19,8 +15,9 @@ import {
   isIntact,
   type LogComparison,
   type LogReport
-} from './log-comparison.ts'
-import { electedChange, partitionChange, type PartitionUpdate } from './partition-change.ts'
+} from '../log-comparison.ts'
+import type { OffsetRange, PartitionDecision, PartitionFacts, PartitionUpdate } from './facts.ts'
+import { bestOf, compareRanks, connectedReplicas, rankOf, reachedBy } from './ranking.ts'
 
 /** A report is valid only while its `brokerEpoch` and `leaderEpoch` are current. */
 export interface ReportedLog extends LogReport {
@@ -30,81 +27,55 @@ export interface ReportedLog extends LogReport {
   readonly hasTimedOut: boolean
 }
 
-export interface ElectNewestLogs {
-  readonly kind: 'electNewestLogs'
-  /** The partitions to elect leaders for, without duplicates. */
-  readonly partitions: readonly {
-    readonly topicId: string
-    readonly partition: number
-    readonly logs: readonly ReportedLog[]
-  }[]
-  readonly disconnections?: Disconnections
+/** Elects a leader if the reports suffice. */
+export function electFromLogs(
+  old: PartitionImage,
+  facts: PartitionFacts,
+  reported: readonly ReportedLog[]
+): PartitionDecision {
+  const logs = rankedLogs(old, facts, reported)
+  if (logs.length === 0) return {}
+  if (awaitsLogEnds(old)) return { change: electAfterQuorumRecovery(facts.image, old, logs) }
+  const change = electCleanly(old, facts, logs)
+  return change === undefined && mayForceElection(old, facts, logs) ? forceElection(old, facts, logs) : { change }
 }
 
-/** Elects a leader for each partition whose reports suffice. The reply is the number of leaders elected. */
-export function electNewestLogs(
-  image: MetadataImage,
-  command: ElectNewestLogs,
-  keepAlive: KeepAlive
-): CommandResult<number> {
-  const { disconnections = new Map() } = command
-  const records: MetadataRecord[] = []
-  for (const { topicId, partition, logs: reported } of command.partitions) {
-    keepAlive()
-    const topic = image.topics.get(topicId)
-    const old = topic?.partitions[partition]
-    if (topic === undefined || old?.leader !== -1) continue
-    const logs = currentLogs(image, old, reported)
-    if (logs.length === 0) continue
-    const change = awaitsLogEnds(old)
-      ? electAfterQuorumRecovery(image, old, logs)
-      : electCleanly(image, topicId, old, { logs, disconnections })
-    if (change !== undefined) records.push(partitionChange(topic, partition, change))
-    else if (mayForceElection(image, topic, old, logs)) {
-      const forced = forceElection(image, topic, partition, { logs })
-      if (forced.ok) records.push(...forced.value.records)
-    }
-  }
-  return accept(records.filter((record) => 'leader' in record).length, records)
-}
-
-/** Returns the valid reports of unfenced brokers, in order of leadership preference. */
+/** Returns the valid reports of unfenced brokers, in the order of the assignment. */
 export function currentLogs(
   image: MetadataImage,
   { leaderEpoch, replicas }: PartitionImage,
   logs: readonly ReportedLog[]
-): readonly ReportedLog[] {
-  const rank = ({ brokerId }: ReportedLog) =>
-    replicas.indexOf(brokerId) + (image.brokers.get(brokerId)!.draining ? replicas.length : 0)
-  return logs
-    .filter((log) => {
-      const broker = image.brokers.get(log.brokerId)
-      const isCurrent = broker?.epoch === log.brokerEpoch && log.leaderEpoch === leaderEpoch
-      return isCurrent && !broker.fenced && replicas.includes(broker.id)
-    })
-    .sort((a, b) => rank(a) - rank(b))
+): ReportedLog[] {
+  const isCurrent = (log: ReportedLog) =>
+    image.brokers.get(log.brokerId)?.epoch === log.brokerEpoch && log.leaderEpoch === leaderEpoch
+  return replicas.filter(unfencedIn(image)).flatMap((id) => logs.filter((log) => log.brokerId === id && isCurrent(log)))
+}
+
+/** Of equal logs, the first one wins a comparison. */
+function rankedLogs(old: PartitionImage, facts: PartitionFacts, logs: readonly ReportedLog[]): readonly ReportedLog[] {
+  const rank = ({ brokerId }: ReportedLog) => rankOf(old, facts, brokerId)
+  return currentLogs(facts.image, old, logs).sort((a, b) => compareRanks(rank(a), rank(b)))
 }
 
 function electCleanly(
-  image: MetadataImage,
-  topicId: string,
   old: PartitionImage,
-  { disconnections, logs }: { readonly disconnections: Disconnections; readonly logs: readonly ReportedLog[] }
+  facts: PartitionFacts,
+  logs: readonly ReportedLog[]
 ): PartitionUpdate | undefined {
+  const { image, observed } = facts
   if (!tracksEligibility(image)) return undefined
   if (isSoleEligible(old)) return { leader: old.replicas[0]!, isr: old.replicas }
   const compared = compareLogs(image, logs, old)
   const { certain, isCertain, newest, trusted } = compared
-  const connected = disconnections.has(newest.brokerId) ? connectedReplicas(image, disconnections, topicId, old) : []
+  const connected = observed.disconnections.has(newest.brokerId) ? connectedReplicas(old, facts) : []
   if (!connected.includes(newest.brokerId)) {
     // The newest log's broker could not commit. Records that a complete log lacks are uncommitted, so that log may lead.
     // A log that has stayed open has every acknowledged deletion, but one from a rolled-back disk may not.
     const hasDeletions = (log: LogReport) => log.condition === 'open' || log.startOffset >= newest.startOffset
     const leader = certain.find((log) => connected.includes(log.brokerId) && log.corruptEnd === 0 && hasDeletions(log))
     if (leader !== undefined) {
-      const reached = logs.filter(
-        (log) => canReach(disconnections, leader.brokerId, log.brokerId) && log.endOffset <= leader.endOffset
-      )
+      const peers = reachedBy(facts, leader.brokerId, old.replicas)
+      const reached = logs.filter((log) => peers.includes(log.brokerId) && log.endOffset <= leader.endOffset)
       return cleanChange(image, old, reached, { ...compared, newest: leader })
     }
     const isAwaited = (id: number) => connected.includes(id) && !logs.some((log) => log.brokerId === id)
@@ -188,7 +159,8 @@ function electAfterQuorumRecovery(
 ): PartitionUpdate | undefined {
   if (logs.length < old.replicas.length || logs.some(isAheadOfRecovery)) return undefined
   // As after an unclean election, the ISR initially contains only the leader.
-  return electedChange({ leader: compareLogs(image, logs, old).newest.brokerId, unclean: true }, undefined)
+  const leader = compareLogs(image, logs, old).newest.brokerId
+  return { leader, isr: [leader], leaderRecovering: true }
 }
 
 /**
@@ -201,79 +173,58 @@ export function isAheadOfRecovery(log: ReportedLog): boolean {
 
 /** With unclean.leader.election.enable, a partition waits only for the reports of the brokers that are running. */
 function mayForceElection(
-  image: MetadataImage,
-  topic: TopicImage,
   old: PartitionImage,
+  { image, topicId }: PartitionFacts,
   logs: readonly ReportedLog[]
 ): boolean {
   return (
     tracksEligibility(image) &&
-    !awaitsLogEnds(old) &&
     (logs.length === old.replicas.filter(unfencedIn(image)).length || logs.some(({ hasTimedOut }) => hasTimedOut)) &&
-    uncleanElectionEnabled(image, topic.id)
+    uncleanElectionEnabled(image, topicId)
   )
 }
 
 // ---- unclean elections ----------------------------------------------------------------------------------
 
-export interface OffsetRange {
-  readonly fromOffset: number
-  /** Exclusive, or -1 if it is unknown. */
-  readonly toOffset: number
-}
-
-export interface ForcedElection {
-  readonly leader: number
-  /** The committed records that the leader may lack. Undefined if it is known to have all of them. */
-  readonly loss: OffsetRange | undefined
-}
-
 /** Elects `broker`, or by default the most recent log, for a leaderless partition without waiting for more reports. */
 export function forceElection(
-  image: MetadataImage,
-  topic: TopicImage,
-  partition: number,
-  { logs, broker }: { readonly logs: readonly LogReport[]; readonly broker?: number | undefined }
-): Result<Decision<ForcedElection>> {
-  const old = topic.partitions[partition]!
+  old: PartitionImage,
+  facts: PartitionFacts,
+  reported: readonly ReportedLog[],
+  broker?: number
+): PartitionDecision {
+  const { image } = facts
+  const logs = rankedLogs(old, facts, reported)
   const compared = logs.length === 0 ? undefined : compareLogs(image, logs, old)
   // Brokers of release 0.3 and earlier do not report their logs.
-  const leader =
-    broker ?? compared?.newest.brokerId ?? [...completeReplicas(old), ...old.replicas].find(activeIn(image))
-  if (leader === undefined) {
-    return err(
-      'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-      `none of the replicas ${old.replicas.join(', ')} is active`,
-      'start one of these brokers'
-    )
-  }
+  const fallback = completeReplicas(old).some(activeIn(image)) ? completeReplicas(old) : old.replicas
+  const leader = broker ?? compared?.newest.brokerId ?? bestOf(old, facts, fallback.filter(activeIn(image)))
+  if (leader === -1) return {}
   const own = logs.find(({ brokerId }) => brokerId === leader)
   const isBounded = own !== undefined && compared !== undefined && compared.trusted.length > 0
   if (isBounded && covers(own, compared.newest)) {
-    return accept({ leader, loss: undefined }, [
-      partitionChange(topic, partition, cleanChange(image, old, logs, { ...compared, newest: own }))
-    ])
+    return { change: cleanChange(image, old, logs, { ...compared, newest: own }) }
   }
   const fromOffset = own === undefined || compared === undefined ? -1 : commonEnd(own, compared.newest)
   const loss = { fromOffset, toOffset: isBounded ? compared.newest.endOffset : -1 }
-  return ok(uncleanElection(image, topic, partition, { leader, loss }))
+  return uncleanElection(old, facts, leader, loss)
 }
 
 /** Makes `leader` the only complete replica, which allows the others to truncate committed records. */
 export function uncleanElection(
-  image: MetadataImage,
-  topic: TopicImage,
-  partition: number,
-  { leader, loss }: { readonly leader: number; readonly loss: OffsetRange }
-): Decision<ForcedElection> {
-  const old = topic.partitions[partition]!
-  const leaderEpoch = old.leaderEpoch + 1
-  const change = partitionChange(topic, partition, {
-    ...electedChange({ leader, unclean: true }, undefined),
-    ...(tracksEligibility(image) && { eligible: [], unclean: { leaderEpoch, overruled: old.replicas } })
-  })
-  if (loss.toOffset >= 0 && loss.fromOffset >= loss.toOffset)
-    return { reply: { leader, loss: undefined }, records: [change] }
-  const lost = { topicId: topic.id, partition, brokerId: leader, leaderEpoch, ...loss }
-  return { reply: { leader, loss }, records: [change, ...lossRecords(image, { ...lost, cause: 'unclean-election' })] }
+  old: PartitionImage,
+  { image }: PartitionFacts,
+  leader: number,
+  loss: OffsetRange
+): PartitionDecision {
+  const unclean = { leaderEpoch: old.leaderEpoch + 1, overruled: old.replicas }
+  return {
+    change: {
+      leader,
+      isr: [leader],
+      leaderRecovering: true,
+      ...(tracksEligibility(image) && { eligible: [], unclean })
+    },
+    loss: loss.toOffset >= 0 && loss.fromOffset >= loss.toOffset ? undefined : loss
+  }
 }
