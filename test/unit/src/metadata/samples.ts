@@ -140,6 +140,11 @@ function recoverySamples(random: () => number) {
 
 export function samplesFor(random: () => number) {
   const { acl, below, flag, ids, int, maybe, offset, oneOf, text } = fieldSamples(random)
+  const elections = () => ({
+    ...maybe({ eligible: ids() }),
+    ...maybe({ displaced: ids().map((brokerId) => ({ brokerId, directoryId: text(), epochs: ids().map(offset) })) })
+  })
+  const intent = () => maybe({ intent: oneOf({ drain: 0, decommission: 1, standby: 2 }) })
   const bodies: Bodies = {
     clusterId: () => ({ clusterId: text() }),
     featureLevel: () => ({ level: 1 + below(NEWEST_FEATURE_LEVEL) }),
@@ -154,7 +159,8 @@ export function samplesFor(random: () => number) {
       partitionEpoch: int(),
       adding: ids(),
       removing: ids(),
-      leaderRecovering: flag()
+      leaderRecovering: flag(),
+      ...elections()
     }),
     partitionChange: () => ({
       topicId: text(),
@@ -165,7 +171,8 @@ export function samplesFor(random: () => number) {
       ...maybe({ leaderRecovering: flag() }),
       ...maybe({ replicas: ids() }),
       ...maybe({ adding: ids() }),
-      ...maybe({ removing: ids() })
+      ...maybe({ removing: ids() }),
+      ...elections()
     }),
     queueMove: () => ({ topicId: text(), partition: int(), replicas: ids() }),
     cancelQueuedMove: () => ({ topicId: text(), partition: int() }),
@@ -185,14 +192,15 @@ export function samplesFor(random: () => number) {
       httpAddress: text(),
       kafkaAddress: text(),
       rack: text(),
-      directoryId: text()
+      directoryId: text(),
+      ...intent()
     }),
     brokerChange: () => ({
       brokerId: int(),
       brokerEpoch: offset(),
       ...maybe({ fenced: flag() }),
       ...maybe({ draining: flag() }),
-      ...maybe({ intent: 'decommission' as const })
+      ...intent()
     }),
     unregisterBroker: () => ({ brokerId: int(), brokerEpoch: offset() }),
     producerIds: () => ({ nextProducerId: offset() }),
