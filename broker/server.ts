@@ -15,6 +15,7 @@ import { DataDirectoryMonitor } from '../src/observe/data-directory.ts'
 import type { Ports } from '../src/ports.ts'
 import type { BrokerLifecycleHooks, BrokerState } from './cluster/broker-lifecycle.ts'
 import type { Readiness } from './cluster/broker-readiness.ts'
+import { DirectoryEpochs } from './cluster/directory-epochs.ts'
 import type { LoadReporter } from './cluster/load-reporter.ts'
 import { LogEndReports } from './cluster/log-end-reports.ts'
 import type { MetadataLoader } from './cluster/metadata-loader.ts'
@@ -118,6 +119,7 @@ interface BrokerComponents {
   readonly watchdog: DiskWatchdog
   readonly logs: LogManager
   readonly membership: ClusterMembership
+  readonly directoryEpochs: DirectoryEpochs
   readonly security: Security
   readonly replication: Replication
   readonly coordinators: Coordinators
@@ -193,8 +195,9 @@ async function createComponents(
   )
   const votersFile = await VotersFile.open(ports, config['data.dir'], logs)
   const membership = createMembership(live, ports, options.controllers ?? (() => config.controllers), votersFile)
-  const { brokerCalls, brokerEpoch, brokerId, link, metadata } = membership
+  const { brokerCalls, brokerEpoch, brokerId, lifecycle, link, metadata } = membership
   followFeatureLevel(metadata, logs, metrics)
+  const directoryEpochs = new DirectoryEpochs({ brokerId, timers, metadata, lifecycle, logs })
   const security = createSecurity(config, ports, metadata)
   const archives = new Archives(ports, config, membership.image)
   const replication = createReplication(config, ports, membership, logs, options)
@@ -253,6 +256,7 @@ async function createComponents(
       watchdog,
       logs,
       membership,
+      directoryEpochs,
       security,
       replication,
       coordinators,
@@ -277,7 +281,7 @@ function startupOrder(hooks: BrokerLifecycleHooks, components: BrokerComponents)
     listeners.grpc.setServing(ready)
   }
   const onPeersChange = () => {
-    lifecycle.reportDisconnectedPeers()
+    lifecycle.reportNow()
     void replication.replicas.checkIsrs()
   }
   const findLaggingFollowers = (lagMs: number) => replication.replicas.findLaggingFollowers(lagMs)
@@ -315,6 +319,7 @@ function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
     coordinators.schemas,
     coordinators.internalTopics,
     replication.replicas,
+    components.directoryEpochs,
     membership.lifecycle,
     membership.peers,
     { close: () => Promise.all([listeners.grpc.close(CLOSE_GRACE_MS), listeners.kafka.close(CLOSE_GRACE_MS)]) },
@@ -343,7 +348,7 @@ function createLifecycleHooks(
   components: BrokerComponents,
   options: BrokerOptions
 ): BrokerLifecycleHooks {
-  const { listeners, logs, membership, replication } = components
+  const { directoryEpochs, listeners, logs, membership, replication } = components
   const { advertised } = listeners
   const kafkaAddress = writeListeners(advertised.kafka)
   return {
@@ -358,6 +363,7 @@ function createLifecycleHooks(
       rack: config.rack,
       ...(config['broker.host.id'] !== '' && { hostId: config['broker.host.id'] }),
       previousBrokerEpoch: logs.previousBrokerEpoch,
+      ...(logs.directoryEpoch !== undefined && { directoryEpoch: logs.directoryEpoch }),
       directoryId: logs.directoryId
     }),
     storage: () => ({
@@ -367,6 +373,7 @@ function createLifecycleHooks(
       failedReplicas: replication.failedReplicas.count,
       damaged: replication.repairs.ranges,
       ...replication.moveReports.take(),
+      ...(directoryEpochs.unrecorded !== undefined && { directoryEpoch: directoryEpochs.unrecorded }),
       ...(!logs.hasSpaceForMoves && { lacksSpaceForMoves: true })
     }),
     unpublishedFile: createFilePublication(membership, ports.logger),
@@ -377,6 +384,7 @@ function createLifecycleHooks(
       if (state === 'active') listeners.kafka.serve()
     },
     onLoadWanted: () => components.loadReporter.report(),
+    onDirectoryEpochWanted: () => void directoryEpochs.advance(),
     onRejected: (reason) => {
       options.onRejected?.()
       ports.die(`the controller rejected this broker: ${reason}`)

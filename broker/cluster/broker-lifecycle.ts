@@ -63,7 +63,14 @@ export interface BrokerLifecycleHooks {
   /** Returns the state of the data directory, which is sent with each heartbeat. */
   storage(): Pick<
     WatchRequest,
-    'full' | 'diskState' | 'replicasMax' | 'failedReplicas' | 'damaged' | 'moves' | 'lacksSpaceForMoves'
+    | 'full'
+    | 'diskState'
+    | 'replicasMax'
+    | 'failedReplicas'
+    | 'damaged'
+    | 'moves'
+    | 'lacksSpaceForMoves'
+    | 'directoryEpoch'
   >
   /** Returns the settings of the configuration file, if the metadata does not contain them yet. */
   unpublishedFile(): WatchRequest['file']
@@ -74,6 +81,8 @@ export interface BrokerLifecycleHooks {
   onState(state: BrokerState): void
   /** Called for each response in which the controller asks for a load report. */
   onLoadWanted?(): void
+  /** Called for each response in which the controller asks for a new directory epoch. */
+  onDirectoryEpochWanted?(): void
   /**
    * Called when the controller rejects this broker permanently. This happens if the cluster ID differs, the node.id is
    * in use, the broker's release is too old for the cluster's feature level, or the broker's metadata came from a
@@ -133,6 +142,10 @@ export class BrokerLifecycle {
   get brokerEpoch(): number {
     return this.#brokerEpoch
   }
+  /** True if a controller has responded on the current stream. */
+  get isConnected(): boolean {
+    return this.#stream !== undefined && !this.#isConnecting
+  }
   /** The time of the last message from the active controller, on the monotonic clock. */
   get lastResponseMs(): number {
     return this.#lastResponseMs
@@ -159,8 +172,8 @@ export class BrokerLifecycle {
     this.#heartbeat()
   }
 
-  /** Sends `disconnectedPeers` and `suspectedPeers` now instead of with the next heartbeat. */
-  reportDisconnectedPeers(): void {
+  /** Sends what the hooks supply now instead of with the next heartbeat. */
+  reportNow(): void {
     this.#heartbeat()
   }
 
@@ -343,6 +356,7 @@ export class BrokerLifecycle {
     else if (this.#state === 'active' && message.fenced) this.#setState('fenced')
     if (message.shouldShutdown) this.#mayStop.resolve()
     if (message.wantsLoad === true) this.#hooks.onLoadWanted?.()
+    if (message.wantsDirectoryEpoch === true) this.#hooks.onDirectoryEpochWanted?.()
   }
 
   #limitHeartbeatInterval(maxMs: number): void {

@@ -30,6 +30,11 @@ export class LogIntegrity {
   readonly #onReset: () => void
   /** True if the log was loaded after a clean shutdown, which flushes all records. */
   readonly wasClosedCleanly: boolean
+  /**
+   * True if the log cannot have been rolled back unnoticed since its replica was last in the ISR: it has stayed open, or
+   * was closed only by clean shutdowns that the controller has matched with its registrations.
+   */
+  isVerified = false
 
   /** `onReset` is called when stored damage has become obsolete. */
   constructor(damage: LogDamage | undefined, wasClosedCleanly: boolean, onReset: () => void) {

@@ -115,6 +115,7 @@ export class LogManager {
   /** The directories whose log failed to open. They need recovery even if the last shutdown was clean. */
   readonly #failedDirs = new Set<string>()
   #firstSave: Promise<void> | undefined
+  #isShutdownTrusted = false
   #closed = false
   /** Called when a log has corrupt records or has lost producers, possibly more than once for the same damage. */
   onCorruption: ((hosted: HostedLog) => void) | undefined
@@ -248,6 +249,24 @@ export class LogManager {
   /** The topics that the data directory contained at startup. */
   get stored(): StoredTopics {
     return this.#opened.stored
+  }
+
+  /** The durable epoch of the directory, or undefined if it is lost. */
+  get directoryEpoch(): number | undefined {
+    return this.#opened.checkpoints.writtenEpoch ?? this.#opened.directoryEpoch
+  }
+
+  /** Needs feature level 4. A failure is only logged, because the next checkpoint tries again. */
+  async storeDirectoryEpoch(directoryEpoch: number): Promise<void> {
+    if (this.#closed) return
+    this.#opened.checkpoints.setHeader({ directoryEpoch })
+    await this.#logFailure('checkpoint failed', this.#dirs.beginChanges())
+    await this.#trySaveReplicaState()
+  }
+
+  /** Call this before opening any log if no other process has registered since the directory's clean shutdown. */
+  trustCleanShutdown(): void {
+    this.#isShutdownTrusted = true
   }
 
   /** See `DataDirectory.voters`. */
@@ -414,6 +433,8 @@ export class LogManager {
       isUndeleted
     })
     const log = new PartitionLog(deps, request.config, loaded)
+    const wasVerified = this.#opened.verifiedLogs.delete(name)
+    log.integrity.isVerified = wasVerified && this.#isShutdownTrusted && log.integrity.wasClosedCleanly
     const hosted: HostedLog = { topic, partition, topicId, name, log }
     if (failed !== undefined) this.#drop(failed)
     this.#hosted.set(name, hosted)
@@ -608,7 +629,7 @@ export class LogManager {
     if (brokerEpoch >= 0) await this.#dirs.beginChanges()
     if (!this.#dirs.hasBegunChanges) return
     const isClean = brokerEpoch >= 0 && areLogsFlushed && (await this.#areUnopenedLogsClean())
-    if (isClean) this.#opened.checkpoints.setHeader({ cleanEpoch: brokerEpoch })
+    if (isClean) this.#opened.checkpoints.setHeader({ cleanEpoch: brokerEpoch, verifiedLogs: this.#verifiedLogs() })
     await this.#checkpointer.verify()
     await this.#checkpointer.save()
     await this.#checkpointer.saveDerived()
@@ -616,6 +637,13 @@ export class LogManager {
     await this.#opened.epochJournal.close(true)
     await writeSummaries(this.#options, brokerEpoch, this.#hosted.values())
     await writeCleanShutdown(this.#options.disk, this.#options.dir, brokerEpoch)
+  }
+
+  #verifiedLogs(): string[] {
+    const opened = [...this.#hosted.values()].filter(
+      ({ log: { integrity } }) => integrity.isVerified && integrity.condition === 'intact'
+    )
+    return [...opened.map(({ name }) => name), ...(this.#isShutdownTrusted ? this.#opened.verifiedLogs : [])]
   }
 
   /** Checks the logs that this process never opened. Returns true if all of them were last shut down cleanly. */

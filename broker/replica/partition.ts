@@ -314,6 +314,7 @@ export class Partition {
     const { brokerId } = this.#deps
     if (image.leader === -1 || !image.isr.includes(brokerId) || this.log.offline) return
     this.#hasBeenInSync = true
+    this.log.integrity.isVerified = true
     this.conflict = undefined
     // An ISR member has every committed record. A leader that may lack some must report that first; see own-loss.ts.
     if (image.leader !== brokerId || this.log.integrity.storedDamage === undefined) this.log.integrity.reset()

@@ -29,7 +29,7 @@ import type { FailedReplica, ReplicaName } from './recovery/failed-replicas.ts'
 import { mayHoldLostRecords } from './replication/divergence.ts'
 import { ReplicaFollower } from './replication/replica-follower.ts'
 import { ReplicationThrottle } from './replication/replication-throttle.ts'
-import { logEndOf } from './recovery/log-end.ts'
+import { logEndOf, needsFileCheck } from './recovery/log-end.ts'
 import { mustDecline, reportOwnLoss } from './recovery/own-loss.ts'
 import { Partition, type PartitionDependencies } from './partition.ts'
 import { WaiterLimit } from './purgatory.ts'
@@ -410,6 +410,7 @@ export class ReplicaManager {
     const partition = await this.#host(change, image)
     if (partition === undefined) return
     this.#unfollow(partition)
+    if (needsFileCheck(partition, change.image)) await partition.log.confirmFiles()
     await this.#guard(change, () => partition.follow(change.image))
   }
 

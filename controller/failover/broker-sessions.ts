@@ -80,6 +80,8 @@ interface BrokerSession {
   deferredHint?: { readonly reason: string; readonly cause: HistoryCause; dueMs?: number } | undefined
   /** The time at which other processes first tried to register with this broker's id, keyed by incarnation id. */
   readonly claims: Map<string, number>
+  /** The directory epoch of the last of those processes. */
+  claimedEpoch?: number | undefined
   /**
    * True if the broker's last heartbeat confirmed that it receives this controller's responses. Reset to false whenever
    * one of the broker's streams is opened or lost.
@@ -292,9 +294,10 @@ export class BrokerSessions {
    * Notes that a process asks to register as `brokerId`. Returns true if the registered process was still running one
    * session timeout after the first such request, and is not shutting down. Until then it may be a dead predecessor.
    */
-  claim(brokerId: number, incarnationId: string): boolean {
+  claim(brokerId: number, incarnationId: string, directoryEpoch?: number): boolean {
     const session = this.#sessions.get(brokerId)
     if (session === undefined || session.isShuttingDown === true) return false
+    session.claimedEpoch = directoryEpoch
     const { claims, lastMessageMs } = session
     const firstMs = getOrCreate(claims, incarnationId, () => this.#nowMs())
     if (claims.size > CLAIMS_MAX) claims.delete(claims.keys().next().value!)
@@ -306,6 +309,10 @@ export class BrokerSessions {
   /** The longest heartbeat interval at which failure detection works. Every heartbeat response carries it. */
   get maxHeartbeatIntervalMs(): number {
     return Math.floor(this.#deps.sessionTimeoutMs / HEARTBEATS_PER_SESSION)
+  }
+  /** True if another process has asked to register with the same directory epoch. */
+  isEpochClaimed(brokerId: number, directoryEpoch: number | undefined): boolean {
+    return directoryEpoch !== undefined && this.#sessions.get(brokerId)?.claimedEpoch === directoryEpoch
   }
   /** Returns the metadata offset that the broker has applied, or -1 if it is unknown. */
   metadataOffset(brokerId: number): number {

@@ -3,7 +3,7 @@
 import type { HistoryCause } from '../../src/base/history-kinds.ts'
 import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Command, CommandKind, CommandOf } from '../state/commands.ts'
+import { isCurrentDirectory, type Command, type CommandKind, type CommandOf } from '../state/commands.ts'
 import type { Handicap, Observations } from '../state/leaders/facts.ts'
 import type { Origin } from './events.ts'
 
@@ -39,7 +39,7 @@ export function originOf(
   observed: Observations
 ): Origin | undefined {
   if (command.kind === 'allocateProducerIds' || command.kind === 'markJobTopic') return undefined
-  if (command.kind === 'commitBackup') return undefined
+  if (command.kind === 'commitBackup' || command.kind === 'recordDirectoryEpoch') return undefined
   if (command.kind === 'startArchive' || command.kind === 'commitTiers') return undefined
   return { cause: CAUSES[command.kind] ?? 'admin-request', ...detailsOf(image, command, observed), ...known }
 }
@@ -79,8 +79,8 @@ function handicapOrigin(
   return { cause, detail: hung.join(' or ') }
 }
 
-function registrationCause(image: MetadataImage, { brokerId, directoryId }: CommandOf<'registerBroker'>): HistoryCause {
-  const before = image.brokers.get(brokerId)
+function registrationCause(image: MetadataImage, command: CommandOf<'registerBroker'>): HistoryCause {
+  const before = image.brokers.get(command.brokerId)
   if (before === undefined) return 'broker-started'
-  return before.directoryId === directoryId ? 'broker-restarted' : 'data-directory-replaced'
+  return isCurrentDirectory(before, command) ? 'broker-restarted' : 'data-directory-replaced'
 }

@@ -4,6 +4,7 @@
 import { fault, WeirError, weirError, type Fault } from '../../src/base/error-code.ts'
 import { isPublished, publishedSettings } from '../../src/config/broker-files.ts'
 import { streamBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
+import { nextDirectoryEpoch } from '../../src/metadata/directory-epoch.ts'
 import { RECOVERY_GAP } from '../../src/metadata/recovered-partition.ts'
 import { stream, unary, type Clock, type Handler, type Logger, type MessageStream } from '../../src/ports.ts'
 import type {
@@ -23,7 +24,7 @@ import type { LeaderRecovery } from '../failover/leader-recovery.ts'
 import { PART_BYTES, type FeedPart, type FeedReader, type MetadataFeed } from '../metadata-feed.ts'
 import { reportedRelease } from '../node-releases.ts'
 import type { RaftDriver } from '../quorum/raft-driver.ts'
-import { canStoreHostId, canTransferAny } from '../state/commands.ts'
+import { canStoreHostId, canTransferAny, isCurrentDirectory } from '../state/commands.ts'
 import type { StrandedBrokers } from '../failover/stranded-brokers.ts'
 
 /** The maximum number of partitions in one request. */
@@ -114,6 +115,8 @@ async function register(
 ): Promise<RegisterBrokerResponse> {
   const { clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = request
   if (!deps.controller.isActive) throw new WeirError(deps.stranded.redirect(brokerId, incarnationId))
+  const { directoryEpoch, previousBrokerEpoch } = request
+  const before = deps.controller.image.brokers.get(brokerId)
   const { brokerEpoch } = await deps.controller.submit({
     kind: 'registerBroker',
     clusterId,
@@ -125,12 +128,19 @@ async function register(
     rack,
     hostId: request.hostId,
     directoryId,
+    directoryEpoch,
+    previousBrokerEpoch,
     hasState: request.hasState,
     topicIds: request.topicIds,
     release: reportedRelease(request),
     responsive: deps.sessions.responsive(),
-    isIdInUse: deps.sessions.claim(brokerId, incarnationId)
+    isIdConnected: deps.sessions.isConnected(brokerId) && deps.sessions.hasRecentContact(brokerId),
+    isIdInUse: deps.sessions.claim(brokerId, incarnationId, directoryEpoch)
   })
+  if (before?.directoryId === directoryId && !isCurrentDirectory(before, request)) {
+    const fields = { broker: brokerId, address, directoryEpoch, expectedEpoch: before.directoryEpoch }
+    deps.logger.warn('broker registered with another copy of its data directory', fields)
+  }
   deps.sessions.ensureSession(brokerId, brokerEpoch)
   return { status: okStatus, brokerEpoch, clusterId }
 }
@@ -314,21 +324,24 @@ export class BrokerStream {
     sessions.moves.heartbeat(id, message)
     this.#recordReports(message)
     const hostId = this.#hostId
+    const { directoryEpoch } = message
     const own = { brokerId: id, brokerEpoch: epoch }
     const file = message.file && publishedSettings(message.file.settings.map(({ key, value }) => [key, value]))
     if (message.wantFence) {
       const origin = { cause: 'data-directory-failed' } as const
       if (!broker.fenced) this.#submitOnce(() => controller.submit({ kind: 'fenceBroker', ...own }, '', origin))
+    } else if (directoryEpoch === nextDirectoryEpoch(broker) && (!broker.fenced || this.#shouldShutdown)) {
+      this.#submitOnce(() => controller.submit({ kind: 'recordDirectoryEpoch', ...own, directoryEpoch }))
     } else if (message.wantShutdown) {
       sessions.shuttingDown(id, epoch)
-      this.#submitOnce(() => this.#drain(id))
+      if (!this.#shouldShutdown) this.#submitOnce(() => this.#drain(id))
     } else if (file && !isPublished(controller.image, id, file)) {
       // This comes before unfencing, so that the broker never serves a partition without its topic defaults.
       this.#submitOnce(() => controller.submit({ kind: 'publishBrokerFile', ...own, file }))
     } else if (hostId !== broker.hostId && canStoreHostId(controller.image, hostId)) {
       this.#submitOnce(() => controller.submit({ kind: 'publishHostId', ...own, hostId }))
     } else if (broker.fenced && message.metadataOffset >= epoch && !message.missesResponses) {
-      this.#submitOnce(() => controller.submit({ kind: 'unfenceBroker', ...own }))
+      this.#submitOnce(() => controller.submit({ kind: 'unfenceBroker', ...own, directoryEpoch }))
     }
     if (!this.#reader!.pump()) this.#sendHeartbeat()
   }
@@ -362,7 +375,7 @@ export class BrokerStream {
   }
 
   #submitOnce(operation: () => Promise<unknown>): void {
-    if (this.#submitting || this.#shouldShutdown) return
+    if (this.#submitting) return
     this.#submitting = true
     const boundary = streamBoundary(this.#deps, methods.brokerLink.watch.path, this.#stream)
     boundary.spawn(
@@ -399,6 +412,7 @@ export class BrokerStream {
 
   #response(part: FeedPart): WatchResponse {
     const { controller, nodeId, sessions } = this.#deps
+    const broker = controller.image.brokers.get(this.#broker!.id)
     const suspects = sessions.suspectDisks()
     const suspectedBy = sessions.suspectedBy(this.#broker!.id)
     return {
@@ -408,7 +422,8 @@ export class BrokerStream {
       ...part,
       shouldShutdown: this.#shouldShutdown,
       ...(this.#deps.loadReports.isWantedFrom(this.#broker!.id) && { wantsLoad: true }),
-      fenced: controller.image.brokers.get(this.#broker!.id)?.fenced ?? true,
+      ...(sessions.isEpochClaimed(this.#broker!.id, broker?.directoryEpoch) && { wantsDirectoryEpoch: true }),
+      fenced: broker?.fenced ?? true,
       clockMs: Math.floor(this.#deps.clock.monotonicMs()),
       maxHeartbeatIntervalMs: sessions.maxHeartbeatIntervalMs,
       ...(suspects.length > 0 && { suspectDisks: { brokers: suspects } }),

@@ -19,6 +19,7 @@ import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch, notRegistered } from './broker-epoch.ts'
 import { discardRecords } from './deleted-topic-commands.ts'
+import { advancedLineage, checkDuplicate, directoryChange, initialLineage, type Claimant } from './directory-lineage.ts'
 import { keptIntent } from './drain.ts'
 import { checkBrokerRelease } from './feature-commands.ts'
 import { completeReplicas } from './eligibility.ts'
@@ -31,17 +32,14 @@ const ADDRESS_LENGTH_MAX = 255
 /** The maximum length of a broker's Kafka address. It exceeds ADDRESS_LENGTH_MAX to allow for several listeners. */
 const KAFKA_ADDRESS_LENGTH_MAX = 2_000
 
-export interface RegisterBroker {
+export interface RegisterBroker extends Claimant {
   readonly kind: 'registerBroker'
   readonly clusterId: string
-  readonly brokerId: number
   readonly incarnationId: string
-  readonly address: string
   readonly httpAddress: string
   readonly kafkaAddress: string
   readonly rack: string
   readonly hostId?: string | undefined
-  readonly directoryId: string
   /** True if the broker has replicas on disk or metadata in memory. */
   readonly hasState: boolean
   /** A sample of the ids of the topics that the broker has. */
@@ -50,8 +48,6 @@ export interface RegisterBroker {
   readonly release?: NodeRelease
   /** See `RemovalOptions`. */
   readonly responsive?: readonly number[]
-  /** False if the process that is registered with this id may have exited. See `BrokerSessions.claim`. */
-  readonly isIdInUse?: boolean
 }
 
 export interface RegisterReply {
@@ -76,27 +72,16 @@ export function registerBroker(
   const { brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = command
   const before = image.brokers.get(brokerId)
   if (before?.incarnationId === incarnationId) return accept({ brokerEpoch: before.epoch }, [])
-  const diskLost = before !== undefined && before.directoryId !== directoryId
-  if (diskLost && !before.fenced) {
-    // The previous process may be gone but not yet fenced. The broker retries this error.
-    if (command.isIdInUse === false) {
-      return err(
-        'BROKER_NOT_AVAILABLE',
-        `broker ${brokerId} has a new data directory, and its previous session has not expired yet`,
-        'wait for broker.session.timeout.ms'
-      )
-    }
-    return err(
-      'DUPLICATE_BROKER_REGISTRATION',
-      `broker ${brokerId} is already active with another data directory (${before.directoryId}, not ${directoryId})`,
-      `give one of the two brokers a different node.id, or wait until broker ${brokerId} is fenced`
-    )
-  }
+  const duplicate = before && checkDuplicate(image, before, command)
+  if (duplicate !== undefined) return duplicate
+  const isReplaced = before !== undefined && before.directoryId !== directoryId
+  const directory = before && directoryChange(before, command)
+  const diskLost = directory?.left !== undefined
   const brokerEpoch = image.offset + 1
-  const removal = { diskLost, restarted: true, responsive: command.responsive }
+  const removal = { directory, diskLost, restarted: true, responsive: command.responsive }
   return accept({ brokerEpoch }, [
-    ...(diskLost ? retainFileOf(image, brokerId) : []),
-    ...(diskLost ? discardRecords(image.deletedTopics.values(), [brokerId]) : []),
+    ...(isReplaced ? retainFileOf(image, brokerId) : []),
+    ...(isReplaced ? discardRecords(image.deletedTopics.values(), [brokerId]) : []),
     ...(before === undefined ? [] : removeFromPartitions(elector, brokerId, removal)),
     {
       kind: 'registerBroker',
@@ -110,8 +95,21 @@ export function registerBroker(
       directoryId,
       ...keptIntent(image, before)
     },
+    ...initialLineage(image, command, brokerEpoch),
     ...hostRecords(image, { brokerId, brokerEpoch, hostId: command.hostId })
   ])
+}
+
+/** Records an epoch that a running broker has stored in its data directory. */
+export interface RecordDirectoryEpoch {
+  readonly kind: 'recordDirectoryEpoch'
+  readonly brokerId: number
+  readonly brokerEpoch: number
+  readonly directoryEpoch: number
+}
+
+export function recordDirectoryEpoch(image: MetadataImage, command: RecordDirectoryEpoch): CommandResult<undefined> {
+  return withBroker(image, command, (broker) => advancedLineage(image, broker, command.directoryEpoch))
 }
 
 /** Stores the host id of a broker that registered before the feature level allowed it. */
@@ -162,6 +160,8 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Err |
 function invalidFieldReason(command: RegisterBroker): string | undefined {
   if (command.brokerId < 0) return 'the broker id must not be negative'
   if (command.incarnationId === '') return 'the incarnation id must not be empty'
+  const { directoryEpoch = 0 } = command
+  if (directoryEpoch < 0) return `the directory epoch ${directoryEpoch} must not be negative`
   if (command.address === '') return 'the address must not be empty'
   const fields = [
     ['incarnation id', command.incarnationId, ID_LENGTH_MAX],
@@ -231,6 +231,8 @@ export interface UnfenceBroker {
   readonly kind: 'unfenceBroker'
   readonly brokerId: number
   readonly brokerEpoch: number
+  /** See `RecordDirectoryEpoch`. */
+  readonly directoryEpoch?: number | undefined
 }
 
 export function unfenceBroker(
@@ -243,6 +245,7 @@ export function unfenceBroker(
     !broker.fenced
       ? []
       : [
+          ...advancedLineage(image, broker, command.directoryEpoch),
           // Elect the broker for leaderless partitions even if it is draining, because no other broker can lead them.
           ...electWhereLeaderless(elector, [brokerId]),
           // A draining broker may still be in the ISR of partitions that gained a leader while the broker was fenced.

@@ -9,6 +9,7 @@ import {
   allocateProducerIds,
   fenceBroker,
   publishHostId,
+  recordDirectoryEpoch,
   registerBroker,
   unfenceBroker,
   unregisterBroker
@@ -51,6 +52,7 @@ import { commitTiers, withPurgedTiers } from './remote/tier-commands.ts'
 import { alterUsers } from './user-commands.ts'
 
 export { canStoreHostId } from './broker-commands.ts'
+export { isCurrentDirectory } from './directory-lineage.ts'
 export { selectBrokers } from './broker-selection.ts'
 export { partitionsOn } from './stop-partitions.ts'
 export type { CommandResult, Decision } from './command-result.ts'
@@ -85,6 +87,7 @@ const HANDLERS = {
   alterConfigs,
   publishBrokerFile,
   publishHostId,
+  recordDirectoryEpoch,
   registerBroker,
   unregisterBroker,
   fenceBroker,

@@ -4,6 +4,7 @@ import { ANY_NAME, withDeletedNames } from '../../src/metadata/deleted-topic-nam
 import { NEVER_EXPIRES_MS } from '../../src/metadata/deleted-topics.ts'
 import { JOB_TOPIC_LEVEL } from '../../src/metadata/feature-level.ts'
 import type {
+  BrokerImage,
   ConfigEntries,
   DeletedTopic,
   MetadataImage,
@@ -22,7 +23,7 @@ import { withPausedMirrors, withStoppedCopy } from './mirror/recovered-mirrors.t
  * an epoch by at most one and allocates at most one block of producer ids.
  */
 export function recoveredImage(image: MetadataImage, epoch: number): MetadataImage {
-  const recovered = ({ eligible, ...old }: PartitionImage): PartitionImage => ({
+  const recovered = ({ displaced: _displaced, eligible, ...old }: PartitionImage): PartitionImage => ({
     ...old,
     leader: -1,
     isr: [],
@@ -63,7 +64,12 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     // Treat every topic name as previously used, because the surviving controller may have missed topic creations.
     deletedTopicNames: withDeletedNames(image.deletedTopicNames, [ANY_NAME]),
     deletedTopics: new Map([...image.deletedTopics].map(([id, deleted]) => [id, recoveredDeletion(deleted)])),
-    brokers: new Map([...image.brokers].map(([id, broker]) => [id, { ...broker, fenced: true }])),
+    brokers: new Map([...image.brokers].map(([id, broker]) => [id, recoveredBroker(broker)])),
     topics: new Map([...image.topics].map(([id, topic]) => [id, recoveredTopic(topic)]))
   })
+}
+
+/** The brokers may be restored from older snapshots too. Any copy is accepted, because all logs will be compared. */
+function recoveredBroker({ directoryEpoch: _epoch, isCleanStart: _isClean, ...broker }: BrokerImage): BrokerImage {
+  return { ...broker, fenced: true }
 }

@@ -3,7 +3,7 @@
 export const LOG_CONDITIONS = ['open', 'intact', 'uncertain', 'incomplete'] as const
 
 /**
- * - `open`: the log has stayed open since the replica was in the ISR, so its offsets were not read from disk.
+ * - `open`: since the replica was in the ISR, the log has stayed open, except for clean restarts of the same directory.
  * - `intact`: recovery found nothing missing.
  * - `uncertain`: the log may lack records that the replica has acknowledged.
  * - `incomplete`: it does lack such records.

@@ -1,7 +1,8 @@
 // The format of the replica state file, which holds everything that recovery believes about a broker's data directory.
 //
 //   File:   CRC-32C of the remaining bytes, version (int16), sequence number (int64), cluster id (string), node id
-//           (int32), directory id (string), broker epoch of a clean shutdown (int64), voters (string), then the records
+//           (int32), directory id (string), broker epoch of a clean shutdown (int64), voters (string), then the records.
+//           In version 2, the directory epoch (int64) and the verified logs (uvarint count, strings) precede them.
 //   Record: partition directory name and topic id (strings), the `RECORD_NUMBERS` (varlongs), layout (uvarint length,
 //           bytes), condition (int8), and unless that is intact, the lost end (varlong) and the reason (string). If
 //           the condition has `COPY_FLAG`, the first local epoch (varlong) directly follows it. With `TIER_FLAG`,
@@ -12,6 +13,8 @@ import { crc32c } from '../records/crc32c.ts'
 import { readTierState, writeTierState, type TierState } from './tier-state.ts'
 
 const VERSION = 1
+/** Written only once the directory has an epoch, which needs feature level 4. */
+const LINEAGE_VERSION = 2
 /** The problem that `decodeReplicaState` reports for a file that was changed or truncated. */
 export const CHECKSUM_MISMATCH = 'checksum mismatch'
 const CRC_BYTES = 4
@@ -115,20 +118,30 @@ export interface ReplicaState {
   readonly cleanEpoch: number
   /** The content of the `quorum-voters` file. */
   readonly voters: string
+  /** See src/metadata/directory-epoch.ts. It is 0 if the directory has had none. */
+  readonly directoryEpoch: number
+  /** If a clean shutdown wrote this state, the directory names of the logs for which `LogIntegrity.isVerified` held. */
+  readonly verifiedLogs: readonly string[]
   /** The records, keyed by partition directory name. */
   readonly records: ReadonlyMap<string, ReplicaRecord>
 }
 
-export function encodeReplicaState({ cleanEpoch, identity, records, sequence, voters }: ReplicaState): Uint8Array {
+export function encodeReplicaState(state: ReplicaState): Uint8Array {
+  const { cleanEpoch, directoryEpoch, identity, records, sequence, verifiedLogs, voters } = state
   const writer = new ByteWriter()
   writer.int32(0)
-  writer.int16(VERSION)
+  writer.int16(directoryEpoch > 0 ? LINEAGE_VERSION : VERSION)
   writer.int64(sequence)
   writer.string(identity.clusterId)
   writer.int32(identity.nodeId)
   writer.string(identity.directoryId)
   writer.int64(cleanEpoch)
   writer.string(voters)
+  if (directoryEpoch > 0) {
+    writer.int64(directoryEpoch)
+    writer.uvarint(verifiedLogs.length)
+    for (const name of verifiedLogs) writer.string(name)
+  }
   for (const [name, record] of records) {
     const { damage, firstLocalEpoch, layout, tier, topicId } = record
     writer.string(name)
@@ -154,11 +167,17 @@ export function decodeReplicaState(bytes: Uint8Array): ReplicaState | string {
   const reader = new ByteReader(bytes)
   if (bytes.length <= CRC_BYTES || reader.uint32() !== crc32c(bytes.subarray(CRC_BYTES))) return CHECKSUM_MISMATCH
   const version = reader.int16()
-  if (version !== VERSION) return reader.fault ?? `unsupported version ${version}, expected ${VERSION}`
+  if (version !== VERSION && version !== LINEAGE_VERSION) {
+    return reader.fault ?? `unsupported version ${version}, expected ${VERSION} or ${LINEAGE_VERSION}`
+  }
   const sequence = reader.int64()
   const identity = { clusterId: reader.string(), nodeId: reader.int32(), directoryId: reader.string() }
   const cleanEpoch = reader.int64()
   const voters = reader.string()
+  const directoryEpoch = version === VERSION ? 0 : reader.int64()
+  const verifiedCount = version === VERSION ? 0 : reader.uvarint()
+  const verifiedLogs: string[] = []
+  while (verifiedLogs.length < verifiedCount && reader.fault === undefined) verifiedLogs.push(reader.string())
   const records = new Map<string, ReplicaRecord>()
   let topicId = ''
   while (reader.remaining > 0 && reader.fault === undefined) {
@@ -176,5 +195,5 @@ export function decodeReplicaState(bytes: Uint8Array): ReplicaState | string {
     if (condition !== 'intact') record.damage = { condition, lostEnd: reader.varlong(), reason: reader.string() }
     records.set(name, record)
   }
-  return reader.fault ?? { sequence, identity, cleanEpoch, voters, records }
+  return reader.fault ?? { sequence, identity, cleanEpoch, voters, directoryEpoch, verifiedLogs, records }
 }

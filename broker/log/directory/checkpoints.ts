@@ -46,10 +46,11 @@ export class Checkpoints {
   /** The checksum of each file that this process has written. */
   readonly #checksums = new Map<string, number>()
   #usesStateFile: boolean
+  #writtenEpoch: number | undefined
 
   constructor(deps: DataDir, { records, ...header }: ReplicaState, usesStateFile: boolean) {
     this.#deps = deps
-    this.#header = { ...header, cleanEpoch: -1 }
+    this.#header = { ...header, cleanEpoch: -1, verifiedLogs: [] }
     this.#records = new Map(records)
     this.#bounds = new Map(records)
     this.#usesStateFile = usesStateFile
@@ -57,6 +58,10 @@ export class Checkpoints {
 
   get usesStateFile(): boolean {
     return this.#usesStateFile
+  }
+  /** The directory epoch in the last state file that this process has written durably. */
+  get writtenEpoch(): number | undefined {
+    return this.#writtenEpoch
   }
   /** True once this process has written the state file. */
   get hasWrittenStateFile(): boolean {
@@ -70,7 +75,7 @@ export class Checkpoints {
     for (const name of names) if (!this.#records.has(name)) this.#records.set(name, EMPTY_RECORD)
   }
 
-  setHeader(fields: Partial<Pick<ReplicaState, 'cleanEpoch' | 'voters'>>): void {
+  setHeader(fields: Partial<Omit<ReplicaState, 'identity' | 'records' | 'sequence'>>): void {
     this.#header = { ...this.#header, ...fields }
     this.#staleFiles.add(REPLICA_STATE_FILES[0]!)
   }
@@ -155,7 +160,9 @@ export class Checkpoints {
     return this.#writeStale(REPLICA_STATE_FILES, async () => {
       this.#header = { ...this.#header, sequence: this.#header.sequence + 1 }
       const bytes = encodeReplicaState({ ...this.#header, records: this.#records })
+      const { directoryEpoch } = this.#header
       await writeCopies(this.#deps, REPLICA_STATE_FILES, bytes)
+      this.#writtenEpoch = directoryEpoch
       for (const file of REPLICA_STATE_FILES) this.#checksums.set(file, crc32c(bytes))
     })
   }

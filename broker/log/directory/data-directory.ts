@@ -1,6 +1,6 @@
 // Opens a broker's data directory: locks it, verifies its identity, and decides which of the stored state to believe.
 
-import type { Random } from '../../../src/ports.ts'
+import { DiskError, type Random } from '../../../src/ports.ts'
 import { REPLICA_STATE_FILES } from '../../../src/storage/file-names.ts'
 import { rejectKafkaDirectory } from '../../../src/storage/kafka-directory.ts'
 import type { LogSummary } from '../../../src/storage/log-summaries.ts'
@@ -34,6 +34,10 @@ export interface DataDirectory {
   readonly directoryId: string
   /** The broker epoch of the previous process if it shut down cleanly, otherwise -1. */
   readonly previousBrokerEpoch: number
+  /** The directory epoch at startup, or undefined if the replica state is lost. */
+  readonly directoryEpoch: number | undefined
+  /** See `ReplicaState.verifiedLogs`. A log is removed when it is opened. */
+  readonly verifiedLogs: Set<string>
   /** The listing of the directory at startup. */
   readonly names: ReadonlySet<string>
   readonly stored: StoredTopics
@@ -74,11 +78,12 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
     await space.measure()
     const markedEpoch = await readCleanShutdown(disk, dir)
     const previousBrokerEpoch = !usesStateFile || markedEpoch === state?.cleanEpoch ? markedEpoch : -1
+    if (previousBrokerEpoch < 0 && (state?.directoryEpoch ?? 0) > 0) await syncDirectoryEpoch(options)
     const names = new Set(await disk.list(dir))
     const summaries = await readSummaries(options, previousBrokerEpoch, names)
     const records =
       state?.records ?? (usesStateFile ? replaceLostRecords(options, names) : await readOffsetFiles(disk, dir, logger))
-    const header = { sequence: 0, identity, cleanEpoch: -1, voters: '' }
+    const header = { sequence: 0, identity, cleanEpoch: -1, voters: '', directoryEpoch: 0, verifiedLogs: [] }
     const checkpoints = new Checkpoints(options, state ?? { ...header, records }, usesStateFile)
     const epochJournal = new EpochJournal(options)
     epochJournal.isEnabled = usesStateFile
@@ -88,6 +93,8 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
       ownership: await Ownership.create(options, lock, identity, checkpoints),
       directoryId: identity.directoryId,
       previousBrokerEpoch,
+      directoryEpoch: usesStateFile ? state?.directoryEpoch : 0,
+      verifiedLogs: new Set(state?.verifiedLogs),
       names,
       // Without a checksum, an id that the controller does not know is no evidence of another cluster.
       stored: isStateCorrupt
@@ -102,6 +109,19 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   } catch (error) {
     await lock.release()
     throw error
+  }
+}
+
+/**
+ * The previous process may have been killed before its last write was durable. If a power loss undid an epoch that the
+ * controller has recorded, the directory would look like an older copy.
+ */
+async function syncDirectoryEpoch({ dir, disk, logger }: DataDirectoryOptions): Promise<void> {
+  try {
+    await disk.syncDir(dir)
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    logger.warn('failed to sync the data directory', { code: error.code, path: error.path })
   }
 }
 

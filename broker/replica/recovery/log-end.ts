@@ -1,6 +1,7 @@
 // Describes a replica's log for the comparison that precedes an election after an outage.
 
 import { REPORTED_EPOCHS_MAX, type LogCondition } from '../../../src/base/log-condition.ts'
+import type { PartitionImage } from '../../../src/metadata/image.ts'
 import type { LogEnd } from '../../../src/rpc/messages.ts'
 import type { Partition } from '../partition.ts'
 
@@ -25,9 +26,14 @@ export function logEndOf(partition: Partition): LogEnd | undefined {
   }
 }
 
-function conditionOf({ config, hasBeenInSync, log: { integrity } }: Partition, hasCorruptTail: boolean): LogCondition {
+/** True if the log may win an election alone, although it was loaded from a summary without a check of its files. */
+export function needsFileCheck({ hasBeenInSync, log }: Partition, { replicas }: PartitionImage): boolean {
+  return log.integrity.isVerified && !hasBeenInSync && replicas.length > 1
+}
+
+function conditionOf({ config, log: { integrity } }: Partition, hasCorruptTail: boolean): LogCondition {
   if (integrity.condition !== 'intact') return integrity.condition
   if (hasCorruptTail) return 'uncertain'
-  if (hasBeenInSync) return 'open'
+  if (integrity.isVerified) return 'open'
   return integrity.wasClosedCleanly || config['flush.mode'] === 'sync' ? 'intact' : 'uncertain'
 }

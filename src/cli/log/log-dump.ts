@@ -87,7 +87,8 @@ function* dumpEntries<T>(
 function* dumpReplicaState(bytes: Uint8Array): Generator<DumpEntry, void, undefined> {
   const state = decodeReplicaState(bytes)
   if (typeof state === 'string') return yield { kind: 'damage', problem: state }
-  const { identity, records, ...header } = state
+  const { identity, records, verifiedLogs, ...header } = state
+  const verified = new Set(verifiedLogs)
   yield { kind: 'state', ...identity, ...header }
   for (const [name, { damage, layout, ...fields }] of records) {
     yield {
@@ -95,6 +96,7 @@ function* dumpReplicaState(bytes: Uint8Array): Generator<DumpEntry, void, undefi
       name,
       ...fields,
       condition: 'intact',
+      ...(verified.has(name) && { verified: true }),
       ...damage,
       ...(layout && { layout: decodeLayout(layout) })
     }

@@ -170,7 +170,8 @@ describe('broker service', () => {
     it('rejects a stale broker epoch, both when it opens and later', async () => {
       await alone()
       const broker = await fixture.broker(1)
-      await broker.register()
+      // Only the successor of a clean shutdown can register while the stream is open.
+      await broker.register(undefined, broker.epoch)
       await fixture.time.advance(200)
       // The heartbeats now carry the new broker epoch, but their stream is still bound to the old epoch.
       expect(statuses(broker).at(-1)).to.equal('STALE_BROKER_EPOCH')

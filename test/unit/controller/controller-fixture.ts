@@ -174,7 +174,7 @@ export class FakeBroker {
   }
 
   /** Registers a new incarnation of this broker. */
-  async register(on?: ControllerNode): Promise<void> {
+  async register(on?: ControllerNode, previousBrokerEpoch = -1): Promise<void> {
     this.#incarnation++
     const peer = this.#network.dial((on ?? this.#fixture.activeNode!).address)
     const { brokerEpoch } = await this.#fixture.time.result(
@@ -188,7 +188,7 @@ export class FakeBroker {
           httpAddress: '',
           kafkaAddress: '',
           rack: '',
-          previousBrokerEpoch: -1,
+          previousBrokerEpoch,
           directoryId: `d${this.id}`,
           ...OWN_RELEASE,
           hasState: false,

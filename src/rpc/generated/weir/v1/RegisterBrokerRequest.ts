@@ -17,9 +17,11 @@ export interface RegisterBrokerRequest {
   'version'?: (string);
   'featureLevel'?: (number);
   'hostId'?: (string);
+  'directoryEpoch'?: (number | string | Long);
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
   '_hostId'?: "hostId";
+  '_directoryEpoch'?: "directoryEpoch";
 }
 
 export interface RegisterBrokerRequest__Output {
@@ -37,7 +39,9 @@ export interface RegisterBrokerRequest__Output {
   'version'?: (string);
   'featureLevel'?: (number);
   'hostId'?: (string);
+  'directoryEpoch'?: (number);
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
   '_hostId'?: "hostId";
+  '_directoryEpoch'?: "directoryEpoch";
 }

@@ -33,6 +33,7 @@ export interface WatchRequest {
   'diskState'?: (number);
   'hostId'?: (string);
   'suspected'?: (_weir_v1_PeerList | null);
+  'directoryEpoch'?: (number | string | Long);
   '_incarnationId'?: "incarnationId";
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
@@ -46,6 +47,7 @@ export interface WatchRequest {
   '_echoedClockMs'?: "echoedClockMs";
   '_suspected'?: "suspected";
   '_hostId'?: "hostId";
+  '_directoryEpoch'?: "directoryEpoch";
 }
 
 export interface WatchRequest__Output {
@@ -75,6 +77,7 @@ export interface WatchRequest__Output {
   'diskState'?: (number);
   'hostId'?: (string);
   'suspected'?: (_weir_v1_PeerList__Output | null);
+  'directoryEpoch'?: (number);
   '_incarnationId'?: "incarnationId";
   '_version'?: "version";
   '_featureLevel'?: "featureLevel";
@@ -88,4 +91,5 @@ export interface WatchRequest__Output {
   '_echoedClockMs'?: "echoedClockMs";
   '_suspected'?: "suspected";
   '_hostId'?: "hostId";
+  '_directoryEpoch'?: "directoryEpoch";
 }

@@ -24,12 +24,14 @@ export interface WatchResponse {
   'clockMs'?: (number | string | Long);
   'suspectDisks'?: (_weir_v1_SuspectDisks | null);
   'suspectedBy'?: (_weir_v1_PeerList | null);
+  'wantsDirectoryEpoch'?: (boolean);
   '_wantsLoad'?: "wantsLoad";
   '_voters'?: "voters";
   '_maxHeartbeatIntervalMs'?: "maxHeartbeatIntervalMs";
   '_clockMs'?: "clockMs";
   '_suspectDisks'?: "suspectDisks";
   '_suspectedBy'?: "suspectedBy";
+  '_wantsDirectoryEpoch'?: "wantsDirectoryEpoch";
 }
 
 export interface WatchResponse__Output {
@@ -50,10 +52,12 @@ export interface WatchResponse__Output {
   'clockMs'?: (number);
   'suspectDisks'?: (_weir_v1_SuspectDisks__Output | null);
   'suspectedBy'?: (_weir_v1_PeerList__Output | null);
+  'wantsDirectoryEpoch'?: (boolean);
   '_wantsLoad'?: "wantsLoad";
   '_voters'?: "voters";
   '_maxHeartbeatIntervalMs'?: "maxHeartbeatIntervalMs";
   '_clockMs'?: "clockMs";
   '_suspectDisks'?: "suspectDisks";
   '_suspectedBy'?: "suspectedBy";
+  '_wantsDirectoryEpoch'?: "wantsDirectoryEpoch";
 }
