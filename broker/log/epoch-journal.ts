@@ -17,6 +17,11 @@ import { SalvagingReader } from './segment/salvaging-reader.ts'
 
 /** The number of entries, on top of twice the live ones, from which obsolete entries are dropped. */
 const PRUNE_ENTRIES = 1024
+/**
+ * The name of the entry whose offset is the number of the oldest valid file. An older file may have been deleted, like
+ * the entries that superseded its own, and come back with a copy of the data directory.
+ */
+const FIRST_FILE = '.'
 const NO_ENTRIES: readonly EpochEntry[] = []
 
 export class EpochJournal {
@@ -38,6 +43,8 @@ export class EpochJournal {
   #pruneAtChanges = PRUNE_ENTRIES
   /** Set this once feature level 3 is finalized. */
   isEnabled = false
+  /** Set this once feature level 4 is finalized. See `FIRST_FILE`. */
+  recordsFirstFile = false
 
   constructor({ dir, disk }: { readonly disk: Disk; readonly dir: string }) {
     this.#disk = disk
@@ -50,7 +57,7 @@ export class EpochJournal {
       const number = parseEpochJournalName(name)
       return number === undefined ? [] : { name, number }
     })
-    const entries: EpochEntry[] = []
+    const entries: (EpochEntry & { readonly number: number })[] = []
     for (const { name, number } of found.sort((a, b) => a.number - b.number)) {
       const file = new FilePool(this.#disk).open(`${this.#dir}/${name}`)
       const bytes = new Uint8Array(file.size())
@@ -59,12 +66,14 @@ export class EpochJournal {
       } finally {
         await file.close()
       }
-      for (const entry of decodeEpochEntries(bytes)) entries.push(entry)
+      for (const entry of decodeEpochEntries(bytes)) entries.push({ number, ...entry })
       this.#files.set(number, [])
       this.#number = number
       this.isEnabled = true
     }
-    for (const entry of entries.sort((a, b) => a.sequence - b.sequence)) this.#remember(entry)
+    const first = entries.findLast(({ name }) => name === FIRST_FILE)?.startOffset ?? 0
+    const valid = entries.filter(({ number }) => number >= first)
+    for (const entry of valid.sort((a, b) => a.sequence - b.sequence)) this.#remember(entry)
   }
 
   #pathsOf(number: number): readonly string[] {
@@ -183,6 +192,7 @@ export class EpochJournal {
       const old = [...this.#files.keys()]
       this.#startFile(live)
       await this.#sync()
+      if (this.recordsFirstFile) await this.#invalidateOlderFiles()
       // An older file must not outlive a newer one, which may hold the only entry that supersedes one of its entries.
       for (const number of old) {
         await this.#remove(number)
@@ -197,9 +207,27 @@ export class EpochJournal {
     })
   }
 
-  /** Closes the files, and deletes them if all logs have been shut down cleanly. Never rejects. */
+  /** The live entries must be durable in the current file. */
+  async #invalidateOlderFiles(): Promise<void> {
+    this.add(FIRST_FILE, { epoch: -1, startOffset: this.#durableNumber })
+    await this.#sync()
+  }
+
+  /** Starts a file that has no entry of any log, and that `close` leaves. */
+  async #leaveEmptyFile(): Promise<void> {
+    if (this.#files.size > 1 || this.#all.some(({ name }) => name !== FIRST_FILE)) {
+      this.#startFile([])
+      this.add(FIRST_FILE, { epoch: -1, startOffset: this.#number })
+      await this.#sync()
+    }
+    await this.#close(this.#number)
+    this.#files.delete(this.#number)
+  }
+
+  /** Closes the files, and deletes their entries if all logs have been shut down cleanly. Never rejects. */
   close(isClean: boolean): Promise<void> {
     return this.#syncing.run(async () => {
+      if (isClean && this.recordsFirstFile) await this.#leaveEmptyFile().catch(noop)
       for (const number of [...this.#files.keys()])
         await (isClean ? this.#remove(number).catch(noop) : this.#close(number))
     })

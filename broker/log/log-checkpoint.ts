@@ -60,13 +60,16 @@ export class LogCheckpoint {
 
   /** Returns the same array for as long as the layout is unchanged, or undefined if the log is not protected yet. */
   #layoutAt(recoveryPoint: number): Uint8Array | undefined {
-    const { epochFile, epochs, localStartOffset, logEndOffset, segments } = this.#core
+    const { deps, epochFile, epochs, localStartOffset, logEndOffset, segments } = this.#core
     if (logEndOffset === 0 || !epochFile.isProtectedFrom(recoveryPoint)) return undefined
     const flushed = segments.all.slice(0, -1).filter(({ nextOffset }) => nextOffset <= recoveryPoint)
     const layout = encodeLayout({
       startOffset: localStartOffset,
       epochs: epochs.before(logEndOffset),
-      sealed: flushed.flatMap(({ expectation }) => expectation ?? [])
+      sealed: flushed.flatMap(({ expectation }) => expectation ?? []),
+      segments: deps.listsSegments()
+        ? segments.all.filter(({ baseOffset }) => baseOffset <= recoveryPoint).map(({ listing }) => listing)
+        : undefined
     })
     if (this.#layout === undefined || Buffer.compare(layout, this.#layout) !== 0) this.#layout = layout
     return this.#layout

@@ -1,6 +1,7 @@
 // The state that the components of one partition log share: offsets, segments and the lock. Code outside this
 // directory uses `PartitionLog` instead.
 
+import { assert } from '../../src/base/assert.ts'
 import { SerialQueue } from '../../src/base/async.ts'
 import type { Metrics } from '../../src/ports.ts'
 import type { StoredHead, TierRoot, TierState } from '../../src/storage/tier-state.ts'
@@ -10,6 +11,7 @@ import { Durability, type DurabilityDependencies } from './durability.ts'
 import { EpochFile } from './epoch-file.ts'
 import type { JournalFlusher } from './journal/journal-flusher.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
+import { sweepOpenLog } from './leftover-sweep.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogFlusher } from './log-flusher.ts'
 import { checkInvariants } from './log-invariants.ts'
@@ -123,6 +125,7 @@ export class LogCore {
         },
         runExclusive: (act) => this.runExclusive(act),
         saveEpochsIfSpace: () => this.epochFile.saveIfSpace(this.logEndOffset),
+        confirmFiles: () => this.confirmFiles(),
         flushSealed: () => this.durability.flushSealed(this.logEndOffset),
         releaseJournal: () => this.durability.releaseJournal(this.logEndOffset)
       },
@@ -194,11 +197,33 @@ export class LogCore {
     })
   }
 
+  /** See `SegmentList.checkFiles`. The caller must hold the lock. */
+  checkFiles(): Promise<void> {
+    const { compaction, deps, producers, segments } = this
+    if (!deps.listsSegments()) return segments.checkFiles()
+    return segments.checkFiles((names) =>
+      sweepOpenLog(deps, names, {
+        segments: segments.all.map(({ listing }) => listing),
+        completeBefore: Infinity,
+        localStartOffset: this.localStartOffset,
+        cleanedOffset: compaction.cleanedOffset,
+        purgedOffset: compaction.purgedOffset,
+        snapshotOffset: producers.snapshotOffset
+      })
+    )
+  }
+
+  /** Must resolve, under the lock, before files are removed or rewritten. Rejects with DiskError. */
+  async confirmFiles(): Promise<void> {
+    if (this.segments.isUnconfirmed) await this.checkFiles()
+  }
+
   /**
    * Seals the active segment and starts a new one at the log end offset, because recovery requires that there are no
    * offset gaps between segments. The flusher later syncs the sealed segment.
    */
   roll(): void {
+    assert(this.logEndOffset >= this.flushedOffset, 'recovery would remove a new segment before the recovery point')
     const sealed = this.segments.active
     // Compaction reads sealed segments through descriptors of its own.
     sealed.file.writeOut()
@@ -210,7 +235,7 @@ export class LogCore {
   }
 
   createSegment(offset: number): Segment {
-    return Segment.createNow(segmentOptions(this.deps, this.config, offset))
+    return Segment.createNow(segmentOptions(this.deps, this.config, offset, true))
   }
 
   async saveEpochs(): Promise<void> {

@@ -117,6 +117,8 @@ export class LogManager {
   #firstSave: Promise<void> | undefined
   #isShutdownTrusted = false
   #closed = false
+  #hasSegmentLists = false
+  readonly #listsSegments = () => this.#hasSegmentLists
   /** Called when a log has corrupt records or has lost producers, possibly more than once for the same damage. */
   onCorruption: ((hosted: HostedLog) => void) | undefined
   /** Gives the logs access to the bucket. */
@@ -151,6 +153,7 @@ export class LogManager {
         space: opened.space,
         quarantine: this.#quarantine,
         isMirrored: () => opened.checkpoints.usesStateFile,
+        keepsEmptyFiles: this.#listsSegments,
         markUncertain: (reason, logs) => this.#loader.markUncertain(reason, logs)
       },
       names
@@ -362,6 +365,15 @@ export class LogManager {
     this.#journal.saveState().catch(ignoreDiskError)
   }
 
+  /** Starts to record which files exist. Call it once the cluster can no longer be rolled back to release 0.4. */
+  enableSegmentLists(): void {
+    if (this.#hasSegmentLists) return
+    this.#hasSegmentLists = true
+    this.#opened.epochJournal.recordsFirstFile = true
+    for (const hosted of this.#hosted.values()) this.#checkpointer.changed(hosted)
+    void this.#trySaveReplicaState()
+  }
+
   /** A failure is only logged, because the next checkpoint tries again. */
   async #trySaveReplicaState(): Promise<void> {
     if (this.#closed || !this.#dirs.hasBegunChanges) return
@@ -404,6 +416,7 @@ export class LogManager {
       remote: this,
       space: this.#opened.space,
       files: this.#files,
+      listsSegments: this.#listsSegments,
       lowerRecoveryPoint: () => this.#lowerRecoveryPoint(hosted),
       saveLogStart: () => this.#checkpointer.saveLogStart(hosted),
       saveCheckpoints: () => this.#checkpointer.save(),

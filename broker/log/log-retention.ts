@@ -170,6 +170,8 @@ export class LogRetention {
   }
 
   #moveStart(start: number): void {
+    const { highWatermark } = this.#core
+    assert(start <= highWatermark, () => `retention must stop at the high watermark ${highWatermark}, not at ${start}`)
     if (this.isTiered) this.#tier.advanceLocalStart(start)
     else this.deleteRecordsBefore(start)
   }
@@ -224,11 +226,17 @@ export class LogRetention {
       logStartOffset: core.logStartOffset,
       ...(this.isTiered && { localLogStartOffset: core.localStartOffset })
     })
+    await core.confirmFiles()
     const unsavedSnapshot = await core.durability.prepareRetirement(start)
     // Recovery takes a missing first segment for a lost one, unless the stored log start offset explains it.
     if (!(await core.durability.saveStartBeforeRetirement(start))) return core.deps.onChange()
     if (unsavedSnapshot === undefined) await mirrorStartSnapshot(core, start)
     await removeOldSnapshots(core.deps, start)
+    assert(
+      start <= core.localStartOffset && start === core.segments.all[count]!.baseOffset,
+      () =>
+        `retention must delete only segments before the local log start ${core.localStartOffset}, not up to ${start}`
+    )
     // Remove the segments durably first. If a crash left them without their transaction indexes, aborted records would
     // become visible.
     await core.segments.retire(count, core.config.fileDeleteDelayMs)

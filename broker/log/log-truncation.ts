@@ -96,6 +96,7 @@ export class LogTruncation {
       offset >= core.localStartOffset,
       () => `cannot truncate to offset ${offset}, which is below the log start offset ${core.localStartOffset}`
     )
+    await core.confirmFiles()
     await core.durability.releaseJournal(core.logEndOffset)
     const probe = this.#probe(offset)
     if (probe !== undefined) await probe
@@ -110,6 +111,10 @@ export class LogTruncation {
     core.isTruncating = true
     core.compaction.truncatedTo(end)
     await core.durability.lowerTo(end, prepare)
+    assert(
+      this.#checkpoint.offsets.recoveryPoint <= end && core.logEndOffset === end,
+      () => `the recovery point and the log end must be lowered to offset ${end} before batches are removed`
+    )
     // Durably remove the producer snapshots and aborted transaction entries for the truncated offsets, before new
     // batches reuse those offsets.
     const snapshots = await removeSnapshots(core.deps, (at) => at > end)
@@ -213,6 +218,8 @@ export class LogTruncation {
   /** Empties the local log and restarts it at `offset`, which must be at or after the log end offset. */
   async #restartAt(offset: number, remote?: RemotePart): Promise<void> {
     const core = this.#core
+    assert(offset >= core.logEndOffset, () => `the records from offset ${offset} on must be truncated before a restart`)
+    await core.confirmFiles()
     await core.durability.releaseJournal(core.logEndOffset)
     if (remote !== undefined || offset > core.segments.all[0]!.baseOffset)
       await this.#checkpoint.saveClearOffset(offset, remote)

@@ -361,7 +361,7 @@ export class PartitionLog {
 
   /** Takes the log offline if its directory or one of its segments was deleted externally. */
   checkFiles(): Promise<void> {
-    return this.#core.runExclusive(() => this.#core.segments.checkFiles())
+    return this.#core.runExclusive(() => this.#core.checkFiles())
   }
 
   /**

@@ -14,6 +14,7 @@ import {
   LOG_SUFFIX,
   offsetFileName,
   offsetsOfFiles,
+  partitionDirName,
   TIME_INDEX_SUFFIX
 } from '../../src/storage/file-names.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
@@ -24,12 +25,13 @@ import {
   type LogDamage,
   type ReplicaRecord
 } from '../../src/storage/replica-state.ts'
-import { decodeLayout } from '../../src/storage/log-layout.ts'
+import { decodeLayout, decodeSegmentList } from '../../src/storage/log-layout.ts'
 import type { TierState } from '../../src/storage/tier-state.ts'
 import { findClearMarker, finishClear } from './clear-marker.ts'
 import { incomplete, uncertain, worseOf } from './log-integrity.ts'
 import type { FilePool } from './segment/file-pool.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
+import { sweepClosedLog } from './leftover-sweep.ts'
 import type { LogConfig } from './log-config.ts'
 import { recoverProducers } from './producer/producer-recovery.ts'
 import { ProducerState } from './producer/producer-state.ts'
@@ -57,6 +59,8 @@ export interface LoadDependencies {
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: Metrics
+  /** Returns true once feature level 4 is finalized. See `LogLayout.segments`. */
+  listsSegments(): boolean
 }
 
 /** The stored state of a log, and how far it can be trusted. */
@@ -95,7 +99,8 @@ export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: 
   try {
     // The caller has opened partition.metadata, which loads all of a directory that has only a few segments.
     const isCached = (hints.layout?.length ?? 0) <= SMALL_LAYOUT_BYTES
-    const names = await finishReplacements(deps.disk, deps.dir, await deps.disk.list(deps.dir, { isCached }))
+    const swept = await sweep(deps, hints, await deps.disk.list(deps.dir, { isCached }))
+    const names = await finishReplacements(deps.disk, deps.dir, swept)
     const start = hints.isVerified === true ? hints.clearOffset : findClearMarker(names)
     if (start < 0) return await load(deps, config, withMarkedStart(hints, names), names, opened)
     await finishClear(deps, names, start)
@@ -115,6 +120,20 @@ export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: 
     await Promise.allSettled(opened.map((segment) => segment.close()))
     throw error
   }
+}
+
+/** Returns true if the log has begun since the last checkpoint, so that its segment list is empty. */
+function isUncheckpointed(deps: LoadDependencies, { isVerified, layout, recoveryPoint }: LoadHints): boolean {
+  if (isVerified !== true || layout !== undefined || recoveryPoint > 0 || !deps.listsSegments()) return false
+  // A directory that an operator has put back has no record either.
+  return deps.epochJournal.entriesOf(partitionDirName(deps.topic, deps.partition)).some((one) => one.startOffset === 0)
+}
+
+async function sweep(deps: LoadDependencies, hints: LoadHints, names: readonly string[]): Promise<readonly string[]> {
+  const segments = isUncheckpointed(deps, hints) ? [] : decodeSegmentList(hints.layout)
+  if (segments === undefined || hints.clearOffset >= 0) return names
+  const completeBefore = hints.clean && segments.length > 0 ? Infinity : hints.recoveryPoint
+  return sweepClosedLog(deps, names, { segments, completeBefore, localStartOffset: localStartOf(hints), ...hints })
 }
 
 function withMarkedStart(hints: LoadHints, names: readonly string[]): LoadHints {
@@ -147,7 +166,7 @@ function startOf(
 
 /** Durably creates an empty log in the new directory `deps.dir`. Rejects with DiskError on an I/O failure. */
 export async function createLog(deps: LoadDependencies, config: LogConfig): Promise<LoadedLog> {
-  const segment = Segment.createFirst(segmentOptions(deps, config, 0))
+  const segment = Segment.createFirst(segmentOptions(deps, config, 0, true))
   try {
     await deps.disk.syncDir(deps.dir)
   } catch (error) {
@@ -191,9 +210,11 @@ export function loadLogFromSummary(
   for (const aborted of decodeAborted(summary.aborted).entries) producers.aborted.add(aborted)
   const epochs = new LeaderEpochs(summary.epochs)
   epochs.truncateFromEnd(end)
-  const segments = summary.segments.map((segment) =>
-    Segment.fromSummary(segmentOptions(deps, config, segment.baseOffset), segment)
-  )
+  const listed = decodeSegmentList(offsets.layout)
+  const segments = summary.segments.map((segment, index) => {
+    const hasNoGapIndex = deps.listsSegments() && (end === 0 || listed?.[index]?.mayHaveGaps === false)
+    return Segment.fromSummary(segmentOptions(deps, config, segment.baseOffset, hasNoGapIndex), segment)
+  })
   return {
     segments,
     epochs,
@@ -212,9 +233,11 @@ export function loadLogFromSummary(
 export function segmentOptions(
   { dir, epochJournal, files }: LoadDependencies,
   config: LogConfig,
-  offset: number
+  offset: number,
+  hasNoGapIndex = false
 ): SegmentOptions {
   return {
+    hasNoGapIndex,
     files,
     dir,
     baseOffset: offset,
@@ -243,6 +266,7 @@ async function load(
     opened,
     optionsAt,
     epochs: epochRecovery,
+    hasSegmentList: checkpoint.layout?.segments !== undefined || isUncheckpointed(deps, stored),
     compacts: config.compaction !== undefined,
     ...checkpoint
   })

@@ -1,6 +1,6 @@
 // Connects the cluster's feature level to the broker's data directory and metrics.
 
-import { DISK_FAULT_LEVEL, OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
+import { DISK_FAULT_LEVEL, LINEAGE_LEVEL, OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
 import type { Metrics } from '../../src/ports.ts'
 import type { MetadataLoader } from '../cluster/metadata-loader.ts'
 import type { LogManager } from '../log/log-manager.ts'
@@ -14,6 +14,7 @@ export function followFeatureLevel(metadata: MetadataLoader, logs: LogManager, m
     // Release 0.2 would not replay the journal.
     if (featureLevel > OLDEST_FEATURE_LEVEL) logs.enableJournal()
     if (featureLevel >= DISK_FAULT_LEVEL) logs.enableReplicaState()
+    if (featureLevel >= LINEAGE_LEVEL) logs.enableSegmentLists()
     return Promise.resolve()
   })
 }

@@ -3,6 +3,8 @@
 //
 //   Layout (part of a replica's state record): log start offset (int64), number of epochs (int32), pairs of epoch
 //       (int32) and start offset (int64), then `SEALED_FIELDS` (int64 each) for every sealed segment
+//   Segment list (precedes the layout from feature level 4 on): the byte 0xff, number of segments (uvarint), then for
+//       each its base offset (varlong), flags (int8), and with `REPLACEMENT_FLAG`, an end offset and a size (varlongs)
 //   Epoch journal entry: CRC-32C of the rest of the entry, sequence number (int64), offset (int64), epoch (int32),
 //       partition directory name (int16 length, ASCII)
 //   Gap index entry: CRC-32C of the rest of the entry, then the end offset of one batch and the base offset of the next
@@ -14,11 +16,23 @@ import { crc32c } from '../records/crc32c.ts'
 import type { EpochStart } from './checkpoint-format.ts'
 
 const CRC_BYTES = 4
+/** No log start offset begins with this byte. */
+const LIST_TAG = 0xff
+const GAPS_FLAG = 1
+const REPLACEMENT_FLAG = 2
 const SEALED_FIELDS = ['baseOffset', 'sizeBytes', 'indexBytes', 'largestTimestamp'] as const
 const EPOCH_HEADER_BYTES = CRC_BYTES + 8 + 8 + 4 + 2
 export const GAP_ENTRY_BYTES = CRC_BYTES + 4 + 4
 
 export type SealedSegment = Readonly<Record<(typeof SEALED_FIELDS)[number], number>>
+
+export interface ListedSegment {
+  readonly baseOffset: number
+  /** False if the segment is known to have no gap index. */
+  readonly mayHaveGaps: boolean
+  /** The segment that is about to replace this one and all others before `endOffset`. */
+  readonly replacement: { readonly endOffset: number; readonly sizeBytes: number } | undefined
+}
 
 /** What a checkpoint knows about the batches of a log. */
 export interface LogLayout {
@@ -26,10 +40,14 @@ export interface LogLayout {
   readonly startOffset: number
   readonly epochs: readonly EpochStart[]
   readonly sealed: readonly SealedSegment[]
+  /** Every segment that starts at or before the recovery point. Undefined below feature level 4. */
+  readonly segments?: readonly ListedSegment[] | undefined
 }
 
-export function encodeLayout({ epochs, sealed, startOffset }: LogLayout): Uint8Array {
-  const writer = new ByteWriter(12 + 12 * epochs.length + 8 * SEALED_FIELDS.length * sealed.length)
+export function encodeLayout({ epochs, sealed, segments, startOffset }: LogLayout): Uint8Array {
+  const listBytes = segments === undefined ? 0 : 4 + 8 * segments.length
+  const writer = new ByteWriter(12 + 12 * epochs.length + 8 * SEALED_FIELDS.length * sealed.length + listBytes)
+  if (segments !== undefined) writeSegments(writer, segments)
   writer.int64(startOffset)
   writer.int32(epochs.length)
   for (const start of epochs) {
@@ -43,6 +61,7 @@ export function encodeLayout({ epochs, sealed, startOffset }: LogLayout): Uint8A
 /** Returns undefined if `bytes` is empty or malformed. */
 export function decodeLayout(bytes: Uint8Array): LogLayout | undefined {
   const reader = new ByteReader(bytes)
+  const segments = bytes[0] === LIST_TAG ? readSegments(reader) : undefined
   const startOffset = reader.int64()
   const length = reader.count(reader.int32(), 1)
   const epochs = Array.from({ length }, () => ({ epoch: reader.int32(), startOffset: reader.int64() }))
@@ -50,7 +69,38 @@ export function decodeLayout(bytes: Uint8Array): LogLayout | undefined {
   while (reader.remaining > 0 && reader.fault === undefined) {
     sealed.push(Object.fromEntries(SEALED_FIELDS.map((field) => [field, reader.int64()])) as SealedSegment)
   }
-  return reader.fault === undefined ? { startOffset, epochs, sealed } : undefined
+  return reader.fault === undefined ? { startOffset, epochs, sealed, ...(segments && { segments }) } : undefined
+}
+
+/** Decodes only `LogLayout.segments`. */
+export function decodeSegmentList(layout: Uint8Array | undefined): LogLayout['segments'] {
+  if (layout?.[0] !== LIST_TAG) return undefined
+  const reader = new ByteReader(layout)
+  const segments = readSegments(reader)
+  return reader.fault === undefined ? segments : undefined
+}
+
+function writeSegments(writer: ByteWriter, segments: readonly ListedSegment[]): void {
+  writer.int8(LIST_TAG - 0x100)
+  writer.uvarint(segments.length)
+  for (const { baseOffset, mayHaveGaps, replacement } of segments) {
+    writer.varlong(baseOffset)
+    writer.int8((mayHaveGaps ? GAPS_FLAG : 0) | (replacement === undefined ? 0 : REPLACEMENT_FLAG))
+    if (replacement === undefined) continue
+    writer.varlong(replacement.endOffset)
+    writer.varlong(replacement.sizeBytes)
+  }
+}
+
+function readSegments(reader: ByteReader): ListedSegment[] {
+  reader.int8()
+  return Array.from({ length: reader.count(reader.uvarint(), 1) }, () => {
+    const baseOffset = reader.varlong()
+    const flags = reader.int8()
+    const replacement =
+      (flags & REPLACEMENT_FLAG) === 0 ? undefined : { endOffset: reader.varlong(), sizeBytes: reader.varlong() }
+    return { baseOffset, mayHaveGaps: (flags & GAPS_FLAG) !== 0, replacement }
+  })
 }
 
 export interface EpochEntry extends EpochStart {

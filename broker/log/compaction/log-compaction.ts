@@ -1,6 +1,7 @@
 // Tracks how far one partition log has been compacted and runs its compaction passes. The file I/O is delegated to a
 // `SegmentCleaning`. Appends, reads, flushes and retention continue during a pass, but a truncation aborts it.
 
+import { assert } from '../../../src/base/assert.ts'
 import { DiskError, type Clock, type Logger } from '../../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/storage/file-names.ts'
 import type { LogOffsets } from '../../../src/storage/replica-state.ts'
@@ -30,6 +31,8 @@ export interface LogCompactionDependencies
   onChange(): void
   /** Writes the offsets reported through `onChange` to the checkpoint files. Rejects with DiskError. */
   saveCheckpoints(): Promise<void>
+  /** See `LoadDependencies.listsSegments`. */
+  listsSegments(): boolean
 }
 
 /** The operations that compaction needs from the partition log. */
@@ -47,6 +50,8 @@ interface CompactedLog {
   runExclusive(act: () => Promise<void>): Promise<void>
   /** Saves the leader epochs, which hold back the recovery point until then. Call it within `runExclusive`. */
   saveEpochsIfSpace(): Promise<Error | undefined>
+  /** See `LogCore.confirmFiles`. Call it within `runExclusive`. */
+  confirmFiles(): Promise<void>
   /** See `Durability.flushSealed`. Call it within `runExclusive`. */
   flushSealed(): Promise<void>
   /** See `Durability.releaseJournal`. Call it within `runExclusive`. */
@@ -354,6 +359,7 @@ export class LogCompaction {
       },
       signal
     )
+    assert(purgedOffset <= endOffset, () => `compaction must not purge beyond offset ${endOffset}: ${purgedOffset}`)
     // A follower may have subscribed during the rewrite. Abort if that follower still needs the purged records. A
     // follower that subscribes later sees the new `purgedOffset`.
     if (purgedOffset > this.purgeLimit()) this.abort()
@@ -386,6 +392,7 @@ export class LogCompaction {
     if (this.isRunning) return this.abort()
     this.#pass = new AbortController()
     try {
+      if (this.#segments.isUnconfirmed) await this.#log.runExclusive(() => this.#log.confirmFiles())
       await act()
     } finally {
       this.#pass = undefined
@@ -400,6 +407,7 @@ export class LogCompaction {
   async allowReplacement(segments: readonly Segment[]): Promise<void> {
     let outOfSpace: Error | undefined
     await this.#log.runExclusive(async () => {
+      await this.#log.confirmFiles()
       outOfSpace = await this.#log.saveEpochsIfSpace()
     })
     if (outOfSpace !== undefined) throw outOfSpace
@@ -432,6 +440,7 @@ export class LogCompaction {
       await cleaned.remove()
       throw new DiskError('EBADMSG', dir, `the rewritten segment is invalid: ${cleaned.needsRecovery}`)
     }
+    await this.#announceReplacement(group[0]!, cleaned)
     let isReplaced = false
     await this.#log.runExclusive(async () => {
       await this.#log.flushSealed()
@@ -442,10 +451,29 @@ export class LogCompaction {
       isReplaced = true
       this.#log.evictBefore(cleaned.nextOffset)
       await this.#segments.replace(group, cleaned, fileDeleteDelayMs)
+      cleaned.replacement = undefined
       await onReplaced?.()
       this.#deps.onChange()
     })
-    if (!isReplaced) await cleaned.remove()
+    if (!isReplaced) await this.#cancelReplacement(group[0]!, cleaned)
     return cleaned.sizeBytes
+  }
+
+  /** Recovery applies only the .swap file that the layout announces, because any other may be an old one. */
+  async #announceReplacement(first: Segment, cleaned: Segment): Promise<void> {
+    first.replacement = cleaned.replacement = { endOffset: cleaned.nextOffset, sizeBytes: cleaned.sizeBytes }
+    if (!this.#deps.listsSegments()) return
+    this.#deps.onChange()
+    try {
+      await this.#deps.saveReplicaState()
+    } catch (error) {
+      await this.#cancelReplacement(first, cleaned)
+      throw error
+    }
+  }
+
+  #cancelReplacement(first: Segment, cleaned: Segment): Promise<void> {
+    first.replacement = undefined
+    return cleaned.remove()
   }
 }

@@ -28,10 +28,25 @@ export function isInPlace({ checkpoints, dirs }: RetainedDirsDependencies, repli
   return dirs.isOwnedBy(name, replica.topicId, checkpoints.get(name)?.topicId || undefined)
 }
 
+/**
+ * Sets aside the directory under the partition's name if the log has moved away from there. A copy of the data
+ * directory has then brought it back. `moveBack` removes the record of a `-retained` directory before the log changes.
+ */
+async function setAsideRevived(deps: RetainedDirsDependencies, replica: ReplicaId): Promise<void> {
+  const { checkpoints, dirs } = deps
+  const [name, retained] = [partitionDirName(replica.topic, replica.partition), retainedDirName(replica)]
+  const moved = checkpoints.get(retained)
+  if (moved?.topicId !== replica.topicId || !(await isInPlace(deps, replica))) return
+  if ((await dirs.exists(retained)) || (checkpoints.get(name) === undefined && moved.recoveryPoint > 0)) {
+    await dirs.setAside(name, { reason: 'the partition has two directories' })
+  }
+}
+
 /** Frees the name of the partition. Does nothing if the log has already moved, or never existed. */
 export async function moveAway(deps: RetainedDirsDependencies, replica: ReplicaId): Promise<void> {
   const { checkpoints, dirs } = deps
   const [name, retained] = [partitionDirName(replica.topic, replica.partition), retainedDirName(replica)]
+  await setAsideRevived(deps, replica)
   if (await isInPlace(deps, replica)) {
     await deps.restoreJournal(name)
     await dirs.setAside(retained, { reason: 'the partition has two directories' })
@@ -61,6 +76,7 @@ function selfContainedRecord(deps: RetainedDirsDependencies, name: string, topic
 export async function moveBack(deps: RetainedDirsDependencies, replica: ReplicaId): Promise<void> {
   const { checkpoints, dirs } = deps
   const [name, retained] = [partitionDirName(replica.topic, replica.partition), retainedDirName(replica)]
+  await setAsideRevived(deps, replica)
   if (await isInPlace(deps, replica)) await dirs.setAside(retained, { reason: 'the partition has two directories' })
   else {
     await deps.restoreJournal(name)
@@ -76,4 +92,5 @@ export async function moveBack(deps: RetainedDirsDependencies, replica: ReplicaI
   }
   await dirs.sync()
   checkpoints.set(retained, undefined)
+  await deps.saveCheckpoints()
 }

@@ -12,10 +12,12 @@
 
 import { assert } from '../../../src/base/assert.ts'
 import { SerialQueue } from '../../../src/base/async.ts'
-import { DiskError, type Clock, type Logger, type Metrics, type Random } from '../../../src/ports.ts'
+import { DiskError, isOutOfSpace, type Clock, type Logger, type Metrics, type Random } from '../../../src/ports.ts'
 import { JOURNAL_FILES, JOURNAL_STATE_FILES, TEMPORARY_SUFFIX } from '../../../src/storage/file-names.ts'
 import type { JournalState } from '../../../src/storage/journal-format.ts'
+import { tryRead } from '../../../src/storage/unreadable-file.ts'
 import type { FreeSpace } from '../directory/free-space.ts'
+import { fileBytes } from '../quarantine/file-copy.ts'
 import type { Quarantine } from '../quarantine/quarantine.ts'
 import { replayJournal, type ReplayDependencies, type ReplayResult, type ReplayScope } from './journal-replay.ts'
 import { readJournalState } from './journal-state.ts'
@@ -49,6 +51,11 @@ export interface JournalDependencies extends ReplayDependencies, JournalWriterDe
   readonly metrics: Metrics
   readonly space: Pick<FreeSpace, 'spareBytes' | 'recordWrite' | 'isFull' | 'hasSpaceForMoves'>
   readonly quarantine: Pick<Quarantine, 'keep'>
+  /**
+   * Returns true if the files of a deleted journal are replaced with empty ones. A copy of the data directory then
+   * overwrites the frames in an earlier copy, which a replay would write over newer batches.
+   */
+  keepsEmptyFiles(): boolean
   /** Stores that the logs `names`, or by default all logs, may have lost entries. Rejects with DiskError. */
   markUncertain(reason: string, names?: Iterable<string>): Promise<void>
 }
@@ -246,6 +253,7 @@ export class Journal {
   async #drain(live: LiveEntries): Promise<void> {
     await this.#writerClosed
     if (!(await this.#sync(live, [...live.logs.values()]))) return
+    assert(!this.isActive, 'a journal that takes entries must not be deleted')
     await live.remove()
     this.#live = undefined
     this.#switchSequence = undefined
@@ -256,6 +264,13 @@ export class Journal {
     const { dir, disk, metrics } = this.#deps
     for (const name of LEFTOVER_FILES) await disk.remove(`${dir}/${name}`)
     metrics.gauge('weir_journal_size_bytes', 0)
+    if (!this.#deps.keepsEmptyFiles()) return
+    try {
+      for (const name of JOURNAL_FILES) await disk.createNow(`${dir}/${name}`).close()
+      await disk.syncDir(dir)
+    } catch (error) {
+      if (!isOutOfSpace(error)) throw error
+    }
   }
 
   /**
@@ -341,6 +356,7 @@ export class Journal {
   async recover(wasShutdownClean: boolean): Promise<void> {
     if (!this.#needsRecovery) return
     await this.#maintenance.run(async () => {
+      if (this.#needsRecovery && (await this.#isEmpty())) this.#needsRecovery = false
       if (!this.#needsRecovery) return
       const stored = wasShutdownClean ? undefined : await readJournalState(this.#deps, this.#deps.isMirrored())
       const state = stored?.state ?? { id: this.#deps.random.id(), firstSequence: 0, firstFile: 0, fences: new Map() }
@@ -360,6 +376,15 @@ export class Journal {
       this.#needsRecovery = false
       await this.#drain(live)
     })
+  }
+
+  /** See `keepsEmptyFiles`. */
+  async #isEmpty(): Promise<boolean> {
+    const { dir, disk } = this.#deps
+    if (!this.#deps.keepsEmptyFiles()) return false
+    for (const name of JOURNAL_STATE_FILES) if (await disk.exists(`${dir}/${name}`)) return false
+    for (const name of JOURNAL_FILES) if ((await tryRead(() => fileBytes(disk, `${dir}/${name}`))) !== 0) return false
+    return true
   }
 
   /** Replays logs that are not open, and notes the outcome in each. Rejects with DiskError if the journal is unreadable. */
@@ -424,6 +449,6 @@ export class Journal {
     } catch (error) {
       this.#fail(error)
     }
-    return this.#live === undefined && !this.#needsRecovery
+    return this.#live === undefined && (!this.#needsRecovery || (await this.#isEmpty().catch(() => false)))
   }
 }

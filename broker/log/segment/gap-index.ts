@@ -61,6 +61,10 @@ export class GapIndex {
   get isDirty(): boolean {
     return this.#isDirty
   }
+  /** False if it is known without I/O that there is no file. */
+  get mayExist(): boolean {
+    return !this.#isOpened || this.#entries !== undefined
+  }
   /** The path of the file, or undefined if there is none. */
   get path(): string | undefined {
     return this.#open()?.file.path

@@ -41,6 +41,11 @@ export interface LogScanRequest {
   readonly cleanedOffset: number
   readonly purgedOffset: number
   readonly layout: LogLayout | undefined
+  /**
+   * True if the segments before the recovery point have been checked against a list. A later file is then part of the
+   * log only if it starts where another ends, because it may be left over from before a truncation.
+   */
+  readonly hasSegmentList: boolean
   /** True if the topic is compacted. */
   readonly compacts: boolean
   /** The listing of the log's directory, including orphaned indexes. */
@@ -70,14 +75,17 @@ export class LogScan {
 
   /** Resolves with the remaining segments, which have no offset gaps between them. Rejects with DiskError. */
   async run(): Promise<Segment[]> {
-    const { epochs, logStartOffset, opened } = this.#request
+    const { epochs, hasSegmentList, logStartOffset, opened } = this.#request
     await this.#open()
     const start = Math.max(logStartOffset, opened[0]?.baseOffset ?? 0)
     const readsAll = epochs.needsAllBatches(start, opened[0])
     const valid: Segment[] = []
     for (const [index, segment] of opened.entries()) {
       const previousEnd = valid.at(-1)?.nextOffset ?? segment.baseOffset
-      if (segment.baseOffset !== previousEnd) {
+      if (hasSegmentList && segment.baseOffset < previousEnd) continue
+      // Only deleted records precede this gap.
+      if (hasSegmentList && segment.baseOffset > previousEnd && segment.baseOffset <= logStartOffset) valid.length = 0
+      else if (segment.baseOffset !== previousEnd) {
         const reason =
           segment.baseOffset > previousEnd
             ? `offsets ${previousEnd} to ${segment.baseOffset - 1} are missing`
@@ -86,11 +94,40 @@ export class LogScan {
         break
       }
       valid.push(segment)
-      await this.#recover(segment, opened[index + 1]?.baseOffset, start, readsAll)
+      const next = opened[index + 1]?.baseOffset
+      const isKnown = next === undefined || this.#isKnownSegment(next)
+      await this.#recover(segment, isKnown ? next : undefined, start, readsAll)
+      if (!isKnown) await segment.seal()
     }
-    await this.#drop(opened.slice(valid.length))
+    const kept = new Set(valid)
+    await this.#drop(opened.filter((segment) => !kept.has(segment)))
     this.#report(valid.at(-1)?.nextOffset ?? 0, opened.length - valid.length)
     return valid
+  }
+
+  #isKnownSegment(base: number): boolean {
+    const { hasSegmentList, layout, recoveryPoint } = this.#request
+    if (!hasSegmentList || base < this.#flushedEnd) return true
+    return base === this.#flushedEnd && (base > recoveryPoint || base === layout?.segments?.at(-1)?.baseOffset)
+  }
+
+  /** Returns how far up to `limit` the segments after the recovery point continue each other. `lost` have no file. */
+  async #continuousEnd(bases: readonly number[], lost: readonly number[], limit: number): Promise<number> {
+    const { epochs, recoveryPoint } = this.#request
+    for (const [index, base] of bases.entries()) {
+      if (base >= limit) break
+      const next = bases[index + 1]!
+      if (next < recoveryPoint) continue
+      const segment = await Segment.open(this.#request.optionsAt(base))
+      try {
+        const { needsRecovery, nextOffset } = segment
+        if (needsRecovery !== undefined || (nextOffset !== next && !lost.includes(nextOffset))) return base
+        if (epochs.tailFault(segment.readFirstHeader(), 0) !== undefined) return base
+      } finally {
+        await segment.close()
+      }
+    }
+    return limit
   }
 
   async #open(): Promise<void> {
@@ -105,7 +142,9 @@ export class LogScan {
     // early, so that one counts only if a whole file has evidently disappeared.
     const snapshots = offsetsOf(SNAPSHOT_SUFFIX).filter((offset) => present.has(offset) && offset > logStartOffset)
     const [last = 0, secondLast = 0] = snapshots.sort((a, b) => b - a)
-    const provenEnd = orphans.some((offset) => offset > first) ? last : epochs.isProtected ? secondLast : 0
+    let provenEnd = orphans.some((offset) => offset > first) ? last : epochs.isProtected ? secondLast : 0
+    if (request.hasSegmentList && provenEnd > recoveryPoint)
+      provenEnd = await this.#continuousEnd(bases, orphans, provenEnd)
     this.#flushedEnd = Math.max(recoveryPoint, provenEnd)
     // Without a verified record, retention may have deleted the first segments after the last checkpoint.
     if (first > logStartOffset && (isVerified || (clean && orphans.some((offset) => offset <= logStartOffset)))) {
@@ -117,7 +156,7 @@ export class LogScan {
     const withGaps = new Set(offsetsOf(GAP_INDEX_SUFFIX))
     for (const [index, base] of bases.entries()) {
       const isTail = !clean && (bases[index + 1] ?? Infinity) >= recoveryPoint
-      const options = { hasNoGapIndex: !withGaps.has(base), ...request.optionsAt(base) }
+      const options = { ...request.optionsAt(base), hasNoGapIndex: !withGaps.has(base) }
       opened.push(await Segment.open(options, isTail ? UNSYNCED : undefined))
     }
   }
@@ -178,7 +217,7 @@ export class LogScan {
   async #drop(segments: readonly Segment[]): Promise<void> {
     if (segments.length === 0) return
     const { partition, quarantine, topic } = this.#deps
-    const { reason } = this.#truncation!
+    const reason = this.#truncation?.reason ?? 'the log had already removed these segments'
     const files = segments.map((segment) => segment.files()[0]!)
     const fromOffset = segments[0]!.baseOffset
     await quarantine.keep({ kind: this.#kindFrom(fromOffset), reason, topic, partition, fromOffset, files })

@@ -92,6 +92,7 @@ export class SegmentList {
 
   /** Truncates the log to `end`, an offset returned by `endBefore`. The change is not synced. */
   async truncateTo(end: number): Promise<void> {
+    assert(end >= this.#segments[0]!.baseOffset, 'a truncation must keep the first segment')
     const dropped = this.#segments.splice(this.#segments.findLastIndex(({ baseOffset }) => baseOffset <= end) + 1)
     // Delete the last segment first, so that a crash leaves a prefix of the log.
     for (const segment of dropped.toReversed()) await segment.remove()
@@ -100,6 +101,7 @@ export class SegmentList {
 
   /** Replaces all segments with the empty segment `first`. The change is not synced. */
   async restart(first: Segment): Promise<void> {
+    assert(first.sizeBytes === 0, 'a log must restart with an empty segment')
     for (const segment of this.#segments.splice(0, Infinity, first)) if (segment !== first) await segment.remove()
   }
 
@@ -139,6 +141,10 @@ export class SegmentList {
       this.includes(old) && cleaned.baseOffset === old[0]!.baseOffset && cleaned.nextOffset === end,
       () => `the new segment must span the offsets from ${old[0]!.baseOffset} to ${end}`
     )
+    assert(
+      old.every(({ mayBeReplaced }) => mayBeReplaced) && old[0]!.replacement?.endOffset === end,
+      'the layout must announce a replacement before it is committed'
+    )
     try {
       await cleaned.renameLog(replacementFileName(cleaned.baseOffset, end))
       // Once the rename is durable, recovery will finish the replacement after a crash.
@@ -155,18 +161,23 @@ export class SegmentList {
 
   /**
    * Verifies that the segment files still exist. Rejects with DiskError, whose code is ENOENT if the directory was
-   * deleted, or `STALE` if the files have changed.
+   * deleted, or `STALE` if the files have changed. `sweep` removes the unexpected files of an unconfirmed log.
    */
-  async checkFiles(): Promise<void> {
+  async checkFiles(sweep?: (names: readonly string[]) => Promise<void>): Promise<void> {
     const { dir, disk } = this.#deps
     const paths = this.#segments.map((segment) => segment.files()[0]!)
     const names = new Set(await disk.list(dir))
-    if (this.#isUnconfirmed) this.#confirm(names)
+    if (this.#isUnconfirmed) {
+      for (const segment of this.#segments) segment.confirmFiles()
+      if (sweep === undefined) this.#rejectUnknownSegments(names)
+      else await sweep([...names])
+      this.#isUnconfirmed = false
+    }
     const missing = paths.find((path) => !names.has(path.slice(dir.length + 1)))
     if (missing !== undefined) throw new DiskError(STALE, missing, `${missing} was deleted while the log was in use`)
   }
 
-  #confirm(names: ReadonlySet<string>): void {
+  #rejectUnknownSegments(names: ReadonlySet<string>): void {
     const bases = new Set(this.#segments.map(({ baseOffset }) => baseOffset))
     for (const name of names) {
       const file = parseOffsetFileName(name)
@@ -177,8 +188,6 @@ export class SegmentList {
         `found ${this.#deps.dir}/${name}, which did not exist at the last shutdown`
       )
     }
-    for (const segment of this.#segments) segment.confirmFiles()
-    this.#isUnconfirmed = false
   }
 
   /** Deletes the files of retired segments immediately. */

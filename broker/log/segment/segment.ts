@@ -27,7 +27,7 @@ import {
   type CLEANED_SUFFIX
 } from '../../../src/storage/file-names.ts'
 import type { SegmentSummary } from '../../../src/storage/log-summaries.ts'
-import type { SealedSegment } from '../../../src/storage/log-layout.ts'
+import type { ListedSegment, SealedSegment } from '../../../src/storage/log-layout.ts'
 import { findBatchRange, type BatchRange, type RangeDependencies, type RangeRequest } from './batch-range.ts'
 import { headerAt, type CorruptRange, type LogExpectations } from './corruption.ts'
 import type { PooledFile } from './file-pool.ts'
@@ -111,6 +111,8 @@ export class Segment {
   #expected: SealedSegment | undefined
   /** Set before compaction or a repair replaces the segment. */
   mayBeReplaced = false
+  /** Set on the first old segment and on the new one while a replacement is being committed. */
+  replacement: ListedSegment['replacement']
 
   /** Calls `fileOf` for each file in the order of `KINDS`. If a call throws, the files opened so far are closed. */
   private constructor(options: SegmentOptions, fileOf: (path: string, kind: number) => PooledFile) {
@@ -297,6 +299,11 @@ export class Segment {
   /** What recovery may expect of this segment once it is sealed, or undefined if the files may change. */
   get expectation(): SealedSegment | undefined {
     return this.mayBeReplaced ? undefined : (this.#expected ?? (this.hasUnknownTimestamps ? undefined : this.summary))
+  }
+
+  get listing(): ListedSegment {
+    const { baseOffset, replacement } = this
+    return { baseOffset, replacement, mayHaveGaps: replacement !== undefined || this.#content.gaps.mayExist }
   }
 
   /** Returns the current paths of the three files. */
@@ -507,10 +514,15 @@ export class Segment {
 
   // ---- look up and read -----------------------------------------------------------------------------------
 
+  /** The result is not validated. Throws DiskError. */
+  readFirstHeader(): Uint8Array {
+    return headerAt(this.#content.readable, 0)
+  }
+
   /** Returns the base offset of the first batch, or undefined if there is no valid header. Throws DiskError. */
   readFirstBatchOffset(): number | undefined {
     if (this.fileBytes === 0) return undefined
-    const header = headerAt(this.#content.readable, 0)
+    const header = this.readFirstHeader()
     return headerFault(header, 0, this.fileBytes) === undefined ? batchBaseOffset(header) : undefined
   }
 

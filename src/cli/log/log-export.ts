@@ -4,7 +4,7 @@
 // segments. The segments are therefore read twice.
 
 import { readdirSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 
 import { WeirError } from '../../base/error-code.ts'
 import { baseOffset, isControl, isTransactional, lastOffset, producerId, recordCount } from '../../records/batch.ts'
@@ -15,7 +15,9 @@ import { UsageError } from '../parse.ts'
 import { bytesToJson } from '../records/record-json.ts'
 import { salvageBatches, type ScannedBatch } from './log-files.ts'
 import type { JournalView } from './log-journal.ts'
+import { findLeftovers } from './log-leftovers.ts'
 import { readManifest } from './log-quarantine.ts'
+import { readStoredState } from './log-stored-state.ts'
 
 export interface ExportOptions {
   /** If true, the records of transactions whose outcome is unknown are exported too. */
@@ -31,10 +33,11 @@ export function* exportRecords(dir: string, { journal, note, unresolved }: Expor
   const name = basename(resolve(dir))
   const manifest = readManifest(dir)
   const { topic, partition } = manifest ?? parsePartitionDir(parseEntryName(name)?.source ?? name) ?? {}
-  const outcomes = transactionOutcomes(batchesOfDir(dir, journal))
+  const segments = listSegments(dir, note)
+  const outcomes = transactionOutcomes(batchesOfDir(dir, segments, journal))
   const counts = { exported: 0, aborted: 0, unresolved: 0 }
   let transactional = 0
-  for (const found of batchesOfDir(dir, journal)) {
+  for (const found of batchesOfDir(dir, segments, journal)) {
     if (typeof found === 'string') {
       note(`warning: ${found}`)
       continue
@@ -94,14 +97,31 @@ function transactionOutcomes(batches: Iterable<ScannedBatch | string>): readonly
   return outcomes
 }
 
-/** Yields the valid batches of all segments, and a description wherever data is corrupt or missing. */
-function* batchesOfDir(dir: string, journal: JournalView): Generator<ScannedBatch | string, void> {
+function listSegments(dir: string, note: ExportOptions['note']): readonly string[] {
   const names = readdirSync(dir).filter((name) => parseOffsetFileName(name)?.suffix === LOG_SUFFIX)
   if (names.length === 0) {
     throw new UsageError(`no log segments found in ${dir}`, 'pass a directory that `weir log quarantine` lists')
   }
+  try {
+    const leftovers = findLeftovers(dir, names, readStoredState(dirname(resolve(dir))))
+    for (const name of leftovers)
+      note(`warning: skipped ${name}, which the log had removed; move it elsewhere to export it`)
+    return names.filter((name) => !leftovers.includes(name)).sort()
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).errno === undefined) throw error
+    note(`warning: exporting all segments, including any that the log had removed: ${(error as Error).message}`)
+    return names.sort()
+  }
+}
+
+/** Yields the valid batches of the segments `names`, and a description wherever data is corrupt or missing. */
+function* batchesOfDir(
+  dir: string,
+  names: readonly string[],
+  journal: JournalView
+): Generator<ScannedBatch | string, void> {
   let end = Infinity
-  for (const name of names.sort()) {
+  for (const name of names) {
     const path = join(dir, name)
     const base = parseOffsetFileName(name)!.offset
     if (base > end) yield `offsets ${end} to ${base - 1} are missing`

@@ -38,6 +38,7 @@ import {
   type IndexedTimestamp
 } from './log-files.ts'
 import { NO_JOURNAL, patchNotice, type JournalView } from './log-journal.ts'
+import { findLeftovers } from './log-leftovers.ts'
 import { readStoredState, type StoredState } from './log-stored-state.ts'
 
 export interface PartitionVerdict {
@@ -122,7 +123,12 @@ class PartitionVerifier {
   constructor(dir: string, journal: JournalView, state: StoredState) {
     this.#dir = dir
     this.#journal = journal
-    this.#names = existsSync(dir) ? readdirSync(dir).sort() : []
+    const names = existsSync(dir) ? readdirSync(dir).sort() : []
+    const leftovers = findLeftovers(dir, names, state)
+    for (const name of leftovers)
+      this.#warnings.push(`${name}: not part of the log, will be quarantined on the next start`)
+    const prefixes = new Set(leftovers.map((name) => name.split('.')[0]))
+    this.#names = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX) || !prefixes.has(name.split('.')[0]))
     this.#clean = state.isClean
     this.#stored = state.records.get(basename(dir)) ?? {}
     const { cleanedOffset = -1, damage, layout, recoveryPoint } = this.#stored

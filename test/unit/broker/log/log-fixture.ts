@@ -104,6 +104,7 @@ export async function createLogFixture(
       { ...UNLIMITED_SPACE, hasSpaceForMoves: true, spareBytes: -1, measure: () => Promise.resolve() }
     ),
     files: new FilePool(more.disk ?? disk),
+    listsSegments: () => false,
     onChange: () => {},
     onCorruption: () => {},
     lowerRecoveryPoint: () => Promise.resolve(),
