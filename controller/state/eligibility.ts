@@ -6,9 +6,6 @@
 import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
 import { eligibleOf, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 
-/** The number of replicas among which one has every committed record even if a disk is faulty. */
-export const SAFE_COPIES = 2
-
 export function tracksEligibility(image: MetadataImage): boolean {
   return image.featureLevel >= DISK_FAULT_LEVEL
 }

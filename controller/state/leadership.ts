@@ -12,7 +12,8 @@ import type { ReportedLog } from './leaders/recovery-elections.ts'
 
 /** Removes `brokerId` from every ISR, and elects a successor wherever it was the leader. */
 export function removeFromPartitions(elector: Elector, brokerId: number, options: RemovalOptions): MetadataRecord[] {
-  const intent = { kind: 'remove', brokerId, ...options } as const
+  const responsive = options.responsive?.filter(unfencedIn(elector.image))
+  const intent = { kind: 'remove', brokerId, ...options, responsive } as const
   return elector.decideAll((old) => old.replicas.includes(brokerId) && intent)
 }
 

@@ -6,9 +6,9 @@
 // at least as complete.
 
 import type { LogCondition } from '../../src/base/log-condition.ts'
-import { countHosts } from '../../src/metadata/broker-host.ts'
+import { declaredHost } from '../../src/metadata/broker-host.ts'
 import type { MetadataImage, PartitionImage } from '../../src/metadata/image.ts'
-import { completeReplicas, SAFE_COPIES } from './eligibility.ts'
+import { completeReplicas } from './eligibility.ts'
 
 /** What a replica reports about its log. */
 export interface LogReport {
@@ -88,7 +88,12 @@ export function compareLogs(
  * If all replicas are on one host, there is no better witness to wait for, so each of them counts.
  */
 export function areIndependent(image: MetadataImage, { replicas }: PartitionImage, ids: readonly number[]): boolean {
-  return (countHosts(image, replicas) > 1 ? countHosts(image, ids) : ids.length) >= SAFE_COPIES
+  return ids.length > 1 && (spansHosts(image, ids) || !spansHosts(image, replicas))
+}
+
+function spansHosts(image: MetadataImage, ids: readonly number[]): boolean {
+  const first = declaredHost(image, ids[0]!)
+  return ids.some((id) => declaredHost(image, id) !== first)
 }
 
 /** True if `log` has all records of `other`, and none that `other` has deleted. */

@@ -56,8 +56,8 @@ export function electLeaders(
     const change = !found.ok
       ? found
       : command.unclean
-        ? electUncleanly(image, elector, found.value, { partition, evidence: command.evidence })
-        : electPreferredOf(image, elector, found.value, partition)
+        ? electUncleanly(elector, found.value, { partition, evidence: command.evidence })
+        : electPreferredOf(elector, found.value, partition)
     if (change.ok) records.push(...change.value.records)
     if (change.ok || !all) reply.push({ topic: name, partition, fault: change.ok ? undefined : change.fault })
   }
@@ -99,7 +99,7 @@ export function electUncleanLeader(
   const { evidence, partition, validateOnly } = command
   const found = findTopic(image, command.topic, partition)
   if (!found.ok) return found
-  const elected = electUncleanly(image, elector, found.value, command)
+  const elected = electUncleanly(elector, found.value, command)
   if (!elected.ok) return elected
   const old = found.value.partitions[partition]!
   const logs = currentLogs(image, old, evidence?.logsOf(found.value.id, partition) ?? [])
@@ -117,11 +117,11 @@ export function electUncleanLeader(
 }
 
 function electUncleanly(
-  image: MetadataImage,
   elector: Elector,
   topic: TopicImage,
   { broker, evidence, partition }: Pick<ElectUncleanLeader, 'broker' | 'evidence' | 'partition'>
 ): CommandResult<ForcedElection> {
+  const { image } = elector
   const old = topic.partitions[partition]!
   if (broker !== undefined && !old.replicas.includes(broker)) {
     return err('INVALID_REQUEST', `broker ${broker} is not among the replicas ${old.replicas.join(', ')}`)
@@ -173,12 +173,8 @@ function lossOfChoice(
   }
 }
 
-function electPreferredOf(
-  image: MetadataImage,
-  elector: Elector,
-  topic: TopicImage,
-  partition: number
-): CommandResult<undefined> {
+function electPreferredOf(elector: Elector, topic: TopicImage, partition: number): CommandResult<undefined> {
+  const { image } = elector
   const { leader, replicas } = topic.partitions[partition]!
   const preferred = replicas[0]!
   if (leader === preferred) return err('ELECTION_NOT_NEEDED', `the preferred leader ${preferred} is already the leader`)

@@ -33,7 +33,7 @@ export interface RemovalOptions {
   /** Set by a registration. It has no effect below `LINEAGE_LEVEL`. */
   readonly directory?: DirectoryChange | undefined
   /**
-   * The brokers that have a working connection to the controller. If none of them remains in an ISR, the removed broker
+   * The unfenced brokers with a working connection to the controller. If none remains in an ISR, the removed broker
    * stays eligible, because it could be the first to come back online. By default, all brokers count as responsive.
    */
   readonly responsive?: readonly number[] | undefined
@@ -125,9 +125,7 @@ function electPreferred(old: PartitionImage, facts: PartitionFacts): PartitionDe
 function removeBroker(old: PartitionImage, facts: PartitionFacts, removal: Removal): PartitionDecision {
   const { brokerId, directory, diskLost, responsive } = removal
   const isAffected = old.isr.includes(brokerId) || (diskLost && eligibleOf(old).includes(brokerId))
-  const isResponsive = (id: number) =>
-    responsive === undefined || (responsive.includes(id) && unfencedIn(facts.image)(id))
-  const hasResponsivePeer = old.isr.some((id) => id !== brokerId && isResponsive(id))
+  const hasResponsivePeer = old.isr.some((id) => id !== brokerId && responsive?.includes(id) !== false)
   if (!tracksEligibility(facts.image)) return isAffected ? legacyRemoval(old, facts, removal, hasResponsivePeer) : {}
   const change = isAffected ? removeReplica(old, facts, removal, hasResponsivePeer) : undefined
   if (directory === undefined || facts.image.featureLevel < LINEAGE_LEVEL) return { change }

@@ -17,61 +17,64 @@ import {
 
 /** Serves one command, which may change each partition only once. */
 export class Elector {
-  readonly #image: MetadataImage
+  readonly image: MetadataImage
   readonly observed: Observations
   readonly keepAlive: KeepAlive
   /** The facts of the last topic, with the corrupt replicas of all its partitions. */
   #ofTopic: PartitionFacts | undefined
 
   constructor(image: MetadataImage, observed = NO_FAULTS, keepAlive: KeepAlive = noop) {
-    this.#image = image
+    this.image = image
     this.observed = observed
     this.keepAlive = keepAlive
   }
 
   factsOf(topicId: string, partition: number): PartitionFacts {
+    const { image } = this
     if (this.#ofTopic?.topicId !== topicId) {
-      const image = this.#image
-      const observed = withCorrupt(this.observed, ({ topic }) => image.topicIdByName.get(topic) === topicId)
-      this.#ofTopic = { image, observed, topicId, minIsr: topicSetting(image, topicId, 'min.insync.replicas') }
+      const corrupt = this.observed.corrupt.filter(({ topic }) => image.topicIdByName.get(topic) === topicId)
+      const minIsr = topicSetting(image, topicId, 'min.insync.replicas')
+      this.#ofTopic = { image, observed: { ...this.observed, corrupt }, topicId, minIsr }
     }
-    const observed = withCorrupt(this.#ofTopic.observed, (one) => one.partition === partition)
-    return observed === this.#ofTopic.observed ? this.#ofTopic : { ...this.#ofTopic, observed }
+    const { observed } = this.#ofTopic
+    if (observed.corrupt.length === 0) return this.#ofTopic
+    const corrupt = observed.corrupt.filter((one) => one.partition === partition)
+    return { ...this.#ofTopic, observed: { ...observed, corrupt } }
   }
 
   decide(topic: TopicImage, partition: number, intent: Intent): PartitionDecision & { records: MetadataRecord[] } {
-    const old = topic.partitions[partition]!
-    const { change, loss, reason } = decidePartition(old, this.factsOf(topic.id, partition), intent)
-    const records: MetadataRecord[] = change === undefined ? [] : [partitionChange(topic, partition, change)]
-    if (loss !== undefined) {
-      // The loss precedes its change, because a command may be split between entries.
-      const lost = {
-        topicId: topic.id,
-        partition,
-        brokerId: change!.leader!,
-        leaderEpoch: old.leaderEpoch + 1,
-        ...loss
-      }
-      records.unshift(...lossRecords(this.#image, { ...lost, cause: 'unclean-election' }))
-    }
-    return { change, loss, reason, records }
+    const decision = decidePartition(topic.partitions[partition]!, this.factsOf(topic.id, partition), intent)
+    const records: MetadataRecord[] = []
+    this.#append(records, topic, partition, decision)
+    return { records, ...decision }
   }
 
   /** Decides each partition for which `intentOf` returns an intent, and returns the records of the accepted decisions. */
   decideAll(
     intentOf: (old: PartitionImage, topic: TopicImage, partition: number) => Intent | false,
-    accepts: (decision: PartitionDecision, old: PartitionImage) => boolean = () => true
+    accepts?: (decision: PartitionDecision, old: PartitionImage) => boolean
   ): MetadataRecord[] {
     const records: MetadataRecord[] = []
-    for (const topic of this.#image.topics.values()) {
-      for (const [partition, old] of topic.partitions.entries()) {
+    for (const topic of this.image.topics.values()) {
+      topic.partitions.forEach((old, partition) => {
         this.keepAlive()
         const intent = intentOf(old, topic, partition)
-        const decision = intent && this.decide(topic, partition, intent)
-        if (decision && accepts(decision, old)) for (const record of decision.records) records.push(record)
-      }
+        const decision = intent && decidePartition(old, this.factsOf(topic.id, partition), intent)
+        if (decision && accepts?.(decision, old) !== false) this.#append(records, topic, partition, decision)
+      })
     }
     return records
+  }
+
+  /** A loss precedes its change, because a command may be split between entries. */
+  #append(records: MetadataRecord[], topic: TopicImage, partition: number, { change, loss }: PartitionDecision): void {
+    if (change === undefined) return
+    if (loss !== undefined) {
+      const leaderEpoch = topic.partitions[partition]!.leaderEpoch + 1
+      const lost = { topicId: topic.id, partition, brokerId: change.leader!, leaderEpoch, ...loss }
+      records.push(...lossRecords(this.image, { ...lost, cause: 'unclean-election' }))
+    }
+    records.push(partitionChange(topic, partition, change))
   }
 }
 
@@ -83,8 +86,4 @@ export function renewLeaderEpoch(topic: TopicImage, partition: number): Partitio
 function partitionChange(topic: TopicImage, partition: number, change: PartitionUpdate): PartitionChangeRecord {
   const partitionEpoch = topic.partitions[partition]!.partitionEpoch + 1
   return { kind: 'partitionChange', topicId: topic.id, partition, partitionEpoch, ...change }
-}
-
-function withCorrupt(observed: Observations, isKept: (one: Observations['corrupt'][number]) => boolean): Observations {
-  return observed.corrupt.length === 0 ? observed : { ...observed, corrupt: observed.corrupt.filter(isKept) }
 }

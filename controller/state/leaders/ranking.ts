@@ -52,8 +52,8 @@ export function rankOf(old: PartitionImage, facts: PartitionFacts, id: number, e
 
 /** Negative if `a` is better. */
 export function compareRanks(a: Rank, b: Rank): number {
-  const term = a.findIndex((penalty, at) => penalty !== b[at])
-  return term === -1 ? 0 : a[term]! - b[term]!
+  for (let term = 0; term < a.length; term++) if (a[term] !== b[term]) return a[term]! - b[term]!
+  return 0
 }
 
 /** Returns why `rank` is worse than `other`, or undefined if it is not, or only in a term that breaks ties. */
