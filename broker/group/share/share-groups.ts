@@ -314,7 +314,10 @@ export class ShareGroups {
       if (states.hasMoved(topicId) || subscribedTopics.includes(topic)) movedTopicIds.push(topicId)
       else for (const { offset, partition } of changed) positions.push({ topic, partition, offset })
     }
-    const isInUse = !isEmpty || states.topicIds.some((id) => states.hasMoved(id) || !isMirrored(image.topics.get(id)))
+    // The copied state of a deleted copy stays until its purge, and must not stop the copying of settings.
+    const isLocal = (id: string) =>
+      !isPurged(image, id) && !isMirrored(image.topics.get(id) ?? image.deletedTopics.get(id)!.topic)
+    const isInUse = !isEmpty || states.topicIds.some((id) => states.hasMoved(id) || isLocal(id))
     const creation = this.has(groupId) || positions.length === 0 ? [] : [found.value.nextEpoch()]
     // The pages of the replaced states have no effect, and are deleted when their state is opened.
     const written = await this.#write(separately([...creation, ...states.resets(positions, image, true)]))

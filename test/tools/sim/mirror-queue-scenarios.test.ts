@@ -50,6 +50,22 @@ describe('simulated mirrors: queues', () => {
       expect(done).to.deep.equal(['first', 'last', 'last', 'delayed'])
     }))
 
+  it('still get new settings after a copy was deleted and copied again', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { source, target, until } = scenario
+      await mirrorJobs(scenario)
+      let jobs = 0
+      const worker = source.weir.worker(WORKER, () => void jobs++)
+      await until(() => jobs === 2)
+      await worker.close()
+      await target.weir.admin.waitForMirror('m', WAIT)
+      await target.weir.admin.deleteTopic('t')
+      await source.weir.admin.alterConfigs(QUEUE, { set: { 'share.ordering': 'key' } })
+      await target.weir.admin.waitForMirror('m', WAIT)
+      await target.weir.admin.promoteMirror('m')
+      expect(target.cluster.image!.configs.groups.get('q')?.get('share.ordering')).to.equal('key')
+    }))
+
   it('keep a delayed job from retention after the promotion, even before any worker has started', () =>
     mirrorScenario({ target: { brokerConfig: { 'log.retention.check.interval.ms': '1000' } } }, async (scenario) => {
       const { admin } = scenario.target.weir
