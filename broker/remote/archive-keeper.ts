@@ -117,7 +117,9 @@ export class ArchiveKeeper {
     for (const id of image.remote.archives.keys()) if (id !== current.id) await this.#deps.archives.probe(id)
     const lost = this.#offer
     this.#offer = undefined
-    if (lost !== undefined) await bucket.delete([identityKey(lost.archiveId)])
+    // A delayed request may have made the offer the current archive during the probes.
+    if (lost !== undefined && !this.#deps.image().remote.archives.has(lost.archiveId))
+      await bucket.delete([identityKey(lost.archiveId)])
     if (this.#rank > 0) this.#neighbors.clear()
     else if (++this.#checks % CHECKS_PER_SURVEY === 2) this.#neighbors = await this.#survey(bucket, current)
   }

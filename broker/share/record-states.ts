@@ -1,6 +1,7 @@
 // The state machine of the records in one share partition. It tracks only unfinished records, as ranges of offsets, and
 // performs no I/O. All times are on the monotonic clock.
 
+import { assert } from '../../src/base/assert.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { DeliveryState } from '../group/share/delivery-state.ts'
 import { failAbandoned, needsIsolation } from './crash-suspicion.ts'
@@ -345,6 +346,8 @@ export class RecordStates<Holder> {
     this.#endOffset += deleted
     const runs = this.within({ first: 0, last: logStartOffset - 1 }).filter(({ isDead, lock }) => !lock && !isDead)
     for (const run of runs.flatMap((one) => withoutRedriven(one)).flatMap((range) => this.within(range))) {
+      assert(run.last < logStartOffset, 'a job is dropped only after its record has been deleted')
+      assert(!run.lock && !run.isDead, 'a running or dead job must outlive its record')
       finishMissing(run)
       if (run.isFinished) deleted += sizeOf(run)
     }

@@ -1,6 +1,7 @@
 // Copies one partition from one source leader over one connection. Any failure ends the link, and a new link appends
 // nothing until it has found that the source's log still continues the copy.
 
+import { assert } from '../../../src/base/assert.ts'
 import { noop } from '../../../src/base/async.ts'
 import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts'
 import type { SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
@@ -153,7 +154,8 @@ export class SourceLink implements FetchPosition {
     }
     if (!this.isMatched) return
     this.copy.recordSourceEnd(this.#sourceEnd, sentMs)
-    this.copy.leader.copies!.followSourceStart(this.#sourceStart)
+    assert(this.copy.leader.copies?.isMirrored, 'only a mirrored partition follows the log start of a source')
+    this.copy.leader.copies.followSourceStart(this.#sourceStart)
   }
 
   /** Appends the batches that were fetched at `sentMs`, before a purge check that found nothing missing. */

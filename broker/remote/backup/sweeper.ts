@@ -8,9 +8,11 @@ import { backupPrefix, sequenceOfBackupKey } from '../../../src/archive/backup/k
 import { chainsOf, INDEX_FORMAT } from '../../../src/archive/backup/partition-index.ts'
 import { listPoints, readRound } from '../../../src/archive/backup/point.ts'
 import { readSliced } from '../../../src/archive/backup/slices.ts'
+import { assert } from '../../../src/base/assert.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { currentBackup, type BackupState, type RoundRef } from '../../../src/metadata/backup.ts'
 import type { WritableArchive } from '../archives.ts'
+import { deleteExpired } from '../garbage.ts'
 import { smallStart } from './chains.ts'
 import { unlessLost, type BackupDependencies } from './dependencies.ts'
 import type { Rounds } from './rounds.ts'
@@ -58,7 +60,8 @@ export class BackupSweeper {
   }
 
   /** Resolves with the new floor, which is the state of the cluster at `horizonMs`. */
-  async #expire({ bucket, id }: WritableArchive, state: BackupState, horizonMs: number): Promise<RoundRef> {
+  async #expire(archive: WritableArchive, state: BackupState, horizonMs: number): Promise<RoundRef> {
+    const { bucket, id } = archive
     const [old, newest] = [state.floor!, state.newest!]
     const listed = await listPoints(bucket, id)
     if (!listed.some(({ sequence }) => sequence >= newest.sequence) && this.#rounds.published?.key === newest.key)
@@ -67,8 +70,10 @@ export class BackupSweeper {
     const firstYoung = retained.findIndex(({ timeMs }) => timeMs > horizonMs)
     const found = retained.at(firstYoung < 0 ? -1 : Math.max(firstYoung - 1, 0)) ?? old
     const { key, sequence, timeMs } = found.sequence > old.sequence ? found : old
+    assert(sequence === old.sequence || sequence <= newest.sequence, 'the newest restore point must not expire')
+    const expired = listed.filter((point) => point.sequence < sequence).map((point) => point.key)
     // The markers go first, so that every listed point can be restored.
-    await bucket.delete(listed.filter((point) => point.sequence < sequence).map((point) => point.key))
+    await deleteExpired(archive, sequence - 1, expired)
     if (sequence > old.sequence) await this.#deps.commit({ archiveId: id, role: 'floor', key, sequence, timeMs })
     this.#successorMs = retained.find((point) => point.sequence > sequence)?.timeMs ?? -Infinity
     return { key, sequence, timeMs }
@@ -84,7 +89,7 @@ export class BackupSweeper {
       (sequenceOfBackupKey(key) ?? Infinity) <= floor.sequence && !reached.has(key) && key !== state.newest!.key
     for await (const keys of bucket.list(backupPrefix(id))) {
       for (const key of keys) unseen.delete(key)
-      await bucket.delete(keys.filter(isGarbage))
+      await deleteExpired(archive, floor.sequence, keys.filter(isGarbage))
     }
     for (const key of unseen) {
       const exists = await unlessLost(this.#deps, id, () => bucket.get(key, () => true, { position: 0, length: 1 }))

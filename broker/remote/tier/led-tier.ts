@@ -4,6 +4,7 @@ import { readIdentity } from '../../../src/archive/identity.ts'
 import { archiveIdOf, type TierTarget } from '../../../src/archive/keys.ts'
 import type { ManifestEntry } from '../../../src/archive/manifest-node.ts'
 import { updateManifest } from '../../../src/archive/manifest-update.ts'
+import { assert } from '../../../src/base/assert.ts'
 import type { Semaphore } from '../../../src/base/async.ts'
 import { throwIf, weirError } from '../../../src/base/error-code.ts'
 import { NO_TIER, tierHeadOf, type HeadProposal, type TierHead } from '../../../src/metadata/remote.ts'
@@ -171,6 +172,8 @@ export class LedTier {
     if (!this.isLeader) return undefined
     const startOffset = Math.max(log.logStartOffset, base.startOffset)
     const append = uploaded.filter(({ endOffset }) => endOffset > startOffset)
+    // Once the head is committed, replicas delete their copies of these records.
+    assert((append.at(-1)?.endOffset ?? 0) <= log.highWatermark, 'a tier must have only committed records')
     if (append.length === 0 && (base.root === undefined || startOffset === base.startOffset)) {
       return sequence === this.highestSequence ? { ...base, sequence } : undefined
     }
@@ -183,6 +186,7 @@ export class LedTier {
         this.#unlisted = { target, entries: append }
         throw error
       })
+    assert(append.length === 0 || top?.endOffset === append.at(-1)!.endOffset, 'a head must end with its last upload')
     if (top === undefined) return empty
     const { bytes, endOffset, lastEpoch, maxTimestamp, ref: root } = top
     return { ...base, sequence, root, startOffset, endOffset, lastEpoch, bytes, maxTimestamp }

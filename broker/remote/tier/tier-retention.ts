@@ -3,6 +3,7 @@
 
 import type { LoadNode } from '../../../src/archive/manifest-node.ts'
 import { firstSegment } from '../../../src/archive/manifest.ts'
+import { assert } from '../../../src/base/assert.ts'
 import type { TierHead } from '../../../src/metadata/remote.ts'
 import { isExpired, segmentsToDelete, type RetentionInput } from '../../log/retention.ts'
 import { needsRecovery } from './head-recovery.ts'
@@ -53,6 +54,8 @@ export async function applyRetention(
   const isForced = limit < end && log.health.isDiskFull && end > log.localLogStartOffset
   const logStartOffset = isForced ? end : Math.min(end, limit)
   if (logStartOffset <= log.logStartOffset) return
+  assert(retentionMs >= 0 || retentionBytes >= 0, 'unlimited retention must not delete records')
+  assert(logStartOffset <= input.highWatermark, 'retention must delete only committed records')
   const fields = { topic, partition, logStartOffset }
   if (isForced) context.logger.warn('low disk space, deleting expired records that may include scheduled jobs', fields)
   else context.logger.info('tiered records deleted by retention', fields)

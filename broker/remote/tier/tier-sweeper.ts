@@ -3,9 +3,12 @@
 
 import { parseTierKey, tierPrefix } from '../../../src/archive/keys.ts'
 import { isReachable } from '../../../src/archive/manifest.ts'
+import { isPurged } from '../../../src/metadata/deleted-topics.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
 import { brokersWithBucket } from '../archive-keeper.ts'
 import type { WritableArchive } from '../archives.ts'
+import { deleteExpired, deletePurged } from '../garbage.ts'
 import { forEachTier } from './for-each-tier.ts'
 import type { LedTier, LedTierDependencies } from './led-tier.ts'
 import type { PointImage } from './point-heads.ts'
@@ -36,13 +39,15 @@ export class TierSweeper {
   async sweep(tiers: readonly LedTier[]): Promise<void> {
     const { archives, brokerId, points, timers } = this.#deps
     const [archive, image] = [archives.writable, this.#deps.image()]
-    const purged = brokersWithBucket(image)[0] === brokerId ? [...image.remote.purgedTiers] : []
+    const entries = brokersWithBucket(image)[0] === brokerId ? [...image.remote.purgedTiers] : []
+    // A metadata restore brings a purged topic back if the inventory of a broker that missed the purge lists it.
+    const purged = entries.filter(([topicId]) => isPurged(image, topicId))
     if (purged.length === 0) this.#emptySinceMs.clear()
     if (archive === undefined || tiers.length + purged.length === 0) return
     const floor = await points.floor(image)
     if (floor === undefined) return
     this.#round++
-    for (const [topicId, offset] of purged) if (offset <= floor.offset) await this.#sweepPurged(archive, topicId)
+    for (const [topicId, offset] of purged) if (offset <= floor.offset) await this.#sweepPurged(archive, image, topicId)
     await forEachTier(timers, tiers, (tier) => this.#sweepIfDue(archive, floor, tier))
   }
 
@@ -58,7 +63,8 @@ export class TierSweeper {
   }
 
   /** Resolves with the number of objects that remain. */
-  async #sweepPartition({ bucket, id }: WritableArchive, floor: TierHead, tier: LedTier): Promise<number> {
+  async #sweepPartition(archive: WritableArchive, floor: TierHead, tier: LedTier): Promise<number> {
+    const { bucket, id } = archive
     let remaining = 0
     for await (const keys of bucket.list(tierPrefix(id, tier.partition.topicId, tier.partition.index))) {
       if (!tier.isLeader) break
@@ -71,19 +77,20 @@ export class TierSweeper {
         if (object.sequence > floor.sequence) continue
         if (floor.root === undefined || !(await isReachable(this.#deps.loadNode, floor.root, object))) garbage.push(key)
       }
-      await bucket.delete(garbage)
+      await deleteExpired(archive, floor.sequence, garbage)
       remaining += keys.length - garbage.length
     }
     return remaining
   }
 
   /** The entry stays until the uploads that were in progress must have arrived or timed out. */
-  async #sweepPurged({ bucket, id }: WritableArchive, topicId: string): Promise<void> {
+  async #sweepPurged(archive: WritableArchive, image: MetadataImage, topicId: string): Promise<void> {
+    const { bucket, id } = archive
     const { clock, commits, config } = this.#deps
     const startMs = clock.monotonicMs()
     for await (const keys of bucket.list(tierPrefix(id, topicId))) {
       if (keys.length > 0) this.#emptySinceMs.delete(topicId)
-      await bucket.delete(keys)
+      await deletePurged(archive, image, topicId, keys)
     }
     if (!this.#emptySinceMs.has(topicId)) this.#emptySinceMs.set(topicId, clock.monotonicMs())
     if (startMs - this.#emptySinceMs.get(topicId)! <= config['remote.storage.timeout.ms']) return

@@ -6,6 +6,7 @@
 //
 // Jobs must not be sent back during an acquisition, which would skip those that it has not found in the log.
 
+import { assert } from '../../../src/base/assert.ts'
 import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
 import { fault, WeirError, type Fault } from '../../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
@@ -269,6 +270,7 @@ export class DeadJobs {
     const count = this.#requeue(offsets)
     const [waiting, handled] = [wanted[count], before(entries, wanted[count])]
     const deleted = handled.filter((entry) => this.#isDeleted(entry))
+    assert(handled.length === count + deleted.length, 'a redrive must requeue or report every job that it removes')
     for (const { offset } of deleted) this.#dead.delete(offset)
     if (chunk !== undefined && handled.length > 0) {
       chunk.deleteThrough(handled.at(-1)!)

@@ -1,6 +1,7 @@
 // Handles parked records that the log is about to delete, or has deleted. One with a due time becomes a dead letter,
 // if possible while its content still exists. It performs no I/O.
 
+import { assert } from '../../../src/base/assert.ts'
 import { kill, RECORD_DELETED, type Run } from '../record-runs.ts'
 import { deadRoomOf, type ScannedRecord } from './admission.ts'
 import { Wait, type Instant, type ParkedPage, type ParkedRecord } from './parked-page.ts'
@@ -152,6 +153,7 @@ export class Expiry<Holder> {
         kill(parking.restore(record), reason)
         room--
       } else if (reason === RECORD_DELETED) {
+        assert(record.offset < this.#log.startOffset(), 'a job is dropped only after its record has been deleted')
         parking.remove(record)
         deleted++
       }

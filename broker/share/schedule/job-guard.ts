@@ -1,6 +1,7 @@
 // Keeps retention and compaction from removing scheduled jobs on any replica. The leader decides: it loads the queues
 // that read the partition, applies their holds, and searches the records that no queue can vouch for.
 
+import { assert } from '../../../src/base/assert.ts'
 import { throwIf, WeirError } from '../../../src/base/error-code.ts'
 import type { BoundaryDependencies } from '../../../src/error-boundary.ts'
 import type { AllowCompactionRequest } from '../../../src/rpc/messages.ts'
@@ -108,6 +109,7 @@ export class JobGuard {
       if (check.hasFailed) return 0
     }
     const offset = await kept[cleanup].hold(views.length === 0 ? 0 : Math.min(held, ...scanned), allowed)
+    assert(offset <= allowed && allowed <= end, 'cleanup must pass neither the holds of queues nor the requested end')
     return partition.leader === leader ? offset : 0
   }
 }

@@ -40,7 +40,7 @@ export interface BucketScenario extends BucketCluster {
 }
 
 export interface BucketClusterOptions extends SimClusterOptions {
-  /** Set to false in a test whose faults exceed the fault model, such as the loss of all disks. */
+  /** Set to false in a test whose faults exceed the fault model, such as the loss of all disks, and say why. */
   readonly isChecked?: boolean
 }
 

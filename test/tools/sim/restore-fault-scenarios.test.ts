@@ -63,7 +63,7 @@ describe('a restore', function () {
       await weir.admin.createTopic({ name: 't', partitions: 1 })
       await backUp()
       const { archiveId } = await weir.admin.describeBackup()
-      const rehearsal = await addCluster('r', { brokers: 1, isChecked: false })
+      const rehearsal = await addCluster('r', { brokers: 1 })
       expect(await restore(rehearsal.weir)).to.not.include('successor')
       await destroy(rehearsal)
       const next = await addCluster('q', { brokers: 1 })

@@ -26,7 +26,7 @@ export function restoreScenario(
   options: Parameters<typeof bucketScenario>[0],
   act: (scenario: RestoreScenario) => Promise<void>
 ): Promise<void> {
-  return bucketScenario(withBackups({ isChecked: false, ...options }), (scenario) => {
+  return bucketScenario(withBackups(options), (scenario) => {
     const { addCluster, until, world } = scenario
     const backUp = async ({ weir }: BucketCluster = scenario) => {
       const startMs = world.nowMs

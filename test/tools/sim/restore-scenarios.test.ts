@@ -235,7 +235,7 @@ describe('a restored cluster', function () {
       await destroy()
       const changed: string[] = []
       store.onChange.add(({ host, url }) => void (/^[rq]/.test(host) && url.includes(archiveId) && changed.push(url)))
-      const second = await addCluster('r', { isChecked: false })
+      const second = await addCluster('r')
       await restore(second.weir)
       await second.weir.admin.alterConfigs(...UNPAUSE)
       await fill(second.weir, 't', 30)

@@ -249,8 +249,6 @@ describe('retention of a tiered topic', () => {
 })
 
 describe('a remote tier', () => {
-  const UNCHECKED = { isChecked: false }
-
   it(
     'shares a fetch with other cold partitions (KAFKA-14915)',
     scenario(async ({ cluster, kafka, offload, until, weir }) => {
@@ -286,7 +284,7 @@ describe('a remote tier', () => {
       expect(await read()).to.deep.equal(['first', ...VALUES, ...MORE])
       first.start()
       await until(() => first.isServing && logOf(first).logEndOffset === 61)
-    }, UNCHECKED)
+    })
   )
 
   it(
@@ -323,7 +321,7 @@ describe('a remote tier', () => {
       expect(await read()).to.deep.equal(MORE)
       first.start()
       await until(() => first.isServing && logOf(first).logEndOffset === 61)
-    }, UNCHECKED)
+    })
   )
 
   it(
@@ -339,7 +337,7 @@ describe('a remote tier', () => {
       await set(CONFIGS)
       await offload()
       expect(await read()).to.deep.equal(VALUES)
-    }, UNCHECKED)
+    })
   )
 
   it(
@@ -356,7 +354,7 @@ describe('a remote tier', () => {
         await world.sleep(10_000)
         expect(await read()).to.deep.equal([...VALUES, 'last'])
       },
-      { ...UNCHECKED, hasChangingQuorum: true }
+      { hasChangingQuorum: true }
     )
   )
 
@@ -381,7 +379,8 @@ describe('a remote tier', () => {
         await offload(['last'])
         expect(await read()).to.deep.equal([...VALUES, ...MORE, 'last'])
       },
-      { ...UNCHECKED, hasChangingQuorum: true }
+      // Both replicas lose their disks, which the replication checker reports as a loss of flushed records.
+      { isChecked: false, hasChangingQuorum: true }
     )
   )
 
@@ -404,10 +403,41 @@ describe('a remote tier', () => {
           expect(await read()).to.deep.equal([...VALUES, ...MORE, 'last'])
           expect(store.urls(`${prefix}tier/`)).to.deep.equal(before)
         },
-        { ...UNCHECKED, hasChangingQuorum: true }
+        // As above, the replication checker rejects the loss of both disks.
+        { isChecked: source === 'the replicas', hasChangingQuorum: true }
       )
     )
   }
+
+  it(
+    'is not swept if an inventory brings back its purged topic',
+    scenario(
+      async ({ cluster, head, offload, read, send, set, until, weir, world }) => {
+        await set({ 'local.retention.bytes': '-2' })
+        await send(VALUES)
+        await until(() => head().root !== undefined)
+        const replica = { ...PARTITION, topicId: cluster.image!.topicIdByName.get(topic)!, lastEpoch: 0 }
+        cluster.node('b2').kill()
+        await weir.admin.deleteTopic(topic, { purge: true })
+        const backup = decodeBackup((await weir.admin.backupQuorum()).data, 'the backup')
+        const inventories = [...backup.image.brokers.values()].map(({ directoryId, id }) => ({
+          clusterId: backup.image.clusterId,
+          brokerId: id,
+          directoryId,
+          replicas: id === 2 ? [replica] : []
+        }))
+        await replaceQuorum(cluster, backup, { inventories, lostBrokers: [] })
+        await until(() => cluster.isFullyUp)
+        await weir.admin.alterConfigs(CLUSTER, { unset: ['log.cleanup.paused'] })
+        await set(CONFIGS)
+        await offload(MORE)
+        await world.sleep(5_000)
+        expect(await read()).to.deep.equal([...VALUES, ...MORE])
+      },
+      // The metadata checker rejects the return of a purged topic id.
+      { isChecked: false, hasChangingQuorum: true }
+    )
+  )
 
   it(
     'is not continued at another URL until the generation is raised',
@@ -426,7 +456,7 @@ describe('a remote tier', () => {
       await offload()
       await untilNotice('bucket-failing', false)
       expect(await read()).to.deep.equal([...VALUES, ...MORE])
-    }, UNCHECKED)
+    })
   )
 
   it(
@@ -443,7 +473,6 @@ describe('a remote tier', () => {
 })
 
 describe('losses in a remote tier', () => {
-  const UNCHECKED = { isChecked: false }
   const NEXT_GENERATION = { set: { 'remote.storage.generation': '1' } }
 
   it(
@@ -468,7 +497,7 @@ describe('losses in a remote tier', () => {
       await set(DISABLE)
       await until(async () => (await weir.admin.describeBackup()).current)
       expect(await read()).to.deep.equal([...VALUES, ...MORE])
-    }, UNCHECKED)
+    })
   )
 
   for (const fault of ['is emptied', 'hangs']) {
@@ -493,7 +522,7 @@ describe('losses in a remote tier', () => {
           heal()
           await offload()
         },
-        { ...UNCHECKED, brokerConfig: { 'remote.upload.interval.ms': '30000', 'remote.storage.timeout.ms': '20000' } }
+        { brokerConfig: { 'remote.upload.interval.ms': '30000', 'remote.storage.timeout.ms': '20000' } }
       )
     )
   }
@@ -518,7 +547,7 @@ describe('losses in a remote tier', () => {
       await until(async () => (await earlier()).length === 0)
       await offload(['last'])
       expect(await read()).to.deep.equal([...MORE, 'last'])
-    }, UNCHECKED)
+    })
   )
 
   for (const suffix of ['.part', '.index']) {
@@ -532,7 +561,7 @@ describe('losses in a remote tier', () => {
         await untilNotice('--before 1`')
         await weir.admin.trimPartition(PARTITION, 1)
         expect(await read()).to.deep.equal(VALUES)
-      }, UNCHECKED)
+      })
     )
   }
 
@@ -557,7 +586,7 @@ describe('losses in a remote tier', () => {
         await offload(['last'])
         expect(await read()).to.deep.equal([...VALUES, ...MORE, 'last'])
       },
-      { ...UNCHECKED, hasChangingQuorum: true }
+      { hasChangingQuorum: true }
     )
   )
 })

@@ -3,6 +3,7 @@
 
 import { decodeBackup, planRestore, restoreQuorum, type Backup } from '../../../../controller/quorum/quorum-restore.ts'
 import { votersHash } from '../../../../controller/quorum/raft-handshake.ts'
+import type { BrokerSurvey } from '../../../../controller/state/restored-metadata.ts'
 import type { Random } from '../../../../src/ports.ts'
 import type { SimCluster } from '../cluster.ts'
 import type { SimNode } from '../sim-node.ts'
@@ -44,11 +45,11 @@ export async function loseAndRestoreQuorum(operator: Operator, random: Random): 
 }
 
 /** Stops all nodes, and starts the brokers with one controller that is restored from `backup`. */
-export async function replaceQuorum(cluster: SimCluster, backup: Backup): Promise<SimNode> {
+export async function replaceQuorum(cluster: SimCluster, backup: Backup, survey?: BrokerSurvey): Promise<SimNode> {
   for (const node of cluster.brokers) node.losePower()
   for (const node of cluster.controllers) cluster.retire(node)
   const voter = cluster.addController({ join: true })
-  await restore(voter, backup)
+  await restore(voter, backup, survey)
   voter.start()
   for (const node of cluster.brokers) {
     node.reconfigure({ controllers: [{ id: voter.id, address: voter.address }] })
@@ -68,7 +69,7 @@ async function backUpSettledCluster({ admin, swarm }: Operator): Promise<Backup>
   return backup
 }
 
-function restore(node: SimNode, backup: Backup): Promise<void> {
+function restore(node: SimNode, backup: Backup, survey: BrokerSurvey | undefined): Promise<void> {
   const { address, config, dir, id: nodeId } = node
   const identity = {
     nodeId,
@@ -78,7 +79,7 @@ function restore(node: SimNode, backup: Backup): Promise<void> {
   return node.runCommand((ports) =>
     restoreQuorum(
       { ...ports, ...identity, address, dir, join: true },
-      planRestore(backup, undefined, ports.clock.wallMs()),
+      planRestore(backup, survey, ports.clock.wallMs()),
       () => Promise.resolve(true)
     )
   )
