@@ -30,9 +30,11 @@ export interface MembershipDependencies {
   readonly history: GroupHistory
   readonly coordinator: CoordinatorClient
   image(): MetadataImage
+  /** Names a partition in the consumer protocol. It must include the topic id if topics can be re-created. */
+  nameOf?(topicId: string, partition: number): string
 }
 
-/** Partitions are named like `topic-0`. The methods reject with `KafkaResponseError` or `NetworkError`. */
+/** Partitions are named like `topic-0` by default. The methods reject with `KafkaResponseError` or `NetworkError`. */
 export interface Membership {
   /** The member id, or an empty string if the client is not a member. */
   readonly memberId: string
@@ -157,23 +159,29 @@ export class ConsumerMembership implements Membership {
   readonly #newId: () => string
   memberId = ''
   epoch = -1
-  #owned: readonly string[] = []
+  #assignment: readonly { readonly topicId: string; readonly partitions: readonly number[] }[] = []
 
   constructor(deps: MembershipDependencies, newId: () => string) {
     this.#deps = deps
     this.#newId = newId
   }
 
+  get #owned(): readonly string[] {
+    const deps = this.#deps
+    return this.#assignment.flatMap(({ partitions, topicId }) =>
+      partitions.map((index) => deps.nameOf?.(topicId, index) ?? `${deps.image().topics.get(topicId)!.name}-${index}`)
+    )
+  }
+
   join(): Promise<readonly string[]> {
     if (this.memberId === '') this.memberId = this.#newId()
     this.epoch = 0
-    this.#owned = []
+    this.#assignment = []
     return this.heartbeat()
   }
 
   async heartbeat(): Promise<readonly string[]> {
     const { coordinator, groupId, history, partitions } = this.#deps
-    const { topicIdByName, topics } = this.#deps.image()
     const isFirst = this.epoch === 0
     const accepted = history.heartbeating(this.memberId, this.#owned)
     const response = await coordinator.send(consumerGroupHeartbeat, {
@@ -186,17 +194,11 @@ export class ConsumerMembership implements Membership {
       subscribedTopicRegex: null,
       serverAssignor: null,
       subscribedTopicNames: isFirst ? [...new Set(partitions.map(({ topic }) => topic))] : null,
-      topicPartitions: partitions
-        .filter(({ partition, topic }) => this.#owned.includes(`${topic}-${partition}`))
-        .map(({ partition, topic }) => ({ topicId: topicIdByName.get(topic)!, partitions: [partition] }))
+      topicPartitions: this.#assignment
     })
     expectOk(response)
     this.epoch = response.memberEpoch
-    if (response.assignment !== null) {
-      this.#owned = response.assignment.topicPartitions.flatMap(({ partitions: assigned, topicId }) =>
-        assigned.map((partition) => `${topics.get(topicId)!.name}-${partition}`)
-      )
-    }
+    this.#assignment = response.assignment?.topicPartitions ?? this.#assignment
     accepted(this.#owned)
     return this.#owned
   }

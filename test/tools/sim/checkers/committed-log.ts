@@ -75,6 +75,13 @@ export class CommittedLog {
     this.endOffset++
   }
 
+  /** Decides the open transactions as a restore does. One whose records are all deleted may get no marker. */
+  abortOpen(): void {
+    for (const transaction of this.#open.values())
+      Object.assign(transaction, { outcome: 'ABORT', markerOffset: this.endOffset })
+    this.#open.clear()
+  }
+
   /** Continues at `offset` with an empty log, as a mirror does if its source starts there. */
   restartAt(offset: number): void {
     this.startOffset = this.endOffset = this.copiedEnd = offset

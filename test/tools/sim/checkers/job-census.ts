@@ -35,6 +35,7 @@ export class JobCensus {
   letterAppended(log: CommittedLog, offset: number, hasCopy: boolean): void {
     const job = this.#jobs.of(log, offset)
     job.lastLetterMs = this.#jobs.nowMs()
+    job.firstLetterMs = Math.min(job.firstLetterMs, job.lastLetterMs)
     if (!hasCopy) this.#withoutCopy.add(job)
   }
 

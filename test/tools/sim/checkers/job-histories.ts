@@ -28,12 +28,16 @@ export class JobHistory {
   retriesInProgress = 0
   /** The last time at which a leader appended a letter, which need not have been replicated. */
   lastLetterMs = -1
+  firstLetterMs = Infinity
+  /** The first time at which an accept or a cancellation was sent. */
+  firstFinishMs = Infinity
   /** The accepts that may have taken effect. */
   readonly accepts = new Set<{ readonly sentMs: number }>()
   /** The time at which an accept or a cancellation was confirmed. */
   acceptedMs = Infinity
   /** True once a client has processed the job, whatever became of its accept. */
   wasProcessed = false
+  /** True if an operator, or the cluster from which the job came, may have finished it. */
   mayBeCanceled = false
   /** True if a leader has confirmed the record's rejection, and no redrive can have undone it. */
   isRejected = false

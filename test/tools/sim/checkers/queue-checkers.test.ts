@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import { CommittedLog } from './committed-log.ts'
+import { inheritMirroredJobs, inheritRestoredJobs, type QueuePartition } from './inherited-jobs.ts'
 import { JobHistories, type RecordLock } from './job-histories.ts'
 import { QueueCheckers } from './queue-checkers.ts'
 
@@ -179,6 +180,46 @@ describe('queue checkers', () => {
       expect(checkers.census.missing()).to.match(/^Q8/)
       log.startOffset = 1
       expect(checkers.census.missing()).to.equal(undefined)
+    })
+  })
+
+  describe('in another cluster', () => {
+    /** Makes the helpers act on the other cluster. */
+    function move(inherit: (source: QueuePartition, target: QueuePartition) => void): void {
+      const old = checkers.jobs
+      checkers = new QueueCheckers(new JobHistories([log], 'read_committed', old.nowMs, old.fail), false)
+      log.copiedEnd = log.endOffset
+      inherit({ jobs: old, log }, { jobs: checkers.jobs, log })
+    }
+
+    function finish(offset: number): void {
+      accept(offset)
+      checkers.jobs.of(log, offset).acceptedMs = nowMs
+    }
+
+    it('expect the accepted, dead and unfinished jobs of a restore point', () => {
+      finish(0)
+      die(1)
+      const cutMs = ++nowMs
+      finish(2)
+      move((source, target) => inheritRestoredJobs(source, target, { cutMs, deletedEnd: 0 }))
+      expect(checkers.census.missing()).to.match(/^Q8: a dead job has vanished: a1/)
+      accept(1)
+      expect(checkers.history.unfinished()).to.match(/^Q1: .* b2/)
+      accept(2)
+      expect(checkers.history.unfinished()).to.equal(undefined)
+      acquire(0)
+      expectFailure(/^Q3: .*t-0@0/)
+    })
+
+    it('let a mirrored queue repeat only the jobs after its first unfinished one', () => {
+      finish(0)
+      finish(2)
+      move((source, target) => inheritMirroredJobs(source, target, { isCurrent: true, promotedMs: ++nowMs }))
+      expect(checkers.history.unfinished()).to.match(/^Q1: .* a1/)
+      acquire(2)
+      acquire(0)
+      expectFailure(/^Q3: .*t-0@0/)
     })
   })
 })

@@ -75,6 +75,7 @@ export class QueueHistory {
         for (const history of histories) {
           history.accepts.add(accept)
           history.wasProcessed = true
+          history.firstFinishMs = Math.min(history.firstFinishMs, accept.sentMs)
         }
         return (result) => {
           if (result === 'refused') for (const { accepts } of histories) accepts.delete(accept)
@@ -138,6 +139,7 @@ export class QueueHistory {
   canceling(log: CommittedLog, offset: number): () => void {
     const [history, startMs] = [this.#jobs.of(log, offset), this.#nowMs()]
     history.mayBeCanceled = true
+    history.firstFinishMs = Math.min(history.firstFinishMs, startMs)
     return () => {
       if (history.lastRequeuedMs < startMs) history.acceptedMs = Math.min(history.acceptedMs, this.#nowMs())
     }

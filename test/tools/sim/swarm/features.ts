@@ -50,6 +50,16 @@ export const FEATURES = [
 ] as const
 export type Feature = (typeof FEATURES)[number]
 
+export type ClusterRole = 'source' | 'mirror target' | 'restored cluster'
+
+/** The features that the other clusters can have. A restored cluster has those that its source had. */
+export const ROLE_FEATURES: Readonly<Record<Exclude<ClusterRole, 'source'>, readonly Feature[]>> = {
+  'mirror target': ['queues', 'disk faults', 'tiering', 'undelete', 'schemas'],
+  'restored cluster': ['queues', 'tiering', 'schemas']
+}
+/** The rows and columns of the table. */
+const LABELS: readonly string[] = [...FEATURES, ...Object.keys(ROLE_FEATURES)]
+
 /** The features that are enabled (true) or disabled (false) regardless of the seed. */
 export type ForcedFeatures = Readonly<Partial<Record<Feature, boolean>>>
 
@@ -99,13 +109,18 @@ export function parseFeatures(text: string): ForcedFeatures {
 }
 
 /**
- * One list per topic, containing the features that affected the topic during one simulation run. A feature that was
- * enabled but had no effect is not listed.
+ * One list per cluster and topic, containing the cluster's role and the features that affected the topic there. A
+ * feature that was enabled but had no effect is not listed.
  */
 export type FeatureUse = readonly (readonly string[])[]
 
+function isExpected(row: string, column: string): boolean {
+  const ofRole = Object.entries<readonly string[]>(ROLE_FEATURES).find(([role]) => role === row)?.[1]
+  return ofRole?.includes(column) ?? `${row} × ${column}` !== IMPOSSIBLE_PAIR
+}
+
 export class FeatureTable {
-  readonly #counts = FEATURES.map(() => FEATURES.map(() => 0))
+  readonly #counts = LABELS.map(() => LABELS.map(() => 0))
   #seeds = 0
 
   get isEmpty(): boolean {
@@ -114,8 +129,8 @@ export class FeatureTable {
 
   add(use: FeatureUse): void {
     this.#seeds++
-    for (const [row, one] of FEATURES.entries()) {
-      for (const [column, other] of FEATURES.entries()) {
+    for (const [row, one] of LABELS.entries()) {
+      for (const [column, other] of LABELS.entries()) {
         if (use.some((ofTopic) => ofTopic.includes(one) && ofTopic.includes(other))) this.#counts[row]![column]!++
       }
     }
@@ -123,36 +138,35 @@ export class FeatureTable {
 
   /** The pairs of features that no seed has exercised together. */
   get emptyCells(): readonly string[] {
-    return FEATURES.flatMap((one, row) =>
-      FEATURES.slice(0, row + 1)
-        .filter((_, column) => this.#counts[row]![column] === 0)
+    return LABELS.flatMap((one, row) =>
+      LABELS.slice(0, row + 1)
+        .filter((other, column) => this.#counts[row]![column] === 0 && isExpected(one, other))
         .map((other) => `${one} × ${other}`)
-        .filter((pair) => pair !== IMPOSSIBLE_PAIR)
     )
   }
 
   toJSON(): Readonly<Record<string, Readonly<Record<string, number>>>> {
     return Object.fromEntries(
-      FEATURES.map((one, row) => [
+      LABELS.map((one, row) => [
         one,
-        Object.fromEntries(FEATURES.map((other, column) => [other, this.#counts[row]![column]!]))
+        Object.fromEntries(LABELS.map((other, column) => [other, this.#counts[row]![column]!]))
       ])
     )
   }
 
   toString(): string {
-    const nameWidth = Math.max(...FEATURES.map(({ length }) => length)) + 3
+    const nameWidth = Math.max(...LABELS.map(({ length }) => length)) + 3
     const cell = (value: number | string) => String(value).padStart(Math.max(3, String(this.#seeds).length + 1))
     return [
-      'Seeds in which two features had an effect on the same topic:',
-      ...FEATURES.map(
+      'Seeds in which two features had an effect on the same topic in the same cluster:',
+      ...LABELS.map(
         (feature, row) =>
           `${String(row + 1).padStart(2)} ${feature}`.padEnd(nameWidth) +
           this.#counts[row]!.slice(0, row + 1)
             .map((count) => cell(count === 0 ? '-' : count))
             .join('')
       ),
-      ' '.repeat(nameWidth) + FEATURES.map((_, column) => cell(column + 1)).join(''),
+      ' '.repeat(nameWidth) + LABELS.map((_, column) => cell(column + 1)).join(''),
       `${this.emptyCells.length} empty cells`
     ].join('\n')
   }

@@ -3,7 +3,6 @@
 
 import { ErrorCode } from '../../../../src/base/error-code.ts'
 import { offsetCommit, offsetFetch } from '../../../../src/kafka/messages/group-messages.ts'
-import type { MetadataImage } from '../../../../src/metadata/image.ts'
 import type { Random } from '../../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { GroupHistory } from '../checkers/group-history.ts'
@@ -109,15 +108,16 @@ interface FetchProgress {
 
 /** Runs two group members that consume all topics and commit their offsets. */
 export async function runKafkaGroup(swarm: Swarm, groupId: SwarmGroup['protocol']): Promise<void> {
-  const history = new GroupHistory((rule, what) => {
-    // Assignments identify partitions by name, so the checker cannot distinguish a deleted topic from a re-created one.
-    if (swarm.reusesTopicNames && (rule === 'two-owners' || rule === 'early-handover')) return
-    swarm.world.fail('group', `${rule}: ${what}`)
-  })
+  const history = new GroupHistory((rule, what) => swarm.world.fail('group', `${rule}: ${what}`))
   const reading = swarm.reading(`group ${groupId}`, { isolation: 'read_committed', delivery: 'at-least-once' })
   swarm.goals.set(groupId, () => reading.unread(swarm.topics))
   const group = { groupId, protocol: groupId, history, reading }
   await Promise.all([1, 2].map((number) => new SwarmMember(swarm, `${groupId}${number}`, group).run()))
+}
+
+/** Identifies a partition in a group's history. A re-created topic has other owners and offsets. */
+function keyOf({ identity, name }: CommittedLog): string {
+  return `${name} of ${identity.topicId}`
 }
 
 export class SwarmMember {
@@ -131,7 +131,6 @@ export class SwarmMember {
   readonly #fetchers = new Map<CommittedLog, KafkaFetcher>()
   /** The partitions that existed when the member joined. The member rejoins when they change. */
   #logs: readonly CommittedLog[] = []
-  #image: MetadataImage | undefined
 
   constructor(swarm: Swarm, name: string, group: SwarmGroup) {
     this.#swarm = swarm
@@ -147,7 +146,8 @@ export class SwarmMember {
       get partitions() {
         return partitions()
       },
-      image: () => ({ ...this.#image!, topics: swarm.recorder.topics })
+      image: () => swarm.cluster.image!,
+      nameOf: (topicId: string, partition: number) => keyOf(swarm.recorder.logOf({ topicId, partition })!)
     }
     let ids = 0
     this.#membership =
@@ -179,12 +179,13 @@ export class SwarmMember {
     const swarm = this.#swarm
     if (!this.#isMetadataCurrent && this.#membership.memberId !== '') await this.#membership.leave()
     this.#logs = swarm.recorder.liveLogs
-    this.#image = swarm.cluster.image
     this.#fetchers.clear()
     let owned = await this.#membership.join()
+    // The classic protocol has no topic ids. It assigns each name once per generation, even if topics are re-created.
+    const isOwned = (log: CommittedLog) => owned.includes(this.#group.protocol === 'classic' ? log.name : keyOf(log))
     while (!swarm.isStopping && this.#isMetadataCurrent) {
-      for (const log of this.#fetchers.keys()) if (!owned.includes(log.name)) this.#fetchers.delete(log)
-      await Promise.all([swarm.world.sleep(500), this.#readAll(this.#logs.filter(({ name }) => owned.includes(name)))])
+      for (const log of this.#fetchers.keys()) if (!isOwned(log)) this.#fetchers.delete(log)
+      await Promise.all([swarm.world.sleep(500), this.#readAll(this.#logs.filter(isOwned))])
       if (swarm.isRunning && this.#random.below(30) === 0) {
         this.#coordinator.crash()
         return this.#membership.forget()
@@ -221,7 +222,7 @@ export class SwarmMember {
     expectOk(group!)
     const found = group!.topics[0]!.partitions[0]!
     expectOk(found)
-    if (!log.isDeleted) fetched(new Map([[this.#offsetKey(log), found.committedOffset]]))
+    if (!log.isDeleted) fetched(new Map([[keyOf(log), found.committedOffset]]))
     this.#swarm.plan.script.trace(`${this.#name} resumes`, `${log.name}@${found.committedOffset}`)
     return new KafkaFetcher(this.#swarm, this.#connections, {
       log,
@@ -232,11 +233,6 @@ export class SwarmMember {
     })
   }
 
-  /** Returns the key of a partition in the history of committed offsets. */
-  #offsetKey({ identity, name }: CommittedLog): string {
-    return this.#swarm.reusesTopicNames ? `${name} of ${identity.topicId}` : name
-  }
-
   async #commit(progress: readonly FetchProgress[]): Promise<void> {
     if (progress.length === 0) return
     const { groupId, history, protocol } = this.#group
@@ -245,7 +241,7 @@ export class SwarmMember {
     const acknowledge = history.committing(
       memberId,
       protocol === 'classic' ? epoch : undefined,
-      new Map(progress.map(({ log, position }) => [this.#offsetKey(log), position]))
+      new Map(progress.map(({ log, position }) => [keyOf(log), position]))
     )
     const { topics } = await this.#coordinator.send(offsetCommit, {
       groupId,

@@ -2,6 +2,7 @@
 // `CommittedLog` as soon as the high watermark passes it.
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
+import { getOrCreate } from '../../../../src/base/maps.ts'
 import type { MetadataImage, TopicImage } from '../../../../src/metadata/image.ts'
 import { firstLocalEpoch } from '../../../../src/metadata/mirror.ts'
 import {
@@ -16,6 +17,7 @@ import {
 import { markerAt, recordsOf } from '../../../../src/records/record.ts'
 import { CommittedLog } from '../checkers/committed-log.ts'
 import { mayBeCompacted } from '../checkers/keyed-history.ts'
+import type { LogCut } from '../checkers/log-cuts.ts'
 import { LogStarts } from '../checkers/log-starts.ts'
 import { logDir } from '../checkers/partition-history.ts'
 import type { SimCluster } from '../cluster.ts'
@@ -60,6 +62,26 @@ export class LogRecorder {
   /** Returns the committed batch that contains `offset`, as its leader appended it. */
   batchAt({ identity }: CommittedLog, offset: number): Uint8Array | undefined {
     return this.#byTopicId.get(identity.topicId)![identity.partition]!.committed[offset]
+  }
+
+  /** Starts the history of a restored partition with that of `original` in `source`, up to the cut. */
+  inherit(source: LogRecorder, original: CommittedLog, cut: LogCut): void {
+    const log = new CommittedLog(original.identity)
+    const batches = new AppendedBatches(log)
+    while (log.endOffset < cut.endOffset) {
+      const batch = source.batchAt(original, log.endOffset)!
+      batches.add(log.endOffset, batch)
+      batches.commit(log.endOffset, partitionLeaderEpoch(batch))
+      this.#append(log, batch)
+      log.endOffset = lastOffset(batch) + 1
+    }
+    log.abortOpen()
+    log.startOffset = cut.logStartOffset
+    // It counts as deleted until the restore creates its topic.
+    log.isDeleted = true
+    this.logStarts.allowTrim(log.name, cut.logStartOffset)
+    this.logs.push(log)
+    getOrCreate(this.#byTopicId, log.identity.topicId, () => [])[log.identity.partition] = batches
   }
 
   /** Records the changes that have occurred on `node`. Must be called after every event on that node. */
@@ -174,7 +196,7 @@ export class LogRecorder {
         this.#cluster.world.fail('swarm', `W7: a client that an ACL denies has written to ${log.name}`)
       }
       const isRecompressed = codecOf(batch) !== 0 && content.id.startsWith(UNCOMPRESSED_WRITER)
-      if (isRecompressed) this.#used('recompression', log.identity.topic)
+      if (isRecompressed && this.#plan.role === 'source') this.#used('recompression', log.identity.topic)
     }
   }
 }

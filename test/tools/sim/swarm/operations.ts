@@ -65,9 +65,9 @@ export class Operations {
 
   /**
    * Runs the operations of all enabled features concurrently. Before it resolves, it undoes the temporary changes, such
-   * as quotas, that the operations made.
+   * as quotas, that the operations made. They continue for as long as `source` is in its `running` phase.
    */
-  async run(): Promise<void> {
+  async run(source = this.#swarm): Promise<void> {
     const swarm = this.#swarm
     const operations = [...this.#operations, ...this.#groups.flatMap((group) => group.operations)]
     await Promise.all([
@@ -75,7 +75,7 @@ export class Operations {
       ...operations
         .filter(([feature]) => swarm.has(feature))
         .map(([feature, meanMs, operate]) =>
-          swarm.repeat(feature.replaceAll(' ', '-'), meanMs, (random, step) =>
+          source.repeat(swarm.plan.prefix + feature.replaceAll(' ', '-'), meanMs, (random, step) =>
             operate({
               topic: pick(random, swarm.plan.topics),
               random,

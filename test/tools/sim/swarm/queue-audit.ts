@@ -3,6 +3,7 @@
 
 import { DUE_TIME_HEADER } from '../../../../src/base/due-time.ts'
 import type { Admin, ConsumedRecord, JobPosition, JobState, QueueJob } from '../../../../src/client/types.ts'
+import { topicByName } from '../../../../src/metadata/image.ts'
 import { BEYOND_RUN_MS } from '../checkers/job-census.ts'
 import type { JobHistory } from '../checkers/job-histories.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
@@ -62,6 +63,7 @@ export class QueueAudit {
     const origin = { topic: detail('topic'), partition: Number(detail('partition')), offset: Number(detail('offset')) }
     const [content, topicId] = [contentOf({ ...letter, headers }), detail('topic.id')]
     const { history, jobs } = this.#queue.checkers
+    if (this.#isOrphan(letter, { ...origin, topicId })) return
     if (!this.#swarm.has('ACLs')) return history.deadLetter({ ...content, ...origin }, topicId)
     // The outsider may read the dead-letter topic, but not the topics of the queue.
     if (content.id !== '' || content.key !== '' || content.value !== null) {
@@ -71,6 +73,15 @@ export class QueueAudit {
     // Below feature level 3, no copy is kept.
     if (detail('content') === '') job.isDeadLetter = true
     else this.#withheld.add(job)
+  }
+
+  /** True for a restored letter whose original was not restored, because its topic was left out or cut earlier. */
+  #isOrphan(letter: ConsumedRecord, origin: JobPosition & { readonly topicId: string }): boolean {
+    const { cluster, recorder } = this.#swarm
+    const isRestored = ({ offset, partition, topic }: JobPosition) =>
+      offset < (topicByName(cluster.image!, topic)?.restored?.endOffsets[partition] ?? 0)
+    const record = recorder.logOf(origin)?.records.get(origin.offset)
+    return isRestored(letter) && !(isRestored(origin) && record && this.#queue.checkers.jobs.isVisible(record))
   }
 
   async #takeCensus(admin: Admin): Promise<void> {

@@ -3,7 +3,7 @@
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
 import type { PartitionId, Shares } from '../../../../broker/share/share-types.ts'
-import { DEAD_JOBS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_NAMES } from '../../../../src/metadata/topic-name.ts'
 import { recordsOf } from '../../../../src/records/record.ts'
 import { LockObserver, offsetsIn, type ObservedBroker } from './lock-observer.ts'
 import { letterHeader } from './records.ts'
@@ -24,7 +24,7 @@ export function observeQueue(swarm: Swarm, queue: SwarmQueue): void {
       const { index: partition, role, topic, topicId } = replica
       const log = role === 'leader' ? recorder.logOf({ topicId, partition }) : undefined
       if (log !== undefined) queue.checkers.dueTimes.leaderShows(log, node.clock.wallMs)
-      const hasLetters = topic === DEAD_LETTER_TOPIC || topic === DEAD_JOBS_TOPIC
+      const hasLetters = topic === DEAD_LETTER_TOPIC || DEAD_JOBS_NAMES.includes(topic)
       if (hasLetters && isNew(replica.log)) observeLetters(swarm, queue, replica)
     }
   }

@@ -75,9 +75,11 @@ export function drawQueueSettings(plan: QueuePlan, random: Random): Record<strin
   return Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, String(value)]))
 }
 
+export const RESTRICTION_KEYS = ['share.paused', 'share.rate.limit.max', 'share.partition.max.waiting.records'] as const
+
 /** Returns settings that slow down or stop a queue until they are removed. They need feature level 3. */
 export function drawRestriction(random: Random): Record<string, string> {
-  return pick<Partial<Record<GroupKeyName, string>>>(random, [
+  return pick<Partial<Record<(typeof RESTRICTION_KEYS)[number], string>>>(random, [
     { 'share.paused': 'true' },
     { 'share.rate.limit.max': pick(random, ['1', '20']) },
     { 'share.partition.max.waiting.records': pick(random, ['1', '10', '300']) }

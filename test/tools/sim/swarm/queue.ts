@@ -1,17 +1,32 @@
 // The queue of a swarm simulation: one share group that Kafka share consumers and SDK workers consume together, and
 // what an operator does with it.
 
+import { coordinatorPartition } from '../../../../broker/coordinator/coordinator-location.ts'
 import { JOB_QUEUE_LEVEL } from '../../../../broker/group/share/delivery-state.ts'
 import { JOB_STATES } from '../../../../src/base/job-state.ts'
+import type { MetadataImage } from '../../../../src/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import type { Random } from '../../../../src/ports.ts'
+import type { CommittedLog } from '../checkers/committed-log.ts'
+import type { CopiedLog } from '../checkers/copied-log.ts'
+import { inheritMirroredJobs, inheritRestoredJobs, type QueuePartition } from '../checkers/inherited-jobs.ts'
 import { JobHistories } from '../checkers/job-histories.ts'
 import { QueueCheckers } from '../checkers/queue-checkers.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
-import { correctSlowClocks, produceDelayedJobs, stepClocks } from './delayed-jobs.ts'
+import { CommitTimes } from './bucket/commit-times.ts'
+import type { CheckedPoint } from './bucket/point-observer.ts'
+import { catchUpClocks, correctSlowClocks, produceDelayedJobs, stepClocks } from './delayed-jobs.ts'
 import { Operator } from './operator.ts'
 import { QueueAudit } from './queue-audit.ts'
 import { observeQueue } from './queue-observer.ts'
-import { drawQueuePlan, drawQueueSettings, drawRestriction, type MemberKind, type QueuePlan } from './queue-plan.ts'
+import {
+  drawQueuePlan,
+  drawQueueSettings,
+  drawRestriction,
+  RESTRICTION_KEYS,
+  type MemberKind,
+  type QueuePlan
+} from './queue-plan.ts'
 import { runWorker } from './queue-worker.ts'
 import { connectProcess } from './sdk-process.ts'
 import { ShareMember } from './share-member.ts'
@@ -20,17 +35,21 @@ import { pick } from './swarm-plan.ts'
 import type { Swarm } from './swarm.ts'
 
 const SETTINGS = { scope: 'group', name: GROUP } as const
+const STARTED_WITHIN_MS = 15_000
 
 export class Queue {
   readonly #swarm: Swarm
   readonly #plan: QueuePlan
   readonly #queue: SwarmQueue
+  readonly #source: Queue | undefined
+  readonly #commits: CommitTimes
   #isConfigured = false
   #hasJobFeatures = false
   #hasDeadLetterTopic = false
 
-  constructor(swarm: Swarm) {
-    const plan = drawQueuePlan(swarm.plan)
+  /** `source` is the queue in another cluster that this one will continue. */
+  constructor(swarm: Swarm, source?: Queue) {
+    const plan = source === undefined ? drawQueuePlan(swarm.plan) : source.#plan
     const jobs = new JobHistories(
       swarm.recorder.logs,
       plan.isolation,
@@ -39,6 +58,8 @@ export class Queue {
     )
     this.#swarm = swarm
     this.#plan = plan
+    this.#source = source
+    this.#commits = new CommitTimes(swarm, OFFSETS_TOPIC)
     this.#queue = {
       plan,
       checkers: new QueueCheckers(jobs, plan.isOrdered),
@@ -48,8 +69,48 @@ export class Queue {
     observeQueue(swarm, this.#queue)
   }
 
+  start(): void {
+    this.#swarm.start('queue-admin', () => this.#operate())
+    this.#swarm.start('queue', () => this.#consume())
+  }
+
+  /** Must be called before the restore, because a leader may settle jobs without any member. */
+  inheritRestored(point: CheckedPoint): void {
+    const source = this.#source!
+    const location = coordinatorPartition(source.#swarm.cluster.image!, OFFSETS_TOPIC, GROUP)
+    const cutMs = source.#commits.cutMs(point, location?.partition ?? 0)
+    for (const [log, deletedEnd] of point.startOffsets) {
+      const restored = this.#swarm.recorder.logOf(log.identity)
+      if (restored !== undefined)
+        inheritRestoredJobs(source.#partition(log), this.#partition(restored), { cutMs, deletedEnd })
+    }
+  }
+
+  inheritMirrored({ copy, source }: CopiedLog, promotion: Parameters<typeof inheritMirroredJobs>[2]): void {
+    inheritMirroredJobs(this.#source!.#partition(source), this.#partition(copy), promotion)
+  }
+
+  /** Continues the source's queue. If the source's metadata is given, the queue must have its settings. */
+  async takeOver(operator: Operator, original: MetadataImage | undefined): Promise<void> {
+    const source = this.#source!
+    const settings = this.#swarm.cluster.image!.configs.groups.get(GROUP)
+    for (const [key, value] of original?.configs.groups.get(GROUP) ?? []) {
+      if (settings?.get(key) !== value)
+        this.#swarm.fail(`Q10: the queue has ${key}=${settings?.get(key)}, not ${value}`)
+    }
+    for (const [id, dueMs] of source.#queue.checkers.dueTimes.byId) this.#queue.checkers.dueTimes.byId.set(id, dueMs)
+    catchUpClocks(this.#swarm, source.#swarm)
+    await operator.retryUntilSuccess(() => operator.admin.alterConfigs(SETTINGS, { unset: RESTRICTION_KEYS }))
+    this.start()
+    await this.#swarm.world.until(() => this.#swarm.goals.has(GROUP), STARTED_WITHIN_MS, 100)
+  }
+
+  #partition(log: CommittedLog): QueuePartition {
+    return { jobs: this.#queue.checkers.jobs, log }
+  }
+
   /** Runs the admin operations. It resolves soon after the faults. */
-  async operate(): Promise<void> {
+  async #operate(): Promise<void> {
     const swarm = this.#swarm
     const random = swarm.plan.script.randomFor('queue operations')
     const weir = await connectProcess(swarm, new ProcessLifetime('operator2'), 5_000)
@@ -68,7 +129,7 @@ export class Queue {
   }
 
   /** Runs the members and the audit until the run stops. */
-  async consume(): Promise<void> {
+  async #consume(): Promise<void> {
     const swarm = this.#swarm
     const { hasOnlyWorkers, leaver } = this.#plan
     await swarm.world.until(() => this.#isConfigured || swarm.isStopping, Infinity, 100)
@@ -76,7 +137,8 @@ export class Queue {
       if ((kind === 'kafka' && hasOnlyWorkers) || !swarm.plan.script.take(`client ${name}`)) return
       if (kind !== leaver) swarm.goals.set(GROUP, () => this.#findUnfinished())
       const queue = { ...this.#queue, isDone: () => (kind === leaver ? !swarm.isRunning : swarm.isStopping) }
-      await (kind === 'kafka' ? new ShareMember(swarm, name, queue).run() : runWorker(swarm, name, queue))
+      const host = swarm.plan.prefix + name
+      await (kind === 'kafka' ? new ShareMember(swarm, host, queue).run() : runWorker(swarm, host, queue))
     }
     const audit = new QueueAudit(swarm, this.#queue)
     const afterFaults = (isReady: () => boolean) =>

@@ -10,6 +10,7 @@ import { SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import type { Random } from '../../../../src/ports.ts'
 import { SchemaHistory } from '../checkers/schema-history.ts'
 import type { SimNode } from '../sim-node.ts'
+import { CommitTimes } from './bucket/commit-times.ts'
 import type { CheckedPoint } from './bucket/point-observer.ts'
 import type { Operator } from './operator.ts'
 import { pick } from './swarm-plan.ts'
@@ -30,25 +31,17 @@ export class SchemaWorkload {
   readonly #swarm: Swarm
   readonly #history: SchemaHistory
   readonly #clients = new Map<string, SchemaRegistry>()
-  /** The times at which the high watermark of the registry's topic advanced. */
-  readonly #commits: { readonly endOffset: number; readonly atMs: number }[] = []
+  readonly #commits: CommitTimes
 
   constructor(swarm: Swarm) {
-    const { cluster, world } = swarm
+    const { world } = swarm
     this.#swarm = swarm
     this.#history = new SchemaHistory({
       nowMs: () => world.nowMs,
       areCompatible,
       fail: (what) => world.fail('schemas', what)
     })
-    if (!swarm.has('bucket restore')) return
-    const check = world.onSettled!
-    world.onSettled = (name) => {
-      check(name)
-      const replicas = cluster.machines.get(name)?.broker?.replicas
-      const endOffset = replicas?.partition(this.#topicId ?? '', 0)?.log.highWatermark ?? 0
-      if (endOffset > (this.#commits.at(-1)?.endOffset ?? 0)) this.#commits.push({ endOffset, atMs: world.nowMs })
-    }
+    this.#commits = new CommitTimes(swarm, SCHEMAS_TOPIC)
   }
 
   async run(operator: Operator): Promise<void> {
@@ -80,9 +73,9 @@ export class SchemaWorkload {
   }
 
   /** A restored registry must have what was acknowledged before the cut, and must not reuse the ids from after it. */
-  checkRestored(target: Swarm, { partitions }: CheckedPoint): Promise<void> {
-    const cut = [...partitions.values()].find(({ topicId }) => topicId === this.#topicId)?.endOffset ?? 0
-    return this.#audit(target, 'restored', this.#commits.find(({ endOffset }) => endOffset > cut)?.atMs ?? Infinity)
+  async checkRestored(target: Swarm, point: CheckedPoint): Promise<void> {
+    await this.#audit(target, 'restored', this.#commits.cutMs(point, 0))
+    if (point.image.topicIdByName.has(SCHEMAS_TOPIC)) target.used('schemas')
   }
 
   /**

@@ -33,10 +33,10 @@ export interface SdkProcess {
 /** Creates a lazy client, which does not contact any node until it is used. */
 export function connectProcess(swarm: Swarm, lifetime: ProcessLifetime, timeoutMs = 8_000): Promise<Weir> {
   const {
-    cluster: { network, nodes },
+    cluster: { network, nodes, prefix },
     world
   } = swarm
-  const random = world.random.fork(`client ${lifetime.node}`)
+  const random = world.random.fork(`client ${prefix}${lifetime.node}`)
   const time = timePorts(world, lifetime, new SimClock(world, random))
   return connect({
     bootstrap: nodes.map(({ address }) => address).toReversed(),

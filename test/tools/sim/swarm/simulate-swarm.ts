@@ -4,29 +4,17 @@
 
 import { isInternalTopic } from '../../../../src/metadata/coordinator-topic.ts'
 import { codecByName } from '../../../../src/records/compression.ts'
-import { ClusterCheckers } from '../checkers/cluster-checkers.ts'
-import { findColocation, findMissingHostId, HostPlacement } from '../checkers/host-placement.ts'
-import { MoveConcurrency } from '../checkers/move-concurrency.ts'
-import { isDamaged } from '../checkers/partition-history.ts'
-import { SimCluster } from '../cluster.ts'
+import { findColocation, findMissingHostId } from '../checkers/host-placement.ts'
 import { DiskRecovery } from '../disk-recovery.ts'
 import { Nemesis } from '../nemesis.ts'
 import { Script } from '../script.ts'
-import {
-  checkMemoryReleased,
-  expectSoon,
-  findUnderReplicated,
-  resumeAll,
-  type SimReport,
-  type SimulateOptions
-} from '../simulate.ts'
+import { expectSoon, findUnderReplicated, resumeAll, type SimReport, type SimulateOptions } from '../simulate.ts'
 import { TRUSTED_ROLLBACK } from '../checkers/raft-safety.ts'
 import { Violation, World } from '../world.ts'
-import { hasBucket } from './bucket/bucket-plan.ts'
-import { BucketRun } from './bucket/bucket-run.ts'
+import { RestoreRun } from './bucket/restore-run.ts'
+import { CheckedCluster } from './checked-cluster.ts'
 import { parseFeatures, type Feature } from './features.ts'
-import { KafkaConnections } from './kafka-connections.ts'
-import { readReplicas, rereadPartitions, runKafkaGroup, runDeniedClient } from './kafka-readers.ts'
+import { rereadPartitions, runKafkaGroup, runDeniedClient } from './kafka-readers.ts'
 import { KafkaTransactions } from './kafka-writers.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
 import { findDueMove } from './move-operations.ts'
@@ -34,20 +22,14 @@ import { Operations } from './operations.ts'
 import { Operator } from './operator.ts'
 import { keepReplicaAway, runOutage } from './outage.ts'
 import { Prober } from './prober.ts'
-import { Queue } from './queue.ts'
-import { SchemaWorkload } from './schemas.ts'
 import { consumeAlone, consumeInGroup, copyExactlyOnce, produceRecords } from './sdk-programs.ts'
 import { CODEC_NAMES, drawSwarmPlan } from './swarm-plan.ts'
-import { Swarm } from './swarm.ts'
+import { createSwarm, type Swarm } from './swarm.ts'
 import { publishRecords } from './thin/publisher.ts'
 import { subscribeAlone, subscribeInGroup } from './thin/subscribers.ts'
 
 const RECOVERED_WITHIN_MS = 15_000
-/** The time allowed for clients to catch up. It covers consecutive session, rebalance and transaction timeouts. */
-const CAUGHT_UP_WITHIN_MS = 40_000
 const MOVED_WITHIN_MS = 15_000
-const CLOSED_WITHIN_MS = 40_000
-const READABLE_WITHIN_MS = 5_000
 
 /** The name, required feature and entry point of each client. */
 const CLIENTS: readonly (readonly [string, Feature | undefined, (swarm: Swarm) => Promise<void>])[] = [
@@ -84,17 +66,11 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
     })
   const script = new Script(seed, options.only, note)
   const plan = drawSwarmPlan(seed, script, options.totalMs ?? 30_000, parseFeatures(options.features ?? ''))
-  const cluster = new SimCluster(world, {
-    ...plan,
-    brokers: plan.initialBrokers + Number(plan.features.has('added broker')),
-    hasRacks: plan.features.has('follower fetch')
-  })
+  const swarm = createSwarm(world, plan)
+  const { cluster } = swarm
   cluster.network.highWaterBytes = plan.highWaterBytes
   cluster.network.links.baseMs = plan.latencyMs
-  // Remove the open file limit, because a low limit lets a broker accept only a few Kafka connections.
-  for (const { disk } of cluster.brokers) disk.openFilesMax = Infinity
   const nemesis = new Nemesis(cluster, plan)
-  const swarm = new Swarm(cluster, plan)
   let violation: Violation | undefined
   try {
     await world.run(() => runUntilExempt(swarm, nemesis))
@@ -121,36 +97,18 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
 
 /** A loss that the fault model allows ends the run, because the recorded histories cannot be truncated. */
 function runUntilExempt(swarm: Swarm, nemesis: Nemesis): Promise<void> {
-  const checkers = new ClusterCheckers(swarm.cluster)
-  const { losses } = checkers.replication
-  nemesis.disks.onDamage = (node) => {
-    losses.observe(node)
-    for (const {
-      identity: { partition: index, topic }
-    } of swarm.recorder.liveLogs) {
-      if (isDamaged(node, { topic, index })) swarm.used('disk faults', topic)
-    }
-  }
   return new Promise((resolve, reject) => {
-    observeEvents(swarm, checkers, () => {
-      swarm.isExempt = true
-      resolve()
-    })
-    const mirror = swarm.has('mirrors') ? new MirrorRun(swarm, resolve) : undefined
-    runPhases(swarm, nemesis, checkers, mirror).then(resolve, reject)
+    runPhases(new CheckedCluster(swarm, resolve), nemesis).then(resolve, reject)
   })
 }
 
-async function runPhases(
-  swarm: Swarm,
-  nemesis: Nemesis,
-  checkers: ClusterCheckers,
-  mirror: MirrorRun | undefined
-): Promise<void> {
-  const { cluster, plan, running, start, world } = swarm
+async function runPhases(source: CheckedCluster, nemesis: Nemesis): Promise<void> {
+  const { bucket, checkers, queue, schemas, swarm } = source
+  const { cluster, plan, start, world } = swarm
   const { script } = plan
   world.note('swarm', 'features', [...plan.features].join(', '))
-  const bucket = hasBucket(plan.features) ? new BucketRun(swarm) : undefined
+  source.observeDamage(nemesis)
+  const mirror = swarm.has('mirrors') ? new MirrorRun(source) : undefined
   const first = [...cluster.controllers, ...cluster.brokers.slice(0, plan.initialBrokers)]
   for (const node of first) node.start()
   await expectSoon(
@@ -169,12 +127,7 @@ async function runPhases(
   for (const [name, feature, run] of CLIENTS) {
     if (feature === undefined || swarm.has(feature)) start(name, () => run(swarm))
   }
-  if (swarm.has('queues')) {
-    const queue = new Queue(swarm)
-    start('queue-admin', () => queue.operate())
-    start('queue', () => queue.consume())
-  }
-  const schemas = swarm.has('schemas') ? new SchemaWorkload(swarm) : undefined
+  queue?.start()
   if (schemas !== undefined) start('schemas', () => schemas.run(new Operator(swarm, admin)))
   bucket?.start()
   await world.sleep(plan.warmupMs)
@@ -188,35 +141,19 @@ async function runPhases(
   swarm.phase = 'draining'
   if (!(await new DiskRecovery(cluster, nemesis.disks, checkers.replication.losses).run())) return
   swarm.writes.check()
-  await swarm.expectNo('all admin operations have finished', CAUGHT_UP_WITHIN_MS, () =>
-    ['admin', 'queue-admin', 'schemas'].find((name) => running.has(name))
-  )
+  await source.expectOperationsFinished()
   await expectSettled(swarm)
   await operations.afterFaults()
   await expectSettled(swarm)
-  await swarm.expectNo(
-    'every client has caught up',
-    CAUGHT_UP_WITHIN_MS,
-    () => swarm.findOpenTransaction() ?? swarm.findUnmetGoal()
-  )
-  swarm.phase = 'stopping'
-  await swarm.expectNo('every client has closed', CLOSED_WITHIN_MS, () =>
-    running.size > 0 ? [...running].join() : undefined
-  )
-  await swarm.expectNo('every transaction has completed', CLOSED_WITHIN_MS, () => swarm.findOpenTransaction())
-  swarm.writes.check()
+  await source.stopClients()
   await operations.checkAtEnd()
-  if (schemas !== undefined) await schemas.checkAtEnd()
-  await swarm.expectNo('all nodes have the same metadata', RECOVERED_WITHIN_MS, () => checkers.behind)
-  // A read that overlaps with compaction may miss a tombstone, so only a persistent difference is a violation.
-  const connections = new KafkaConnections(swarm, 'last')
-  await swarm.expectNo('every replica has the same content', READABLE_WITHIN_MS, () => readReplicas(swarm, connections))
-  if (bucket !== undefined) await bucket.checkAtRest()
+  await source.checkAtRest()
   if (mirror !== undefined) await mirror.finish()
-  checkers.checkAtEnd()
-  await checkMemoryReleased(cluster)
-  if (bucket !== undefined) await bucket.finish(schemas)
-  else if (schemas !== undefined && script.take('deposal 0')) await schemas.deposeCoordinator()
+  await source.checkAtEnd()
+  if (bucket !== undefined) {
+    const disaster = await bucket.finish()
+    if (disaster !== undefined) await new RestoreRun(source, disaster).run()
+  } else if (schemas !== undefined && script.take('deposal 0')) await schemas.deposeCoordinator()
 }
 
 async function expectSettled(swarm: Swarm): Promise<void> {
@@ -232,25 +169,4 @@ async function expectSettled(swarm: Swarm): Promise<void> {
       findColocation(cluster, ({ name }) => isInternalTopic(cluster.image!, name))
   )
   await swarm.expectNo('every replica is in sync', RECOVERED_WITHIN_MS, () => findUnderReplicated(cluster))
-}
-
-function observeEvents(
-  { cluster, images, plan, recorder, world }: Swarm,
-  { replication }: ClusterCheckers,
-  onExempt: () => void
-): void {
-  const check = world.onSettled
-  const moves = new MoveConcurrency(cluster.observed, Number(plan.controllerConfig['move.max.concurrent']))
-  const placement = new HostPlacement(cluster)
-  world.onSettled = (name) => {
-    check?.(name)
-    if (replication.losses.exemptions.size > 0) return onExempt()
-    const node = cluster.machines.get(name)
-    if (node !== undefined) recorder.observe(node)
-    const image = node?.controller?.controller.image
-    if (image === undefined) return
-    images.set(image.offset, image)
-    moves.check()
-    placement.check()
-  }
 }

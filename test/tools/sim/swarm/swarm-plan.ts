@@ -8,9 +8,9 @@ import { defaultsOf } from '../../../../src/config/topic-default-keys.ts'
 import type { Random } from '../../../../src/ports.ts'
 import { COMPACTED_TOPIC, mayBeCompacted } from '../checkers/keyed-history.ts'
 import { drawPlan, FAST_SCRUB, type FaultName, type Plan, type TopicPlan } from '../plan.ts'
-import { prefixSteps, type Script } from '../script.ts'
-import { drawBucketSettings, drawTierSettings, hasBucket } from './bucket/bucket-plan.ts'
-import { FEATURES, type Feature, type ForcedFeatures } from './features.ts'
+import { prefixSteps, type Steps } from '../script.ts'
+import { BUCKET_URLS, drawBucketSettings, drawTierSettings, hasBucket } from './bucket/bucket-plan.ts'
+import { FEATURES, ROLE_FEATURES, type ClusterRole, type Feature, type ForcedFeatures } from './features.ts'
 
 /** The faults of a regular seed that swarm mode replaces with features. */
 const OMITTED_FAULTS: ReadonlySet<FaultName> = new Set(['brokerDisk', 'bitRot', 'movePartitions'])
@@ -26,6 +26,10 @@ const OWNERS: Readonly<Record<string, Feature>> = {
 }
 /** The settings that are never changed, because their non-default value can lose acknowledged records. */
 const LOSSY_SETTINGS: ReadonlySet<string> = new Set(['flush.mode', 'unclean.leader.election.enable'])
+/** The settings to unset where an extreme value may reject every batch. */
+export const LIMITING_SETTINGS = Object.keys(TOPIC_KEYS).filter(
+  (key) => !(key in TIER_KEYS) && !/^(retention|cleanup)/.test(key)
+)
 
 /** The features that fewer than half of the seeds enable, because they make a run slower or its topics unavailable. */
 const ONE_IN: Readonly<Partial<Record<Feature, number>>> = {
@@ -50,6 +54,11 @@ const HOST_LAYOUTS = [
 ]
 
 export interface SwarmPlan extends Plan {
+  readonly role: ClusterRole
+  /** Begins the names of the cluster's nodes and steps. */
+  readonly prefix: string
+  readonly forced: ForcedFeatures
+  readonly controllers: number
   readonly features: ReadonlySet<Feature>
   /** The number of brokers that start with the cluster. */
   readonly initialBrokers: number
@@ -61,7 +70,7 @@ export function pick<T>(random: Random, choices: readonly T[]): T {
   return choices[random.below(choices.length)]!
 }
 
-export function drawSwarmPlan(seed: number, script: Script, totalMs: number, forced: ForcedFeatures = {}): SwarmPlan {
+export function drawSwarmPlan(seed: number, script: Steps, totalMs: number, forced: ForcedFeatures = {}): SwarmPlan {
   const base = drawPlan(seed, script, totalMs)
   const features = new Set(
     FEATURES.filter(
@@ -77,6 +86,10 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
     hasBucket(features) || NEED_LATEST_LEVEL.some((one) => features.has(one)) ? ['0'] : ['2', '0', '0', '0', '0', '0']
   return {
     ...base,
+    role: 'source',
+    prefix: '',
+    forced,
+    controllers: 3,
     features,
     hosts,
     initialBrokers: hosts !== undefined ? hosts.length - 1 : features.has('decommission') ? 4 : 3,
@@ -107,7 +120,7 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
       ...(features.has('queues') && widestShareLimits()),
       'initial.feature.level': pick(
         script.randomFor('level'),
-        features.has('finalized upgrade') ? ['1', '1', '2'] : levels
+        features.has('finalized upgrade') ? ['1', '1', '2', '3'] : levels
       ),
       ...(hosts !== undefined && { 'balance.interval.ms': '1000' }),
       ...(features.has('automatic balancing') && { 'balance.interval.ms': '300', 'balance.broker.timeout.ms': '2000' }),
@@ -118,26 +131,47 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number, for
 }
 
 /** Returns the plan for the cluster into which a mirror copies the topics of `source`. */
-export function drawTargetPlan(source: SwarmPlan, prefix: string): SwarmPlan {
-  const base = drawPlan(source.seed, prefixSteps(source.script, prefix), 0)
-  const hasDiskFaults = source.features.has('disk faults')
-  const weights = base.weights.filter(([fault]) => fault !== 'bitRot' && (fault !== 'brokerDisk' || hasDiskFaults))
+export function drawTargetPlan(source: SwarmPlan): SwarmPlan {
+  const prefix = 'm'
+  const script = prefixSteps(source.script, prefix)
+  const absent = FEATURES.filter((feature) => !ROLE_FEATURES['mirror target'].includes(feature))
+  const forced = { ...source.forced, ...Object.fromEntries(absent.map((feature) => [feature, false])) }
+  const plan = drawSwarmPlan(source.seed, script, 0, forced)
+  // No operation moves the target's replicas, so the fault of regular seeds does.
+  const moves = drawPlan(source.seed, script, 0).weights.filter(([fault]) => fault === 'movePartitions')
   return {
-    ...base,
-    // The operator deletes stopped copies, and the mirror creates them again.
-    features: new Set(['re-created topic']),
+    ...plan,
+    role: 'mirror target',
+    prefix,
+    controllers: pick(script.randomFor('controllers'), [1, 1, 3]),
     topics: source.topics,
+    faultsMs: 2 * source.faultsMs,
+    weights: [...plan.weights, ...moves, ['kill', 1]],
+    faultEveryMs: Math.max(plan.faultEveryMs, 1_500),
+    controllerConfig: { ...plan.controllerConfig, ...widestShareLimits(), 'initial.feature.level': '0' }
+  }
+}
+
+/** Returns the plan for a cluster of any size, with or without a bucket, into which `topics` of `source` are restored. */
+export function drawRestoredPlan(source: SwarmPlan, topics: ReadonlySet<string>): SwarmPlan {
+  const prefix = 'r'
+  const script = prefixSteps(source.script, prefix)
+  const random = script.randomFor('plan')
+  // The ACLs are restored too, and decide what a dead letter may contain.
+  const kept: readonly Feature[] = [...ROLE_FEATURES['restored cluster'], 'ACLs']
+  return {
+    ...source,
+    role: 'restored cluster',
+    prefix,
+    script,
+    features: new Set(kept.filter((feature) => source.features.has(feature))),
+    controllers: pick(random, [1, 1, 3]),
+    initialBrokers: pick(random, [1, 2, 3, 3, 4]),
     hosts: undefined,
-    initialBrokers: 3,
     hasChangingQuorum: false,
-    weights: [...weights, ['kill', 1]],
-    faultEveryMs: Math.max(base.faultEveryMs, 1_500),
-    brokerConfig: {
-      ...base.brokerConfig,
-      'log.retention.check.interval.ms': '700',
-      ...(!hasDiskFaults && { 'log.scrub.bytes.per.second': '0' })
-    },
-    controllerConfig: { ...base.controllerConfig, ...widestShareLimits(), 'initial.feature.level': '0' }
+    topics: source.topics.filter(({ name }) => topics.has(name)),
+    brokerConfig: { ...source.brokerConfig, 'remote.storage.url': pick(random, [BUCKET_URLS[0], ...BUCKET_URLS, '']) },
+    controllerConfig: { ...source.controllerConfig, 'initial.feature.level': '0' }
   }
 }
 

@@ -6,7 +6,7 @@ import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
 
 import { buildBatch, buildControlBatch } from '../../../../src/records/builder.ts'
-import { FEATURES, FeatureTable, parseFeatures } from './features.ts'
+import { FEATURES, FeatureTable, parseFeatures, ROLE_FEATURES } from './features.ts'
 import { applyFetchRules } from './fetch-rules.ts'
 import { simulateSwarm } from './simulate-swarm.ts'
 
@@ -82,7 +82,7 @@ describe('swarm seeds', function () {
 })
 
 describe('feature table', () => {
-  it('counts a pair of features only if both affected the same topic', () => {
+  it('counts a pair of features only if both affected the same topic in the same cluster', () => {
     const table = new FeatureTable()
     table.add([
       ['compaction', 'trim'],
@@ -90,7 +90,9 @@ describe('feature table', () => {
     ])
     expect(table.toJSON()['trim']).to.include({ compaction: 1, trim: 1, quotas: 0 })
     expect(table.emptyCells).to.include('quotas × trim').and.not.include('trim × compaction')
-    table.add([FEATURES])
+    table.add([FEATURES, ['mirror target', 'tiering']])
+    expect(table.emptyCells).to.include('mirror target × queues').and.not.include('mirror target × tiering')
+    table.add(Object.entries(ROLE_FEATURES).map(([role, features]) => [role, ...features]))
     expect(String(table)).to.match(/\n0 empty cells$/)
   })
 })

@@ -1,17 +1,34 @@
 // The state that the clients of a swarm simulation share: the plan, the recorded histories, and the phase of the run.
 
+import type { Partition } from '../../../../broker/replica/partition.ts'
 import { WeirError, weirError } from '../../../../src/base/error-code.ts'
 import type { MetadataImage, PartitionImage } from '../../../../src/metadata/image.ts'
 import { NetworkError, type Random } from '../../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { ReaderChecker, type ReaderGuarantees } from '../checkers/reader-checker.ts'
 import { WriteHistory } from '../checkers/write-history.ts'
-import type { SimCluster } from '../cluster.ts'
+import { SimCluster } from '../cluster.ts'
 import { KafkaResponseError } from '../group-coordinator-client.ts'
+import type { SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
 import type { Feature, FeatureUse } from './features.ts'
 import { LogRecorder } from './log-recorder.ts'
 import { pick, type SwarmPlan } from './swarm-plan.ts'
+
+/** Creates the cluster of `plan` without starting it. It shares the network of `source`, from which it gets records. */
+export function createSwarm(world: World, plan: SwarmPlan, source?: Swarm): Swarm {
+  const cluster = new SimCluster(world, {
+    ...plan,
+    ...(source && { beside: { network: source.cluster.network, prefix: plan.prefix } }),
+    brokers: plan.initialBrokers + Number(plan.features.has('added broker')),
+    hasRacks: plan.features.has('follower fetch')
+  })
+  // Remove the open file limit, because a low limit lets a broker accept only a few Kafka connections.
+  for (const { disk } of cluster.brokers) disk.openFilesMax = Infinity
+  const swarm = new Swarm(cluster, plan)
+  source?.targets.push(swarm)
+  return swarm
+}
 
 export class Swarm {
   readonly cluster: SimCluster
@@ -29,6 +46,8 @@ export class Swarm {
   readonly images = new Map<number, MetadataImage>()
   /** The names of the clients that have not finished. */
   readonly running = new Set<string>()
+  /** The clusters into which this one is mirrored or restored. */
+  readonly targets: Swarm[] = []
   readonly errors = new Map<string, number>()
   /** In the `draining` phase, clients write no new records, and SDK programs neither stall nor close. */
   phase: 'running' | 'draining' | 'stopping' = 'running'
@@ -56,10 +75,12 @@ export class Swarm {
     return this.phase === 'stopping'
   }
   get reusesTopicNames(): boolean {
-    return this.has('re-created topic') || this.has('undelete')
+    // An operator deletes stopped copies, and the mirror creates them again.
+    return this.plan.role === 'mirror target' || this.has('re-created topic') || this.has('undelete')
   }
   get featureUse(): FeatureUse {
-    return [...this.#used.values()].map((features) => [...features])
+    const own = [...this.#used.values()].map((features) => [this.plan.role, ...features])
+    return [...own, ...this.targets.flatMap(({ featureUse }) => featureUse)]
   }
 
   has(feature: Feature): boolean {
@@ -72,7 +93,7 @@ export class Swarm {
   }
 
   fail(what: string): void {
-    this.world.fail('swarm', this.cluster.prefix === '' ? what : `${what} (in the mirror's target)`)
+    this.world.fail('swarm', this.plan.role === 'source' ? what : `${what} (in the ${this.plan.role})`)
   }
 
   /** Counts a cluster or network error. Any other type of error is reported as a violation. */
@@ -130,6 +151,16 @@ export class Swarm {
   /** Returns the partition's metadata, or undefined if its topic has been deleted. */
   stateOf({ identity: { partition, topicId } }: CommittedLog): PartitionImage | undefined {
     return this.cluster.image?.topics.get(topicId)?.partitions[partition]
+  }
+
+  broker(id: number): SimNode | undefined {
+    return this.cluster.machines.get(`${this.cluster.prefix}b${id}`)
+  }
+
+  /** Returns the replica on the committed leader, if that is running. */
+  leaderOf(log: CommittedLog): Partition | undefined {
+    const { partition, topicId } = log.identity
+    return this.broker(this.stateOf(log)?.leader ?? -1)?.broker?.replicas.partition(topicId, partition)
   }
 
   /** Runs `act` repeatedly, about `meanMs` apart, until the `running` phase ends. Errors are passed to `note`. */

@@ -22,6 +22,11 @@ export class UndeleteOperations implements OperationGroup {
     this.#operator = operator
   }
 
+  /** In a mirror's target, only the mirror creates topics. It soon gives a deleted copy a successor. */
+  get #createsTopics(): boolean {
+    return this.#operator.swarm.plan.role === 'source'
+  }
+
   async #deleteBriefly({ random, topic, trace }: OperationStep): Promise<void> {
     const { admin, swarm } = this.#operator
     const { cluster, note, world } = swarm
@@ -30,7 +35,7 @@ export class UndeleteOperations implements OperationGroup {
     const hasSuccessor = random.below(4) === 0
     trace(`${topic.name}${hasSuccessor ? ' with a successor' : ''}`)
     await this.#operator.retryUntilSuccess(() => admin.deleteTopic(topic.name).catch(ignoreUnknownTopic))
-    if (hasSuccessor) await admin.createTopic(topic).catch(note)
+    if (hasSuccessor && this.#createsTopics) await admin.createTopic(topic).catch(note)
     await world.sleep(pick(random, [0, 300, random.below(4_000)]))
     const purge = random.below(2) === 0
     const isReplaced = cluster.image!.topicIdByName.get(topic.name) !== undefined
@@ -47,13 +52,12 @@ export class UndeleteOperations implements OperationGroup {
       if (undeleted !== undefined) return swarm.used('undelete', topic.name)
       this.#checkLost(swarm.cluster.image!.deletedTopics.get(topicId))
     }
-    await admin.createTopic({ ...topic, ifNotExists: true })
+    if (this.#createsTopics) await admin.createTopic({ ...topic, ifNotExists: true })
   }
 
   #checkLost(deleted: DeletedTopic | undefined): void {
     const { swarm } = this.#operator
-    const hasCause = (id: number) =>
-      swarm.cluster.node(`b${id}`).disk.wasFaulty || !swarm.cluster.image!.brokers.has(id)
+    const hasCause = (id: number) => swarm.broker(id)!.disk.wasFaulty || !swarm.cluster.image!.brokers.has(id)
     if (deleted === undefined || deleted.discardedBy.some(hasCause)) return
     swarm.fail(`U2: ${deleted.topic.name} cannot be undeleted, although no disk was full, faulty or removed`)
   }

@@ -8,8 +8,8 @@ import { verifyBytes, type ObjectRef } from '../../../../../src/archive/object-r
 import { SEGMENT_INDEX, type SegmentIndex } from '../../../../../src/archive/segment-index.ts'
 import { batchBytes } from '../../../../../src/records/batch.ts'
 import { batchesIn } from '../../../../../src/records/record.ts'
-import { BUCKET_URL } from '../../bucket-scenario.ts'
 import type { SimObjectStore } from '../../sim-object-store.ts'
+import { BUCKET_URLS } from './bucket-plan.ts'
 
 export interface RemoteSegment extends SegmentIndex {
   readonly key: string
@@ -46,7 +46,7 @@ export class BucketContents {
   }
 
   #object(key: string): Uint8Array {
-    const bytes = this.#store.objects.get(`${BUCKET_URL}/${key}`)
+    const bytes = BUCKET_URLS.map((url) => this.#store.objects.get(`${url}/${key}`)).find(Boolean)
     if (bytes === undefined) throw new Error(`object ${key} is missing`)
     this.keys.add(key)
     return bytes
@@ -54,7 +54,7 @@ export class BucketContents {
 }
 
 export function keyOf(url: string): string {
-  return url.slice(BUCKET_URL.length + 1)
+  return url.slice(BUCKET_URLS.find((base) => url.startsWith(base))!.length + 1)
 }
 
 export function splitBatches(bytes: Uint8Array): Uint8Array[] {

@@ -5,6 +5,9 @@ import type { Random } from '../../../../../src/ports.ts'
 import { BUCKET_URL } from '../../bucket-scenario.ts'
 import type { Feature } from '../features.ts'
 
+/** Only a restored cluster may write to the second bucket. */
+export const BUCKET_URLS = [BUCKET_URL, 's3://other/sim'] as const
+
 export function hasBucket(features: ReadonlySet<Feature>): boolean {
   return features.has('tiering') || features.has('bucket restore')
 }

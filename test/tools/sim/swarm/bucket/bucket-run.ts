@@ -6,22 +6,28 @@ import { archiveIdOf, parseTierKey } from '../../../../../src/archive/keys.ts'
 import { DAY_MS } from '../../../../../src/config/key.ts'
 import { currentArchive, tierHeadOf } from '../../../../../src/metadata/remote.ts'
 import type { Random } from '../../../../../src/ports.ts'
-import { BUCKET_URL } from '../../bucket-scenario.ts'
 import type { SimObjectStore, StoreRequest } from '../../sim-object-store.ts'
-import type { SchemaWorkload } from '../schemas.ts'
 import { pick } from '../swarm-plan.ts'
 import type { Swarm } from '../swarm.ts'
 import { BucketContents, keyOf } from './bucket-contents.ts'
 import { runDeadBranch } from './dead-branch.ts'
 import { PointObserver, type CheckedPoint } from './point-observer.ts'
-import { RESTORED_PREFIX, RestoreRun, type Disaster } from './restore-run.ts'
 import { runStoreFault, STORE_DELAY_MS_MAX } from './store-faults.ts'
 import { TierObserver } from './tier-observer.ts'
 
 const CAUGHT_UP_WITHIN_MS = 40_000
 const SWEPT_WITHIN_MS = 120_000
 
+/** The state of the old cluster at the moment of its loss. */
+export interface Disaster {
+  readonly objects: ReadonlyMap<string, Uint8Array>
+  readonly point: CheckedPoint
+  /** The end of the producer ids that were allocated while the archive of `point` was in use. */
+  readonly nextProducerId: number
+}
+
 export class BucketRun {
+  readonly #url: string
   readonly #swarm: Swarm
   readonly #store: SimObjectStore
   readonly #random: Random
@@ -31,6 +37,7 @@ export class BucketRun {
 
   constructor(swarm: Swarm) {
     const { cluster, plan, world } = swarm
+    this.#url = plan.brokerConfig['remote.storage.url']!
     this.#swarm = swarm
     this.#store = cluster.network.objectStore
     this.#random = plan.script.randomFor('bucket run')
@@ -70,17 +77,17 @@ export class BucketRun {
   }
 
   /** Runs the phases that lose records or destroy the cluster, after all other checks. */
-  async finish(schemas: SchemaWorkload | undefined): Promise<void> {
+  async finish(): Promise<Disaster | undefined> {
     const swarm = this.#swarm
     const { script } = swarm.plan
     this.#takeSnapshot()
     if (swarm.has('tiering') && script.randomFor('has branch').below(3) === 0 && script.take('branch 0')) {
       await runDeadBranch(swarm, script.randomFor('branch'))
     }
-    if (!swarm.has('bucket restore') || !script.take('disaster 0')) return
+    if (!swarm.has('bucket restore') || !script.take('disaster 0')) return undefined
     for (const node of swarm.cluster.nodes) swarm.cluster.retire(node)
     await swarm.world.sleep(STORE_DELAY_MS_MAX)
-    await new RestoreRun(swarm, this.#snapshot!, script.randomFor('disaster')).run(schemas)
+    return this.#snapshot!
   }
 
   get #expiresPoints(): boolean {
@@ -88,7 +95,7 @@ export class BucketRun {
   }
 
   get #published(): readonly CheckedPoint[] {
-    return this.#points.retained.filter(({ markerKey }) => this.#store.objects.has(`${BUCKET_URL}/${markerKey}`))
+    return this.#points.retained.filter(({ markerKey }) => this.#store.objects.has(`${this.#url}/${markerKey}`))
   }
 
   #takeSnapshot(): void {
@@ -104,9 +111,9 @@ export class BucketRun {
     const { cluster, world } = this.#swarm
     const key = keyOf(url)
     const fail = (why: string) => world.fail('bucket', `O9: ${host} sends a ${operation} for ${why}: ${key}`)
-    if (host.startsWith(RESTORED_PREFIX)) {
-      if (url.startsWith(BUCKET_URL) && cluster.image!.remote.archives.has(archiveIdOf(key)))
-        fail('an object of the old cluster')
+    if (!cluster.machines.has(host)) {
+      const archive = cluster.image?.remote.archives.get(archiveIdOf(key))
+      if (archive !== undefined && archive.state !== 'foreign') fail('an object of another cluster')
     } else if (operation === 'put') void this.#points.stored(key)
     else if (parseMarkerKey(key) !== undefined) {
       const { sequence } = parseMarkerKey(key)!
@@ -123,9 +130,7 @@ export class BucketRun {
     const points = this.#published.filter(({ archiveId }) => archiveId === currentArchive(cluster.image!)?.id)
     for (const log of recorder.liveLogs) {
       const { partition, topicId } = log.identity
-      const leader = cluster.machines
-        .get(`b${this.#swarm.stateOf(log)!.leader}`)
-        ?.broker?.replicas.partition(topicId, partition)
+      const leader = this.#swarm.leaderOf(log)
       if (leader === undefined) return `${log.name} has no leader`
       const { config } = leader
       if (config['remote.backup.enable'] && !points.some(({ cuts }) => cuts.get(log)?.endOffset === log.endOffset)) {
@@ -153,7 +158,7 @@ export class BucketRun {
     const tiers = new BucketContents(this.#store)
     for (const ofTopic of heads.values()) for (const { root } of ofTopic.values()) tiers.segments(root)
     return this.#store
-      .urls(`${BUCKET_URL}/${archiveId}/`)
+      .urls(`${this.#url}/${archiveId}/`)
       .map(keyOf)
       .find((key) => {
         const tier = parseTierKey(key)

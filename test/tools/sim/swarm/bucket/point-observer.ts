@@ -30,6 +30,8 @@ export interface CheckedPoint extends RestorePoint {
   readonly keys: ReadonlySet<string>
   /** The partitions of the swarm's topics that are not excluded. */
   readonly cuts: LogCuts
+  /** Their log start offsets when the point was published. */
+  readonly startOffsets: ReadonlyMap<CommittedLog, number>
 }
 
 export class PointObserver {
@@ -96,7 +98,8 @@ export class PointObserver {
     const split = findSplitTransaction(cuts, (id) => writes.originOf(id)?.attempt)
     if (split !== undefined) world.fail('bucket', `O7: restore point ${point.sequence} splits a transaction: ${split}`)
     world.coverage.reached('bucket: a restore point is checked')
-    this.#points.push({ ...point, markerKey, keys: contents.keys, cuts })
+    const startOffsets = new Map(Array.from(cuts.keys(), (log) => [log, log.startOffset]))
+    this.#points.push({ ...point, markerKey, keys: contents.keys, cuts, startOffsets })
   }
 }
 

@@ -2,41 +2,33 @@
 // what its clients see (O8).
 
 import type { Weir } from '../../../../../src/client/types.ts'
-import { TIER_KEYS } from '../../../../../src/config/tier-keys.ts'
-import { TOPIC_KEYS } from '../../../../../src/config/keys.ts'
 import type { Random } from '../../../../../src/ports.ts'
 import { BUCKET_URL } from '../../bucket-scenario.ts'
-import { ClusterCheckers } from '../../checkers/cluster-checkers.ts'
-import type { CommittedLog } from '../../checkers/committed-log.ts'
+import type { CommittedLog, LogIdentity } from '../../checkers/committed-log.ts'
 import { findCutDifference, isCommittedAt, type LogCuts } from '../../checkers/log-cuts.ts'
 import type { ReadRecord } from '../../checkers/reader-checker.ts'
-import { SimCluster } from '../../cluster.ts'
-import { checkMemoryReleased, findUnderReplicated } from '../../simulate.ts'
+import { findUnderReplicated } from '../../simulate.ts'
+import { CheckedCluster } from '../checked-cluster.ts'
 import { GroupOffsets } from '../group-offsets.ts'
 import { Operator } from '../operator.ts'
-import { readRecord } from '../records.ts'
+import { drawContent, readRecord } from '../records.ts'
 import type { SchemaWorkload } from '../schemas.ts'
-import { pick } from '../swarm-plan.ts'
-import { Swarm } from '../swarm.ts'
+import { drawRestoredPlan, LIMITING_SETTINGS, pick } from '../swarm-plan.ts'
+import { DEAD_LETTER_TOPIC } from '../swarm-queue.ts'
+import { createSwarm, type Swarm } from '../swarm.ts'
+import type { Disaster } from './bucket-run.ts'
 import type { CheckedPoint } from './point-observer.ts'
 import { runStoreFault } from './store-faults.ts'
 
-export const RESTORED_PREFIX = 'r'
 const WITHIN_MS = 60_000
 const CLEANUP_MS = 4_000
 const GROUPS = ['classic', 'consumer', 'sdk', 'copy']
 
-/** The state of the old cluster at the moment of its loss. */
-export interface Disaster {
-  readonly objects: ReadonlyMap<string, Uint8Array>
-  readonly point: CheckedPoint
-  /** The end of the producer ids that were allocated while the archive of `point` was in use. */
-  readonly nextProducerId: number
-}
-
 export class RestoreRun {
   readonly #source: Swarm
+  readonly #schemas: SchemaWorkload | undefined
   readonly #target: Swarm
+  readonly #checked: CheckedCluster
   readonly #point: CheckedPoint
   readonly #nextProducerId: number
   readonly #random: Random
@@ -44,42 +36,47 @@ export class RestoreRun {
   readonly #selected: readonly string[] | undefined
   readonly #cuts: LogCuts
 
-  constructor(source: Swarm, { nextProducerId, objects, point }: Disaster, random: Random) {
-    const { plan, world } = source
-    const cluster = new SimCluster(world, {
-      beside: { network: source.cluster.network, prefix: RESTORED_PREFIX },
-      controllers: pick(random, [1, 1, 3]),
-      brokers: pick(random, [1, 2, 3, 3, 4]),
-      brokerConfig: {
-        ...plan.brokerConfig,
-        'remote.storage.url': pick(random, [BUCKET_URL, BUCKET_URL, 's3://other/sim', ''])
-      },
-      controllerConfig: { ...plan.controllerConfig, 'initial.feature.level': '0' }
-    })
-    for (const { disk } of cluster.brokers) disk.openFilesMax = Infinity
+  constructor(source: CheckedCluster, { nextProducerId, objects, point }: Disaster) {
+    const { cluster, plan, recorder, world } = source.swarm
+    const random = plan.script.randomFor('disaster')
     const store = cluster.network.objectStore
     store.objects.clear()
     for (const [url, bytes] of objects) store.objects.set(url, bytes)
     this.#nextProducerId = nextProducerId
-    this.#source = source
-    this.#target = new Swarm(cluster, plan)
+    this.#source = source.swarm
+    this.#schemas = source.schemas
     this.#point = point
     this.#random = random
     const logs = [...point.cuts.keys()]
-    this.#selected = logs.length > 0 && random.below(5) === 0 ? [pick(random, logs).identity.topic] : undefined
-    this.#cuts = new Map([...point.cuts].filter(([{ identity }]) => this.#selected?.includes(identity.topic) !== false))
+    // The jobs of a queue include its dead letters.
+    const letters = point.image.topicIdByName.has(DEAD_LETTER_TOPIC) ? [DEAD_LETTER_TOPIC] : []
+    const isPartial = logs.length > 0 && random.below(5) === 0
+    this.#selected = isPartial ? [pick(random, logs).identity.topic, ...letters] : undefined
+    // While remote.backup.enable changes, a point can have only some partitions of a topic.
+    const isRestored = ({ topic, topicId }: LogIdentity) =>
+      this.#selected?.includes(topic) !== false &&
+      logs.filter(({ identity }) => identity.topicId === topicId).length ===
+        point.image.topics.get(topicId)?.partitions.length
+    this.#cuts = new Map([...point.cuts].filter(([{ identity }]) => isRestored(identity)))
+    const topics = new Set([...this.#cuts.keys()].map(({ identity }) => identity.topic))
+    this.#target = createSwarm(world, drawRestoredPlan(plan, topics), source.swarm)
+    this.#target.phase = 'draining'
+    for (const [log, cut] of this.#cuts) this.#target.recorder.inherit(recorder, log, cut)
+    this.#checked = new CheckedCluster(this.#target, source.onExempt, source)
+    this.#checked.queue?.inheritRestored(point)
   }
 
-  async run(schemas: SchemaWorkload | undefined): Promise<void> {
-    const { cluster, world } = this.#target
-    const checkers = new ClusterCheckers(cluster)
+  async run(): Promise<void> {
+    const { cluster, topics, world } = this.#target
+    const checked = this.#checked
     cluster.start()
     await this.#expectInSync()
     const weir = await cluster.connect({ name: 'restorer' })
     const operator = new Operator(this.#target, weir.admin)
     await Promise.all([this.#restore(operator), this.#runFaults()])
     // The point may have a temporary ACL or quota.
-    if (this.#source.has('ACLs')) await operator.retryUntilSuccess(() => weir.admin.removeAcls({ permission: 'DENY' }))
+    if (this.#source.has('ACLs'))
+      await operator.retryUntilSuccess(() => weir.admin.removeAcls({ permission: 'DENY', host: '*' }))
     await operator.retryUntilSuccess(() => weir.admin.setQuota({ clientId: null }, { consumer_byte_rate: null }))
     await this.#checkRecords(weir)
     await this.#expectInSync()
@@ -88,13 +85,17 @@ export class RestoreRun {
     await this.#expectInSync()
     await this.#checkRecords(weir)
     await this.#checkWrites(weir)
-    if (schemas !== undefined) await schemas.checkRestored(this.#target, this.#point)
+    await this.#schemas?.checkRestored(this.#target, this.#point)
+    if (topics.length > 0) await checked.queue?.takeOver(operator, this.#point.image)
+    await checked.expectOperationsFinished()
+    await checked.expectCaughtUp()
     // Retention and the sweeper must leave the old archive alone.
     await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { unset: ['log.cleanup.paused'] })
     await world.sleep(CLEANUP_MS)
     await weir.close()
-    checkers.checkAtEnd()
-    await checkMemoryReleased(cluster)
+    await checked.stopClients()
+    await checked.checkAtRest()
+    await checked.checkAtEnd()
   }
 
   async #restore(operator: Operator): Promise<void> {
@@ -126,8 +127,7 @@ export class RestoreRun {
   }
 
   async #checkRecords(weir: Weir): Promise<void> {
-    const { world } = this.#target
-    const topics = [...new Set([...this.#cuts.keys()].map(({ identity }) => identity.topic))]
+    const { topics, world } = this.#target
     if (topics.length === 0) return
     const consumer = weir.consumer({ topics, from: 'start', until: 'end', isolation: 'read_committed' })
     const records: ReadRecord[] = []
@@ -174,18 +174,18 @@ export class RestoreRun {
   }
 
   async #checkWrites(weir: Weir): Promise<void> {
-    const { cluster, world } = this.#target
+    const { cluster, world, writes } = this.#target
     if (cluster.image!.nextProducerId < this.#nextProducerId) this.#fail('producer ids are reused')
-    // An extreme setting may reject every batch.
-    const unset = Object.keys(TOPIC_KEYS).filter((key) => !(key in TIER_KEYS) && !/^(retention|cleanup)/.test(key))
     for (const { identity } of this.#source.has('extreme settings') ? this.#cuts.keys() : []) {
-      await weir.admin.alterConfigs({ scope: 'topic', name: identity.topic }, { unset })
+      await weir.admin.alterConfigs({ scope: 'topic', name: identity.topic }, { unset: LIMITING_SETTINGS })
     }
     await world.sleep(500)
     const producer = weir.producer()
     for (const [{ identity, name }, { endOffset }] of this.#cuts) {
       const { partition, topic, topicId } = identity
-      const { offset } = await producer.send({ topic, partition, key: 'new', value: 'new' })
+      const id = writes.add('writer')
+      const { offset } = await producer.send({ topic, partition, ...drawContent(id, world.nowMs, this.#random) })
+      writes.acknowledged(id, { topic, partition, offset })
       if (offset < endOffset) this.#fail(`a new record gets ${name}@${offset}, before the restored end ${endOffset}`)
       await this.#target.expectNo('O8: no transaction is open', WITHIN_MS, () =>
         cluster.brokers.some(

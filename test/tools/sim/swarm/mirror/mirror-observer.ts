@@ -2,6 +2,7 @@
 
 import type { TopicImage } from '../../../../../src/metadata/image.ts'
 import { isMirrored, type TopicMirror } from '../../../../../src/metadata/mirror.ts'
+import { tierHeadOf } from '../../../../../src/metadata/remote.ts'
 import type { CommittedLog } from '../../checkers/committed-log.ts'
 import { CopiedLog } from '../../checkers/copied-log.ts'
 import type { Swarm } from '../swarm.ts'
@@ -16,6 +17,8 @@ export class MirrorObserver {
   readonly acceptedGaps = new Set<string>()
   /** The source's partitions whose topic has at some time not had its own cleanup.policy with `compact`. */
   readonly uncompacted = new Set<CommittedLog>()
+  /** The time at which each copy was promoted, keyed by topic id. */
+  readonly promotedMs = new Map<string, number>()
 
   constructor(source: Swarm, target: Swarm) {
     this.#source = source
@@ -57,7 +60,10 @@ export class MirrorObserver {
         this.uncompacted.add(source)
       // A leader follows the source's log start until it learns of the promotion.
       if (source.startOffset > 0) this.#target.recorder.logStarts.allowTrim(copy.name, source.startOffset)
-      if (copy.startOffset <= source.startOffset || !this.isMirrored(copy)) continue
+      if (copy.startOffset <= source.startOffset || copy.isDeleted || !this.isMirrored(copy)) continue
+      // Turning tiering off in the target deletes what it has uploaded.
+      const { partition, topicId } = copy.identity
+      if (copy.startOffset <= tierHeadOf(this.#target.cluster.image!, topicId, partition).discardedOffset) continue
       this.fail(`X2: the copy of ${copy.name} starts at ${copy.startOffset}, but its source at ${source.startOffset}`)
     }
   }
@@ -66,7 +72,7 @@ export class MirrorObserver {
     if (mirror === undefined) return this.fail(`X5: ${name} was created in the target, but not by the mirror`)
     const before = this.#states.get(id)
     this.#states.set(id, mirror)
-    const { coverage } = this.#target.world
+    const { coverage, nowMs } = this.#target.world
     for (const [partition, offset] of mirror.startOffsets.entries()) {
       const copy = this.#target.recorder.logOf({ topicId: id, partition })!
       const source = this.#source.recorder.logOf({ topicId: mirror.sourceTopicId, partition })
@@ -80,6 +86,7 @@ export class MirrorObserver {
       }
       this.#pairs.get(copy)!.startAt(offset)
     }
+    if (mirror.state === 'promoted' && !this.promotedMs.has(id)) this.promotedMs.set(id, nowMs)
     if (before?.state === 'promoted' && mirror.state !== 'promoted') this.fail(`X7: ${name} is no longer promoted`)
     if (mirror.state !== 'stopped' || before?.state === 'stopped') return
     const { code, reason } = mirror.stop!

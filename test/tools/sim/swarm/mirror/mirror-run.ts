@@ -2,27 +2,24 @@
 // checkers and clients. Its producers start long before the promotion, and are rejected until then.
 
 import type { Admin } from '../../../../../src/client/types.ts'
-import { TOPIC_KEYS } from '../../../../../src/config/keys.ts'
 import type { Random } from '../../../../../src/ports.ts'
-import { ClusterCheckers } from '../../checkers/cluster-checkers.ts'
-import type { CommittedLog } from '../../checkers/committed-log.ts'
 import type { CopiedLog } from '../../checkers/copied-log.ts'
-import { SimCluster } from '../../cluster.ts'
 import { DiskRecovery } from '../../disk-recovery.ts'
 import { Nemesis } from '../../nemesis.ts'
 import { prefixSteps } from '../../script.ts'
-import { checkMemoryReleased, findUnderReplicated, resumeAll } from '../../simulate.ts'
-import { KafkaConnections } from '../kafka-connections.ts'
-import { readReplicas, rereadPartitions } from '../kafka-readers.ts'
+import { findUnderReplicated, resumeAll } from '../../simulate.ts'
+import { CheckedCluster } from '../checked-cluster.ts'
+import { rereadPartitions } from '../kafka-readers.ts'
 import { KafkaTransactions } from '../kafka-writers.ts'
-import { drawTargetPlan, pick } from '../swarm-plan.ts'
-import { Swarm } from '../swarm.ts'
+import { Operations } from '../operations.ts'
+import { Operator } from '../operator.ts'
+import { drawTargetPlan, LIMITING_SETTINGS, pick } from '../swarm-plan.ts'
+import { createSwarm, type Swarm } from '../swarm.ts'
 import { IdempotentWriters } from './idempotent-writers.ts'
 import { MirrorObserver } from './mirror-observer.ts'
 import { MirrorOperator } from './mirror-operator.ts'
 import { MirroredGroups } from './mirrored-groups.ts'
 
-const PREFIX = 'm'
 const RECOVERED_WITHIN_MS = 20_000
 /** A mirror promises to follow its source within a minute. */
 const COPIED_WITHIN_MS = 60_000
@@ -33,39 +30,31 @@ const COMPARED_SETTINGS = ['cleanup.policy', 'retention.ms', 'retention.bytes', 
 export class MirrorRun {
   readonly #source: Swarm
   readonly #target: Swarm
-  readonly #checkers: ClusterCheckers
+  readonly #checked: CheckedCluster
   readonly #observer: MirrorObserver
   readonly #groups: MirroredGroups
   readonly #writers: IdempotentWriters
   readonly #random: Random
-  readonly #onExempt: () => void
   #admin!: Admin
   #operator!: MirrorOperator
   #faults: Promise<unknown> | undefined
 
-  /** `onExempt` ends the run after a loss in the target that the fault model allows. */
-  constructor(source: Swarm, onExempt: () => void) {
+  constructor(checkedSource: CheckedCluster) {
+    const source = checkedSource.swarm
     const { world } = source
-    const plan = drawTargetPlan(source.plan, PREFIX)
-    this.#random = plan.script.randomFor('run')
-    const beside = { network: source.cluster.network, prefix: PREFIX }
-    const cluster = new SimCluster(world, { ...plan, beside, controllers: pick(this.#random, [1, 1, 3]) })
-    for (const { disk } of cluster.brokers) disk.openFilesMax = Infinity
-    const target = new Swarm(cluster, plan)
+    const target = createSwarm(world, drawTargetPlan(source.plan), source)
+    world.note('swarm', 'target features', [...target.plan.features].join(', '))
+    this.#random = target.plan.script.randomFor('run')
     this.#source = source
     this.#target = target
-    this.#onExempt = onExempt
-    this.#checkers = new ClusterCheckers(cluster)
+    this.#checked = new CheckedCluster(target, checkedSource.onExempt, checkedSource)
     this.#observer = new MirrorObserver(source, target)
     this.#groups = new MirroredGroups(source, target, this.#observer)
     this.#writers = new IdempotentWriters(target)
     const check = world.onSettled!
     world.onSettled = (name) => {
       check(name)
-      if (this.#checkers.replication.losses.exemptions.size > 0) return onExempt()
-      const node = cluster.machines.get(name)
-      if (node !== undefined) target.recorder.observe(node)
-      this.#observer.check()
+      if (!target.isExempt) this.#observer.check()
     }
   }
 
@@ -83,7 +72,11 @@ export class MirrorRun {
     target.start('transactions', () => new KafkaTransactions(target, pick(this.#random, ['old', 'new'])).run())
     target.start('rereader', () => rereadPartitions(target))
     target.start('committer', () => this.#groups.watchTarget())
-    const nemesis = new Nemesis(target.cluster, { ...target.plan, faultsMs: 2 * source.plan.faultsMs })
+    target.start('admin', () => new Operations(target, this.#admin).run(source))
+    this.#checked.bucket?.start()
+    // A queue of the target's own consumes the copies from the start. The source's queue moves after the promotion.
+    if (!source.has('queues')) this.#checked.queue?.start()
+    const nemesis = new Nemesis(target.cluster, target.plan)
     this.#faults = Promise.all([this.#operator.run(target.plan.script.randomFor('operator')), this.#runFaults(nemesis)])
   }
 
@@ -91,6 +84,9 @@ export class MirrorRun {
   async finish(): Promise<void> {
     const [target, operator, observer] = [this.#target, this.#operator, this.#observer]
     await this.#faults
+    await target.world.until(() => !target.running.has('admin'), Infinity, 250)
+    const { schemas } = this.#checked
+    if (schemas !== undefined) target.start('schemas', () => schemas.run(new Operator(target, this.#admin)))
     const mirrored = () => observer.pairs.filter(({ copy }) => observer.isMirrored(copy))
     await this.#expectNo('X9: the mirror has caught up', COPIED_WITHIN_MS, async () => {
       await operator.repair(this.#random)
@@ -108,6 +104,8 @@ export class MirrorRun {
     await this.#promoteDuringFaults()
     await this.#expectNo('X6: the groups are copied', RECOVERED_WITHIN_MS, () => this.#groups.findDifference(last))
     await operator.delete()
+    target.phase = 'draining'
+    await this.#moveQueue(last)
     await this.#checkTarget()
     for (const { compactedRecords, copy } of observer.pairs) {
       if (copy.copiedEnd > 0) this.#source.used('mirrors', copy.identity.topic)
@@ -116,6 +114,22 @@ export class MirrorRun {
     if (target.cluster.brokers.some(({ loggedProblems }) => loggedProblems.has(ABORTED))) {
       target.world.coverage.reached('mirror: a promotion aborts a transaction')
     }
+    for (const node of target.cluster.nodes) target.cluster.retire(node)
+  }
+
+  /** `current` are the partitions that were promoted after the source's queue had stopped. */
+  async #moveQueue(current: readonly CopiedLog[]): Promise<void> {
+    const { queue } = this.#checked
+    if (queue === undefined || !this.#source.has('queues')) return
+    for (const pair of this.#observer.pairs) {
+      const promotedMs = this.#observer.promotedMs.get(pair.copy.identity.topicId)!
+      queue.inheritMirrored(pair, { promotedMs, isCurrent: current.includes(pair) })
+    }
+    // The settings are copied only until one of the queue's topics is promoted.
+    const promoted = [...this.#observer.promotedMs.keys()]
+    const isWhole = promoted.every((id) => current.some(({ copy }) => copy.identity.topicId === id))
+    const original = current.length > 0 && isWhole ? this.#source.cluster.image : undefined
+    await queue.takeOver(new Operator(this.#target, this.#admin), original)
   }
 
   async #promoteDuringFaults(): Promise<void> {
@@ -128,33 +142,23 @@ export class MirrorRun {
 
   async #checkTarget(): Promise<void> {
     const target = this.#target
-    target.phase = 'stopping'
-    await this.#expectNo(
-      'every client and transaction has finished',
-      RECOVERED_WITHIN_MS,
-      () => [...target.running][0] ?? target.findOpenTransaction()
-    )
+    await this.#checked.expectOperationsFinished()
+    await this.#checked.stopClients()
     await this.#expectNo('X8: every promoted partition accepts writes', RECOVERED_WITHIN_MS, async () => {
       // A forced promotion may have preserved a setting that rejects every batch.
       for (const { identity } of this.#source.has('extreme settings') ? target.recorder.liveLogs : []) {
-        await this.#admin.alterConfigs({ scope: 'topic', name: identity.topic }, { unset: Object.keys(TOPIC_KEYS) })
+        await this.#admin.alterConfigs({ scope: 'topic', name: identity.topic }, { unset: LIMITING_SETTINGS })
       }
       await this.#writers.writeAll(this.#random)
       return undefined
     })
-    target.writes.check()
-    const connections = new KafkaConnections(target, 'last')
-    await this.#expectNo(
-      'every replica has the same content',
-      RECOVERED_WITHIN_MS,
-      () => this.#checkers.behind ?? readReplicas(target, connections)
-    )
-    this.#checkers.checkAtEnd()
-    await checkMemoryReleased(target.cluster)
+    await this.#checked.checkAtRest()
+    await this.#checked.checkAtEnd()
   }
 
   #findDifference(pair: CopiedLog): string | undefined {
-    const [original, copied] = [leaderOf(this.#source, pair.source), leaderOf(this.#target, pair.copy)]
+    const original = this.#source.leaderOf(pair.source)
+    const copied = this.#target.leaderOf(pair.copy)
     if (original === undefined || copied === undefined) return `${pair.copy.name} or its source has no leader`
     const setting = COMPARED_SETTINGS.find((name) => String(original.config[name]) !== String(copied.config[name]))
     const isTrimmed = copied.log.logStartOffset >= original.log.logStartOffset
@@ -174,15 +178,15 @@ export class MirrorRun {
 
   async #runFaults(nemesis: Nemesis): Promise<void> {
     const { cluster, world } = this.#target
-    const { losses } = this.#checkers.replication
-    nemesis.disks.onDamage = (node) => losses.observe(node)
+    const { losses } = this.#checked.checkers.replication
+    this.#checked.observeDamage(nemesis)
     await nemesis.run()
     // Healing restores every link of the shared network, so it waits for the end of the source's faults.
     await world.until(() => !this.#source.isRunning, Infinity, 250)
     nemesis.heal()
     await this.#expectServing()
     await resumeAll(cluster)
-    if (!(await new DiskRecovery(cluster, nemesis.disks, losses).run())) this.#onExempt()
+    if (!(await new DiskRecovery(cluster, nemesis.disks, losses).run())) this.#checked.onExempt()
     await this.#expectNo('every replica is in sync', RECOVERED_WITHIN_MS, () => findUnderReplicated(cluster))
   }
 
@@ -203,9 +207,4 @@ export class MirrorRun {
       }
     })
   }
-}
-
-function leaderOf(swarm: Swarm, log: CommittedLog) {
-  const node = swarm.cluster.brokers.find(({ id }) => id === swarm.stateOf(log)?.leader)
-  return node?.broker?.replicas.partition(log.identity.topicId, log.identity.partition)
 }
