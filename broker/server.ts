@@ -240,6 +240,7 @@ async function createComponents(
         membership,
         security,
         replicas,
+        losses: replication.losses,
         coordinators,
         mirrors,
         remote,

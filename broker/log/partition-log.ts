@@ -372,6 +372,7 @@ export class PartitionLog {
     const core = this.#core
     const { dir, files, space } = core.deps
     return new LogRepairer({
+      deps: core.deps,
       files,
       epochs: core.epochs,
       state: core.state,

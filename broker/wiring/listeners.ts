@@ -30,6 +30,7 @@ import { capConnections, maxOpenSegmentFiles } from '../log/directory/file-budge
 import { serveMissedMarkers } from '../replica/recovery/lost-outcomes.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { UsageMeter } from '../replica/status/usage-meter.ts'
+import type { LossDependencies } from '../replica/recovery/accept-loss.ts'
 import { advertisedAddresses, type BrokerAddresses, type FindLocalHost } from './advertised-addresses.ts'
 import type { Coordinators } from './coordinators.ts'
 import { measureRequests } from './grpc-request-metrics.ts'
@@ -58,6 +59,7 @@ export interface RequestBackends {
   readonly membership: ClusterMembership
   readonly security: Security
   readonly replicas: ReplicaManager
+  readonly losses: LossDependencies
   readonly coordinators: Coordinators
   readonly mirrors: Mirrors
   readonly remote: Remote
@@ -239,6 +241,7 @@ function createClientHandlers(
       }
     }),
     ...logService({
+      losses: backends.losses,
       access,
       config,
       replicas,

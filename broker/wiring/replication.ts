@@ -9,12 +9,13 @@ import { createMissingRecordsReporter } from '../cluster/missing-records-reporte
 import type { LogManager } from '../log/log-manager.ts'
 import type { RecompressBatch } from '../replica/produce/batch-recompression.ts'
 import { reportDiscardedReplicas } from '../replica/deleted-replicas.ts'
+import type { LossDependencies } from '../replica/recovery/accept-loss.ts'
 import { FailedReplicas } from '../replica/recovery/failed-replicas.ts'
 import { outcomePreparation } from '../replica/recovery/lost-outcomes.ts'
 import { IsrUpdates } from '../replica/replication/isr-updates.ts'
 import { MoveReports } from '../replica/status/move-reports.ts'
 import { ProducerRepairs } from '../replica/recovery/producer-repairs.ts'
-import { Repairs } from '../replica/recovery/repairs.ts'
+import { Repairs, type RepairsDependencies } from '../replica/recovery/repairs.ts'
 import { ReplicaManager } from '../replica/replica-manager.ts'
 import type { ValidateBatch } from '../replica/produce/validation-queue.ts'
 import { recompressInline } from './compression-thread.ts'
@@ -27,6 +28,7 @@ export interface Replication {
   readonly isrUpdates: IsrUpdates
   readonly failedReplicas: FailedReplicas
   readonly repairs: Repairs
+  readonly losses: LossDependencies
   readonly producerRepairs: ProducerRepairs
   readonly moveReports: MoveReports
 }
@@ -105,11 +107,11 @@ export function createReplication(
 
 function createRepairs(
   { clock, logger, metrics, onInternalError, timers }: Ports,
-  { brokerCalls, brokerId, image }: ClusterMembership,
+  { brokerCalls, brokerEpoch, brokerId, image, link }: ClusterMembership,
   logs: LogManager,
   replicas: ReplicaManager
-): Pick<Replication, 'producerRepairs' | 'repairs'> {
-  const repairs = new Repairs({
+): Pick<Replication, 'losses' | 'producerRepairs' | 'repairs'> {
+  const sources: RepairsDependencies = {
     clock,
     timers,
     logger,
@@ -121,7 +123,9 @@ function createRepairs(
     },
     readCopy: (id, request) =>
       brokerCalls.call(id, methods.replica.readCopy, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS })
-  })
+  }
+  const repairs = new Repairs(sources)
+  const reportMissingRecords = createMissingRecordsReporter({ brokerId, timers, link, brokerEpoch })
   const producerRepairs = new ProducerRepairs({
     brokerId,
     clock,
@@ -152,5 +156,5 @@ function createRepairs(
     repairs.add(hosted)
     producerRepairs.add(hosted)
   }
-  return { producerRepairs, repairs }
+  return { losses: { ...sources, repairs, reportMissingRecords }, producerRepairs, repairs }
 }

@@ -167,6 +167,7 @@ export const ACTIONS = {
   ),
   /** A backup contains all metadata, including the credentials of every user. */
   backUpCluster: on('CLUSTER', 'ALL', 'Backups/RestoreCluster'),
+  acceptLoss: on('CLUSTER', 'ALTER', 'Data/AcceptLoss'),
   writeMarkers: on('CLUSTER', 'ALTER', 'WriteTxnMarkers', 'Transactions/AbortHangingTransaction'),
   describeClusterConfigs: on(
     'CLUSTER',

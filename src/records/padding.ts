@@ -1,7 +1,15 @@
 // A padding batch covers a range of offsets, but has no records and no producer. To a reader, it looks like a batch that
 // compaction has emptied.
 
-import { BATCH_HEADER_BYTES, batchBytes, maxTimestamp, producerId, recordCount, writeBatchHeader } from './batch.ts'
+import {
+  BATCH_HEADER_BYTES,
+  batchBytes,
+  isControl,
+  maxTimestamp,
+  producerId,
+  recordCount,
+  writeBatchHeader
+} from './batch.ts'
 
 /** The maximum number of offsets in one padding batch. */
 export const PADDING_OFFSETS_MAX = 2 ** 31 - 1
@@ -33,4 +41,9 @@ export function isPadding(bytes: Uint8Array, at = 0): boolean {
 export function isOnlyPadding(bytes: Uint8Array): boolean {
   for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) if (!isPadding(bytes, at)) return false
   return true
+}
+
+/** Returns true for a transaction marker that stands in for lost offsets. No other marker lacks a timestamp. */
+export function isSubstituteMarker(bytes: Uint8Array, at = 0): boolean {
+  return isControl(bytes, at) && maxTimestamp(bytes, at) < 0
 }

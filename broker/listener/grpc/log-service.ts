@@ -1,5 +1,5 @@
 // The Data service methods that inspect or trim this broker's logs and report its configuration: TrimPartition,
-// DescribeProducers, DescribeLag, DescribeReplicas, DescribeLogDir, DescribeStaticConfig and PreviewRetention.
+// AcceptLoss, DescribeProducers, DescribeLag, DescribeReplicas, DescribeLogDir, DescribeStaticConfig and PreviewRetention.
 
 import { forEachYielding } from '../../../src/base/async.ts'
 import { WeirError, weirError } from '../../../src/base/error-code.ts'
@@ -10,6 +10,7 @@ import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { describeLogDir, type LogDirDependencies } from '../../replica/status/log-dir.ts'
 import { authorizeAndFindLeader, authorizeAndFindReplica } from '../../replica/lookup.ts'
+import { acceptLoss, NO_LOSS, type LossDependencies } from '../../replica/recovery/accept-loss.ts'
 import { computeLag } from '../../replica/status/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
 import { checkNotAborted, CONCURRENT_LOOKUPS_MAX, readPacer, type ReadPacer } from '../../replica/fetch/read-pacer.ts'
@@ -26,6 +27,7 @@ export interface LogServiceDependencies
     RetentionPreviewDependencies,
     ReplicaStatusDependencies {
   readonly timers: Timers
+  readonly losses: LossDependencies
 }
 
 export function logService(deps: LogServiceDependencies): readonly Handler[] {
@@ -39,6 +41,10 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
       return deleted.ok
         ? { status: okStatus, logStartOffset: deleted.value.logStartOffset }
         : { status: statusOf(deleted.fault), logStartOffset: -1 }
+    }),
+    unary(methods.data.acceptLoss, async (request, { principal }) => {
+      const accepted = await acceptLoss(deps, { ...request, leaderEpoch: request.leaderEpoch ?? -1 }, principal)
+      return accepted.ok ? { status: okStatus, ...accepted.value } : { status: statusOf(accepted.fault), ...NO_LOSS }
     }),
     unary(methods.data.describeProducers, (requested, { principal }) => {
       const found = authorizeAndFindReplica(deps, principal, 'describeProducers', requested)

@@ -148,6 +148,11 @@ export class AbortedTransactions {
     return path
   }
 
+  /** Removes the files of the segments from `base` on, which the next recovery must replay. The entries remain. */
+  removeFilesFrom(location: LogLocation, base: number): Promise<void> {
+    return removeFiles(location, base, Infinity)
+  }
+
   /** Removes all entries and files. */
   clear(location: LogLocation): Promise<void> {
     this.forgetFrom(0)

@@ -2,11 +2,15 @@
 // compaction, so that they do not interfere with each other.
 
 import { DiskError } from '../../../src/ports.ts'
+import { decodeProducers } from '../../../src/storage/producer-snapshot.ts'
+import { listSnapshots, loadSnapshot, removeSnapshots } from '../producer/producer-snapshots.ts'
+import type { PartitionLogDependencies } from '../log-core.ts'
+import { LossPlanner, type LossPlan } from './loss-plan.ts'
 import { CorruptRangeError, type CorruptRange, type KnownEpochs } from '../segment/corruption.ts'
 import { STALE, type FilePool } from '../segment/file-pool.ts'
 import type { LogReader } from '../log-reader.ts'
 import { DISCARDED, type LogState } from '../log-state.ts'
-import type { ProducerState } from '../producer/producer-state.ts'
+import { ProducerState } from '../producer/producer-state.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -15,6 +19,7 @@ import { SegmentRepair, type FetchCopy, type SegmentRepairDependencies } from '.
 /** The components of the partition log, captured at the start of a scrub or repair call. */
 export interface LogRepairDependencies
   extends Pick<SegmentRepairDependencies, 'compaction' | 'logStartOffset' | 'segmentOptions'> {
+  readonly deps: PartitionLogDependencies
   readonly files: FilePool
   readonly epochs: KnownEpochs
   readonly state: LogState
@@ -78,6 +83,84 @@ export class LogRepairer {
     }
   }
 
+  /** Reads from one segment file, also before the log start offset. See `SegmentReader.read`. */
+  async readSegment(request: SegmentReadRequest): Promise<SegmentRead> {
+    const { deps, epochs, segments } = this.#log
+    try {
+      return await segments.find(request.offset).read(request, epochs)
+    } catch (error) {
+      if (error instanceof CorruptRangeError) deps.onCorruption()
+      throw error
+    }
+  }
+
+  /** Checks the disk, because a restarted broker may not have found the corruption again yet. */
+  async isCorruptAt(offset: number): Promise<boolean> {
+    if (offset < this.#log.segments.all[0]!.baseOffset) return false
+    try {
+      await this.readSegment({ offset, endOffset: Infinity, maxBytes: 1, atLeastOneBatch: true })
+      return false
+    } catch (error) {
+      if (!(error instanceof CorruptRangeError)) throw error
+      return true
+    }
+  }
+
+  /** Resolves with a planner, and an offset from which it sees every transaction that a corrupt range interrupts. */
+  async startPlanning(): Promise<{ readonly planner: LossPlanner; readonly startOffset: number }> {
+    const { deps, producers, segments } = this.#log
+    const first = segments.all[0]!.baseOffset
+    const corrupt = segments.all.find(({ corruptRanges }) => corruptRanges.length > 0)?.baseOffset ?? first
+    const offsets = (await listSnapshots(deps)).filter((offset) => offset >= first && offset <= corrupt)
+    const state = new ProducerState()
+    const snapshotOffset = await loadSnapshot(deps, state, offsets)
+    const inherited = decodeProducers(state.snapshot()).entries.filter(
+      ({ currentTxnFirstOffset: offset }) => offset >= 0 && offset < first
+    )
+    const startOffset = Math.max(first, Math.min(snapshotOffset, state.transactions.firstOffset))
+    return { planner: new LossPlanner(producers, inherited), startOffset: segments.find(startOffset).baseOffset }
+  }
+
+  /** Quarantines what `plan` replaces, and marks all of it as corrupt, so that repairs can write the substitutes. */
+  giveUp({ overwrites }: LossPlan): Promise<void> {
+    const { deps, segments } = this.#log
+    const { partition, quarantine, topic } = deps
+    return this.#log.runExclusive(async () => {
+      for (const { fromOffset, toOffset } of overwrites) {
+        if (toOffset <= this.#log.logStartOffset) continue
+        segments.find(toOffset - 1).markCorrupt(fromOffset, toOffset, 'the outcome of this transaction is lost')
+      }
+      for (const segment of segments.all) {
+        for (const { from, reason, to } of segment.corruptRanges) {
+          const ranges = [{ path: segment.files()[0]!, position: from.position, end: to.position }]
+          await quarantine.keep({
+            kind: 'committed',
+            reason,
+            topic,
+            partition,
+            fromOffset: from.offset,
+            toOffset: to.offset,
+            ranges
+          })
+        }
+      }
+    })
+  }
+
+  /** See `SegmentRepairDependencies.invalidateProducers`. `finish` rebuilds the state. */
+  async #invalidateProducers({ baseOffset }: Segment): Promise<void> {
+    const { deps, producers } = this.#log
+    producers.markIncomplete(baseOffset)
+    // Otherwise a later flush would write the pending snapshots of sealed segments.
+    await this.#log.flush()
+    await this.#log.runExclusive(async () => {
+      producers.snapshotOffset = (await removeSnapshots(deps, (offset) => offset > baseOffset)).at(-1) ?? 0
+      producers.snapshotChecksum = -1
+      await deps.disk.syncDir(deps.dir)
+      await producers.aborted.removeFilesFrom(deps, baseOffset)
+    })
+  }
+
   /** Takes the log offline, to be quarantined and copied from the leader, which must have all committed records. */
   discard(reason: string): void {
     const { segmentOptions, state } = this.#log
@@ -101,7 +184,8 @@ export class LogRepairer {
       })
       await log.flush()
     }
-    return new SegmentRepair(segment, { ...log, runExclusive, seal }, fetch)
+    const invalidateProducers = () => this.#invalidateProducers(segment)
+    return new SegmentRepair(segment, { ...log, invalidateProducers, runExclusive, seal }, fetch)
   }
 
   /**

@@ -12,7 +12,7 @@ import {
   maxTimestamp,
   recordCount
 } from '../../../src/records/batch.ts'
-import { paddingBatch } from '../../../src/records/padding.ts'
+import { isPadding, isSubstituteMarker, paddingBatch } from '../../../src/records/padding.ts'
 import { offsetFault } from '../../../src/storage/batch-format.ts'
 import { CleanedSegment, type CleanedSegmentOptions } from '../compaction/cleaned-segment.ts'
 import {
@@ -69,6 +69,8 @@ export interface SegmentRepairDependencies {
   runExclusive(act: () => Promise<void> | void): Promise<void>
   /** Rolls the log if this segment is the active one, and flushes the log. */
   seal(): Promise<void>
+  /** Durably discards the producer state from this segment on, which may contradict the batches that replace it. */
+  invalidateProducers(): Promise<void>
   readonly compaction: LogCompaction
 }
 
@@ -77,6 +79,7 @@ interface CopySurvey {
   readonly sizeBytes: number
   readonly isSameSize: boolean
   readonly matchesIndexes: boolean
+  readonly hasSubstitutes: boolean
 }
 
 export class SegmentRepair {
@@ -127,11 +130,15 @@ export class SegmentRepair {
     let sizeBytes = 0
     let timestamp = -1
     let matchesGaps = true
+    let hasPadding = false
+    let hasMarkers = false
     for await (const bytes of this.#fetchCopy(range, mayBePurged)) {
       sizeBytes += bytes.length
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
         matchesGaps &&= batchBaseOffset(bytes, at) === baseOffsetAfter(offset, gaps)
         if (recordCount(bytes, at) > 0) timestamp = Math.max(timestamp, maxTimestamp(bytes, at))
+        hasPadding ||= isPadding(bytes, at)
+        hasMarkers ||= isSubstituteMarker(bytes, at)
         offset = lastOffset(bytes, at) + 1
       }
     }
@@ -139,7 +146,9 @@ export class SegmentRepair {
     const isSameSize = sizeBytes > 0 && sizeBytes === range.to.position - range.from.position
     if (!isSameSize && mayBePurged && range.from.offset < this.#maxPurgedOffset) return this.#survey(range, false)
     const matchesIndexes = (matchesGaps || !gaps.isEnabled) && segment.coversTimestamp(timestamp, range.to.offset)
-    return { sizeBytes, isSameSize, matchesIndexes }
+    // Padding of the same size has replaced no records. Mirrors write such padding too.
+    const hasSubstitutes = hasMarkers || (hasPadding && !isSameSize)
+    return { sizeBytes, isSameSize, matchesIndexes: matchesIndexes && !hasSubstitutes, hasSubstitutes }
   }
 
   async #overwrite(range: CorruptRange): Promise<void> {
@@ -185,6 +194,7 @@ export class SegmentRepair {
       }
       if (!isUnchanged()) return await fresh.remove()
       await fresh.finish()
+      if ([...surveys.values()].some(({ hasSubstitutes }) => hasSubstitutes)) await this.#log.invalidateProducers()
       await this.#log.compaction.allowReplacement([segment])
     } catch (error) {
       await fresh.remove()

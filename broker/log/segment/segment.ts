@@ -484,6 +484,16 @@ export class Segment {
     this.#expected = expected
   }
 
+  /** Marks the intact batch at [fromOffset, toOffset) as corrupt, so that a repair replaces it. Throws DiskError. */
+  markCorrupt(fromOffset: number, toOffset: number, reason: string): void {
+    const { bytes, offset, position } = new SegmentReader(this.#content).find(fromOffset)
+    this.#content.addCorruptRange({
+      from: { offset, position },
+      to: { position: position + bytes, offset: toOffset },
+      reason
+    })
+  }
+
   /** Resolves with true if the disk now returns the bytes of `range` without an error. */
   async isReadable({ from, to }: CorruptRange): Promise<boolean> {
     const reader = new SalvagingReader(this.#content.file)

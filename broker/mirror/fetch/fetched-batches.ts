@@ -17,7 +17,7 @@ import {
   producerId,
   recordCount
 } from '../../../src/records/batch.ts'
-import { isPadding, paddingBatch } from '../../../src/records/padding.ts'
+import { isPadding, isSubstituteMarker, paddingBatch } from '../../../src/records/padding.ts'
 import { RecordWalker } from '../../../src/records/record.ts'
 
 /** All message formats have their magic byte within this many bytes. */
@@ -98,6 +98,7 @@ export function compareBatches(copied: Uint8Array, source: Uint8Array): 'same' |
   if (baseOffset(source) === baseOffset(copied) && crcOf(source) === crcOf(copied)) return 'same'
   // Such a batch may only stand for skipped offsets.
   if ([copied, source].some((batch) => recordCount(batch) === 0 && producerId(batch) < 0)) return 'unknown'
+  if ([copied, source].some((batch) => isSubstituteMarker(batch))) return 'unknown'
   const preserved = [baseOffset, lastOffset, producerId, producerEpoch, baseSequence, isControl]
   if (preserved.some((field) => field(copied) !== field(source))) return 'different'
   const [ours, theirs] = [new RecordWalker(copied, 0), new RecordWalker(source, 0)]

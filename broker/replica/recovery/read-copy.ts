@@ -14,7 +14,8 @@ const NO_COPY: ReadCopyResponse = { found: false, batches: new Uint8Array(0), co
 
 /** Reads the requested range if this replica has an intact copy. Rejects with a WeirError if the log is not open. */
 export async function readCopy(log: PartitionLog | undefined, request: CopyRequest): Promise<ReadCopyResponse> {
-  if (!hasRange(log, request)) return NO_COPY
+  const logEndOffset = log?.logEndOffset
+  if (!hasRange(log, request)) return { ...NO_COPY, logEndOffset }
   // A replica that is being rebuilt has inherited its leader's offset, which proves nothing until it has copied that far.
   if (Math.min(log.compaction.appliedOffset, log.logEndOffset) < request.minCleanedOffset) return NO_COPY
   try {
@@ -31,7 +32,7 @@ export async function readCopy(log: PartitionLog | undefined, request: CopyReque
     // to mean that compaction had removed the records.
     return hasRange(log, request) ? { found: true, batches: bytes, compactionChecked: true } : NO_COPY
   } catch (error) {
-    if (error instanceof CorruptRangeError) return NO_COPY
+    if (error instanceof CorruptRangeError) return { ...NO_COPY, corruptEndOffset: error.range.to.offset }
     throw error instanceof RemoteReadError ? weirError('KAFKA_STORAGE_ERROR', error.message, 'retry') : error
   }
 }

@@ -5,7 +5,7 @@
 // The bucket is the last source for the uploaded records of a tiered log.
 // If no replica has a copy that fits, as when the logs were compacted differently, a follower replaces its whole log.
 
-import { WeirError } from '../../../src/base/error-code.ts'
+import { WeirError, weirError } from '../../../src/base/error-code.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Timer, type Timers } from '../../../src/ports.ts'
 import type { DamagedRange, ReadCopyRequest, ReadCopyResponse } from '../../../src/rpc/messages.ts'
 import { batchBytes, lastOffset } from '../../../src/records/batch.ts'
@@ -42,6 +42,9 @@ export class Repairs {
   readonly #corruptRanges = new Map<HostedLog, Map<CorruptRange, number>>()
   /** The offset at which the leader's log was last found to be unreadable. */
   readonly #leaderFaults = new WeakMap<HostedLog, number>()
+  /** The logs that repair rounds skip. See `takeOver`. */
+  readonly #takenOver = new Set<HostedLog['log']>()
+  #latestRepair: Promise<void> | undefined
   /** Set while a repair round is scheduled or running. */
   #timer: Timer | undefined
   #closed = false
@@ -65,6 +68,25 @@ export class Repairs {
   add(hosted: HostedLog): void {
     this.#update(hosted)
     this.#scheduleRound(0)
+  }
+
+  /** Tries once more to repair `log`, and then runs `act` while no round repairs it. Rejects if another call is active. */
+  async takeOver<T>(log: HostedLog['log'], act: () => Promise<T>): Promise<T> {
+    if (this.#takenOver.has(log)) {
+      throw weirError('KAFKA_STORAGE_ERROR', 'an earlier request is still working on these corrupt records', 'retry')
+    }
+    this.#takenOver.add(log)
+    const hosted = [...this.#corruptRanges.keys()].find((one) => one.log === log)
+    try {
+      await this.#latestRepair
+      for (const [corrupt, foundMs] of (hosted && this.#corruptRanges.get(hosted)) ?? []) {
+        await this.#repair(hosted!, corrupt, foundMs)
+      }
+      return await act()
+    } finally {
+      this.#takenOver.delete(log)
+      if (hosted !== undefined) this.add(hosted)
+    }
   }
 
   close(): void {
@@ -104,7 +126,9 @@ export class Repairs {
       this.#update(hosted)
       for (const [corrupt, foundMs] of known) {
         if (this.#closed) return
-        await this.#repair(hosted, corrupt, foundMs)
+        if (this.#takenOver.has(hosted.log)) break
+        this.#latestRepair = this.#repair(hosted, corrupt, foundMs)
+        await this.#latestRepair
         this.#update(hosted)
       }
     }

@@ -1,16 +1,22 @@
-// `weir loss`: lists and acknowledges losses of committed records.
+// `weir loss`: lists, accepts and acknowledges losses of committed records.
 
 import type { Command } from 'commander'
 
 import { offsetsText } from '../../base/loss-text.ts'
-import type { DataLoss } from '../../client/types.ts'
+import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { AcceptedLoss, DataLoss } from '../../client/types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { table } from '../output/table.ts'
-import { integer, parseTopicOrPartition, UsageError, type TopicOrPartition } from '../parse.ts'
+import { integer, parseTopicOrPartition, parseTopicPartition, UsageError, type TopicOrPartition } from '../parse.ts'
 
 interface ListOptions {
   readonly topic?: TopicOrPartition
   readonly all?: boolean
+}
+interface AcceptOptions {
+  readonly offset: number
+  readonly dryRun?: boolean
+  readonly yes?: boolean
 }
 interface AcknowledgeOptions {
   readonly epoch?: number
@@ -18,13 +24,25 @@ interface AcknowledgeOptions {
 }
 
 export function addLoss(program: Command, cli: CommandLine): void {
-  const loss = program.command('loss').description('list and acknowledge losses of committed records')
+  const loss = program.command('loss').description('list, accept and acknowledge losses of committed records')
   loss
     .command('list')
     .description('list the unacknowledged losses with their offsets')
     .option('--topic <topic[:p]>', 'only losses of this topic or partition', option(parseTopicOrPartition))
     .option('--all', 'include acknowledged losses')
     .action(cli.action(list))
+  loss
+    .command('accept')
+    .argument('<partition>', 'partition, such as orders:0', option(parseTopicPartition))
+    .description("give up a partition's corrupt records that no replica can repair, and record the loss")
+    .requiredOption(
+      '--offset <n>',
+      'a corrupt offset, as shown by `weir cluster health`',
+      option(integer(0, Number.MAX_SAFE_INTEGER))
+    )
+    .option('--dry-run', 'only show what would be lost')
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .action(cli.action(accept))
   loss
     .command('acknowledge')
     .argument('[topic]', 'topic or partition, such as orders or orders:0', option(parseTopicOrPartition))
@@ -59,6 +77,43 @@ function lossTable(losses: readonly DataLoss[]): string {
       loss.acknowledged ? 'yes' : 'no'
     ])
   )
+}
+
+async function accept(
+  run: CommandRun,
+  target: TopicPartition,
+  { offset, dryRun = false, yes }: AcceptOptions
+): Promise<void> {
+  const { admin } = await run.connect()
+  const name = `${target.topic}:${target.partition}`
+  if (!dryRun && yes !== true) {
+    const preview = await admin.acceptLoss(target, offset, { validateOnly: true })
+    if (
+      preview.ranges.length > 0 &&
+      !(await run.confirm(acceptedText('this permanently gives up', name, preview), yes))
+    )
+      return
+  }
+  const loss = await admin.acceptLoss(target, offset, { validateOnly: dryRun })
+  const accepted = !dryRun && loss.ranges.length > 0
+  await run.print({ ...target, accepted, ...loss }, () =>
+    loss.ranges.length === 0
+      ? `nothing to give up at offset ${offset} of ${name}\n`
+      : `${acceptedText(dryRun ? 'would give up' : 'gave up', name, loss)}\n`
+  )
+  if (accepted) run.note(`the cluster is unhealthy until you run \`weir loss acknowledge ${name}\``)
+}
+
+function acceptedText(verb: string, name: string, loss: AcceptedLoss): string {
+  return [
+    `${verb} ${loss.ranges.map(offsetsText).join(', ')} of ${name}`,
+    ...loss.abortedTransactions.map(
+      ({ firstOffset, producerId }) =>
+        `the transaction of producer ${producerId} from offset ${firstOffset} has an unknown outcome, and counts as aborted`
+    ),
+    ...loss.unusableCopies.map((id) => `broker ${id} has a copy that was compacted differently and cannot be used`),
+    ...(loss.compacted ? ['earlier values of the lost keys can return, also of deleted keys'] : [])
+  ].join('\n')
 }
 
 async function acknowledge(

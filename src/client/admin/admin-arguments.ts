@@ -337,6 +337,11 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   describeCluster: [],
   describeHealth: [],
   listDataLosses: [['query', LOSS_QUERY]],
+  acceptLoss: [
+    ['partition', PARTITION],
+    ['offset', ID],
+    ['options', shape<{ readonly validateOnly?: boolean }>({ validateOnly: BOOLEAN }, { aliases: DRY_RUN })]
+  ],
   acknowledgeDataLosses: [['selection', required(LOSS_SELECTION)]],
   explain: [
     ['subject', required(EXPLAIN_SUBJECT)],

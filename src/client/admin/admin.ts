@@ -295,6 +295,19 @@ function partitionAdmin(cluster: ClusterClient) {
       return resolved.map(({ offset, timestamp }, index) => ({ partition: requested[index]!, offset, timestamp }))
     },
 
+    async acceptLoss({ topic, partition }, offset, { validateOnly = false } = {}) {
+      const { ranges, abortedTransactions, unusableCopies, compacted } = await callLeader(
+        cluster,
+        { topic, partition },
+        methods.data.acceptLoss,
+        (leaderEpoch) => ({ topic, partition, leaderEpoch, offset, validateOnly }),
+        deadlineOf(cluster),
+        // The leader reads and rewrites whole segments, so one attempt may take until the deadline.
+        Infinity
+      )
+      return { ranges, abortedTransactions, unusableCopies, compacted }
+    },
+
     async trimPartition({ topic, partition }, before) {
       const deadlineMs = deadlineOf(cluster)
       const [resolved] = await resolvePositions(cluster, [{ topic, partition, position: before }], deadlineMs)

@@ -71,7 +71,28 @@ export interface ComparedLog {
   readonly condition: string
 }
 
+/** What `acceptLoss` gives up. */
+export interface AcceptedLoss {
+  /** The offsets that no replica has, in ascending order. `toOffset` is exclusive. */
+  readonly ranges: readonly { readonly fromOffset: number; readonly toOffset: number }[]
+  /** The transactions whose outcome is unknown. Their records before a lost range count as aborted. */
+  readonly abortedTransactions: readonly { readonly producerId: number; readonly firstOffset: number }[]
+  /** The brokers whose copies of these offsets cannot be used, because they were compacted differently. */
+  readonly unusableCopies: readonly number[]
+  /** True if the log is compacted, so that earlier values of the lost keys can return. */
+  readonly compacted: boolean
+}
+
 export interface DataLossAdmin {
+  /**
+   * Permanently gives up all corrupt records of a partition that no replica can repair, and records their loss. Nothing
+   * changes unless `offset` is corrupt. Rejects with INVALID_REQUEST while a replica is unavailable.
+   */
+  acceptLoss(
+    partition: TopicPartition,
+    offset: number,
+    options?: { readonly validateOnly?: boolean }
+  ): Promise<AcceptedLoss>
   /**
    * Lists the unacknowledged losses of committed records in the topics that the caller may describe. Rejects with
    * UNSUPPORTED_VERSION if the request reaches a node of release 0.3 or earlier.

@@ -18,7 +18,8 @@ export async function callLeader<Req, Res extends { readonly status: Status | nu
   { topic, partition }: TopicPartition,
   method: Method<Req, Res>,
   buildRequest: (leaderEpoch: number) => Req,
-  deadlineMs: number
+  deadlineMs: number,
+  attemptTimeoutMs = ATTEMPT_TIMEOUT_MS
 ): Promise<Res> {
   for (let attempt = 0; ; attempt++) {
     const { partitions } = await cluster.trackTopic(topic, deadlineMs)
@@ -40,7 +41,7 @@ export async function callLeader<Req, Res extends { readonly status: Status | nu
           view.address,
           method,
           buildRequest(view.leaderEpoch),
-          Math.min(deadlineMs - cluster.nowMs, ATTEMPT_TIMEOUT_MS)
+          Math.min(deadlineMs - cluster.nowMs, attemptTimeoutMs)
         )
         const error = errorOf(response.status)
         if (error === undefined) return response

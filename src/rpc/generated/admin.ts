@@ -1,6 +1,8 @@
 import type * as grpc from '@grpc/grpc-js';
 import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-loader';
 
+import type { AcceptLossRequest as _weir_v1_AcceptLossRequest, AcceptLossRequest__Output as _weir_v1_AcceptLossRequest__Output } from './weir/v1/AcceptLossRequest.ts';
+import type { AcceptLossResponse as _weir_v1_AcceptLossResponse, AcceptLossResponse__Output as _weir_v1_AcceptLossResponse__Output } from './weir/v1/AcceptLossResponse.ts';
 import type { AcknowledgeDataLossesRequest as _weir_v1_AcknowledgeDataLossesRequest, AcknowledgeDataLossesRequest__Output as _weir_v1_AcknowledgeDataLossesRequest__Output } from './weir/v1/AcknowledgeDataLossesRequest.ts';
 import type { AcknowledgeDataLossesResponse as _weir_v1_AcknowledgeDataLossesResponse, AcknowledgeDataLossesResponse__Output as _weir_v1_AcknowledgeDataLossesResponse__Output } from './weir/v1/AcknowledgeDataLossesResponse.ts';
 import type { Acl as _weir_v1_Acl, Acl__Output as _weir_v1_Acl__Output } from './weir/v1/Acl.ts';
@@ -133,6 +135,8 @@ import type { ListUsersResponse as _weir_v1_ListUsersResponse, ListUsersResponse
 import type { LocalReplica as _weir_v1_LocalReplica, LocalReplica__Output as _weir_v1_LocalReplica__Output } from './weir/v1/LocalReplica.ts';
 import type { LogConflict as _weir_v1_LogConflict, LogConflict__Output as _weir_v1_LogConflict__Output } from './weir/v1/LogConflict.ts';
 import type { LogConflictList as _weir_v1_LogConflictList, LogConflictList__Output as _weir_v1_LogConflictList__Output } from './weir/v1/LogConflictList.ts';
+import type { LostRange as _weir_v1_LostRange, LostRange__Output as _weir_v1_LostRange__Output } from './weir/v1/LostRange.ts';
+import type { LostTransaction as _weir_v1_LostTransaction, LostTransaction__Output as _weir_v1_LostTransaction__Output } from './weir/v1/LostTransaction.ts';
 import type { MoveListing as _weir_v1_MoveListing, MoveListing__Output as _weir_v1_MoveListing__Output } from './weir/v1/MoveListing.ts';
 import type { MovePartitionsRequest as _weir_v1_MovePartitionsRequest, MovePartitionsRequest__Output as _weir_v1_MovePartitionsRequest__Output } from './weir/v1/MovePartitionsRequest.ts';
 import type { MovePartitionsResponse as _weir_v1_MovePartitionsResponse, MovePartitionsResponse__Output as _weir_v1_MovePartitionsResponse__Output } from './weir/v1/MovePartitionsResponse.ts';
@@ -205,6 +209,8 @@ type SubtypeConstructor<Constructor extends new (...args: any) => any, Subtype> 
 export interface ProtoGrpcType {
   weir: {
     v1: {
+      AcceptLossRequest: MessageTypeDefinition<_weir_v1_AcceptLossRequest, _weir_v1_AcceptLossRequest__Output>
+      AcceptLossResponse: MessageTypeDefinition<_weir_v1_AcceptLossResponse, _weir_v1_AcceptLossResponse__Output>
       AcknowledgeDataLossesRequest: MessageTypeDefinition<_weir_v1_AcknowledgeDataLossesRequest, _weir_v1_AcknowledgeDataLossesRequest__Output>
       AcknowledgeDataLossesResponse: MessageTypeDefinition<_weir_v1_AcknowledgeDataLossesResponse, _weir_v1_AcknowledgeDataLossesResponse__Output>
       Acl: MessageTypeDefinition<_weir_v1_Acl, _weir_v1_Acl__Output>
@@ -340,6 +346,8 @@ export interface ProtoGrpcType {
       LocalReplica: MessageTypeDefinition<_weir_v1_LocalReplica, _weir_v1_LocalReplica__Output>
       LogConflict: MessageTypeDefinition<_weir_v1_LogConflict, _weir_v1_LogConflict__Output>
       LogConflictList: MessageTypeDefinition<_weir_v1_LogConflictList, _weir_v1_LogConflictList__Output>
+      LostRange: MessageTypeDefinition<_weir_v1_LostRange, _weir_v1_LostRange__Output>
+      LostTransaction: MessageTypeDefinition<_weir_v1_LostTransaction, _weir_v1_LostTransaction__Output>
       MoveListing: MessageTypeDefinition<_weir_v1_MoveListing, _weir_v1_MoveListing__Output>
       MovePartitionsRequest: MessageTypeDefinition<_weir_v1_MovePartitionsRequest, _weir_v1_MovePartitionsRequest__Output>
       MovePartitionsResponse: MessageTypeDefinition<_weir_v1_MovePartitionsResponse, _weir_v1_MovePartitionsResponse__Output>

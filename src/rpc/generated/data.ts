@@ -1,6 +1,8 @@
 import type * as grpc from '@grpc/grpc-js';
 import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-loader';
 
+import type { AcceptLossRequest as _weir_v1_AcceptLossRequest, AcceptLossRequest__Output as _weir_v1_AcceptLossRequest__Output } from './weir/v1/AcceptLossRequest.ts';
+import type { AcceptLossResponse as _weir_v1_AcceptLossResponse, AcceptLossResponse__Output as _weir_v1_AcceptLossResponse__Output } from './weir/v1/AcceptLossResponse.ts';
 import type { ActiveProducer as _weir_v1_ActiveProducer, ActiveProducer__Output as _weir_v1_ActiveProducer__Output } from './weir/v1/ActiveProducer.ts';
 import type { BrokerAddress as _weir_v1_BrokerAddress, BrokerAddress__Output as _weir_v1_BrokerAddress__Output } from './weir/v1/BrokerAddress.ts';
 import type { CompactionProgress as _weir_v1_CompactionProgress, CompactionProgress__Output as _weir_v1_CompactionProgress__Output } from './weir/v1/CompactionProgress.ts';
@@ -37,6 +39,8 @@ import type { ListOffsetsRequest as _weir_v1_ListOffsetsRequest, ListOffsetsRequ
 import type { ListOffsetsResponse as _weir_v1_ListOffsetsResponse, ListOffsetsResponse__Output as _weir_v1_ListOffsetsResponse__Output } from './weir/v1/ListOffsetsResponse.ts';
 import type { ListOffsetsResult as _weir_v1_ListOffsetsResult, ListOffsetsResult__Output as _weir_v1_ListOffsetsResult__Output } from './weir/v1/ListOffsetsResult.ts';
 import type { LocalReplica as _weir_v1_LocalReplica, LocalReplica__Output as _weir_v1_LocalReplica__Output } from './weir/v1/LocalReplica.ts';
+import type { LostRange as _weir_v1_LostRange, LostRange__Output as _weir_v1_LostRange__Output } from './weir/v1/LostRange.ts';
+import type { LostTransaction as _weir_v1_LostTransaction, LostTransaction__Output as _weir_v1_LostTransaction__Output } from './weir/v1/LostTransaction.ts';
 import type { OffsetRange as _weir_v1_OffsetRange, OffsetRange__Output as _weir_v1_OffsetRange__Output } from './weir/v1/OffsetRange.ts';
 import type { PartitionLag as _weir_v1_PartitionLag, PartitionLag__Output as _weir_v1_PartitionLag__Output } from './weir/v1/PartitionLag.ts';
 import type { PartitionMetadata as _weir_v1_PartitionMetadata, PartitionMetadata__Output as _weir_v1_PartitionMetadata__Output } from './weir/v1/PartitionMetadata.ts';
@@ -68,6 +72,8 @@ type SubtypeConstructor<Constructor extends new (...args: any) => any, Subtype> 
 export interface ProtoGrpcType {
   weir: {
     v1: {
+      AcceptLossRequest: MessageTypeDefinition<_weir_v1_AcceptLossRequest, _weir_v1_AcceptLossRequest__Output>
+      AcceptLossResponse: MessageTypeDefinition<_weir_v1_AcceptLossResponse, _weir_v1_AcceptLossResponse__Output>
       ActiveProducer: MessageTypeDefinition<_weir_v1_ActiveProducer, _weir_v1_ActiveProducer__Output>
       BrokerAddress: MessageTypeDefinition<_weir_v1_BrokerAddress, _weir_v1_BrokerAddress__Output>
       CompactionProgress: MessageTypeDefinition<_weir_v1_CompactionProgress, _weir_v1_CompactionProgress__Output>
@@ -106,6 +112,8 @@ export interface ProtoGrpcType {
       ListOffsetsResponse: MessageTypeDefinition<_weir_v1_ListOffsetsResponse, _weir_v1_ListOffsetsResponse__Output>
       ListOffsetsResult: MessageTypeDefinition<_weir_v1_ListOffsetsResult, _weir_v1_ListOffsetsResult__Output>
       LocalReplica: MessageTypeDefinition<_weir_v1_LocalReplica, _weir_v1_LocalReplica__Output>
+      LostRange: MessageTypeDefinition<_weir_v1_LostRange, _weir_v1_LostRange__Output>
+      LostTransaction: MessageTypeDefinition<_weir_v1_LostTransaction, _weir_v1_LostTransaction__Output>
       OffsetRange: MessageTypeDefinition<_weir_v1_OffsetRange, _weir_v1_OffsetRange__Output>
       PartitionLag: MessageTypeDefinition<_weir_v1_PartitionLag, _weir_v1_PartitionLag__Output>
       PartitionMetadata: MessageTypeDefinition<_weir_v1_PartitionMetadata, _weir_v1_PartitionMetadata__Output>

@@ -1,6 +1,8 @@
 import type * as grpc from '@grpc/grpc-js';
 import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-loader';
 
+import type { AcceptLossRequest as _weir_v1_AcceptLossRequest, AcceptLossRequest__Output as _weir_v1_AcceptLossRequest__Output } from './weir/v1/AcceptLossRequest.ts';
+import type { AcceptLossResponse as _weir_v1_AcceptLossResponse, AcceptLossResponse__Output as _weir_v1_AcceptLossResponse__Output } from './weir/v1/AcceptLossResponse.ts';
 import type { AcknowledgeDataLossesRequest as _weir_v1_AcknowledgeDataLossesRequest, AcknowledgeDataLossesRequest__Output as _weir_v1_AcknowledgeDataLossesRequest__Output } from './weir/v1/AcknowledgeDataLossesRequest.ts';
 import type { AcknowledgeDataLossesResponse as _weir_v1_AcknowledgeDataLossesResponse, AcknowledgeDataLossesResponse__Output as _weir_v1_AcknowledgeDataLossesResponse__Output } from './weir/v1/AcknowledgeDataLossesResponse.ts';
 import type { Acl as _weir_v1_Acl, Acl__Output as _weir_v1_Acl__Output } from './weir/v1/Acl.ts';
@@ -166,6 +168,8 @@ import type { LogConflictList as _weir_v1_LogConflictList, LogConflictList__Outp
 import type { LogDetails as _weir_v1_LogDetails, LogDetails__Output as _weir_v1_LogDetails__Output } from './weir/v1/LogDetails.ts';
 import type { LogEnd as _weir_v1_LogEnd, LogEnd__Output as _weir_v1_LogEnd__Output } from './weir/v1/LogEnd.ts';
 import type { LogEpoch as _weir_v1_LogEpoch, LogEpoch__Output as _weir_v1_LogEpoch__Output } from './weir/v1/LogEpoch.ts';
+import type { LostRange as _weir_v1_LostRange, LostRange__Output as _weir_v1_LostRange__Output } from './weir/v1/LostRange.ts';
+import type { LostTransaction as _weir_v1_LostTransaction, LostTransaction__Output as _weir_v1_LostTransaction__Output } from './weir/v1/LostTransaction.ts';
 import type { MarkJobTopicRequest as _weir_v1_MarkJobTopicRequest, MarkJobTopicRequest__Output as _weir_v1_MarkJobTopicRequest__Output } from './weir/v1/MarkJobTopicRequest.ts';
 import type { MarkJobTopicResponse as _weir_v1_MarkJobTopicResponse, MarkJobTopicResponse__Output as _weir_v1_MarkJobTopicResponse__Output } from './weir/v1/MarkJobTopicResponse.ts';
 import type { MissingRecords as _weir_v1_MissingRecords, MissingRecords__Output as _weir_v1_MissingRecords__Output } from './weir/v1/MissingRecords.ts';
@@ -284,6 +288,8 @@ type SubtypeConstructor<Constructor extends new (...args: any) => any, Subtype> 
 export interface ProtoGrpcType {
   weir: {
     v1: {
+      AcceptLossRequest: MessageTypeDefinition<_weir_v1_AcceptLossRequest, _weir_v1_AcceptLossRequest__Output>
+      AcceptLossResponse: MessageTypeDefinition<_weir_v1_AcceptLossResponse, _weir_v1_AcceptLossResponse__Output>
       AcknowledgeDataLossesRequest: MessageTypeDefinition<_weir_v1_AcknowledgeDataLossesRequest, _weir_v1_AcknowledgeDataLossesRequest__Output>
       AcknowledgeDataLossesResponse: MessageTypeDefinition<_weir_v1_AcknowledgeDataLossesResponse, _weir_v1_AcknowledgeDataLossesResponse__Output>
       Acl: MessageTypeDefinition<_weir_v1_Acl, _weir_v1_Acl__Output>
@@ -452,6 +458,8 @@ export interface ProtoGrpcType {
       LogDetails: MessageTypeDefinition<_weir_v1_LogDetails, _weir_v1_LogDetails__Output>
       LogEnd: MessageTypeDefinition<_weir_v1_LogEnd, _weir_v1_LogEnd__Output>
       LogEpoch: MessageTypeDefinition<_weir_v1_LogEpoch, _weir_v1_LogEpoch__Output>
+      LostRange: MessageTypeDefinition<_weir_v1_LostRange, _weir_v1_LostRange__Output>
+      LostTransaction: MessageTypeDefinition<_weir_v1_LostTransaction, _weir_v1_LostTransaction__Output>
       MarkJobTopicRequest: MessageTypeDefinition<_weir_v1_MarkJobTopicRequest, _weir_v1_MarkJobTopicRequest__Output>
       MarkJobTopicResponse: MessageTypeDefinition<_weir_v1_MarkJobTopicResponse, _weir_v1_MarkJobTopicResponse__Output>
       MissingRecords: MessageTypeDefinition<_weir_v1_MissingRecords, _weir_v1_MissingRecords__Output>

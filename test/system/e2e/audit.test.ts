@@ -102,6 +102,8 @@ const TOPIC_STEPS: readonly Step[] = [
     { resources: [kafkaSetting('8000000')], validateOnly: false },
     'changed AlterConfigs TOPIC:t'
   ],
+  ['Data/AcceptLoss', { ...partition, offset: 0 }],
+  ['Data/AcceptLoss', { ...partition, offset: 99 }, 'failed AcceptLoss TOPIC:t OFFSET_OUT_OF_RANGE'],
   ['Data/TrimPartition', { ...partition, beforeOffset: 1 }, 'changed TrimPartition TOPIC:t'],
   ['Data/TrimPartition', { ...partition, beforeOffset: 1 }],
   ['Data/TrimPartition', { ...partition, beforeOffset: 99 }, 'failed TrimPartition TOPIC:t OFFSET_OUT_OF_RANGE'],

@@ -67,6 +67,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Data/ListOffsets': of({ partitions: [{ ...partition, timestamp: -1 }] }),
   'Data/DescribeLag': of({ partitions: [{ ...partition, offset: 0 }] }),
   'Data/GetMetadata': list({ topics: [] }),
+  'Data/AcceptLoss': of({ ...partition, offset: 0, validateOnly: false }),
   'Data/TrimPartition': of({ ...partition, beforeOffset: 0 }),
   'Data/DescribeProducers': of(partition),
   'Data/DescribeReplicas': of({ topic: 'secret', partitions: [], includeStorage: true }),

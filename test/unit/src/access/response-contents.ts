@@ -209,6 +209,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Transactions/EndTransaction',
   'Transactions/AbortTransaction',
   'Transactions/AbortHangingTransaction',
+  'Data/AcceptLoss',
   'Schemas/RegisterSchema',
   'Schemas/LookupSchema',
   'Schemas/CheckSchema',

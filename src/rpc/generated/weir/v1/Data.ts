@@ -2,6 +2,8 @@
 
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
+import type { AcceptLossRequest as _weir_v1_AcceptLossRequest, AcceptLossRequest__Output as _weir_v1_AcceptLossRequest__Output } from '../../weir/v1/AcceptLossRequest.ts';
+import type { AcceptLossResponse as _weir_v1_AcceptLossResponse, AcceptLossResponse__Output as _weir_v1_AcceptLossResponse__Output } from '../../weir/v1/AcceptLossResponse.ts';
 import type { DescribeLagRequest as _weir_v1_DescribeLagRequest, DescribeLagRequest__Output as _weir_v1_DescribeLagRequest__Output } from '../../weir/v1/DescribeLagRequest.ts';
 import type { DescribeLagResponse as _weir_v1_DescribeLagResponse, DescribeLagResponse__Output as _weir_v1_DescribeLagResponse__Output } from '../../weir/v1/DescribeLagResponse.ts';
 import type { DescribeLogDirRequest as _weir_v1_DescribeLogDirRequest, DescribeLogDirRequest__Output as _weir_v1_DescribeLogDirRequest__Output } from '../../weir/v1/DescribeLogDirRequest.ts';
@@ -28,6 +30,15 @@ import type { TrimPartitionRequest as _weir_v1_TrimPartitionRequest, TrimPartiti
 import type { TrimPartitionResponse as _weir_v1_TrimPartitionResponse, TrimPartitionResponse__Output as _weir_v1_TrimPartitionResponse__Output } from '../../weir/v1/TrimPartitionResponse.ts';
 
 export interface DataClient extends grpc.Client {
+  AcceptLoss(argument: _weir_v1_AcceptLossRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcceptLossResponse__Output>): grpc.ClientUnaryCall;
+  AcceptLoss(argument: _weir_v1_AcceptLossRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AcceptLossResponse__Output>): grpc.ClientUnaryCall;
+  AcceptLoss(argument: _weir_v1_AcceptLossRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcceptLossResponse__Output>): grpc.ClientUnaryCall;
+  AcceptLoss(argument: _weir_v1_AcceptLossRequest, callback: grpc.requestCallback<_weir_v1_AcceptLossResponse__Output>): grpc.ClientUnaryCall;
+  acceptLoss(argument: _weir_v1_AcceptLossRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcceptLossResponse__Output>): grpc.ClientUnaryCall;
+  acceptLoss(argument: _weir_v1_AcceptLossRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AcceptLossResponse__Output>): grpc.ClientUnaryCall;
+  acceptLoss(argument: _weir_v1_AcceptLossRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcceptLossResponse__Output>): grpc.ClientUnaryCall;
+  acceptLoss(argument: _weir_v1_AcceptLossRequest, callback: grpc.requestCallback<_weir_v1_AcceptLossResponse__Output>): grpc.ClientUnaryCall;
+  
   DescribeLag(argument: _weir_v1_DescribeLagRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeLagResponse__Output>): grpc.ClientUnaryCall;
   DescribeLag(argument: _weir_v1_DescribeLagRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeLagResponse__Output>): grpc.ClientUnaryCall;
   DescribeLag(argument: _weir_v1_DescribeLagRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeLagResponse__Output>): grpc.ClientUnaryCall;
@@ -140,6 +151,8 @@ export interface DataClient extends grpc.Client {
 }
 
 export interface DataHandlers extends grpc.UntypedServiceImplementation {
+  AcceptLoss: grpc.handleUnaryCall<_weir_v1_AcceptLossRequest__Output, _weir_v1_AcceptLossResponse>;
+  
   DescribeLag: grpc.handleUnaryCall<_weir_v1_DescribeLagRequest__Output, _weir_v1_DescribeLagResponse>;
   
   DescribeLogDir: grpc.handleUnaryCall<_weir_v1_DescribeLogDirRequest__Output, _weir_v1_DescribeLogDirResponse>;
@@ -169,6 +182,7 @@ export interface DataHandlers extends grpc.UntypedServiceImplementation {
 }
 
 export interface DataDefinition extends grpc.ServiceDefinition {
+  AcceptLoss: MethodDefinition<_weir_v1_AcceptLossRequest, _weir_v1_AcceptLossResponse, _weir_v1_AcceptLossRequest__Output, _weir_v1_AcceptLossResponse__Output>
   DescribeLag: MethodDefinition<_weir_v1_DescribeLagRequest, _weir_v1_DescribeLagResponse, _weir_v1_DescribeLagRequest__Output, _weir_v1_DescribeLagResponse__Output>
   DescribeLogDir: MethodDefinition<_weir_v1_DescribeLogDirRequest, _weir_v1_DescribeLogDirResponse, _weir_v1_DescribeLogDirRequest__Output, _weir_v1_DescribeLogDirResponse__Output>
   DescribeProducers: MethodDefinition<_weir_v1_DescribeProducersRequest, _weir_v1_DescribeProducersResponse, _weir_v1_DescribeProducersRequest__Output, _weir_v1_DescribeProducersResponse__Output>

@@ -1,0 +1,142 @@
+// Pieces a corrupt log together from its own intact batches, the other replicas and the bucket, and finds the offsets
+// that none of them has. Unlike a repair, it also uses copies that cover only a part of a corrupt range.
+
+import { yieldToEventLoop } from '../../../src/base/async.ts'
+import { WeirError, weirError } from '../../../src/base/error-code.ts'
+import { lastOffset } from '../../../src/records/batch.ts'
+import { batchesIn } from '../../../src/records/record.ts'
+import type { LossPlan } from '../../log/repair/loss-plan.ts'
+import type { CopyRequest, FetchCopy } from '../../log/repair/segment-repair.ts'
+import { buildSubstitutes } from '../../log/repair/substitutes.ts'
+import { CorruptRangeError } from '../../log/segment/corruption.ts'
+import type { Partition } from '../partition.ts'
+import type { RepairsDependencies } from './repairs.ts'
+
+const READ_BYTES = 1024 * 1024
+
+/** The batches up to `nextOffset`. `bytes` is empty if compaction has removed them, and undefined if they are lost. */
+interface Piece {
+  readonly bytes: Uint8Array | undefined
+  readonly nextOffset: number
+}
+
+export type SalvageDependencies = Pick<RepairsDependencies, 'peersOf' | 'readCopy' | 'timers'>
+
+/** Methods reject with WeirError if a replica does not respond, and with RemoteReadError if the bucket does not. */
+export class Salvage {
+  readonly #deps: SalvageDependencies
+  readonly #partition: Partition
+  /** The brokers that have lost records in a copy that could bring back deleted keys or aborted records. */
+  readonly unusableCopies = new Set<number>()
+
+  constructor(deps: SalvageDependencies, partition: Partition) {
+    this.#deps = deps
+    this.#partition = partition
+  }
+
+  /** Reads at least every segment with a corrupt range, because its rewrite must not run into another one. */
+  async plan(): Promise<LossPlan> {
+    const { log } = this.#partition
+    const { planner, startOffset } = await log.repairer.startPlanning()
+    const corruptEnd = () => log.segments.all.findLast(({ corruptRanges }) => corruptRanges.length > 0)?.nextOffset ?? 0
+    for (let offset = startOffset; offset < (planner.isUndecided ? log.logEndOffset : corruptEnd()); ) {
+      const { bytes, nextOffset } = await this.#read(offset)
+      if (nextOffset <= offset) throw weirError('KAFKA_STORAGE_ERROR', 'the log changed while it was read', 'retry')
+      if (bytes !== undefined) for (const at of batchesIn(bytes)) planner.addBatch(bytes, at)
+      else planner.addLostRange({ fromOffset: offset, toOffset: nextOffset })
+      offset = nextOffset
+      await yieldToEventLoop(this.#deps.timers)
+    }
+    return planner.finish()
+  }
+
+  /** Returns a source for repairs that supplies the plan's substitutes, and copies everything else. */
+  sourceFor({ overwrites, substitutions }: LossPlan): FetchCopy {
+    const all = [...overwrites, ...substitutions].sort((a, b) => a.fromOffset - b.fromOffset)
+    return async ({ endOffset, offset }) => {
+      while (offset < endOffset) {
+        const next = all.find(({ toOffset }) => toOffset > offset)
+        // An overwritten batch may follow a gap that compaction has left.
+        if (
+          next !== undefined &&
+          (next.fromOffset <= offset || (overwrites.includes(next) && next.toOffset === endOffset))
+        ) {
+          return buildSubstitutes(next, this.#partition.log.epochs)
+        }
+        const { bytes, nextOffset } = await this.#copy(offset, Math.min(endOffset, next?.fromOffset ?? Infinity))
+        if (bytes?.length !== 0) return bytes
+        offset = nextOffset
+      }
+      return new Uint8Array(0)
+    }
+  }
+
+  async #read(offset: number): Promise<Piece> {
+    const { log } = this.#partition
+    try {
+      return await log.repairer.readSegment({
+        offset,
+        endOffset: log.logEndOffset,
+        maxBytes: READ_BYTES,
+        atLeastOneBatch: true
+      })
+    } catch (error) {
+      if (!(error instanceof CorruptRangeError)) throw error
+      const endOffset = error.range.to.offset
+      if (offset >= log.localLogStartOffset) return this.#copy(offset, endOffset)
+      return { bytes: new Uint8Array(0), nextOffset: Math.min(endOffset, log.localLogStartOffset) }
+    }
+  }
+
+  /** A lost piece ends wherever a replica's corrupt range or log does, so that the replica can copy whole substitutes. */
+  async #copy(offset: number, endOffset: number): Promise<Piece> {
+    const { index, log, topicId } = this.#partition
+    const { purgedOffset } = log.compaction
+    const limits = { minCleanedOffset: offset < purgedOffset ? purgedOffset : 0, maxPurgedOffset: offset }
+    const peers = this.#deps.peersOf(topicId, index)
+    let nextOffset = endOffset
+    for (const peer of peers) {
+      const piece = await this.#copyFrom(peer, { offset, endOffset, ...limits })
+      if (piece.bytes !== undefined) return piece
+      nextOffset = Math.min(nextOffset, piece.nextOffset)
+    }
+    const uploaded = await log.tier.readCopy(offset, endOffset)
+    if (uploaded !== undefined) return pieceOf(uploaded, endOffset)
+    for (const peer of purgedOffset < 0 ? [] : peers) {
+      const { bytes } = await this.#copyFrom(peer, { offset, endOffset, minCleanedOffset: 0 })
+      if (bytes !== undefined) this.unusableCopies.add(peer)
+    }
+    return { bytes: undefined, nextOffset }
+  }
+
+  async #copyFrom(peer: number, request: Omit<CopyRequest, 'leaderEpoch'>): Promise<Piece> {
+    const { endOffset, offset } = request
+    const { batches, corruptEndOffset = endOffset, found, logEndOffset = endOffset } = await this.#call(peer, request)
+    if (found) return pieceOf(batches, endOffset)
+    if (offset < logEndOffset && logEndOffset < endOffset)
+      return this.#copyFrom(peer, { ...request, endOffset: logEndOffset })
+    return { bytes: undefined, nextOffset: Math.min(corruptEndOffset, endOffset) }
+  }
+
+  async #call(peer: number, request: Omit<CopyRequest, 'leaderEpoch'>) {
+    const { image, index: partition, log, topic, topicId } = this.#partition
+    try {
+      const leaderEpoch = log.epochs.epochAt(request.endOffset - 1)
+      return await this.#deps.readCopy(peer, { topicId, partition, leaderEpoch, ...request })
+    } catch (error) {
+      if (!(error instanceof WeirError)) throw error
+      const others = image.replicas.filter((id) => id !== peer).join()
+      throw weirError(
+        'INVALID_REQUEST',
+        `the replica of ${topic}:${partition} on broker ${peer} may have a copy, but is unavailable: ${error.message}`,
+        `start that broker, or give up its replica with \`weir partition move ${topic}:${partition} --to ${others}\``
+      )
+    }
+  }
+}
+
+function pieceOf(bytes: Uint8Array, endOffset: number): Piece {
+  let nextOffset = endOffset
+  for (const at of batchesIn(bytes)) nextOffset = lastOffset(bytes, at) + 1
+  return { bytes, nextOffset }
+}

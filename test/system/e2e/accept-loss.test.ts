@@ -1,0 +1,78 @@
+// Tests `weir loss accept` on a broker process whose only copy of some records is corrupt.
+
+import { readFileSync, writeFileSync } from 'node:fs'
+
+import { expect } from 'chai'
+import { Kafka, logLevel } from 'kafkajs'
+
+import { addLoss } from '../../../src/cli/commands/loss.ts'
+import { connect } from '../../../src/client/index.ts'
+import { BATCH_HEADER_BYTES } from '../../../src/records/batch.ts'
+import { batchesIn } from '../../../src/records/record.ts'
+import { useCluster } from '../../support/cluster-fixture.ts'
+import { until } from '../../support/ledger.ts'
+import { run } from '../../unit/src/cli/fake-process.ts'
+
+describe('weir loss accept', () => {
+  const fixture = useCluster({ controllers: 1, brokers: 1, brokerConfig: { 'offsets.topic.num.partitions': '1' } })
+  const command = (line: string) =>
+    run([addLoss], [...line.split(' '), '--bootstrap', fixture.cluster.bootstrap.join()], { io: { connect } })
+  const untilProblems = (codes: string) =>
+    until(async () => {
+      const { problems } = await fixture.weir.admin.describeHealth()
+      return problems.map(({ code }) => code).join() === codes ? undefined : JSON.stringify(problems)
+    })
+
+  function flipBit(partitionDir: string, batch: number): void {
+    const path = `${fixture.cluster.broker(1).directory}/${partitionDir}/${'0'.repeat(20)}.log`
+    const bytes = readFileSync(path)
+    bytes[[...batchesIn(bytes)][batch]! + BATCH_HEADER_BYTES + 2]! ^= 1
+    writeFileSync(path, bytes)
+  }
+
+  it('lets a Kafka group resume after a bit flips in an outdated commit, and read past a lost abort marker', async () => {
+    const { cluster, weir } = fixture
+    await weir.admin.createTopic({ name: 't', partitions: 1 })
+    const kafka = new Kafka({ brokers: [...cluster.kafkaBootstrap], logLevel: logLevel.NOTHING })
+    const producer = weir.producer({ transactionalId: 'x' })
+    for (const value of ['consumed', 'first', 'aborted', 'lost', 'last']) {
+      const sent = producer.transaction(async (transaction) => {
+        await transaction.send({ topic: 't', value })
+        if (value === 'aborted') throw new Error(value)
+      })
+      await sent.catch((error: unknown) => expect(error).to.have.property('message', 'aborted'))
+    }
+    for (const to of [0, 1, 2]) await weir.admin.resetGroup('g', to, { partitions: [{ topic: 't' }], execute: true })
+    await cluster.broker(1).stop()
+    flipBit('__consumer_offsets-0', 1)
+    for (const batch of [5, 6]) flipBit('t-0', batch)
+    await cluster.broker(1).start()
+
+    const accept = 'loss accept __consumer_offsets:0 --offset 1'
+    const unconfirmed = await command(accept)
+    expect(unconfirmed.err).to.contain('permanently gives up offset 1 of __consumer_offsets:0')
+    expect(unconfirmed.code).to.equal(2)
+    expect((await command(`${accept} --dry-run`)).out).to.match(/^would give up offset 1 .*\nearlier values/)
+    expect((await command('loss list')).out).to.equal('no unacknowledged losses\n')
+    expect((await command(`${accept} --yes --format json`)).json()).to.deep.include({
+      accepted: true,
+      ranges: [{ fromOffset: 1, toOffset: 2 }]
+    })
+    expect((await command(accept)).out).to.contain('nothing to give up')
+    expect((await command('loss accept t:0 --offset 6 --yes')).out).to.equal('gave up offsets 5 to 6 of t:0\n')
+
+    const consumer = kafka.consumer({ groupId: 'g', maxWaitTimeInMs: 100 })
+    const values: string[] = []
+    try {
+      await consumer.subscribe({ topic: 't', fromBeginning: true })
+      await consumer.run({ eachMessage: ({ message }) => Promise.resolve(void values.push(String(message.value))) })
+      await until(() => (values.includes('last') ? undefined : `consumed only ${values.join()}`))
+    } finally {
+      await consumer.disconnect()
+    }
+    expect(values).to.deep.equal(['first', 'last'])
+    await untilProblems('data-loss,data-loss')
+    expect((await command('loss acknowledge --all')).out).to.equal('acknowledged 2 losses\n')
+    await untilProblems('')
+  })
+})
