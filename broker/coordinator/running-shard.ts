@@ -13,8 +13,16 @@ import { Priority } from '../../src/base/scheduler.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger, Metrics, Random } from '../../src/ports.ts'
-import { baseOffset, isControl, isTransactional, producerEpoch, producerId } from '../../src/records/batch.ts'
+import {
+  baseOffset,
+  isControl,
+  isTransactional,
+  lastOffsetDelta,
+  producerEpoch,
+  producerId
+} from '../../src/records/batch.ts'
 import { BatchBuilder } from '../../src/records/builder.ts'
+import { isPadding } from '../../src/records/padding.ts'
 import { batchesIn, markerAt, recordsOf, RecordWalker } from '../../src/records/record.ts'
 import { LatestRecords, recordAt, type KeyedRecord } from './latest-records.ts'
 import type { CoordinatorLog, RecordCodec, Shard, ShardContext, ShardWrite } from './shard.ts'
@@ -194,11 +202,12 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
         sliceEnd = count + SLICE_SCANNED_RECORDS
       }
       try {
-        if (isTransactional(bytes, at)) {
-          // Replay the collected records first. Transactional batches and markers must be applied in log order.
+        if (isTransactional(bytes, at) || isPadding(bytes, at)) {
+          // Replay the collected records first. Transactional batches, markers and losses must be applied in log order.
           await this.#replayLatest(latest)
           latest = new LatestRecords()
-          count += this.#replayTransaction(bytes, at)
+          if (isPadding(bytes, at)) this.#shard.replayLoss?.(lastOffsetDelta(bytes, at) + 1)
+          else count += this.#replayTransaction(bytes, at)
         } else if (!isControl(bytes, at)) count += latest.add(bytes, at)
       } catch (error) {
         if (!(error instanceof WeirError)) throw error

@@ -19,6 +19,8 @@ export interface Shard<R> {
   /** Applies a record that takes effect when its transaction commits. Needed only if the topic has transactions. */
   replayInTransaction?(producer: ProducerIdAndEpoch, record: R, offset: number): void
   endTransaction?(producerId: number, isCommitted: boolean): void
+  /** Called during loading in place of `count` offsets whose loss an operator has accepted. */
+  replayLoss?(count: number): void
   /** Called when the whole log has been replayed, before the first request. */
   start(): void
   /**

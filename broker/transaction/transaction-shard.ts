@@ -76,6 +76,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
   readonly #deps: TransactionShardDependencies
   readonly #transactions = new StringMap<TransactionEntry>()
   readonly #commits = new CommitGate()
+  /** The number of lost offsets that follow each prepared commit which keeps its producer's epoch. */
+  readonly #lostAfter = new WeakMap<TransactionState, number>()
 
   constructor(context: ShardContext<TransactionRecord>, deps: TransactionShardDependencies) {
     this.#context = context
@@ -92,8 +94,23 @@ export class TransactionShard implements Shard<TransactionRecord> {
     } else known.state = value
   }
 
+  replayLoss(count: number): void {
+    for (const { state } of this.#transactions.values()) {
+      if (state.status === 'PrepareCommit' && !state.bumpsEpoch)
+        this.#lostAfter.set(state, (this.#lostAfter.get(state) ?? 0) + count)
+    }
+  }
+
   start(): void {
-    for (const transaction of this.#transactions.values()) this.#onStateChanged(transaction)
+    for (const transaction of this.#transactions.values()) {
+      if ((this.#lostAfter.get(transaction.state) ?? 0) < 2) this.#onStateChanged(transaction)
+      else {
+        // Two lost records may have completed this commit and begun another transaction, which its markers would commit.
+        this.#context.logger.warn('aborting a transaction whose state may be lost', { transactionalId: transaction.id })
+        transaction.state = { ...transaction.state, status: 'Ongoing' }
+        this.#context.spawn(this.#abort(transaction))
+      }
+    }
     this.#scheduleExpiry()
   }
 

@@ -213,7 +213,8 @@ function createClientHandlers(
   kafka: KafkaListener
 ): readonly Handler[] {
   const { clock, disk, metrics, onInternalError, random, timers } = ports
-  const { replicas } = backends
+  const { losses, replicas } = backends
+  const [dir, staticConfig] = [config['data.dir'], backends.membership.live.file]
   const { access, quotas } = backends.security
   const { adminCalls, brokerCalls, brokerId, controllers, image, metadata, peers, readiness } = backends.membership
   const { groups, internalTopics, addOrVerifyPartition, producerIds, runtimes, transactions } = backends.coordinators
@@ -240,19 +241,7 @@ function createClientHandlers(
         return config['max.inflight.produce.bytes']
       }
     }),
-    ...logService({
-      losses: backends.losses,
-      access,
-      config,
-      replicas,
-      peers,
-      clock,
-      timers,
-      image,
-      disk,
-      dir: config['data.dir'],
-      staticConfig: backends.membership.live.file
-    }),
+    ...logService({ access, config, losses, replicas, peers, clock, timers, image, disk, dir, staticConfig }),
     ...groupService({
       access,
       brokerId,

@@ -25,7 +25,8 @@ function corruptionFault(topic: string, partition: number, { range, message }: C
     ? fault(
         'CORRUPT_MESSAGE',
         `${prefix}, and no replica has an intact copy`,
-        `to skip the corrupt records, read from offset ${range.to.offset}`
+        `to skip the corrupt records, read from offset ${range.to.offset}; ` +
+          `to give them up, run \`weir loss accept ${topic}:${partition} --offset ${range.from.offset}\``
       )
     : fault('KAFKA_STORAGE_ERROR', `${prefix}; they are being restored from another replica`, 'retry')
 }

@@ -113,6 +113,7 @@ async function acceptOnLeader(
         await log.repairer.repair(range, source)
       }
     }
+    await salvage.awaitFollowers(plan)
     return loss
   })
 }

@@ -111,7 +111,7 @@ export class Repairs {
       logger.error('found corrupt records on disk', { ...rangeOf(hosted, corrupt), reason: corrupt.reason })
     }
     if (known.size > 0) this.#corruptRanges.set(hosted, known)
-    else if (this.#corruptRanges.delete(hosted)) hosted.log.repairer.finish()
+    else if (!this.#takenOver.has(hosted.log) && this.#corruptRanges.delete(hosted)) hosted.log.repairer.finish()
   }
 
   #scheduleRound(delayMs: number): void {

@@ -1,18 +1,20 @@
 // Pieces a corrupt log together from its own intact batches, the other replicas and the bucket, and finds the offsets
 // that none of them has. Unlike a repair, it also uses copies that cover only a part of a corrupt range.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { WeirError, weirError } from '../../../src/base/error-code.ts'
+import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
+import { ErrorCode, WeirError, weirError } from '../../../src/base/error-code.ts'
 import { lastOffset } from '../../../src/records/batch.ts'
 import { batchesIn } from '../../../src/records/record.ts'
 import type { LossPlan } from '../../log/repair/loss-plan.ts'
 import type { CopyRequest, FetchCopy } from '../../log/repair/segment-repair.ts'
-import { buildSubstitutes } from '../../log/repair/substitutes.ts'
+import { buildSubstitutes, type LostRange } from '../../log/repair/substitutes.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import type { Partition } from '../partition.ts'
 import type { RepairsDependencies } from './repairs.ts'
 
 const READ_BYTES = 1024 * 1024
+const FOLLOWER_WAIT_MS = 5_000
+const POLL_MS = 100
 
 /** The batches up to `nextOffset`. `bytes` is empty if compaction has removed them, and undefined if they are lost. */
 interface Piece {
@@ -20,7 +22,7 @@ interface Piece {
   readonly nextOffset: number
 }
 
-export type SalvageDependencies = Pick<RepairsDependencies, 'peersOf' | 'readCopy' | 'timers'>
+export type SalvageDependencies = Pick<RepairsDependencies, 'clock' | 'peersOf' | 'readCopy' | 'timers'>
 
 /** Methods reject with WeirError if a replica does not respond, and with RemoteReadError if the bucket does not. */
 export class Salvage {
@@ -68,6 +70,27 @@ export class Salvage {
         offset = nextOffset
       }
       return new Uint8Array(0)
+    }
+  }
+
+  /** Waits briefly for the followers to copy the substitutes, because one of them leads while this log is reopened. */
+  async awaitFollowers({ substitutions }: LossPlan): Promise<void> {
+    const { clock, timers } = this.#deps
+    const { index, topicId } = this.#partition
+    const deadlineMs = clock.monotonicMs() + FOLLOWER_WAIT_MS
+    for (const peer of this.#deps.peersOf(topicId, index)) {
+      for (const range of substitutions) {
+        while (clock.monotonicMs() < deadlineMs && (await this.#isCorruptOn(peer, range))) await sleep(timers, POLL_MS)
+      }
+    }
+  }
+
+  async #isCorruptOn(peer: number, { fromOffset: offset, toOffset: endOffset }: LostRange): Promise<boolean> {
+    try {
+      return (await this.#call(peer, { offset, endOffset, minCleanedOffset: 0 })).corruptEndOffset !== undefined
+    } catch (error) {
+      if (!(error instanceof WeirError)) throw error
+      return false
     }
   }
 
@@ -127,7 +150,8 @@ export class Salvage {
       if (!(error instanceof WeirError)) throw error
       const others = image.replicas.filter((id) => id !== peer).join()
       throw weirError(
-        'INVALID_REQUEST',
+        // A log that is being reopened is soon available again.
+        error.fault().code === ErrorCode.REPLICA_NOT_AVAILABLE ? 'KAFKA_STORAGE_ERROR' : 'INVALID_REQUEST',
         `the replica of ${topic}:${partition} on broker ${peer} may have a copy, but is unavailable: ${error.message}`,
         `start that broker, or give up its replica with \`weir partition move ${topic}:${partition} --to ${others}\``
       )

@@ -9,6 +9,9 @@ import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { table } from '../output/table.ts'
 import { integer, parseTopicOrPartition, parseTopicPartition, UsageError, type TopicOrPartition } from '../parse.ts'
 
+/** The leader reads and rewrites whole segments. */
+const ACCEPT_TIMEOUT_MS = 120_000
+
 interface ListOptions {
   readonly topic?: TopicOrPartition
   readonly all?: boolean
@@ -84,7 +87,7 @@ async function accept(
   target: TopicPartition,
   { offset, dryRun = false, yes }: AcceptOptions
 ): Promise<void> {
-  const { admin } = await run.connect()
+  const { admin } = await run.connect({ timeoutMs: run.timeoutOr(ACCEPT_TIMEOUT_MS) })
   const name = `${target.topic}:${target.partition}`
   if (!dryRun && yes !== true) {
     const preview = await admin.acceptLoss(target, offset, { validateOnly: true })

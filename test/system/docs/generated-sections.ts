@@ -199,7 +199,7 @@ function kafkaApis(): string {
 function methods(file: string, name: string): string {
   const root = new protobuf.Root()
   root.resolvePath = (_origin, target) => repoPath('src/proto', target)
-  const service = root.loadSync(file, { alternateCommentMode: true }).lookupService(`weir.v1.${name}`)
+  const service = root.loadSync(`weir/v1/${file}`, { alternateCommentMode: true }).lookupService(`weir.v1.${name}`)
   return table(
     ['Method', 'Description'],
     service.methodsArray.map((method) => [

@@ -6,32 +6,47 @@ import { expect } from 'chai'
 import { Kafka, logLevel } from 'kafkajs'
 
 import { addLoss } from '../../../src/cli/commands/loss.ts'
+import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
+import type { Weir } from '../../../src/client/types.ts'
 import { BATCH_HEADER_BYTES } from '../../../src/records/batch.ts'
 import { batchesIn } from '../../../src/records/record.ts'
-import { useCluster } from '../../support/cluster-fixture.ts'
 import { until } from '../../support/ledger.ts'
 import { run } from '../../unit/src/cli/fake-process.ts'
 
-describe('weir loss accept', () => {
-  const fixture = useCluster({ controllers: 1, brokers: 1, brokerConfig: { 'offsets.topic.num.partitions': '1' } })
+describe('weir loss accept @slow', () => {
+  let cluster: LocalCluster
+  let weir: Weir
+  before(async () => {
+    cluster = await LocalCluster.start({
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      brokerConfig: { 'offsets.topic.num.partitions': '1', 'group.initial.rebalance.delay.ms': '0' }
+    })
+    weir = await connect({ bootstrap: cluster.bootstrap })
+  })
+  after(async () => {
+    await weir.close()
+    await cluster.close()
+  })
   const command = (line: string) =>
-    run([addLoss], [...line.split(' '), '--bootstrap', fixture.cluster.bootstrap.join()], { io: { connect } })
+    run([addLoss], [...line.split(' '), '--bootstrap', cluster.bootstrap.join()], { io: { connect } })
   const untilProblems = (codes: string) =>
     until(async () => {
-      const { problems } = await fixture.weir.admin.describeHealth()
+      const { problems } = await weir.admin.describeHealth()
       return problems.map(({ code }) => code).join() === codes ? undefined : JSON.stringify(problems)
     })
 
   function flipBit(partitionDir: string, batch: number): void {
-    const path = `${fixture.cluster.broker(1).directory}/${partitionDir}/${'0'.repeat(20)}.log`
+    const path = `${cluster.brokers[0]!.dir}/${partitionDir}/${'0'.repeat(20)}.log`
     const bytes = readFileSync(path)
     bytes[[...batchesIn(bytes)][batch]! + BATCH_HEADER_BYTES + 2]! ^= 1
     writeFileSync(path, bytes)
   }
 
   it('lets a Kafka group resume after a bit flips in an outdated commit, and read past a lost abort marker', async () => {
-    const { cluster, weir } = fixture
+    const broker = cluster.brokers[0]!
     await weir.admin.createTopic({ name: 't', partitions: 1 })
     const kafka = new Kafka({ brokers: [...cluster.kafkaBootstrap], logLevel: logLevel.NOTHING })
     const producer = weir.producer({ transactionalId: 'x' })
@@ -43,10 +58,12 @@ describe('weir loss accept', () => {
       await sent.catch((error: unknown) => expect(error).to.have.property('message', 'aborted'))
     }
     for (const to of [0, 1, 2]) await weir.admin.resetGroup('g', to, { partitions: [{ topic: 't' }], execute: true })
-    await cluster.broker(1).stop()
+    broker.kill('SIGTERM')
+    await broker.exited
     flipBit('__consumer_offsets-0', 1)
     for (const batch of [5, 6]) flipBit('t-0', batch)
-    await cluster.broker(1).start()
+    await broker.start()
+    await broker.ready()
 
     const accept = 'loss accept __consumer_offsets:0 --offset 1'
     const unconfirmed = await command(accept)

@@ -4,7 +4,6 @@ import { expect } from 'chai'
 
 import { deferred, noop } from '../../../src/base/async.ts'
 import type { Transaction } from '../../../src/client/types.ts'
-import { OFFSETS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { batchBytes, lastOffset } from '../../../src/records/batch.ts'
 import { QUARANTINE_DIR } from '../../../src/storage/quarantine-format.ts'
 import { bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
@@ -16,6 +15,7 @@ const SMALL_SEGMENTS = { 'internal.segment.bytes': '300' }
 const BROKER_CONFIG = {
   'offsets.topic.num.partitions': '1',
   'transaction.state.log.num.partitions': '1',
+  'schema.registry.listen': '127.0.0.1:8081',
   'remote.upload.interval.ms': '1000'
 }
 const without = (...lost: number[]) => VALUES.filter((_value, offset) => !lost.includes(offset))
@@ -23,10 +23,13 @@ const errorOf = (call: Promise<unknown>) =>
   call.then(String, (error: { message: string; hint: string }) => `${error.message}: ${error.hint}`)
 
 /** Flips a bit in the batches that contain `offsets`. */
-function corrupt({ dir, disk }: SimNode, offsets: readonly number[], topic = 't'): void {
-  const names = disk.names(`${dir}/${topic}-0`).filter((name) => name.endsWith('.log'))
+function corrupt({ broker, dir, disk, isUp }: SimNode, offsets: readonly number[], topic = 't', partition = 0): void {
+  for (const { log } of isUp ? broker!.replicas.partitions() : []) log.segments.all.at(-1)!.file.writeOut()
+  const names = disk.names(`${dir}/${topic}-${partition}`).filter((name) => name.endsWith('.log'))
   for (const offset of offsets) {
-    const file = disk.peek(`${dir}/${topic}-0/${names.findLast((name) => Number.parseInt(name, 10) <= offset)!}`)!
+    const file = disk.peek(
+      `${dir}/${topic}-${partition}/${names.findLast((name) => Number.parseInt(name, 10) <= offset)!}`
+    )!
     const bytes = file.copy()
     let at = 0
     while (lastOffset(bytes, at) < offset) at += batchBytes(bytes, at)
@@ -38,6 +41,7 @@ function corrupt({ dir, disk }: SimNode, offsets: readonly number[], topic = 't'
 function removeFiles({ dir, disk }: SimNode, pattern: RegExp, topic = 't'): void {
   const directory = disk.peekDirectory(`${dir}/${topic}-0`)!
   for (const name of directory.names) if (pattern.test(name)) directory.setDurably(name, undefined)
+  disk.wasFaulty = true
 }
 
 function fixtureOf(base: BucketScenario) {
@@ -50,7 +54,9 @@ function fixtureOf(base: BucketScenario) {
   }
   const read = async (topic = 't') => {
     const consumer = weir.consumer({ topics: [topic], from: 'start', isolation: 'read_committed' })
-    return drain(consumer).finally(() => consumer.close())
+    const values = await drain(consumer)
+    await consumer.close()
+    return values
   }
   const move = async (replicas: readonly number[], topic = 't') => {
     await admin.movePartitions([{ topic, partition: 0, replicas }])
@@ -109,7 +115,7 @@ function scenario(act: (fixture: Fixture) => Promise<void>, options: BucketClust
 /** Each step writes one offset: `a1` is a record of producer `a`, `a+` commits, `a-` aborts, and `p` has no transaction. */
 async function play({ weir, world }: Fixture, topic: string, steps: readonly string[]): Promise<void> {
   const plain = weir.producer()
-  const producers = new Map([...'ab'].map((id) => [id, weir.producer({ transactionalId: `${topic}${id}` })]))
+  const producers = new Map(['a', 'b'].map((id) => [id, weir.producer({ transactionalId: `${topic}${id}` })]))
   const open = new Map<string, { transaction: Transaction; end: ReturnType<typeof deferred<undefined>> }>()
   for (const value of steps) {
     const [id = '', action] = value
@@ -132,7 +138,7 @@ async function play({ weir, world }: Fixture, topic: string, steps: readonly str
   }
 }
 
-describe('accepting a loss', () => {
+describe('accepting a loss @slow', () => {
   it(
     'gives up all ranges of a running sole replica, including the log end, and is repeatable',
     scenario(async ({ accept, admin, cluster, create, expectEverywhere, losses, weir }) => {
@@ -228,6 +234,35 @@ describe('accepting a loss', () => {
       await untilHealthy()
       await until(() => logOf().compaction.cleanedOffset >= 16)
       await expectEverywhere([...without(1, 2, 3), ...more])
+    })
+  )
+
+  it(
+    'names a follower whose copy predates purged tombstones, and rebuilds it',
+    scenario(async ({ accept, cluster, create, expectEverywhere, logOf, send, weir, world }) => {
+      const compaction = {
+        'cleanup.policy': 'compact',
+        'min.cleanable.dirty.ratio': '0.01',
+        'delete.retention.ms': '100'
+      }
+      await create([1, 2], { ...SMALL_SEGMENTS, ...compaction, 'min.insync.replicas': '1' })
+      const [leader, follower] = [cluster.node('b1'), cluster.node('b2')]
+      follower.kill()
+      await weir.producer().send({ topic: 't', key: 'v0', value: null })
+      leader.kill()
+      leader.start()
+      const more = [numbered('w', 8), numbered('x', 8)]
+      await world.sleep(35_000)
+      for (const values of more) {
+        await send(values)
+        await world.sleep(35_000)
+      }
+      expect(logOf().compaction.purgedOffset).to.equal(13)
+      corrupt(leader, [5])
+      follower.start()
+      await world.sleep(5_000)
+      expect((await accept(5)).unusableCopies).to.deep.equal([2])
+      await expectEverywhere([...without(0, 5), ...more.flat()])
     })
   )
 
@@ -367,13 +402,13 @@ describe('accepting a loss in the internal topics @slow', () => {
       `lets their coordinators serve again (at ${fraction * 100}% of each log)`,
       scenario(
         async (fixture) => {
-          const { accept, admin, cluster, create, logOf, read, restart, until, untilHealthy, weir, world } = fixture
+          const { admin, cluster, create, read, restart, until, untilHealthy, weir, world } = fixture
           await create([1])
           const ids = new Set<number>()
           const use = async (round: number) => {
             const [jobs, value] = [[] as string[], `a${round}`]
             const worker = weir.worker({ group: 'q', topics: ['t'], onWarning: noop, onSettled: noop }, (job) => {
-              jobs.push(String(job.text()))
+              jobs.push(job.text())
               return job.reject('dead')
             })
             await play(fixture, 't', [value, 'a+'])
@@ -386,15 +421,23 @@ describe('accepting a loss in the internal topics @slow', () => {
             await world.sleep(1_000)
           }
           for (const round of [0, 1]) await use(round)
-          const topics = [...cluster.image!.topicIdByName.keys()].filter((name) => name !== 't')
-          expect(topics).to.include.members([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SCHEMAS_TOPIC])
-          const damage = topics
-            .filter((topic) => logOf(topic).logEndOffset > 0)
-            .map((topic) => [Math.floor((logOf(topic).logEndOffset - 1) * fraction), topic] as const)
-          console.log(String(topics), String(damage))
-          await restart((node) => damage.map(([offset, topic]) => corrupt(node, [offset], topic)))
+          const damage = [...cluster.node('b1').broker!.replicas.partitions()]
+            .filter(({ log, topic }) => topic !== 't' && log.logEndOffset > 0)
+            .map(({ index, log, topic }) => ({
+              topic,
+              partition: index,
+              offset: Math.floor((log.logEndOffset - 1) * fraction)
+            }))
+          expect(
+            new Set(damage.map(({ topic }) => topic)).size,
+            'offsets, transactions, schemas and dead jobs'
+          ).to.equal(4)
+          await restart((node) =>
+            damage.map(({ offset, partition, topic }) => corrupt(node, [offset], topic, partition))
+          )
           expect(await errorOf(admin.describeGroup('g'))).to.contain('loading')
-          for (const [offset, topic] of damage) expect((await accept(offset, topic)).ranges, topic).to.have.length(1)
+          for (const one of damage)
+            expect((await admin.acceptLoss(one, one.offset)).ranges, one.topic).to.have.length(1)
           await untilHealthy()
           await use(2)
           expect(ids.size).to.equal(3)

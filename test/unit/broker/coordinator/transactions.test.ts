@@ -18,6 +18,8 @@ import { MetadataDelta } from '../../../../src/metadata/delta.ts'
 import { EMPTY_IMAGE } from '../../../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../../../src/metadata/records.ts'
 import { TRANSACTIONS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { buildBatch } from '../../../../src/records/builder.ts'
+import { paddingBatch } from '../../../../src/records/padding.ts'
 import { topic } from '../replica/replica-fixture.ts'
 import { failOnInternalError, FakeLogger, noMetrics } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
@@ -36,6 +38,7 @@ function elected(append = (): Result<number> => ok(1), records: readonly Metadat
   for (const record of [...topic(TOPIC_ID, TRANSACTIONS_TOPIC, [1]), ...records]) delta.replay(record)
   delta.replay({ kind: 'config', scope: 'topic', name: TOPIC_ID, ...COORDINATOR_POLICY })
   const image = delta.apply(1)
+  const commits: boolean[] = []
   let nextId = NEXT.producerId
   const runtime = new CoordinatorRuntime<TransactionRecord, TransactionShard>({
     topic: TRANSACTIONS_TOPIC,
@@ -52,31 +55,52 @@ function elected(append = (): Result<number> => ok(1), records: readonly Metadat
     newShard: (context) =>
       new TransactionShard(context, {
         settings: { timeoutMaxMs: TIMEOUT_MS, expirationMs: 2 ** 40 },
-        markers: { write: () => Promise.resolve() },
+        markers: { write: ({ isCommitted }) => Promise.resolve(void commits.push(isCommitted)) },
         checkLimit: () => undefined,
         newProducerId: () => Promise.resolve(ok(nextId++))
       })
   })
-  const openLog = () => {
+  const lead = (bytes: Uint8Array, logEndOffset: number) => {
     runtime.lead({
       index: 0,
       leaderEpoch: 0,
       logStartOffset: 0,
-      logEndOffset: 0,
+      logEndOffset,
       append,
       onLost: () => undefined,
       batchBytesMax: Infinity,
-      read: () => Promise.reject(new Error('the log is empty')),
+      read: () => Promise.resolve({ bytes, nextOffset: logEndOffset }),
       confirmLeadership: () => Promise.resolve(true),
       awaitReplicas: (_endOffset, wake) => {
         wake(0)
         return () => undefined
       }
     })
+  }
+  const openLog = () => {
+    lead(new Uint8Array(0), 0)
     return valueOf(valueOf(runtime.find(ID)).call<Result<TransactionShard>>(ok, errFrom))
   }
-  return { time, openLog, coordinator: new TransactionCoordinator(runtime, OPEN_ACCESS, () => image) }
+  return { time, commits, lead, openLog, coordinator: new TransactionCoordinator(runtime, OPEN_ACCESS, () => image) }
 }
+
+describe('a prepared commit that precedes an accepted loss', () => {
+  for (const lost of [1, 2]) {
+    it(lost === 1 ? 'completes if only its completion can be lost' : 'cannot commit a later transaction', async () => {
+      const { commits, lead, time } = elected()
+      const value = {
+        ...initialState(7, TIMEOUT_MS, time.wallMs()),
+        status: 'PrepareCommit' as const
+      }
+      const batch = buildBatch([
+        { ...transactionCodec.encode({ transactionalId: ID, value }), headers: [], timestamp: 0 }
+      ])
+      lead(Buffer.concat([batch, paddingBatch(1, 1 + lost, 0)]), 1 + lost)
+      await time.advance(100)
+      expect(commits).to.deep.equal([lost === 1])
+    })
+  }
+})
 
 describe('an abort whose first append fails', () => {
   it('does not let the timeout of its transaction abort the next one', async () => {
