@@ -3,7 +3,7 @@
 
 import { DUE_TIME_HEADER } from '../../../../src/base/due-time.ts'
 import type { Admin, ConsumedRecord, JobPosition, JobState, QueueJob } from '../../../../src/client/types.ts'
-import { topicByName } from '../../../../src/metadata/image.ts'
+import { topicByName, type TopicImage } from '../../../../src/metadata/image.ts'
 import { BEYOND_RUN_MS } from '../checkers/job-census.ts'
 import type { JobHistory } from '../checkers/job-histories.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
@@ -78,10 +78,13 @@ export class QueueAudit {
   /** True for a restored letter whose original was not restored, because its topic was left out or cut earlier. */
   #isOrphan(letter: ConsumedRecord, origin: JobPosition & { readonly topicId: string }): boolean {
     const { cluster, recorder } = this.#swarm
-    const isRestored = ({ offset, partition, topic }: JobPosition) =>
-      offset < (topicByName(cluster.image!, topic)?.restored?.endOffsets[partition] ?? 0)
+    const isRestored = (topic: TopicImage | undefined, { offset, partition }: JobPosition) =>
+      offset < (topic?.restored?.endOffsets[partition] ?? 0)
+    if (!isRestored(topicByName(cluster.image!, DEAD_LETTER_TOPIC), letter)) return false
+    // A letter whose record is withheld has only the id of its topic.
+    if (!isRestored(cluster.image!.topics.get(origin.topicId), origin)) return true
     const record = recorder.logOf(origin)?.records.get(origin.offset)
-    return isRestored(letter) && !(isRestored(origin) && record && this.#queue.checkers.jobs.isVisible(record))
+    return record === undefined || !this.#queue.checkers.jobs.isVisible(record)
   }
 
   async #takeCensus(admin: Admin): Promise<void> {
