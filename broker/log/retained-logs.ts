@@ -190,7 +190,11 @@ export class RetainedLogs {
       return addMissedMarkers(
         this.#deps,
         dir,
-        own.map((marker) => ({ ...marker, partitions: [partition] }))
+        own.map((marker) => ({
+          ...marker,
+          partitions: [partition],
+          ...(marker.joinedEpochs && { joinedEpochs: [marker.joinedEpochs[marker.partitions.indexOf(partition)] ?? 0] })
+        }))
       )
     })
     if (isDone) this.#copiedMarkers.set(kept.topicId, kept.missedMarkers.length)

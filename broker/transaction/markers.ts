@@ -11,9 +11,10 @@ import type { Random, Timers } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { AdminCalls } from '../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
+import { joinedEpochOf } from './joined-epochs.ts'
 import { MarkerQueue } from './marker-queue.ts'
 import { storeMissedMarkers, topicsMissing, type MissedMarkerDependencies } from './missed-markers.ts'
-import type { TransactionPartitions } from './transaction-records.ts'
+import type { JoinedEpochs, TransactionPartitions } from './transaction-records.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 
 export interface TransactionMarker {
@@ -22,6 +23,7 @@ export interface TransactionMarker {
   readonly coordinatorEpoch: number
   readonly isCommitted: boolean
   readonly raisesEpoch: boolean
+  readonly joinedEpochs?: JoinedEpochs | undefined
 }
 
 export interface MarkerWriter {
@@ -38,7 +40,8 @@ export interface MarkerWriterDependencies extends MissedMarkerDependencies {
   readonly image: () => MetadataImage
 }
 
-type AddressedMarker = TransactionMarker & TopicPartition & { readonly topicId?: string | undefined }
+type AddressedMarker = Omit<TransactionMarker, 'joinedEpochs'> &
+  TopicPartition & { readonly topicId?: string | undefined; readonly joinedEpoch?: number | undefined }
 
 const CALLER = { principal: NODE, timeoutMs: 5_000 }
 const RETRY_MS = 10
@@ -88,7 +91,7 @@ export function createMarkerWriter(deps: MarkerWriterDependencies, random: Rando
   const attempts = new Map<string, Promise<unknown>>()
   /** Resolves with the partitions that still need the marker. */
   const writeOnce = async (
-    marker: TransactionMarker,
+    { joinedEpochs, ...marker }: TransactionMarker,
     pending: readonly TopicPartition[],
     known: MetadataImage
   ): Promise<readonly TopicPartition[]> => {
@@ -98,6 +101,7 @@ export function createMarkerWriter(deps: MarkerWriterDependencies, random: Rando
       const isNeeded = await queueOf(leader).write(
         topicPartitions.map((topicPartition) => ({
           topicId: topicIdIn(known, topicPartition),
+          joinedEpoch: joinedEpochs && joinedEpochOf(joinedEpochs, topicPartition),
           ...topicPartition,
           ...marker
         }))

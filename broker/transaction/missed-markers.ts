@@ -12,7 +12,8 @@ import type { MissedMarker } from '../../src/metadata/records.ts'
 import { NetworkError } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ControllerLink } from '../cluster/controller-link.ts'
-import type { TransactionPartitions } from './transaction-records.ts'
+import { listJoinedEpochs } from './joined-epochs.ts'
+import type { JoinedEpochs, TransactionPartitions } from './transaction-records.ts'
 
 const TIMEOUT_MS = 2_000
 
@@ -21,7 +22,9 @@ export interface MissedMarkerDependencies {
   readonly link: Pick<ControllerLink, 'call'>
 }
 
-type Outcome = Omit<MissedMarker, 'partitions' | 'leaderEpoch'>
+type Outcome = Omit<MissedMarker, 'partitions' | 'leaderEpoch' | 'joinedEpochs'> & {
+  readonly joinedEpochs?: JoinedEpochs | undefined
+}
 
 /** Returns the topics that were deleted after the metadata offset `beganAt`, and do not have the outcome yet. */
 export function topicsMissing(
@@ -43,7 +46,7 @@ export function topicsMissing(
 export async function storeMissedMarkers(
   { brokerId, link }: MissedMarkerDependencies,
   topics: readonly DeletedTopic[],
-  { coordinatorEpoch, isCommitted, producerEpoch, producerId }: Outcome,
+  { coordinatorEpoch, isCommitted, joinedEpochs, producerEpoch, producerId }: Outcome,
   partitions: TransactionPartitions
 ): Promise<void> {
   const marker = { brokerId, producerId, producerEpoch, coordinatorEpoch, isCommitted }
@@ -53,6 +56,7 @@ export async function storeMissedMarkers(
         ...marker,
         topicId: topic.id,
         partitions: [...partitions.get(topic.name)!],
+        joinedEpochs: listJoinedEpochs(joinedEpochs, topic.name, partitions.get(topic.name)!) ?? [],
         leaderEpoch: lastLeaderEpoch(topic)
       }
       await link.call(methods.brokerLink.storeMissedMarker, request, TIMEOUT_MS, { isIdempotent: true })

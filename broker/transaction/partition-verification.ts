@@ -11,7 +11,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import { faultOf } from '../../src/rpc/status-codec.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
-import type { AddOrVerifyPartition } from '../replica/produce/transaction-admission.ts'
+import type { AddOrVerifyPartition, VerifyingLeader } from '../replica/produce/transaction-admission.ts'
 
 /** The maximum time to wait for the coordinator. After that, the client gets a retriable error. */
 const TIMEOUT_MS = 2_000
@@ -44,26 +44,28 @@ export function createPartitionVerifier({
   const callCoordinator = async (
     request: Parameters<typeof methods.replica.joinTransaction.encodeRequest>[0],
     id: string,
-    timeoutMs: number
+    timeoutMs: number,
+    leader: VerifyingLeader | undefined
   ): Promise<Fault | undefined> => {
-    const leader = coordinatorPartition(image(), TRANSACTIONS_TOPIC, id)?.leader ?? -1
-    if (leader < 0) return fault('COORDINATOR_NOT_AVAILABLE', 'the transaction coordinator is not available', 'retry')
+    const coordinator = coordinatorPartition(image(), TRANSACTIONS_TOPIC, id)?.leader ?? -1
+    if (coordinator < 0)
+      return fault('COORDINATOR_NOT_AVAILABLE', 'the transaction coordinator is not available', 'retry')
     try {
-      const response = await brokerCalls.call(leader, methods.replica.joinTransaction, request, {
+      const response = await brokerCalls.call(coordinator, methods.replica.joinTransaction, request, {
         principal: NODE,
         timeoutMs
       })
-      return faultOf(response.status)
+      return faultOf(response.status) ?? leader?.check(response.joinedEpoch ?? 0)
     } catch (error) {
       if (error instanceof WeirError) return error.fault()
       throw error
     }
   }
-  return async ({ transactionalId, verifyOnly }, producer, topicPartition) => {
+  return async ({ transactionalId, verifyOnly }, producer, topicPartition, leader) => {
     const deadlineMs = clock.monotonicMs() + TIMEOUT_MS
-    const request = { transactionalId, ...producer, ...topicPartition, joins: !verifyOnly }
+    const request = { transactionalId, ...producer, ...topicPartition, joins: !verifyOnly, leaderEpoch: leader?.epoch }
     for (let waitMs = RETRY_MS; ; waitMs = Math.min(waitMs * 2, RETRY_MAX_MS)) {
-      const error = await callCoordinator(request, transactionalId, deadlineMs - clock.monotonicMs())
+      const error = await callCoordinator(request, transactionalId, deadlineMs - clock.monotonicMs(), leader)
       if (error === undefined) return undefined
       if (!TRANSIENT_ERRORS.has(error.code)) return toProduceFault(error)
       // Return NOT_ENOUGH_REPLICAS, because every Kafka client retries a batch after that error.

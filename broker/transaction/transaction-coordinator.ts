@@ -142,6 +142,12 @@ export class TransactionCoordinator {
     )
   }
 
+  /** See `TransactionShard.confirmJoinedEpoch`. */
+  async confirmJoinedEpoch(id: string, topicPartition: TopicPartition, leaderEpoch: number): Promise<Result<number>> {
+    const found = await this.#findShard(id)
+    return callShardAsync(found, (shard) => shard.confirmJoinedEpoch(id, topicPartition, leaderEpoch), errFrom)
+  }
+
   // ---- administration ---------------------------------------------------------------------------------------
 
   /** Lists the transactional ids that this broker coordinates and that `principal` may describe. */

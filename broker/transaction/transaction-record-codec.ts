@@ -5,6 +5,7 @@ import { err, ok, type Result } from '../../src/base/error-code.ts'
 import { int16, int32, int64, int8, list, string, type Received } from '../../src/kafka/schema.ts'
 import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
+import { listJoinedEpochs } from './joined-epochs.ts'
 import { STATUSES, type TransactionRecord, type TransactionState } from './transaction-records.ts'
 
 const KEY_VERSION = 0
@@ -12,6 +13,8 @@ const VALUE_VERSION = 1
 const FLEXIBLE_FROM = 1
 /** The Kafka `transaction.version` from which every commit or abort bumps the producer epoch (KIP-890). */
 const EPOCH_BUMP_VERSION = 2
+/** This field is specific to Weir, so its tag is far from those that Kafka assigns. */
+const JOINED_EPOCHS_TAG = 10_000
 
 const KEY = { transactionalId: string }
 const VALUE = {
@@ -21,7 +24,11 @@ const VALUE = {
   producerEpoch: int16,
   transactionTimeoutMs: int32,
   transactionStatus: int8,
-  transactionPartitions: list({ topic: string, partitionIds: list(int32) }).nullable(),
+  transactionPartitions: list({
+    topic: string,
+    partitionIds: list(int32),
+    joinedEpochs: list(int32).from(1).tagged(JOINED_EPOCHS_TAG)
+  }).nullable(),
   transactionLastUpdateTimestampMs: int64,
   transactionStartTimestampMs: int64,
   clientTransactionVersion: int16.from(1).tagged(2)
@@ -61,12 +68,22 @@ export const transactionCodec: RecordCodec<TransactionRecord> = {
         partitions: new Map(
           fields.transactionPartitions?.map(({ partitionIds, topic }) => [topic, new Set(partitionIds)])
         ),
+        ...joinedEpochsIn(fields),
         bumpsEpoch: (fields.clientTransactionVersion ?? 0) >= EPOCH_BUMP_VERSION,
         lastUpdateMs: fields.transactionLastUpdateTimestampMs,
         startMs: fields.transactionStartTimestampMs
       }
     })
   }
+}
+
+function joinedEpochsIn(fields: Received<typeof VALUE>): Pick<TransactionState, 'joinedEpochs'> {
+  const byTopic = new Map<string, Map<number, number>>()
+  for (const { joinedEpochs, partitionIds, topic } of fields.transactionPartitions ?? []) {
+    if (joinedEpochs !== undefined)
+      byTopic.set(topic, new Map(partitionIds.map((id, at) => [id, joinedEpochs[at] ?? 0])))
+  }
+  return byTopic.size === 0 ? {} : { joinedEpochs: byTopic }
 }
 
 function fieldsOf(state: TransactionState): Readonly<Record<string, unknown>> {
@@ -81,7 +98,11 @@ function fieldsOf(state: TransactionState): Readonly<Record<string, unknown>> {
     transactionPartitions:
       state.status === 'Empty'
         ? null
-        : [...state.partitions].map(([topic, ids]) => ({ topic, partitionIds: [...ids] })),
+        : [...state.partitions].map(([topic, ids]) => ({
+            topic,
+            partitionIds: [...ids],
+            joinedEpochs: listJoinedEpochs(state.joinedEpochs, topic, ids)
+          })),
     transactionLastUpdateTimestampMs: state.lastUpdateMs,
     transactionStartTimestampMs: state.startMs,
     clientTransactionVersion: state.bumpsEpoch ? EPOCH_BUMP_VERSION : undefined

@@ -14,6 +14,9 @@ export type TransactionStatus = (typeof STATUSES)[number]
 /** The partitions of a transaction: a set of partition indexes for each topic name. */
 export type TransactionPartitions = ReadonlyMap<string, ReadonlySet<number>>
 
+/** The joined epochs (see joined-epochs.ts) by topic name and partition. A missing one is 0. */
+export type JoinedEpochs = ReadonlyMap<string, ReadonlyMap<number, number>>
+
 /** The state of a transactional id. Timestamps are Unix time in ms. An unset id or timestamp is -1. */
 export interface TransactionState {
   readonly producerId: number
@@ -25,6 +28,7 @@ export interface TransactionState {
   readonly timeoutMs: number
   readonly status: TransactionStatus
   readonly partitions: TransactionPartitions
+  readonly joinedEpochs?: JoinedEpochs
   /** True if ending the transaction bumped the epoch, so that its markers are the first batches with the new epoch. */
   readonly bumpsEpoch: boolean
   readonly lastUpdateMs: number

@@ -11,6 +11,7 @@ import type { Timer } from '../../src/ports.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { Shard, ShardContext, ShardWrite } from '../coordinator/shard.ts'
 import { CommitGate, type CommitHold } from './commit-gate.ts'
+import { joinedEpochOf, newJoinedEpochs, withJoinedEpochs } from './joined-epochs.ts'
 import type { MarkerWriter } from './markers.ts'
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import {
@@ -212,7 +213,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
         producerEpoch: state.producerEpoch,
         isCommitted: state.status === 'PrepareCommit',
         coordinatorEpoch: this.#context.leaderEpoch,
-        raisesEpoch: state.bumpsEpoch
+        raisesEpoch: state.bumpsEpoch,
+        joinedEpochs: state.joinedEpochs
       },
       state.partitions,
       timers,
@@ -356,9 +358,10 @@ export class TransactionShard implements Shard<TransactionRecord> {
     await this.#awaitCompletion(transaction)
     const next = prepareAddPartitions(id, transaction.state, producer, topicPartitions, this.#context.clock.wallMs())
     if (!next.ok) return next.fault
+    const joined = newJoinedEpochs(this.#context.image(), transaction.state, topicPartitions)
     const written = await (next.value === transaction.state
       ? this.#context.readBarrier()
-      : this.#save(transaction, next.value).replication)
+      : this.#save(transaction, withJoinedEpochs(next.value, joined)).replication)
     return written.ok ? undefined : written.fault
   }
 
@@ -382,6 +385,21 @@ export class TransactionShard implements Shard<TransactionRecord> {
     }
     const replicated = await this.#context.readBarrier()
     return replicated.ok ? undefined : replicated.fault
+  }
+
+  /**
+   * Resolves with the joined epoch of a partition that was just added or verified. It is first lowered to
+   * `leaderEpoch`, because a leader whose metadata lags can still append.
+   */
+  async confirmJoinedEpoch(id: string, topicPartition: TopicPartition, leaderEpoch: number): Promise<Result<number>> {
+    const transaction = this.#transactions.get(id)
+    const epoch = joinedEpochOf(transaction?.state.joinedEpochs, topicPartition)
+    if (transaction === undefined || epoch <= leaderEpoch) return ok(epoch)
+    const error = checkNotCompleting(transaction.state)
+    if (error !== undefined) return errFrom(error)
+    const lowered = withJoinedEpochs(transaction.state, [{ epoch: leaderEpoch, ...topicPartition }])
+    const written = await this.#save(transaction, lowered).replication
+    return written.ok ? ok(leaderEpoch) : written
   }
 
   /**

@@ -206,7 +206,10 @@ function isPreviousProducer(state: TransactionState, { producerEpoch, producerId
 }
 
 /** Returns the state after the markers have been written to all partitions. */
-export function prepareComplete(state: TransactionState, nowMs: number): TransactionState {
+export function prepareComplete(
+  { joinedEpochs: _joinedEpochs, ...state }: TransactionState,
+  nowMs: number
+): TransactionState {
   const { nextProducerId, producerId } = state
   const producer =
     nextProducerId < 0

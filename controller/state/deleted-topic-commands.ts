@@ -11,7 +11,7 @@ import {
   NEVER_EXPIRES_MS,
   UNDELETE_LEVEL
 } from '../../src/metadata/deleted-topics.ts'
-import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
+import { checkFeatureLevel, LINEAGE_LEVEL } from '../../src/metadata/feature-level.ts'
 import {
   retainRecord,
   topicByName,
@@ -184,5 +184,7 @@ export function storeMissedMarker(
   if (deleted === undefined || lastLeaderEpoch(deleted.topic) !== marker.leaderEpoch) {
     return err('UNKNOWN_TOPIC_ID', `topic id ${topicId.slice(0, 40)} has been undeleted or purged`, 'retry')
   }
-  return accept(undefined, needsMarker(deleted, marker) ? [{ kind: 'missedMarker', topicId, ...marker }] : [])
+  const { joinedEpochs = [], ...outcome } = marker
+  const stored = joinedEpochs.length > 0 && image.featureLevel >= LINEAGE_LEVEL ? marker : outcome
+  return accept(undefined, needsMarker(deleted, marker) ? [{ kind: 'missedMarker', topicId, ...stored }] : [])
 }

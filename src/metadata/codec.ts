@@ -334,7 +334,7 @@ const SCHEMAS: Schemas = {
   missedMarker: {
     number: 37,
     version: 0,
-    level: 3,
+    level: ({ joinedEpochs }) => (joinedEpochs === undefined ? 3 : 4),
     fields: {
       topicId,
       producerId: offset,
@@ -342,7 +342,8 @@ const SCHEMAS: Schemas = {
       coordinatorEpoch: int,
       isCommitted: flag,
       partitions: ids,
-      leaderEpoch: int
+      leaderEpoch: int,
+      joinedEpochs: extended(ids)
     }
   },
   config: { number: 6, version: 0, level: 1, fields: { scope, name: text, key: text, value: nullableText } },

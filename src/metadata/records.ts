@@ -182,6 +182,8 @@ export interface MissedMarker {
   readonly partitions: readonly number[]
   /** The `lastLeaderEpoch` of the deleted topic. The marker does not apply to transactions that began after it. */
   readonly leaderEpoch: number
+  /** For each of `partitions`, the earliest leader epoch in which the transaction can have begun. Needs level 4. */
+  readonly joinedEpochs?: readonly number[]
 }
 
 /**

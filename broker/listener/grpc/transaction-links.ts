@@ -37,11 +37,14 @@ export function transactionLinks(deps: TransactionLinkDependencies): readonly Ha
     }),
     unary(
       methods.replica.joinTransaction,
-      async ({ joins, partition, topic, topicId, transactionalId, ...producer }) => ({
-        status: statusOf(
-          await deps.transactions.addOrVerifyPartition(transactionalId, producer, { topic, partition }, !joins, topicId)
-        )
-      })
+      async ({ joins, leaderEpoch, partition, topic, topicId, transactionalId: id, ...producer }) => {
+        const error = await deps.transactions.addOrVerifyPartition(id, producer, { topic, partition }, !joins, topicId)
+        if (error !== undefined || leaderEpoch === undefined) return { status: statusOf(error) }
+        const joined = await deps.transactions.confirmJoinedEpoch(id, { topic, partition }, Math.max(leaderEpoch, 0))
+        return joined.ok
+          ? { status: statusOf(undefined), joinedEpoch: joined.value }
+          : { status: statusOf(joined.fault) }
+      }
     )
   ]
 }

@@ -17,6 +17,7 @@ export interface StoredMarker {
   readonly isCommitted: boolean
   readonly partitions: readonly number[]
   readonly leaderEpoch: number
+  readonly joinedEpochs?: readonly number[]
 }
 
 interface Dependencies {

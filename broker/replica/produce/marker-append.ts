@@ -8,6 +8,7 @@ import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
 import { buildControlBatch } from '../../../src/records/builder.ts'
 import { NO_COORDINATOR_EPOCH } from '../../../src/records/record.ts'
 import type { Partition } from '../partition.ts'
+import { epochBeforeRecovery } from './recovered-transactions.ts'
 
 export interface TransactionMarkerRequest {
   readonly topic: string
@@ -22,6 +23,8 @@ export interface TransactionMarkerRequest {
    * the marker.
    */
   readonly raisesEpoch: boolean
+  /** No batch of the transaction has an earlier leader epoch. */
+  readonly joinedEpoch?: number | undefined
 }
 
 export function markerType({ isCommitted }: TransactionMarkerRequest) {
@@ -69,7 +72,14 @@ export function appendMissedMarkers(clock: Clock, partition: Partition, markers:
     const firstOffset = log.producers.transactions.firstOffsetOf(missed.producerId)
     if (firstOffset === undefined || !missed.partitions.includes(index)) return true
     const producerEpoch = log.producers.find(missed.producerId)?.epoch ?? missed.producerEpoch
-    const marker = { ...missed, topic, partition: index, raisesEpoch: producerEpoch < missed.producerEpoch }
+    const joinedEpoch = missed.joinedEpochs?.[missed.partitions.indexOf(index)]
+    const marker = {
+      ...missed,
+      topic,
+      joinedEpoch,
+      partition: index,
+      raisesEpoch: producerEpoch < missed.producerEpoch
+    }
     const firstEpoch = log.epochs.epochAt(Math.max(firstOffset, log.logStartOffset))
     const beganBefore = marker.raisesEpoch || (firstEpoch >= 0 && firstEpoch <= missed.leaderEpoch)
     if (!beganBefore || checkFencing(partition, marker) !== undefined) return true
@@ -79,16 +89,24 @@ export function appendMissedMarkers(clock: Clock, partition: Partition, markers:
   })
 }
 
+/** Returns true if only the coordinator can tell whether a batch continues the producer's open transaction. */
+export function mayHaveLostOutcome({ leaderEpoch, log }: Partition, { producerId }: ProducerIdAndEpoch): boolean {
+  return epochBeforeRecovery(log, leaderEpoch, log.producers.transactions.firstOffsetOf(producerId)) < Infinity
+}
+
 /**
- * Returns an error if the producer has an open transaction of an earlier epoch, whose marker a recovery of the metadata
- * has lost. A later transaction must neither join nor decide it.
+ * Returns an error if the producer has an open transaction whose marker a recovery of the metadata has lost: one of an
+ * earlier producer epoch, or from before `joinedEpoch`. A later transaction must neither join nor decide it.
  */
 export function checkLostOutcome(
   { index, leaderEpoch, log, topic }: Partition,
-  { producerEpoch, producerId }: ProducerIdAndEpoch
+  { producerEpoch, producerId }: ProducerIdAndEpoch,
+  joinedEpoch = 0
 ): Fault | undefined {
   if (leaderEpoch < RECOVERY_GAP || !log.producers.transactions.has(producerId)) return undefined
-  if (producerEpoch <= (log.producers.find(producerId)?.epoch ?? producerEpoch)) return undefined
+  const firstEpoch = epochBeforeRecovery(log, leaderEpoch, log.producers.transactions.firstOffsetOf(producerId))
+  const beganEarlier = firstEpoch >= 0 && firstEpoch < joinedEpoch
+  if (!beganEarlier && producerEpoch <= (log.producers.find(producerId)?.epoch ?? producerEpoch)) return undefined
   return fault(
     'INVALID_TXN_STATE',
     `an earlier transaction of producer ${producerId} hangs in ${topic}-${index}, and its outcome is unknown`,
@@ -114,7 +132,7 @@ export function checkFencing(partition: Partition, marker: TransactionMarkerRequ
     )
   }
   const producerEpoch = marker.producerEpoch - Number(marker.raisesEpoch)
-  const lost = checkLostOutcome(partition, { producerId: marker.producerId, producerEpoch })
+  const lost = checkLostOutcome(partition, { producerId: marker.producerId, producerEpoch }, marker.joinedEpoch)
   // The marker's own transaction has no records here, and its coordinator does not retry this code.
   return lost && { ...lost, code: ErrorCode.INVALID_PRODUCER_EPOCH }
 }

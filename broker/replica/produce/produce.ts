@@ -26,7 +26,7 @@ import { compressionLevel, RECOMPRESSION_QUEUE_MAX } from './batch-recompression
 import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'
 import type { PartitionLeader } from '../partition-leader.ts'
 import type { Partition } from '../partition.ts'
-import { checkLostOutcome } from './marker-append.ts'
+import { checkLostOutcome, mayHaveLostOutcome } from './marker-append.ts'
 import type { Waiter } from '../purgatory.ts'
 import type { ConversionFault } from './record-conversion.ts'
 import type { AddOrVerifyPartition, TransactionName } from './transaction-admission.ts'
@@ -261,7 +261,7 @@ function verifyTransaction(append: Append): StageResult {
   const denied = deps.access.authorize(request.principal, 'addPartitionsToTransaction', transaction.transactionalId)
   if (denied !== undefined) return denied
   const producer = producerOf(batch)
-  if (!partition.admission.mustWait(producer)) return 'next'
+  if (!partition.admission.mustWait(producer) && !mayHaveLostOutcome(partition, producer)) return 'next'
   const knownEpoch = partition.log.producers.find(producer.producerId)?.epoch ?? -1
   if (producer.producerEpoch < knownEpoch) {
     return asVerificationFault(
@@ -270,8 +270,9 @@ function verifyTransaction(append: Append): StageResult {
   }
   const topicPartition = { topic: partition.topic, topicId: partition.topicId, partition: partition.index }
   // The previous transaction's marker may still be on its way until the coordinator has accepted this one.
-  const verify = async () =>
-    (await deps.addOrVerifyPartition(transaction, producer, topicPartition)) ?? checkLostOutcome(partition, producer)
+  const check = (joinedEpoch: number) => checkLostOutcome(partition, producer, joinedEpoch)
+  const verify = () =>
+    deps.addOrVerifyPartition(transaction, producer, topicPartition, { epoch: partition.leaderEpoch, check })
   const resume = suspend(append)
   const admit = pending.boundary.guard((error: Fault | undefined) => {
     if (error === undefined) return resume(undefined)

@@ -19,6 +19,12 @@ export interface TransactionName {
   readonly startsAtZero?: boolean
 }
 
+export interface VerifyingLeader {
+  readonly epoch: number
+  /** Called once the coordinator has accepted the partition. See broker/transaction/joined-epochs.ts. */
+  check(joinedEpoch: number): Fault | undefined
+}
+
 /**
  * Asks the transaction coordinator to add or verify the partition. Resolves with an error if the producer may not
  * write. Never rejects.
@@ -26,7 +32,8 @@ export interface TransactionName {
 export type AddOrVerifyPartition = (
   name: TransactionName,
   producer: ProducerIdAndEpoch,
-  topicPartition: { readonly topic: string; readonly topicId?: string; readonly partition: number }
+  topicPartition: { readonly topic: string; readonly topicId?: string; readonly partition: number },
+  leader?: VerifyingLeader
 ) => Promise<Fault | undefined>
 
 type Admit = (error: Fault | undefined) => void

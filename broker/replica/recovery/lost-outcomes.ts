@@ -5,12 +5,12 @@ import { sleep } from '../../../src/base/async.ts'
 import { WeirError, weirError } from '../../../src/base/error-code.ts'
 import { UNDELETE_LEVEL } from '../../../src/metadata/deleted-topics.ts'
 import { partitionOf, type MetadataImage } from '../../../src/metadata/image.ts'
-import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
 import { DiskError, NetworkError, type Ports } from '../../../src/ports.ts'
 import type { ReadMissedMarkersRequest, ReadMissedMarkersResponse } from '../../../src/rpc/messages.ts'
 import type { RetainedLogs } from '../../log/retained-logs.ts'
 import type { LeaderPreparation, PreparationRun } from '../leader-preparations.ts'
 import type { Partition } from '../partition.ts'
+import { epochBeforeRecovery } from '../produce/recovered-transactions.ts'
 
 /** After this time, the leader serves without a replica's copy, and relies on `checkLostOutcome`. */
 const WAIT_MS = 5_000
@@ -33,13 +33,11 @@ export function outcomePreparation(deps: LostOutcomeDependencies): LeaderPrepara
   }
 }
 
-/** True if a transaction has been open since before a recovery, which raises the leader epoch by about the gap. */
+/** True if a transaction has been open since before a recovery. */
 function mayLackOutcome(deps: LostOutcomeDependencies, { index, log, topicId }: Partition): boolean {
   const { firstOffset } = log.producers.transactions
   if (firstOffset === Infinity || deps.image().featureLevel < UNDELETE_LEVEL) return false
-  const firstEpoch = log.epochs.epochAt(Math.max(firstOffset, log.logStartOffset))
-  const isCopied = log.copy !== undefined && firstEpoch < log.copy.firstLocalEpoch
-  return !isCopied && (partitionOf(deps.image(), topicId, index)?.leaderEpoch ?? 0) - firstEpoch > RECOVERY_GAP / 2
+  return epochBeforeRecovery(log, partitionOf(deps.image(), topicId, index)?.leaderEpoch ?? 0, firstOffset) < Infinity
 }
 
 async function copyFrom(deps: LostOutcomeDependencies, run: PreparationRun, peer: number): Promise<void> {
@@ -72,7 +70,8 @@ export async function serveMissedMarkers(
   if (replica === undefined) throw weirError('REPLICA_NOT_AVAILABLE', 'the replica is not open', 'retry')
   const { index: partition, topic, topicId } = replica
   try {
-    return { markers: await retained.missedMarkersOf({ topic, topicId, partition }) }
+    const markers = await retained.missedMarkersOf({ topic, topicId, partition })
+    return { markers: markers.map((marker) => ({ joinedEpochs: [], ...marker })) }
   } catch (error) {
     throw error instanceof DiskError ? weirError('KAFKA_STORAGE_ERROR', error.message) : error
   }

@@ -5,8 +5,12 @@ import { expect } from 'chai'
 import { coordinatorPartition } from '../../../broker/coordinator/coordinator-location.ts'
 import { decodeBackup } from '../../../controller/quorum/quorum-restore.ts'
 import { noop } from '../../../src/base/async.ts'
+import { ErrorCode } from '../../../src/base/error-code.ts'
 import { connect } from '../../../src/client/index.ts'
+import { initProducerId as initKafkaProducer, produce } from '../../../src/kafka/messages/record-messages.ts'
+import { addPartitionsToTxn, endTxn } from '../../../src/kafka/messages/transaction-messages.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { buildBatch } from '../../../src/records/builder.ts'
 import type { CommitOffsetsRequest } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { BUCKET_URL, bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
@@ -87,6 +91,50 @@ function transactionRunner({ until, weir }: BucketScenario) {
     })
     expect(await errorOf(done)).to.equal(commits ? undefined : 'RangeError')
     await until(async () => /Complete|Empty/.test((await weir.admin.describeTransaction('p')).state))
+  }
+}
+
+/** A Kafka producer from before KIP-890, which keeps its epoch across transactions. */
+async function kafkaProducer({ cluster, kafka, until, weir }: BucketScenario) {
+  const transactionalId = 'p'
+  await weir.producer({ transactionalId }).transaction((one) => one.send({ topic: 't', value: 'a' }))
+  const coordinator = () => cluster.node(`b${coordinatorPartition(cluster.image!, TRANSACTIONS_TOPIC, 'p')!.leader}`)
+  const connectCoordinator = async () => {
+    await until(async () => !(await weir.admin.describeTransaction('p')).state.startsWith('Prepare'))
+    return kafka(coordinator())
+  }
+  const request = { transactionalId, transactionTimeoutMs: 600_000 }
+  const { producerEpoch, producerId } = await (await connectCoordinator()).send(initKafkaProducer, request, 5_000, 4)
+  let baseSequence = 0
+  return {
+    producerId,
+    coordinator,
+    begin: async () => {
+      const added = {
+        v3AndBelowTransactionalId: transactionalId,
+        v3AndBelowProducerId: producerId,
+        v3AndBelowProducerEpoch: producerEpoch,
+        v3AndBelowTopics: [{ name: 't', partitions: [0] }]
+      }
+      await (await connectCoordinator()).send(addPartitionsToTxn, added, 5_000, 3)
+      expect((await weir.admin.describeTransaction('p')).state).to.equal('Ongoing')
+    },
+    /** Resolves with the error code. */
+    send: async (value: string) => {
+      const record = { key: null, value: Buffer.from(value), headers: [], timestamp: -1 }
+      const records = buildBatch([record], { producerId, producerEpoch, baseSequence, transactional: true })
+      const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
+      const leader = await kafka(cluster.leaderOf('t'))
+      const sent = await leader.send(produce, { transactionalId, acks: -1, timeoutMs: 5_000, topicData }, 9_000, 9)
+      const { errorCode } = sent.responses[0]!.partitionResponses[0]!
+      if (errorCode === 0) baseSequence++
+      return errorCode
+    },
+    end: async (committed: boolean) => {
+      const ended = { transactionalId, producerId, producerEpoch, committed }
+      expect((await (await connectCoordinator()).send(endTxn, ended, 5_000, 3)).errorCode).to.equal(0)
+      await connectCoordinator()
+    }
   }
 }
 
@@ -304,6 +352,57 @@ describe('undelete scenarios', () => {
       await s.admin.abortHangingTransaction({ topic: 't', partition: 0 }, producerId)
       await commit()
       expect(await s.read()).to.deep.equal(['a', 'later'])
+    },
+    { isChecked: false, hasChangingQuorum: true }
+  )
+
+  for (const next of ['writes', 'changes its coordinator', 'began in a successor', 'ends during another deletion']) {
+    test(
+      `a producer that keeps its epoch does not decide such a transaction with one that ${next}`,
+      async (s) => {
+        await s.create([], [1])
+        const producer = await kafkaProducer(s)
+        const backup = decodeBackup((await s.admin.backupQuorum()).data, 'the backup')
+        await producer.begin()
+        expect(await producer.send('aborted')).to.equal(0)
+        s.cluster.node('b1').losePower()
+        await s.admin.deleteTopic('t')
+        await s.world.sleep(10_000)
+        await producer.end(false)
+        if (next === 'began in a successor') await s.create(['successor'], [2]).then(producer.begin)
+        await replaceQuorum(s.cluster, backup)
+        await s.until(() => s.cluster.isFullyUp)
+        await producer.begin()
+        const code = next === 'writes' ? await producer.send('rejected') : undefined
+        if (next === 'changes its coordinator') await s.crash([producer.coordinator()])
+        if (next === 'ends during another deletion') await s.admin.deleteTopic('t')
+        await producer.end(true)
+        if (next === 'ends during another deletion') await s.admin.undeleteTopic('t')
+        const error = await errorOf(s.admin.abortHangingTransaction({ topic: 't', partition: 0 }, producer.producerId))
+        await producer.begin()
+        await producer.send('later')
+        await producer.end(true)
+        expect(await s.read()).to.deep.equal(['a', 'later'])
+        expect([error, code]).to.deep.equal([undefined, next === 'writes' ? ErrorCode.INVALID_TXN_STATE : undefined])
+      },
+      { isChecked: false, hasChangingQuorum: true }
+    )
+  }
+
+  test(
+    'a producer that keeps its epoch continues and commits a transaction across a recovery',
+    async (s) => {
+      await s.create([])
+      await s.crash([s.cluster.leaderOf('t')])
+      const producer = await kafkaProducer(s)
+      await producer.begin()
+      await producer.send('before')
+      await replaceQuorum(s.cluster, decodeBackup((await s.admin.backupQuorum()).data, 'the backup'))
+      await s.until(() => s.cluster.isFullyUp)
+      await producer.begin()
+      await producer.send('after')
+      await producer.end(true)
+      expect(await s.read()).to.deep.equal(['a', 'before', 'after'])
     },
     { isChecked: false, hasChangingQuorum: true }
   )

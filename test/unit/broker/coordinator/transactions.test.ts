@@ -120,6 +120,26 @@ describe('an abort whose first append fails', () => {
   })
 })
 
+describe('the joined epoch of a partition', () => {
+  it('is lowered for a leader whose metadata lags, and ends with its transaction', async () => {
+    const { openLog, time } = elected()
+    const shard = openLog()
+    const value = {
+      ...initialState(NEXT.producerId, TIMEOUT_MS, time.wallMs()),
+      status: 'Ongoing' as const,
+      startMs: time.wallMs(),
+      partitions: new Map([['t', new Set([0])]]),
+      joinedEpochs: new Map([['t', new Map([[0, 5]])]])
+    }
+    shard.replay({ transactionalId: ID, value })
+    const confirm = async (epoch: number) => valueOf(await shard.confirmJoinedEpoch(ID, PARTITION, epoch))
+    expect([await confirm(7), await confirm(4), await confirm(7)]).to.deep.equal([5, 4, 4])
+    await shard.end(ID, { ...NEXT, isCommitted: true, bumpsEpoch: false })
+    await time.settle()
+    expect(shard.describe(ID)).not.to.have.property('joinedEpochs')
+  })
+})
+
 describe('a transaction in the last epoch of its producer id', () => {
   async function begin() {
     const { openLog, time } = elected()

@@ -156,6 +156,22 @@ describe('weir log', () => {
     writeFileSync(path, bytes)
   }
 
+  it('skips the segments that a copy in two passes has brought back', async () => {
+    const [broker, copied] = [dir(), dir()]
+    const { log, logs } = await openLog(broker, true)
+    logs.enableSegmentLists()
+    for (let offset = 0; offset < 30; offset++) log.append(buildBatch([record(offset)]), 0)
+    await log.flusher.flushNow()
+    cpSync(join(broker, 'a-b-2'), join(copied, 'a-b-2'), { recursive: true })
+    await log.truncation.truncateTo(3)
+    await logs.close(9)
+    cpSync(broker, copied, { recursive: true })
+    const [partition] = (await verify(copied)).verdict.partitions
+    expect(partition).to.deep.include({ problems: [], records: 3 })
+    const exported = await run([addLog], ['log', 'export', join(copied, 'a-b-2')])
+    expect(JSON.stringify(exported)).to.include('records exported: 3').and.include('which the log had removed')
+  })
+
   it("verifies a mirror's copy that starts within a batch and has gaps", async () => {
     const broker = dir()
     const { log, logs } = await openLog(broker, true, { copy: { firstLocalEpoch: Infinity, startOffset: 40 } })

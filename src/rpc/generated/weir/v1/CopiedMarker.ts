@@ -9,6 +9,7 @@ export interface CopiedMarker {
   'isCommitted'?: (boolean);
   'partitions'?: (number)[];
   'leaderEpoch'?: (number);
+  'joinedEpochs'?: (number)[];
 }
 
 export interface CopiedMarker__Output {
@@ -18,4 +19,5 @@ export interface CopiedMarker__Output {
   'isCommitted': (boolean);
   'partitions': (number)[];
   'leaderEpoch': (number);
+  'joinedEpochs': (number)[];
 }

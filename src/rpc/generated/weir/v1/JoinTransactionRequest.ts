@@ -10,7 +10,9 @@ export interface JoinTransactionRequest {
   'partition'?: (number);
   'joins'?: (boolean);
   'topicId'?: (string);
+  'leaderEpoch'?: (number);
   '_topicId'?: "topicId";
+  '_leaderEpoch'?: "leaderEpoch";
 }
 
 export interface JoinTransactionRequest__Output {
@@ -21,5 +23,7 @@ export interface JoinTransactionRequest__Output {
   'partition': (number);
   'joins': (boolean);
   'topicId'?: (string);
+  'leaderEpoch'?: (number);
   '_topicId'?: "topicId";
+  '_leaderEpoch'?: "leaderEpoch";
 }

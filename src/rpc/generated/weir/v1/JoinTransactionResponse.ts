@@ -4,8 +4,12 @@ import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Outp
 
 export interface JoinTransactionResponse {
   'status'?: (_weir_v1_Status | null);
+  'joinedEpoch'?: (number);
+  '_joinedEpoch'?: "joinedEpoch";
 }
 
 export interface JoinTransactionResponse__Output {
   'status': (_weir_v1_Status__Output | null);
+  'joinedEpoch'?: (number);
+  '_joinedEpoch'?: "joinedEpoch";
 }

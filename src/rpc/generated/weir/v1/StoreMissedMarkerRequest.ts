@@ -11,6 +11,7 @@ export interface StoreMissedMarkerRequest {
   'isCommitted'?: (boolean);
   'partitions'?: (number)[];
   'leaderEpoch'?: (number);
+  'joinedEpochs'?: (number)[];
 }
 
 export interface StoreMissedMarkerRequest__Output {
@@ -22,4 +23,5 @@ export interface StoreMissedMarkerRequest__Output {
   'isCommitted': (boolean);
   'partitions': (number)[];
   'leaderEpoch': (number);
+  'joinedEpochs': (number)[];
 }

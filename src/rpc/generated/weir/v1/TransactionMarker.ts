@@ -11,7 +11,9 @@ export interface TransactionMarker {
   'isCommitted'?: (boolean);
   'raisesEpoch'?: (boolean);
   'topicId'?: (string);
+  'joinedEpoch'?: (number);
   '_topicId'?: "topicId";
+  '_joinedEpoch'?: "joinedEpoch";
 }
 
 export interface TransactionMarker__Output {
@@ -23,5 +25,7 @@ export interface TransactionMarker__Output {
   'isCommitted': (boolean);
   'raisesEpoch': (boolean);
   'topicId'?: (string);
+  'joinedEpoch'?: (number);
   '_topicId'?: "topicId";
+  '_joinedEpoch'?: "joinedEpoch";
 }

@@ -1,0 +1,50 @@
+// A partition's joined epoch is its leader epoch at the time when it was added to a transaction. No batch of the
+// transaction has an earlier one, which distinguishes it from earlier transactions with the same producer epoch.
+
+import { getOrCreate } from '../../src/base/maps.ts'
+import type { TopicPartition } from '../../src/base/topic-partition.ts'
+import { LINEAGE_LEVEL } from '../../src/metadata/feature-level.ts'
+import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
+import type { JoinedEpochs, TransactionState } from './transaction-records.ts'
+import { hasPartition } from './transitions.ts'
+
+export function joinedEpochOf(epochs: JoinedEpochs | undefined, { partition, topic }: TopicPartition): number {
+  return epochs?.get(topic)?.get(partition) ?? 0
+}
+
+/** Returns the epoch of each of `partitions`, or undefined if the topic has none. */
+export function listJoinedEpochs(
+  epochs: JoinedEpochs | undefined,
+  topic: string,
+  partitions: Iterable<number>
+): number[] | undefined {
+  const known = epochs?.get(topic)
+  return known && Array.from(partitions, (partition) => known.get(partition) ?? 0)
+}
+
+/** Returns the epochs of those `partitions` that the transaction does not have yet. */
+export function newJoinedEpochs(
+  image: MetadataImage,
+  state: TransactionState,
+  partitions: readonly TopicPartition[]
+): (TopicPartition & { readonly epoch: number })[] {
+  // The leaders of earlier releases do not report their epoch. Nor do group coordinators, whose topic is never deleted.
+  if (image.featureLevel < LINEAGE_LEVEL) return []
+  return partitions.flatMap((one) => {
+    const epoch = topicByName(image, one.topic)?.partitions[one.partition]?.leaderEpoch ?? 0
+    return epoch <= 0 || one.topic === OFFSETS_TOPIC || hasPartition(state, one) ? [] : { epoch, ...one }
+  })
+}
+
+export function withJoinedEpochs(
+  state: TransactionState,
+  changes: ReturnType<typeof newJoinedEpochs>
+): TransactionState {
+  if (changes.length === 0) return state
+  const changed = new Map<string, Map<number, number>>()
+  for (const { epoch, partition, topic } of changes) {
+    getOrCreate(changed, topic, () => new Map(state.joinedEpochs?.get(topic))).set(partition, epoch)
+  }
+  return { ...state, joinedEpochs: new Map([...(state.joinedEpochs ?? []), ...changed]) }
+}
