@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 import { completeReplicas } from '../../../../controller/state/eligibility.ts'
 import { decidePartition, type Intent } from '../../../../controller/state/leaders/decide-partition.ts'
