@@ -8,10 +8,10 @@ import type { NodeRelease } from '../../src/base/release.ts'
 import { safestValues } from '../../src/config/deletion-settings.ts'
 import type { NodeAddress } from '../../src/config/keys.ts'
 import { topicSetting } from '../../src/config/resolver.ts'
-import { colocatedIn, hostOfBroker } from '../../src/metadata/broker-host.ts'
+import { colocatedIn, countHosts, hostOfBroker } from '../../src/metadata/broker-host.ts'
 import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { dataLosses } from '../../src/metadata/data-loss.ts'
-import { type BrokerImage, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
+import { type BrokerImage, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
 import { conflictsByPartition, partitionConflicts, type StoredConflict } from '../../src/metadata/log-conflict.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { isUnderReplicated, replicationFactor, targetReplicas } from '../../src/metadata/reassignment.ts'
@@ -128,9 +128,11 @@ export function describeCluster(
   const { leaderId, term } = deps.controller.leadership
   const leads = new Map<number, number>()
   const replicas = new Map<number, number>()
+  const displaced = new Map<number, number>()
   const unavailableInternal = new Set<string>()
   const isColocated = colocatedIn(image)
   let colocated = 0
+  let singleHostIsr = 0
   let stoppedMirrorTopics = 0
   const health = {
     topics: image.topics.size,
@@ -152,10 +154,12 @@ export function describeCluster(
       if (isColocated(targetReplicas(partition))) colocated++
       const isUnderMinIsr = partition.isr.length < Math.min(minIsr, replicationFactor(partition))
       if (isUnderMinIsr) health.underMinIsr++
+      else if (minIsr > 1 && isColocated(partition.isr) && countHosts(image, partition.isr) === 1) singleHostIsr++
       if ((isUnderMinIsr || partition.leader === -1) && isInternalTopic(image, topic.name))
         unavailableInternal.add(topic.name)
       leads.set(partition.leader, (leads.get(partition.leader) ?? 0) + 1)
       for (const id of partition.replicas) replicas.set(id, (replicas.get(id) ?? 0) + 1)
+      for (const id of displacedBrokers(partition)) displaced.set(id, (displaced.get(id) ?? 0) + 1)
     }
   }
   return {
@@ -169,7 +173,8 @@ export function describeCluster(
       .map((broker) =>
         describeBroker(deps, principal, broker, {
           leads: leads.get(broker.id) ?? 0,
-          replicas: replicas.get(broker.id) ?? 0
+          replicas: replicas.get(broker.id) ?? 0,
+          ...(displaced.has(broker.id) && { displacedReplicas: displaced.get(broker.id)! })
         })
       ),
     controllers: deps.controllers().map(({ id, address, voter }) => ({
@@ -183,6 +188,7 @@ export function describeCluster(
     health: {
       ...health,
       ...(colocated > 0 && { colocated }),
+      ...(singleHostIsr > 0 && { singleHostIsr }),
       ...(stoppedMirrorTopics > 0 && { stoppedMirrorTopics }),
       ...lossesAndConflicts(deps, principal, image),
       unavailableInternalTopics: [...unavailableInternal],
@@ -227,7 +233,7 @@ function describeBroker(
   { access, sessions }: ClusterServiceDependencies,
   principal: Principal,
   broker: BrokerImage,
-  counts: { readonly leads: number; readonly replicas: number }
+  counts: Pick<BrokerDescription, 'displacedReplicas' | 'leads' | 'replicas'>
 ): BrokerDescription {
   const { id, address, rack, epoch, httpAddress, kafkaAddress } = broker
   const metadataOffset = sessions.metadataOffset(id)
@@ -240,6 +246,7 @@ function describeBroker(
     host: hostOfBroker(broker),
     brokerEpoch: epoch,
     state,
+    ...(broker.intent === 'standby' && { standby: true }),
     ...counts,
     ...releaseFields(sessions.releaseOf(id, epoch)),
     metadataOffset,
@@ -263,10 +270,15 @@ function listPartitions(
       const conflicts = toLogConflicts(image, partitionConflicts(image, id, index))
       if (onlyUnhealthy && state.leader !== -1 && !isUnderReplicated(state) && conflicts.length === 0) return []
       const comparedLogs = leaderRecovery.comparedLogs(id, index)
-      const listing = { topic: name, partition: partitionMetadata(index, state), conflicts, comparedLogs }
+      const displaced = displacedBrokers(state)
+      const listing = { topic: name, partition: partitionMetadata(index, state), conflicts, comparedLogs, displaced }
       return [awaitsLogEnds(state) ? { ...listing, awaitsAllReplicas: true } : listing]
     })
   )
+}
+
+function displacedBrokers({ displaced = [] }: PartitionImage): number[] {
+  return displaced.map(({ brokerId }) => brokerId)
 }
 
 /** Omits deleted topics, and leaderless partitions, which are reported as offline. */

@@ -314,6 +314,8 @@ export interface PartitionListing extends PartitionDescription {
   readonly comparedLogs?: readonly ComparedLog[]
   /** True after a quorum recovery or a restore, until every replica has reported its log. */
   readonly awaitsAllReplicas?: boolean
+  /** While there is no leader, the brokers that had every committed record in their previous data directory, if any. */
+  readonly displaced?: readonly number[]
 }
 
 /** An idempotent or transactional producer for which a partition holds state. */

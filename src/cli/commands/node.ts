@@ -77,6 +77,8 @@ async function list(run: CommandRun): Promise<void> {
     return { ...broker, version, maxFeatureLevel }
   })
   const column = hostColumn(brokers)
+  // Scripts wait for the state `active`, so standbys get a column of their own.
+  const standby = (cell: string) => (brokers.some((one) => one.standby === true) ? [cell] : [])
   await run.print({ nodes: brokers, controllers: cluster.controllers }, () =>
     table(
       [
@@ -90,7 +92,8 @@ async function list(run: CommandRun): Promise<void> {
         'epoch',
         'metadata offset',
         'version',
-        ...column('host')
+        ...column('host'),
+        ...standby('standby')
       ],
       brokers.map((broker) => [
         broker.id,
@@ -103,7 +106,8 @@ async function list(run: CommandRun): Promise<void> {
         broker.brokerEpoch,
         broker.metadataOffset,
         nodeVersionText(broker),
-        ...column(broker.host)
+        ...column(broker.host),
+        ...standby(broker.standby === true ? 'yes' : 'no')
       ])
     )
   )
@@ -120,6 +124,7 @@ async function describe(run: CommandRun, id: number): Promise<void> {
       keyValueTable([
         ['broker', id],
         ['state', broker?.state],
+        ...(broker?.standby === true ? [['standby', 'yes'] as const] : []),
         ['version', nodeVersionText(broker ?? {})],
         ['address', broker?.address],
         ['http', broker?.httpAddress],

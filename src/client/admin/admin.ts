@@ -238,18 +238,20 @@ function partitionAdmin(cluster: ClusterClient) {
   return {
     async listPartitions(topics = [], onlyUnhealthy = false) {
       const response = await call(cluster, methods.admin.listPartitions, { topics: [...topics], onlyUnhealthy })
-      return response.partitions.flatMap(({ topic, partition, conflicts, comparedLogs, awaitsAllReplicas }) =>
-        partition === null
-          ? []
-          : [
-              {
-                topic,
-                ...describePartition(partition),
-                ...(conflicts.length > 0 && { conflicts }),
-                ...(comparedLogs.length > 0 && { comparedLogs }),
-                ...(awaitsAllReplicas === true && { awaitsAllReplicas })
-              }
-            ]
+      return response.partitions.flatMap(
+        ({ topic, partition, conflicts, comparedLogs, displaced, awaitsAllReplicas }) =>
+          partition === null
+            ? []
+            : [
+                {
+                  topic,
+                  ...describePartition(partition),
+                  ...(conflicts.length > 0 && { conflicts }),
+                  ...(comparedLogs.length > 0 && { comparedLogs }),
+                  ...(displaced.length > 0 && { displaced }),
+                  ...(awaitsAllReplicas === true && { awaitsAllReplicas })
+                }
+              ]
       )
     },
 

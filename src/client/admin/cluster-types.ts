@@ -20,6 +20,10 @@ export interface BrokerDescription extends ReleaseDescription {
   readonly brokerEpoch: number
   /** The broker's state: `starting`, `active`, `fenced` or `draining`. */
   readonly state: string
+  /** True from the restart of a drained broker until it is resumed. It replicates, but leads only as a last resort. */
+  readonly standby?: boolean | undefined
+  /** The number of leaderless partitions that wait for the broker's previous data directory, if there are any. */
+  readonly displacedReplicas?: number | undefined
   /** The number of partitions that the broker leads. */
   readonly leads: number
   /** The number of replicas that the broker hosts. */
@@ -81,6 +85,8 @@ export interface ClusterHealth {
   readonly stalledMoves?: readonly StalledMoves[]
   /** The number of partitions with several replicas on one host. Absent if it is 0, or there is only one host. */
   readonly colocated?: number | undefined
+  /** The number of partitions that meet a `min.insync.replicas` above 1 on only one of several hosts, if any. */
+  readonly singleHostIsr?: number | undefined
   /** Describes an imbalance that `executeBalance` would fix. Absent if the latest periodic check found none. */
   readonly imbalance?: string | undefined
   /** The unacknowledged losses, if any. Only the first 5 that the caller may describe are listed. */

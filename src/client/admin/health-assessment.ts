@@ -38,9 +38,11 @@ export function assessHealth(observation: ClusterObservation): HealthReport {
           ...partitionProblems(metadata.cluster)
         ]
   const notices = [
+    ...(metadata?.cluster.brokers.flatMap(brokerNotices) ?? []),
     ...bucketNotices(probes),
     ...probes.flatMap(strayNotices),
-    ...colocationNotices(metadata?.cluster.health.colocated)
+    ...colocationNotices(metadata?.cluster.health.colocated),
+    ...singleHostNotices(metadata?.cluster.health.singleHostIsr)
   ]
   for (const message of metadata?.cluster.health.retentionMismatches?.messages ?? []) {
     notices.push({ code: 'retention-mismatch', message })
@@ -331,6 +333,33 @@ export function bucketNotices(probes: readonly NodeProbe[]): HealthFinding<Healt
   return notices
 }
 
+/** A standby is not a problem, because scripts wait for a healthy cluster after they restart a drained broker. */
+export function brokerNotices({
+  displacedReplicas,
+  id,
+  standby,
+  state
+}: BrokerDescription): HealthFinding<HealthNoticeCode>[] {
+  const notices: HealthFinding<HealthNoticeCode>[] = []
+  if (displacedReplicas !== undefined) {
+    const message =
+      `broker ${id} started with an empty or older data directory, and the previous one has the records of ` +
+      `${pluralize(displacedReplicas, 'leaderless partition', 'leaderless partitions')}: ${remountStep(`broker ${id}`)}`
+    notices.push({ code: 'volume-missing', message })
+  }
+  if (standby === true && state === 'active') {
+    const message =
+      `broker ${id} has restarted after a drain, so it replicates but leads only as a last resort: ` +
+      `when the maintenance is over, run \`weir node resume ${id}\``
+    notices.push({ code: 'broker-standby', message })
+  }
+  return notices
+}
+
+export function remountStep(brokers: string): string {
+  return `stop ${brokers}, mount the volume or the most recent copy of data.dir, and restart`
+}
+
 function strayNotices({ id, node }: NodeProbe): HealthFinding<HealthNoticeCode>[] {
   if (node?.strayReplicas === undefined) return []
   const message =
@@ -345,6 +374,15 @@ function colocationNotices(partitions = 0): HealthFinding<HealthNoticeCode>[] {
     `${pluralize(partitions, 'partition has', 'partitions have')} several replicas on one host, whose loss can ` +
     'stop writes: with at least as many hosts as replicas, run `weir cluster balance --execute`'
   return [{ code: 'colocated-replicas', message }]
+}
+
+function singleHostNotices(partitions = 0): HealthFinding<HealthNoticeCode>[] {
+  if (partitions === 0) return []
+  const message =
+    `${pluralize(partitions, 'partition meets', 'partitions meet')} min.insync.replicas on one host alone, whose ` +
+    'failure can lose acknowledged records: bring the replicas on other hosts back in sync, or if there are none, ' +
+    'run `weir cluster balance --execute`'
+  return [{ code: 'single-host-isr', message }]
 }
 
 function pluralize(number: number, one: string, many: string): string {

@@ -131,6 +131,9 @@ export type HealthNoticeCode =
   | 'mirror-stopped'
   | 'retention-mismatch'
   | 'stray-replicas'
+  | 'single-host-isr'
+  | 'broker-standby'
+  | 'volume-missing'
 
 export interface HealthFinding<Code> {
   readonly code: Code

@@ -1,6 +1,6 @@
 // Derives the explanation of a broker from what `broker-observer.ts` collects. This module performs no I/O.
 
-import { bucketNotices, problemsOfBroker } from '../admin/health-assessment.ts'
+import { brokerNotices, bucketNotices, problemsOfBroker } from '../admin/health-assessment.ts'
 import type { Diagnosis, Finding, PartitionListing } from '../types.ts'
 import type { BrokerObservation } from './broker-observer.ts'
 import { conclude, groupBy } from './findings.ts'
@@ -37,6 +37,7 @@ export function assessBroker(observation: BrokerObservation): Diagnosis {
   const problems = health === undefined ? [] : problemsOfBroker(health.observation, id)
   const findings = [
     ...inactiveBrokerFindings({ id, address, state, error }, health),
+    ...(described === undefined ? [] : brokerNotices(described).map(warningFinding)),
     ...bucketNotices(health?.observation.probes.filter((probe) => probe.id === id) ?? []).map(warningFinding),
     ...(state === 'active' && error !== undefined
       ? [
@@ -90,8 +91,8 @@ function partitionFindings({ id, unhealthy }: BrokerObservation, isActive: boole
             nextStep: `Run ${command('explain', nameOf(partitions[0]!))} for the details.`
           }
         ]
-  const isWaiting = ({ eligible = [], isr, leader }: PartitionListing) =>
-    leader < 0 && [...isr, ...eligible].includes(id)
+  const isWaiting = ({ displaced = [], eligible = [], isr, leader }: PartitionListing) =>
+    leader < 0 && [...isr, ...eligible, ...displaced].includes(id)
   const behind = unhealthy.filter((one) => one.replicas.includes(id) && !one.isr.includes(id) && !isWaiting(one))
   const wait = isActive
     ? `Broker ${id} awaits an election in`

@@ -42,7 +42,7 @@ export function problemFinding({ code, message }: HealthFinding<HealthProblemCod
 /** A health warning has the form `problem: remedy`. */
 export function warningFinding({ code, message }: HealthFinding<HealthWarningCode | HealthNoticeCode>): Finding {
   const at = message.lastIndexOf(': ')
-  const severity: Severity = code === 'unbalanced' ? 'info' : 'warning'
+  const severity: Severity = code === 'unbalanced' ? 'info' : code === 'volume-missing' ? 'error' : 'warning'
   if (code === 'bucket-failing' || code === 'bucket-warning')
     return { code, severity, message: sentence(message), nextStep: 'See "If the bucket fails" in the manual.' }
   if (at < 0 || code === 'moves-stalled') return { code, severity, message: sentence(message) }

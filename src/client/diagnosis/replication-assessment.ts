@@ -4,10 +4,11 @@
 import { ErrorCode } from '../../base/error-code.ts'
 import { isStalled } from '../../base/stall.ts'
 import type { LocalReplica } from '../../rpc/messages.ts'
+import { remountStep } from '../admin/health-assessment.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
 import { failureReason } from '../errors.ts'
-import type { ComparedLog, Finding, PartitionMove } from '../types.ts'
+import type { ComparedLog, Finding, HealthReport, PartitionMove } from '../types.ts'
 import { hasQuorum } from './health-findings.ts'
 import type { TopicObservation } from './topic-observer.ts'
 import { command, count, durationText, list, named, sentence } from './wording.ts'
@@ -19,6 +20,7 @@ interface PartitionContext extends ReplicaObservation {
   readonly led: LocalReplica | undefined
   readonly move: PartitionMove | undefined
   readonly comparedLogs: readonly ComparedLog[]
+  readonly displaced: readonly number[]
   readonly hasController: boolean
   isDraining(broker: number): boolean
 }
@@ -36,7 +38,12 @@ export function assessReplication(
   observed: ObservedPartition
 ): Finding[] {
   const cluster = health?.observation.metadata?.cluster
-  const { awaitsAllReplicas = false, comparedLogs = [], conflicts = [] } = unhealthy.get(observed.partition) ?? {}
+  const {
+    awaitsAllReplicas = false,
+    comparedLogs = [],
+    conflicts = [],
+    displaced = []
+  } = unhealthy.get(observed.partition) ?? {}
   const context: PartitionContext = {
     ...replicas,
     name: `${replicas.topic}:${observed.partition}`,
@@ -44,6 +51,7 @@ export function assessReplication(
     led: leaderReport(observed),
     move: moves.get(observed.partition),
     comparedLogs,
+    displaced,
     hasController: hasQuorum(health),
     isDraining: (broker) => cluster?.brokers.find(({ id }) => id === broker)?.state === 'draining'
   }
@@ -55,6 +63,7 @@ export function assessReplication(
     ...observed.replicas
       .filter((id) => !observed.isr.includes(id) && !conflicts.some(({ brokerId }) => brokerId === id))
       .map((id) => outOfSync(context, id)),
+    ...singleHostIsr(context, health),
     ...stalledMove(context),
     ...corruption(context)
   ]
@@ -70,7 +79,11 @@ function noLeader(context: PartitionContext): Finding {
   )
   const complete = [...isr, ...eligible].filter((id) => !incomplete.includes(id))
   const isComparing = isr.length === 0 && complete.some((id) => canReport(context, id))
-  const wait = isComparing ? awaitedReports(context) : awaitedReplicas(context, complete)
+  const wait = isComparing
+    ? awaitedReports(context)
+    : context.displaced.length > 0
+      ? awaitedVolumes(context, complete)
+      : awaitedReplicas(context, complete)
   const lacking = incomplete.length === 0 ? '' : `Records are missing on ${named('broker', incomplete)}. `
   return noLeaderFinding(name, { ...wait, why: lacking + wait.why })
 }
@@ -156,6 +169,17 @@ function awaitedReplicas(context: PartitionContext, awaited: readonly number[]):
   return { why, awaited, nextStep }
 }
 
+function awaitedVolumes(context: PartitionContext, complete: readonly number[]): Wait {
+  const { displaced } = context
+  const brokers = named('broker', displaced)
+  const steps = [sentence(remountStep(brokers)), stepsToRestore(context, complete)]
+  return {
+    why: sentence(`${brokers} had every acknowledged record, but started with an empty or older data directory`),
+    awaited: [...displaced, ...complete],
+    nextStep: steps.join(' ').trim() + uncleanElection(context, complete)
+  }
+}
+
 function stepsToRestore(context: PartitionContext, ids: readonly number[]): string {
   const down = ids.filter((id) => brokerCause(context, id)?.code === 'replica-down')
   const steps = down.length === 0 ? [] : [`Start ${named('broker', down)}.`]
@@ -204,14 +228,17 @@ function rejectedWrites(context: PartitionContext): Finding[] {
   return findings
 }
 
+function minIsrOf({ brokers, observed }: PartitionContext): string | undefined {
+  return brokers.get(observed.leader)?.response?.settings.find(({ key }) => key === 'min.insync.replicas')?.value
+}
+
 function underMinIsr(context: PartitionContext, led: LocalReplica): Finding {
-  const { brokers, hasController, name, observed, topic } = context
+  const { hasController, name, observed, topic } = context
   // The leader keeps a disconnected follower in the ISR, but does not count it.
   const cutOff = observed.isr.filter((id) => led.followers.some((one) => one.brokerId === id && one.disconnected))
   const inSync = observed.isr.filter((id) => !cutOff.includes(id))
   const missing = observed.replicas.filter((id) => !inSync.includes(id))
-  const { settings = [] } = brokers.get(observed.leader)?.response ?? {}
-  const minimum = settings.find(({ key }) => key === 'min.insync.replicas')?.value
+  const minimum = minIsrOf(context)
   const steps = [
     `Bring ${named('broker', missing)} back in sync.`,
     ...cutOff.flatMap((id) => brokerCause(context, id)?.nextStep ?? [])
@@ -410,6 +437,30 @@ function heldHighWatermark(context: PartitionContext): Finding[] {
         nextStep
       }
     })
+}
+
+function singleHostIsr(context: PartitionContext, health: HealthReport | undefined): Finding[] {
+  const { led, name, observed } = context
+  const cluster = health?.observation.metadata?.cluster
+  if (cluster?.health.singleHostIsr === undefined || led?.underMinIsr !== false) return []
+  const hostOf = (broker: number) => cluster.brokers.find(({ id }) => id === broker)?.host
+  const host = hostOf(observed.leader)
+  const elsewhere = observed.replicas.filter((id) => hostOf(id) !== host)
+  const required = Math.min(Number(minIsrOf(context) ?? 1), observed.isr.length)
+  if (required < 2 || elsewhere.some((id) => observed.isr.includes(id))) return []
+  return [
+    {
+      code: 'single-host-isr',
+      severity: 'warning',
+      message:
+        `${name} meets min.insync.replicas only with ${named('broker', observed.isr)} on host ${host}, ` +
+        'so a failure of that host can lose acknowledged records.',
+      nextStep:
+        elsewhere.length > 0
+          ? `Bring ${named('broker', elsewhere)} back in sync.`
+          : 'To spread the replicas over the hosts, run `weir cluster balance --execute`.'
+    }
+  ]
 }
 
 function stalledMove({ move, name, topic }: PartitionContext): Finding[] {

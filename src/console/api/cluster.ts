@@ -18,6 +18,7 @@ export interface BrokerView {
   readonly address: string
   /** `active`, `starting`, `draining`, `fenced`, `disconnected` or `unreachable`. */
   readonly state: string
+  readonly standby?: boolean | undefined
   readonly disconnectedBrokers: readonly number[]
   readonly usage?: BrokerUsage | undefined
   readonly rack?: string

@@ -104,8 +104,21 @@ function brokerOf({ id, address, error, node }: NodeProbe, { metadata, probes }:
   const probed = { id, address, disconnectedBrokers, usage: node?.usage }
   const registered = metadata?.cluster.brokers.find((broker) => broker.id === id)
   if (registered === undefined) return { ...probed, state: ownState ?? 'disconnected' }
-  const { failedReplicas, full, host, httpAddress, kafkaAddress, leads, rack, replicas, version } = registered
+  const { failedReplicas, full, host, httpAddress, kafkaAddress, leads, rack, replicas, standby, version } = registered
   // As in the health report, the worse of the controller's and the broker's own view counts.
   const state = registered.state === 'active' ? (ownState ?? 'active') : registered.state
-  return { ...probed, state, failedReplicas, full, host, httpAddress, kafkaAddress, leads, rack, replicas, version }
+  return {
+    ...probed,
+    state,
+    standby,
+    failedReplicas,
+    full,
+    host,
+    httpAddress,
+    kafkaAddress,
+    leads,
+    rack,
+    replicas,
+    version
+  }
 }

@@ -20,8 +20,9 @@ const ROLES: Readonly<Record<string, readonly [string, Tone]>> = {
 }
 const BROKER_TONES: Readonly<Record<string, Tone>> = { active: 'ok', fenced: 'danger', unreachable: 'danger' }
 
-export function brokerStatus({ state, full }: BrokerView): { readonly label: string; readonly tone: Tone } {
+export function brokerStatus({ state, full, standby }: BrokerView): { readonly label: string; readonly tone: Tone } {
   if (state === 'active' && full === true) return { label: 'Disk full', tone: 'danger' }
+  if (state === 'active' && standby === true) return { label: 'Standby', tone: 'warn' }
   return { label: state.charAt(0).toUpperCase() + state.slice(1), tone: BROKER_TONES[state] ?? 'warn' }
 }
 

@@ -21,7 +21,8 @@ const PARTITION_PROBLEMS = new Set([
   'under-min-isr',
   'under-replicated',
   'internal-topic-unavailable',
-  'log-conflict'
+  'log-conflict',
+  'volume-missing'
 ])
 /** With these problems the cluster still serves every request. */
 const TOLERATED = new Set(['controller-down', 'controller-behind', 'broker-inactive', 'under-replicated'])

@@ -21,10 +21,14 @@ export interface BrokerDescription {
   'maxFeatureLevel'?: (number);
   'diskHung'?: (boolean);
   'host'?: (string);
+  'standby'?: (boolean);
+  'displacedReplicas'?: (number);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_diskHung'?: "diskHung";
   '_host'?: "host";
+  '_standby'?: "standby";
+  '_displacedReplicas'?: "displacedReplicas";
 }
 
 export interface BrokerDescription__Output {
@@ -45,8 +49,12 @@ export interface BrokerDescription__Output {
   'maxFeatureLevel'?: (number);
   'diskHung'?: (boolean);
   'host'?: (string);
+  'standby'?: (boolean);
+  'displacedReplicas'?: (number);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_diskHung'?: "diskHung";
   '_host'?: "host";
+  '_standby'?: "standby";
+  '_displacedReplicas'?: "displacedReplicas";
 }

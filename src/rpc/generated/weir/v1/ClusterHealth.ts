@@ -18,6 +18,7 @@ export interface ClusterHealth {
   'stalledMoves'?: (_weir_v1_StalledMoves)[];
   'imbalance'?: (string);
   'colocated'?: (number);
+  'singleHostIsr'?: (number);
   'cleanupPaused'?: (boolean);
   'retentionMismatches'?: (_weir_v1_WarningList | null);
   'stoppedMirrorTopics'?: (number);
@@ -27,6 +28,7 @@ export interface ClusterHealth {
   '_dataLosses'?: "dataLosses";
   '_logConflicts'?: "logConflicts";
   '_colocated'?: "colocated";
+  '_singleHostIsr'?: "singleHostIsr";
   '_stoppedMirrorTopics'?: "stoppedMirrorTopics";
 }
 
@@ -43,6 +45,7 @@ export interface ClusterHealth__Output {
   'stalledMoves': (_weir_v1_StalledMoves__Output)[];
   'imbalance'?: (string);
   'colocated'?: (number);
+  'singleHostIsr'?: (number);
   'cleanupPaused'?: (boolean);
   'retentionMismatches'?: (_weir_v1_WarningList__Output | null);
   'stoppedMirrorTopics'?: (number);
@@ -52,5 +55,6 @@ export interface ClusterHealth__Output {
   '_dataLosses'?: "dataLosses";
   '_logConflicts'?: "logConflicts";
   '_colocated'?: "colocated";
+  '_singleHostIsr'?: "singleHostIsr";
   '_stoppedMirrorTopics'?: "stoppedMirrorTopics";
 }

@@ -10,6 +10,7 @@ export interface PartitionListing {
   'conflicts'?: (_weir_v1_LogConflict)[];
   'comparedLogs'?: (_weir_v1_ComparedLog)[];
   'awaitsAllReplicas'?: (boolean);
+  'displaced'?: (number)[];
   '_awaitsAllReplicas'?: "awaitsAllReplicas";
 }
 
@@ -19,5 +20,6 @@ export interface PartitionListing__Output {
   'conflicts': (_weir_v1_LogConflict__Output)[];
   'comparedLogs': (_weir_v1_ComparedLog__Output)[];
   'awaitsAllReplicas'?: (boolean);
+  'displaced': (number)[];
   '_awaitsAllReplicas'?: "awaitsAllReplicas";
 }
