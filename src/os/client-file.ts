@@ -62,7 +62,7 @@ function readJson(file: string): unknown {
     throw weirError(
       'INVALID_CONFIG',
       `cannot read client file ${file}: ${(error as Error).message}`,
-      'run `weir secure init` to create one'
+      'check the path, or run `weir secure client DIR NAME` to create one'
     )
   }
 }

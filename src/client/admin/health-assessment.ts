@@ -2,6 +2,7 @@
 
 import { conflictText, lossText } from '../../base/loss-text.ts'
 import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../metadata/topic-name.ts'
+import { command } from '../diagnosis/wording.ts'
 import type {
   BrokerDescription,
   ClusterDescription,
@@ -147,10 +148,17 @@ function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[])
       code: 'records-corrupt',
       message:
         `corrupt records at offsets ${firstOffset} to ${lastOffset} of ${topic}-${partition} on broker ${id}: ` +
-        (noGoodCopy ? 'no replica has a good copy' : 'a good copy is being fetched from another replica')
+        (noGoodCopy
+          ? `no replica has a good copy; ${giveUpStep(`${topic}:${partition}`, firstOffset)}`
+          : 'a good copy is being fetched from another replica')
     })
   }
   return problems
+}
+
+export function giveUpStep(partition: string, offset: number): string {
+  const accept = command('loss accept', partition, `--offset ${offset}`)
+  return `if no copy of the segment can be restored, give up these records with ${accept}`
 }
 
 function unreachable({ kind, id, address, error }: NodeProbe): HealthProblem {
@@ -327,7 +335,8 @@ export function bucketNotices(probes: readonly NodeProbe[]): HealthFinding<Healt
   for (const message of new Set(probes.flatMap(({ node }) => node?.bucket?.warnings ?? [])))
     notices.push({ code: 'bucket-warning', message })
   if (probes.some(({ node }) => node?.bucket?.restoring === true)) {
-    const message = 'the cluster is being restored from a bucket: repeat `weir cluster restore` to follow the progress'
+    const message =
+      'the cluster is being restored from a bucket: repeat `weir cluster restore --from URL` to follow the progress'
     notices.push({ code: 'restore-running', message })
   }
   return notices
@@ -364,7 +373,7 @@ function strayNotices({ id, node }: NodeProbe): HealthFinding<HealthNoticeCode>[
   if (node?.strayReplicas === undefined) return []
   const message =
     `broker ${id} has ${pluralize(node.strayReplicas, 'stray replica', 'stray replicas')}, whose records no topic serves: ` +
-    'save what you need from the -stray directories in its data.dir with `weir log export`, then delete them'
+    'save what you need from the -stray directories in its data.dir with `weir log export DIR`, then delete them'
   return [{ code: 'stray-replicas', message }]
 }
 

@@ -11,7 +11,7 @@ import type { Endpoint, NodeReply, SetupObservation } from './doctor-observer.ts
 import { groupBy, type Assessment } from './findings.ts'
 import { hasQuorum, inactiveBrokerFindings } from './health-findings.ts'
 import { assessClientCertificate, assessHandshake, assessServerCertificate } from './tls-assessment.ts'
-import { durationText, list, named } from './wording.ts'
+import { command, durationText, list, named } from './wording.ts'
 
 const PROTOCOL_NAMES: Readonly<Record<Protocol, string>> = { grpc: 'gRPC', kafka: 'Kafka', http: 'HTTP' }
 
@@ -230,7 +230,7 @@ function failedLogin({ client }: SetupObservation, { address }: Endpoint, error:
     : client.user === undefined
       ? "Add `user` and `password` to the client file, or set `tls.cert` to a certificate from the cluster's CA."
       : 'Correct `user` and `password` in the client file. ' +
-        'An administrator can set a new password with `weir user set`.'
+        `An administrator can set a new password with ${command('user set', client.user)}.`
   const who = client.user === undefined ? 'this client' : `user ${JSON.stringify(client.user)}`
   return {
     code: 'login-failed',
@@ -244,8 +244,9 @@ function failedLogin({ client }: SetupObservation, { address }: Endpoint, error:
 
 function connectionLimit({ address, node }: Endpoint, limit: string): Finding {
   const change = limit.startsWith('max.connections')
-    ? 'raise the limit with `weir config alter`. The open file limit also caps `max.connections`'
-    : 'raise the quota with `weir quota set`'
+    ? `raise the limit with \`weir config alter broker ${node!.id} --set ${limit.split('=', 1)[0]}=N\`. ` +
+      'The open file limit also caps `max.connections`'
+    : 'raise the quota with `weir quota set --ip ADDRESS --connections N`'
   return {
     code: 'connection-limit',
     severity: 'error',

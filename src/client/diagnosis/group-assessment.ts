@@ -147,7 +147,7 @@ function outOfRange({ group }: GroupDescription, lag: GroupLag): Finding[] {
   const reset = command(
     'group reset',
     group,
-    `--topic=${partitionName(lag)} --to ${isBefore ? 'start' : highWatermark}`
+    `--topic=${partitionName(lag)} --to ${isBefore ? 'start' : highWatermark} --execute`
   )
   return [
     {

@@ -107,6 +107,7 @@ export function inactiveBrokerFindings(
     'broker-down',
     'error',
     `${name} is down. The controller has fenced it, and it does not respond to this client: ${error}.`,
-    `Start broker ${id}. If it is gone for good, run \`weir node decommission ${id}\`.`
+    `Start broker ${id}. If it is gone for good, start a replacement with the same node.id and an empty data.dir. ` +
+      `If the other brokers can take over all its replicas, you can run \`weir node decommission ${id}\` instead.`
   )
 }

@@ -24,7 +24,7 @@ function lossFinding(losses: readonly DataLoss[]): Finding {
     nextStep:
       'A replica that still had the records keeps them for a limited time: on each broker of the partition, ' +
       'see `weir log quarantine DATA_DIR` and ' +
-      `\`weir log export\`. Then run ${command('loss acknowledge', `${topic}:${partition}`)}.`
+      `\`weir log export DIR\`. Then run ${command('loss acknowledge', `${topic}:${partition}`)}.`
   }
 }
 

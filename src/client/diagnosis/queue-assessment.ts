@@ -96,11 +96,14 @@ function assessPartition({ group, workerCount }: QueueDescription, partition: Qu
     })
   }
   if (partition.waitingLimit !== undefined) {
+    const raise = partition.waitingLimit.includes('group.share.waiting.max.bytes')
+      ? '`weir config alter broker --set group.share.waiting.max.bytes=N`'
+      : command('config alter group', group, '--set share.partition.max.waiting.records=N')
     findings.push({
       code: 'waiting-limit-reached',
       severity: 'error',
       message: sentence(`no new record of ${name} is read: ${partition.waitingLimit}`),
-      nextStep: `Raise that setting with \`weir config alter\`, or cancel jobs with ${command('queue jobs', group)}.`
+      nextStep: `Raise that setting with ${raise}, or cancel jobs with ${command('queue jobs', group)}.`
     })
   }
   if (expiring > 0) {

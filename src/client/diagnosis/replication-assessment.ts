@@ -4,7 +4,7 @@
 import { ErrorCode } from '../../base/error-code.ts'
 import { isStalled } from '../../base/stall.ts'
 import type { LocalReplica } from '../../rpc/messages.ts'
-import { remountStep } from '../admin/health-assessment.ts'
+import { giveUpStep, remountStep } from '../admin/health-assessment.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
 import { failureReason } from '../errors.ts'
@@ -163,7 +163,7 @@ function awaitedReplicas(context: PartitionContext, awaited: readonly number[]):
   const steps = stepsToRestore(context, awaited.length === 0 ? context.observed.replicas : awaited)
   const fallback =
     awaited.length === 0
-      ? 'If a disk was replaced, keep the old one: `weir log export` can read its records.'
+      ? 'If a disk was replaced, keep the old one: `weir log export DIR` reads the directory of a partition.'
       : 'Check the log of the active controller.'
   const nextStep = (steps || fallback) + uncleanElection(context, awaited)
   return { why, awaited, nextStep }
@@ -358,7 +358,7 @@ function progressCause({ led, move, observed }: PartitionContext, id: number): R
     return {
       code: 'replica-behind',
       reason,
-      nextStep: `${wait}, unless \`weir cluster health\` reports corrupt records.`
+      nextStep: `${wait}, unless the leader has corrupt records that it cannot repair.`
     }
   }
   const { ackableOffset = 0, logEndOffset = 0 } = observed.reported.get(id) ?? {}
@@ -395,6 +395,7 @@ function heldHighWatermark(context: PartitionContext): Finding[] {
     `The high watermark of ${name} has been at ${led.highWatermark} for ${durationText(led.stalledMs)}, so ` +
     `${count(led.logEndOffset - led.highWatermark, 'record')} cannot be acknowledged or read.`
   if (led.ackableOffset <= led.highWatermark) {
+    const canDrain = hasController && observed.isr.length > Number(minIsrOf(context) ?? 1)
     return [
       {
         code: 'disk-holds-high-watermark',
@@ -402,8 +403,8 @@ function heldHighWatermark(context: PartitionContext): Finding[] {
         broker: observed.leader,
         message: `${stall} The leader, broker ${observed.leader}, has not flushed them to its own disk.`,
         nextStep:
-          `Check the disk of broker ${observed.leader}. ` +
-          `\`weir node drain ${observed.leader}\` moves leadership away from it.`
+          `Check the disk of broker ${observed.leader}.` +
+          (canDrain ? ` \`weir node drain ${observed.leader}\` moves leadership away from it.` : '')
       }
     ]
   }
@@ -486,9 +487,10 @@ function corruption({ name, observed }: PartitionContext): Finding[] {
         `The replica of ${name} on broker ${broker} has corrupt records at offsets ` +
         `${list(corrupt.map(({ firstOffset, lastOffset }) => `${firstOffset} to ${lastOffset}`))}.`,
       nextStep:
-        observed.replicas.length > 1
-          ? `Check the disk of broker ${broker}. The broker repairs the records if another replica has them intact.`
-          : `Check the disk of broker ${broker}. No other replica has these records, so restore the segment from a backup, ` +
-            'or move consumers past them with `weir group reset`. `weir topic trim` discards them and all earlier records.'
+        `Check the disk of broker ${broker}. ` +
+        (observed.replicas.length > 1
+          ? 'The broker repairs the records if another replica has them intact.'
+          : 'No other replica has these records.') +
+        (broker === observed.leader ? ` ${sentence(giveUpStep(name, corrupt[0]!.firstOffset))}` : '')
     }))
 }

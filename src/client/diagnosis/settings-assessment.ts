@@ -41,8 +41,7 @@ const TOPIC_RULES: readonly TopicRule[] = [
     risk:
       'the replication factor is 1, so a restart of one broker stops a partition, ' +
       'and the loss of its disk loses the records',
-    nextStep: ({ name }, { hosts }) =>
-      `Run ${command('topic alter', name, `--replication-factor ${Math.min(hosts, 3)}`)}.`
+    nextStep: (topic, { brokers, hosts }) => addReplicas(topic, Math.min(hosts, 3), brokers)
   },
   {
     code: 'min-isr-equals-replicas',
@@ -51,14 +50,9 @@ const TOPIC_RULES: readonly TopicRule[] = [
     risk:
       'min.insync.replicas is not below the replication factor, ' +
       'so a restart of one broker stops writes with acks=all',
-    nextStep: (topic, { brokers }) => {
-      const wanted = minIsrOf(topic) + 1
-      const grow = command('topic alter', topic.name, `--replication-factor ${wanted}`)
-      return (
-        `${wanted <= brokers ? 'Run' : `With ${wanted} brokers, you can run`} ${grow}. ` +
-        'Lowering min.insync.replicas instead would acknowledge writes with fewer copies.'
-      )
-    }
+    nextStep: (topic, { brokers }) =>
+      `${addReplicas(topic, minIsrOf(topic) + 1, brokers)} ` +
+      'Lowering min.insync.replicas instead would acknowledge writes with fewer copies.'
   },
   {
     code: 'unflushed-single-copy',
@@ -74,6 +68,11 @@ const TOPIC_RULES: readonly TopicRule[] = [
   }
 ]
 
+function addReplicas({ name }: Topic, factor: number, activeBrokers: number): string {
+  const alter = command('topic alter', name, `--replication-factor ${factor}`)
+  return `${factor <= activeBrokers ? 'Run' : `With ${factor} active brokers, you can run`} ${alter}.`
+}
+
 function isInherited({ settings }: Topic, key: TopicSetting): boolean {
   const source = settings.get(key)?.source
   return source !== 'topic' && source !== 'default'
@@ -87,6 +86,7 @@ function change({ name }: Topic, key: string, value: string): string {
 export function assessSettings(observation: SetupObservation): Assessment {
   const { brokers, brokerSettings, health, topics } = observation
   const hosts = new Set(brokers.map(({ id }) => declaredHostOf(health, id) ?? id)).size
+  const active = health?.observation.metadata?.cluster.brokers.filter(({ state }) => state === 'active') ?? brokers
   const findings = [
     ...TOPIC_RULES.flatMap((rule): Finding[] => {
       const affected = topics.filter((topic) => rule.applies(topic, hosts))
@@ -102,7 +102,7 @@ export function assessSettings(observation: SetupObservation): Assessment {
           severity: rule.severity,
           topic: first.name,
           message,
-          nextStep: rule.nextStep(first, { brokers: brokers.length, hosts })
+          nextStep: rule.nextStep(first, { brokers: active.length, hosts })
         }
       ]
     }),
@@ -150,7 +150,7 @@ function assessNodes({ brokers, brokerSettings, health }: SetupObservation): Fin
       code: 'single-controller',
       severity: 'info',
       message: 'The cluster has one controller. While it is down, no partition can fail over.',
-      nextStep: 'For production, add two controllers with `weir quorum add`.'
+      nextStep: 'For production, add two controllers with `weir quorum add ID@HOST:PORT`.'
     })
   }
   return findings

@@ -23,6 +23,8 @@ interface Log {
   setting(key: string): number
   /** Returns the command that changes a setting of the topic. */
   alter(key: string): string
+  /** The sentence that offers to trim the partition. */
+  readonly trim: string
 }
 
 export function assessStorage({ brokers, topic }: ReplicaObservation, observed: ObservedPartition): Finding[] {
@@ -31,6 +33,7 @@ export function assessStorage({ brokers, topic }: ReplicaObservation, observed: 
   const { activeSegment: active, oldestSegment: oldest } = replica?.storage ?? {}
   if (!replica?.storage || !response || !active || !oldest || replica.logEndOffset === replica.logStartOffset) return []
   const text = (key: string) => response.settings.find((entry) => entry.key === key)?.value
+  const trim = command('topic trim', topic, `--partition ${observed.partition} --before OFFSET`)
   const log: Log = {
     name: `${topic}:${observed.partition}`,
     nowMs: response.timeMs,
@@ -43,7 +46,8 @@ export function assessStorage({ brokers, topic }: ReplicaObservation, observed: 
         : oldest,
     active,
     setting: (key) => Number(text(key)),
-    alter: (key) => command('topic alter', topic, `--set ${key}=VALUE`)
+    alter: (key) => command('topic alter', topic, `--set ${key}=VALUE`),
+    trim: `${trim} deletes the records before an offset now.`
   }
   if (text('log.cleanup.paused') === 'true' && !isReservedName(topic)) {
     return [
@@ -130,7 +134,7 @@ function retention(log: Log): Finding {
         `A record in ${segment} has the timestamp ${timeText(oldest.newestTimestamp)}, which is ` +
         `${durationText(oldest.newestTimestamp - nowMs)} in the future. retention.ms counts from that time, and no ` +
         'later segment can be deleted before this one.',
-      nextStep: 'Correct the clock or the timestamps of the producer. `weir topic trim` deletes the records now.'
+      nextStep: `Correct the clock or the timestamps of the producer. ${log.trim}`
     }
   }
   return isExpired(oldest.firstTimestamp) || isOversized
@@ -158,7 +162,7 @@ function wholeSegments(log: Log, segment: string, isExpired: (timestamp: number)
       `${durationText(retentionMs)}. Only whole segments are deleted, and the newest record in this one expires ` +
       `${expiry}.` +
       (storage.segments === 1 ? ` It is the active segment, so each write postpones that. ${rollText(log)}` : ''),
-    `For shorter segments, run ${log.alter('segment.ms')}. \`weir topic trim\` deletes the records now.`
+    `For shorter segments, run ${log.alter('segment.ms')}. ${log.trim}`
   )
 }
 

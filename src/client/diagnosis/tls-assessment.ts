@@ -86,7 +86,8 @@ export function assessHandshake({ client }: SetupObservation, { address, probe }
     return error('tls-not-enabled', `This client uses TLS, but the node at ${address} does not.`, nextStep)
   }
   if (client.tls === undefined) {
-    const nextStep = 'Pass `--client FILE` with a client file from `weir secure`, or set the `tls` option of `connect`.'
+    const nextStep =
+      'Pass `--client FILE` with a client file from `weir secure client DIR NAME`, or set the `tls` option of `connect`.'
     return error('tls-required', `The node at ${address} requires TLS, but this client does not use it.`, nextStep)
   }
   if (probe.protocol !== undefined || probe.isClosed !== true) return undefined

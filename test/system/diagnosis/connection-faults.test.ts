@@ -159,7 +159,7 @@ describe('doctor names the cause of a fault in addresses or settings', () => {
     await admin.alterConfigs(everyBroker, { unset: ['min.insync.replicas', 'log.flush.mode'] })
     for (const { name } of await admin.listTopics()) await admin.deleteTopic(name)
     expect(finding(report, 'min-isr-equals-replicas').nextStep)
-      .to.contain('With 3 brokers, you can run `weir topic alter pair --replication-factor 3`')
+      .to.contain('With 3 active brokers, you can run `weir topic alter pair --replication-factor 3`')
       .and.not.contain('--set')
     expect(finding(report, 'unflushed-single-copy').nextStep).to.equal(
       'Run `weir topic alter single --set flush.mode=sync`.'
