@@ -324,7 +324,7 @@ describe('undelete scenarios', () => {
         await run('later', !isCommitted, () => s.crash([s.cluster.leaderOf('t')]))
         expect(await s.read()).to.deep.equal(['a', isCommitted ? 'first' : 'later'])
       },
-      { isChecked: false, hasChangingQuorum: true }
+      { hasChangingQuorum: true }
     )
 
     test(
@@ -334,7 +334,7 @@ describe('undelete scenarios', () => {
         await run('later', !isCommitted)
         expect(await s.read()).to.deep.equal(['a', isCommitted ? 'first' : 'later'])
       },
-      { isChecked: false, hasChangingQuorum: true }
+      { hasChangingQuorum: true }
     )
   }
 
@@ -353,6 +353,7 @@ describe('undelete scenarios', () => {
       await commit()
       expect(await s.read()).to.deep.equal(['a', 'later'])
     },
+    // The operator aborts a transaction that was committed, which the producer checker rejects.
     { isChecked: false, hasChangingQuorum: true }
   )
 
@@ -560,7 +561,7 @@ describe('undelete scenarios', () => {
     expect(await spareBytes()).to.be.closeTo(before, 50_000)
   })
 
-  const lowOnSpace = { brokerConfig: { 'log.min.free.bytes': '10000000' }, isChecked: false }
+  const lowOnSpace = { brokerConfig: { 'log.min.free.bytes': '10000000' } }
 
   test(
     'files give way before the disk is full, and the last copy suffices',
@@ -578,7 +579,8 @@ describe('undelete scenarios', () => {
       for (const { disk } of s.cluster.brokers) disk.heal()
       expect((await s.admin.undeleteTopic('t', { force: true })).offlinePartitions).to.deep.equal([0])
     },
-    lowOnSpace
+    // The metadata checker rejects the forced undelete of a partition without an eligible replica.
+    { ...lowOnSpace, isChecked: false }
   )
 
   test(
