@@ -65,8 +65,8 @@ export class DirectoryEpochs {
     const recorded = deferred<void>()
     this.#onRecorded = () => recorded.resolve()
     const timer = timers.after(CLOSE_TIMEOUT_MS, this.#onRecorded)
-    void this.advance()
-    await recorded.promise
+    // The timeout also covers the write, because the disk may hang.
+    await Promise.race([recorded.promise, this.advance().then(() => recorded.promise)])
     timers.cancel(timer)
   }
 

@@ -142,6 +142,7 @@ async function register(
     deps.logger.warn('broker registered with another copy of its data directory', fields)
   }
   deps.sessions.ensureSession(brokerId, brokerEpoch)
+  for (const brokerStream of deps.brokerStreams) brokerStream.closeIfSuperseded(brokerId, brokerEpoch)
   return { status: okStatus, brokerEpoch, clusterId }
 }
 
@@ -216,6 +217,12 @@ export class BrokerStream {
   /** Asks for the broker's load report if it is wanted, without waiting for a heartbeat. */
   askForLoad(): void {
     if (!this.#ended && this.#deps.loadReports.isWantedFrom(this.#broker!.id)) this.#sendHeartbeat()
+  }
+
+  /** A superseded process that kept receiving metadata would assume the leaderships of its successor. */
+  closeIfSuperseded(brokerId: number, brokerEpoch: number): void {
+    const { id, epoch } = this.#broker!
+    if (id === brokerId && epoch < brokerEpoch) this.#rejectStale(id, epoch)
   }
 
   /** Closes the stream with NOT_CONTROLLER, which makes the broker reconnect to the active controller. */

@@ -14,8 +14,9 @@ import { retainFileOf, retainValuesOf } from '../../src/config/deletion-settings
 import { HOST_ID_LEVEL } from '../../src/metadata/broker-host.ts'
 import { isPurged } from '../../src/metadata/deleted-topics.ts'
 import { brokerFileDifference } from '../../src/metadata/delta.ts'
+import { nextDirectoryEpoch } from '../../src/metadata/directory-epoch.ts'
 import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
-import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
+import { partitionOf, type BrokerImage, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch, notRegistered } from './broker-epoch.ts'
 import { discardRecords } from './deleted-topic-commands.ts'
@@ -71,7 +72,9 @@ export function registerBroker(
   if (error !== undefined) return error
   const { brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = command
   const before = image.brokers.get(brokerId)
-  if (before?.incarnationId === incarnationId) return accept({ brokerEpoch: before.epoch }, [])
+  if (before?.incarnationId === incarnationId) {
+    return accept({ brokerEpoch: before.epoch }, remainingRecords(image, before, command, elector))
+  }
   const duplicate = before && checkDuplicate(image, before, command)
   if (duplicate !== undefined) return duplicate
   const isReplaced = before !== undefined && before.directoryId !== directoryId
@@ -79,10 +82,11 @@ export function registerBroker(
   const diskLost = directory?.left !== undefined
   const brokerEpoch = image.offset + 1
   const removal = { directory, diskLost, restarted: true, responsive: command.responsive }
+  const changes = before === undefined ? [] : removeFromPartitions(elector, brokerId, removal)
   return accept({ brokerEpoch }, [
     ...(isReplaced ? retainFileOf(image, brokerId) : []),
     ...(isReplaced ? discardRecords(image.deletedTopics.values(), [brokerId]) : []),
-    ...(before === undefined ? [] : removeFromPartitions(elector, brokerId, removal)),
+    ...changes.filter((change) => !restoresEligibility(image, brokerId, change)),
     {
       kind: 'registerBroker',
       brokerId,
@@ -96,8 +100,31 @@ export function registerBroker(
       ...keptIntent(image, before)
     },
     ...initialLineage(image, command, brokerEpoch),
-    ...hostRecords(image, { brokerId, brokerEpoch, hostId: command.hostId })
+    ...hostRecords(image, { brokerId, brokerEpoch, hostId: command.hostId }),
+    // If these came first, a failover between two entries would make the previous, incomplete directory eligible.
+    ...changes.filter((change) => restoresEligibility(image, brokerId, change))
   ])
+}
+
+function restoresEligibility(image: MetadataImage, brokerId: number, change: MetadataRecord): boolean {
+  if (change.kind !== 'partitionChange' || change.eligible?.includes(brokerId) !== true) return false
+  return !completeReplicas(partitionOf(image, change.topicId, change.partition)!).includes(brokerId)
+}
+
+/** Returns the records of a registration that did not fit into the entry with its `registerBroker` record. */
+function remainingRecords(
+  image: MetadataImage,
+  broker: BrokerImage,
+  command: RegisterBroker,
+  elector: Elector
+): MetadataRecord[] {
+  const hasServed = !broker.fenced || nextDirectoryEpoch(broker) > broker.epoch
+  if (hasServed) return []
+  const removal = { directory: directoryChange(broker, command), diskLost: false }
+  return [
+    ...(broker.directoryEpoch === undefined ? initialLineage(image, command, broker.epoch) : []),
+    ...removeFromPartitions(elector, broker.id, removal).filter((one) => restoresEligibility(image, broker.id, one))
+  ]
 }
 
 /** Records an epoch that a running broker has stored in its data directory. */

@@ -16,7 +16,7 @@ export interface DirectoryChange {
 
 /**
  * Completes `removal`, the change that a broker's registration makes otherwise. An entry stays after its directory has
- * returned, because a registration that needs several Raft entries is evaluated again, and may be interrupted.
+ * returned, because a registration that needs several Raft entries is evaluated again.
  */
 export function withDirectoryChange(
   old: PartitionImage,
@@ -31,11 +31,6 @@ export function withDirectoryChange(
   if (own?.directoryId === arrived.directoryId && own.epochs.some((epoch) => epoch === arrived.epoch)) {
     return isComplete ? undefined : { eligible: [...eligibleOf(old), brokerId] }
   }
-  if (!isComplete) return removal
-  // The registration that restored the eligibility was interrupted, so the registered directory is not the complete one.
-  if (own !== undefined && own.directoryId !== (left ?? arrived).directoryId) {
-    return { eligible: eligibleOf(old).filter((id) => id !== brokerId) }
-  }
-  if (left === undefined) return removal
+  if (!isComplete || left === undefined) return removal
   return { ...removal, displaced: [...displaced.filter((one) => one !== own), { brokerId, ...left }] }
 }

@@ -13,6 +13,7 @@ import { integer, parseTopicPartition, UsageError } from '../parse.ts'
 interface ElectOptions {
   readonly unclean?: boolean
   readonly broker?: number
+  readonly restored?: number
   readonly dryRun?: boolean
   readonly yes?: boolean
 }
@@ -20,7 +21,7 @@ interface ElectOptions {
 export function addElect(partition: Command, cli: CommandLine): void {
   partition
     .command('elect')
-    .argument('<topic:p>', 'topic and partition, such as orders:0', option(parseTopicPartition))
+    .argument('[topic:p]', 'topic and partition, such as orders:0', option(parseTopicPartition))
     .description('elect the preferred replica as the partition leader')
     .option('--unclean', 'elect the most recent log without waiting for absent replicas; may lose acknowledged records')
     .option(
@@ -28,13 +29,23 @@ export function addElect(partition: Command, cli: CommandLine): void {
       'with --unclean, elect this broker; required to settle a log conflict',
       option(integer(0, 2 ** 31 - 1))
     )
+    .option(
+      '--restored <id>',
+      "with --unclean, select all partitions that wait for this broker's previous data directory",
+      option(integer(0, 2 ** 31 - 1))
+    )
     .option('--dry-run', 'with --unclean, only show the logs and what would be lost')
     .option('-y, --yes', 'skip the confirmation prompt')
     .action(cli.action(elect))
 }
 
-async function elect(run: CommandRun, target: TopicPartition, options: ElectOptions): Promise<void> {
-  const { broker, dryRun = false, unclean = false, yes } = options
+async function elect(run: CommandRun, target: TopicPartition | undefined, options: ElectOptions): Promise<void> {
+  const { broker, dryRun = false, restored, unclean = false, yes } = options
+  if (restored !== undefined) {
+    if (unclean && target === undefined && broker === undefined) return electRestored(run, restored, options)
+    throw new UsageError('--restored needs --unclean, and cannot be combined with a partition or --broker')
+  }
+  if (target === undefined) throw new UsageError("missing required argument 'topic:p'")
   const isPlain = broker === undefined && !dryRun
   if (!unclean && !isPlain) throw new UsageError('--broker and --dry-run need --unclean')
   const { admin } = await run.connect()
@@ -59,6 +70,32 @@ async function elect(run: CommandRun, target: TopicPartition, options: ElectOpti
     const warning = `an unclean election for ${name} may permanently lose acknowledged records`
     if (await run.confirm(warning, yes)) await electWithoutPlan(run, admin, target, true)
   }
+}
+
+/** Leaves out partitions that still have an eligible replica, because starting that one loses nothing. */
+async function electRestored(run: CommandRun, id: number, { dryRun = false, yes }: ElectOptions): Promise<void> {
+  const { admin } = await run.connect()
+  const targets = (await admin.listPartitions())
+    .filter(({ displaced = [], eligible = [] }) => displaced.includes(id) && eligible.length === 0)
+    .map(({ partition, topic }) => ({ topic, partition }))
+  const electAll = async (validateOnly: boolean) => {
+    const elections: (TopicPartition & UncleanElection)[] = []
+    for (const target of targets) {
+      elections.push({ ...target, ...(await admin.electUncleanLeader(target, { validateOnly })) })
+    }
+    return elections
+  }
+  const plans = await electAll(true)
+  const describe = (elections: typeof plans, verb: string) =>
+    elections.map((one) => `broker ${one.leader} ${verb} ${partitionName(one)}: ${lossText(one)}\n`).join('')
+  if (dryRun || plans.length === 0) {
+    const none = `no partition waits only for the previous data directory of broker ${id}\n`
+    return run.print({ elections: plans, dryRun }, () => describe(plans, 'would lead') || none)
+  }
+  if (!run.json) run.io.note(describe(plans, 'would lead'))
+  if (!(await run.confirm(`this gives up the records in the previous data directory of broker ${id}`, yes))) return
+  const elections = await electAll(false)
+  await run.print({ elections, dryRun }, () => describe(elections, 'leads'))
 }
 
 async function electWithoutPlan(

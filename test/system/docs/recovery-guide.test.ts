@@ -1,10 +1,11 @@
 // Runs every procedure of docs/recovery.md on real processes, with the commands that the page contains.
 
 import { expect } from 'chai'
-import { cpSync, readdirSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { connect } from '../../../src/client/index.ts'
+import { PortReservations } from '../../../src/os/port-reservations.ts'
 import { testGuide, type Step } from './guide.ts'
 import type { OperatedCluster } from './operated-cluster.ts'
 
@@ -15,6 +16,19 @@ async function recoverQuorum(cluster: OperatedCluster, step: Step): Promise<void
   expect(await step(/quorum recover .*yaml$/, { confirms: true })).to.contain('created a new quorum')
   for (const node of cluster.controllers.slice(1)) cluster.replaceDisk(node)
   await cluster.start(...cluster.controllers)
+}
+
+/** Runs a second broker 1 on `dir` until it exits. */
+async function runCopy(cluster: OperatedCluster, dir: string) {
+  const ports = new PortReservations()
+  try {
+    const config = JSON.parse(readFileSync(cluster.broker(1).configFile, 'utf8')) as Record<string, unknown>
+    for (const key of ['listen', 'kafka.listen', 'http']) config[key] = `127.0.0.1:${await ports.reserve()}`
+    writeFileSync(join(cluster.dir, 'copy.json'), JSON.stringify({ ...config, 'data.dir': dir }))
+    return await cluster.shell('weir broker --config copy.json')
+  } finally {
+    await ports.release()
+  }
 }
 
 const waitForLeader = (cluster: OperatedCluster, id: number) =>
@@ -45,6 +59,39 @@ describe('the manual: the recovery guide', () => {
     await cluster.expectValues('flights', ['first'])
   })
 
+  procedure(
+    ['Moving a broker', 'Missing volume or older copy'],
+    { controllers: 1, brokers: 1 },
+    async (cluster, step) => {
+      const broker = cluster.broker(1)
+      const restartOn = async (volume: string | undefined) => {
+        await cluster.stop(broker)
+        const removed = cluster.replaceDisk(broker)
+        if (volume !== undefined) cpSync(volume, broker.dir, { recursive: true })
+        await cluster.start(broker)
+        return removed
+      }
+      for (const topic of ['flights', 'gates']) await cluster.createTopic(topic, [1])
+      const old = await restartOn(undefined)
+      await restartOn(old)
+      await cluster.expectValues('flights', ['first'])
+
+      const { code, err, out } = await runCopy(cluster, old)
+      expect(`${out}${err}`).to.contain(`already active at ${broker.grpc}, and this process has an older copy`)
+      expect(code).to.equal(70)
+      await cluster.waitUntilHealthy()
+
+      await restartOn(old)
+      await waitForOneReport(cluster)
+      expect(await step(/--restored/, { confirms: true })).to.contain(
+        'flights:0: the election loses any acknowledged records from offset 1'
+      )
+      for (const topic of ['flights', 'gates']) await cluster.expectValues(topic, ['first'])
+      const { losses } = await cluster.use(({ admin }) => admin.listDataLosses())
+      expect(losses.map(({ topic }) => topic)).to.have.members(['flights', 'gates'])
+    }
+  )
+
   procedure(['Lost controller disk', 'Power loss on all machines'], { controllers: 3, brokers: 2 }, async (cluster) => {
     await cluster.createTopic('flights', [1, 2])
     await cluster.waitUntilHealthy()
@@ -65,6 +112,10 @@ describe('the manual: the recovery guide', () => {
   procedure(['Permanently lost broker'], { controllers: 1, brokers: 3 }, async (cluster, step) => {
     await cluster.createTopic('flights', [3, 1])
     await cluster.kill(cluster.broker(3))
+    await waitForLeader(cluster, 1)
+    // After a clean restart, the election needs no comparison, so the decommission reports no loss.
+    await cluster.stop(cluster.broker(1))
+    await cluster.start(cluster.broker(1))
     await waitForLeader(cluster, 1)
     expect(await step(/node decommission/, { confirms: true })).to.contain('unregistered broker 3')
     await cluster.waitUntilHealthy()

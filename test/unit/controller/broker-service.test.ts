@@ -172,8 +172,7 @@ describe('broker service', () => {
       const broker = await fixture.broker(1)
       // Only the successor of a clean shutdown can register while the stream is open.
       await broker.register(undefined, broker.epoch)
-      await fixture.time.advance(200)
-      // The heartbeats now carry the new broker epoch, but their stream is still bound to the old epoch.
+      await fixture.time.settle()
       expect(statuses(broker).at(-1)).to.equal('STALE_BROKER_EPOCH')
       expect(broker.closed).to.equal(true)
       broker.responses = []

@@ -238,11 +238,8 @@ describe('a displaced replica', () => {
       .and.not.have.property('displaced')
   })
 
-  it('survives a registration that is split between entries, or interrupted', () => {
+  it('survives a registration that is split between entries', () => {
     expect(register(returned, 'empty', 'volume', 7)).to.equal(returned)
-    for (const next of [register(returned, undefined, 'empty', 8), register(returned, 'empty', 'another', 0)]) {
-      expect([next.eligible, next.displaced]).to.deep.equal([undefined, displaced.displaced])
-    }
   })
 
   it('is not stored below feature level 4', () => {
