@@ -386,7 +386,7 @@ describe('undelete scenarios', () => {
         expect(await s.read()).to.deep.equal(['a', 'later'])
         expect([error, code]).to.deep.equal([undefined, next === 'writes' ? ErrorCode.INVALID_TXN_STATE : undefined])
       },
-      { isChecked: false, hasChangingQuorum: true }
+      { hasChangingQuorum: true }
     )
   }
 
@@ -405,7 +405,7 @@ describe('undelete scenarios', () => {
       await producer.end(true)
       expect(await s.read()).to.deep.equal(['a', 'before', 'after'])
     },
-    { isChecked: false, hasChangingQuorum: true }
+    { hasChangingQuorum: true }
   )
 
   test(
