@@ -10,6 +10,7 @@ import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts'
 import { ROLLBACK_MUTANTS } from './rollback-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { MIRROR_MUTANTS } from './mirror-mutants.ts'
+import { OPERATOR_MUTANTS } from './operator-mutants.ts'
 import { RECORDS_MUTANTS } from './records-mutants.ts'
 import { SCHEMA_MUTANTS } from './schema-mutants.ts'
 import { SWARM_MUTANTS } from './swarm-mutants.ts'
@@ -532,6 +533,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ROLLBACK_MUTANTS,
   ...JOURNAL_MUTANTS,
   ...DISK_FAULT_MUTANTS,
+  ...OPERATOR_MUTANTS,
   ...SWARM_MUTANTS,
   ...MIRROR_MUTANTS,
   ...BUCKET_MUTANTS,

@@ -1,5 +1,5 @@
-// Damages the disk of a broker that is running, has stopped or has crashed, also during an outage of the whole cluster.
-// The only restriction is that of the fault model: no other broker's disk is damaged until this one has healed.
+// Damages the disks of a host whose brokers are running, have stopped or have crashed, also during a full outage.
+// The only restriction is that of the fault model: no other host is damaged until this one has healed.
 
 import type { Random } from '../../../src/ports.ts'
 import { REPLICA_STATE_FILES } from '../../../src/storage/file-names.ts'
@@ -26,14 +26,17 @@ const DIRECTORY_LOST = /was removed or replaced while the broker was running/
 interface Damage extends FileDamage {
   /** True if batches before the stored recovery point were lost, which recovery must report. */
   readonly isDetectable?: boolean
+  /** See `SimDisk.isOutdated`. */
+  readonly isOutdated?: boolean
 }
 
 export class BrokerDiskFaults {
   readonly #cluster: SimCluster
   readonly #phase: FaultPhase
   readonly #snapshots = new Map<SimNode, DirectorySnapshot[]>()
-  /** The broker whose disk has not healed yet, and its start count at the latest damage. */
-  #faulty: { readonly node: SimNode; readonly startCount: number } | undefined
+  /** The brokers whose disks have not healed yet, each with its start count at the latest damage. */
+  readonly #faulty = new Map<SimNode, number>()
+  #isReserved = false
   /** Called after each damage. */
   onDamage: ((node: SimNode) => void) | undefined
 
@@ -42,30 +45,49 @@ export class BrokerDiskFaults {
     this.#phase = phase
   }
 
-  get faultyNode(): SimNode | undefined {
-    return this.#faulty?.node
+  get faultyNodes(): readonly SimNode[] {
+    return [...this.#faulty.keys()]
   }
 
   /** True until the broker has restarted, because a running process does not read all of its files. */
-  get isLatent(): boolean {
-    return this.#faulty !== undefined && this.#faulty.startCount === this.#faulty.node.startCount
+  isLatent(node: SimNode): boolean {
+    return this.#faulty.get(node) === node.startCount
+  }
+
+  /** Runs `act` with the brokers of a host that may be damaged, if there is one. No other damage occurs meanwhile. */
+  async withHost(random: Random, act: (host: readonly SimNode[]) => Promise<void>): Promise<void> {
+    const host = this.#hostToDamage(pick(random, this.#cluster.brokers))
+    if (host.length === 0 || host.some(({ isRetired }) => isRetired)) return
+    this.#isReserved = true
+    await act(host)
+    this.#isReserved = false
+  }
+
+  /** Returns the brokers on the faulty host, or else on that of `candidate`. Returns none if no damage is allowed. */
+  #hostToDamage(candidate: SimNode): readonly SimNode[] {
+    const { faultyNodes } = this
+    const host = this.#cluster.nodesBeside(faultyNodes[0] ?? candidate).filter(({ kind }) => kind === 'broker')
+    return !this.#isReserved && faultyNodes.every((node) => host.includes(node)) ? host : []
   }
 
   /** Takes the snapshots for rollbacks, and notices when the faulty disk has healed, until the fault phase ends. */
   async watch(): Promise<void> {
     for (let ms = 0; !this.#phase.hasEnded; ms += HEALED_CHECK_MS) {
       if (ms % SNAPSHOT_EVERY_MS === 0) for (const node of this.#cluster.brokers) this.#takeSnapshot(node)
-      this.checkHealed()
+      if (!this.#isReserved) this.checkHealed()
       await this.#cluster.world.sleep(HEALED_CHECK_MS)
     }
   }
 
-  /** Describes the remaining damage. If there is none, the checkers treat the disk as healthy from now on. */
+  /** Describes the remaining damage. The checkers treat each disk without any as healthy from now on. */
   checkHealed(): string | undefined {
+    return this.faultyNodes.map((node) => this.#checkHealed(node)).find((problem) => problem !== undefined)
+  }
+
+  #checkHealed(node: SimNode): string | undefined {
     const { image, world } = this.#cluster
-    const node = this.faultyNode
-    if (node === undefined || node.isRetired) return undefined
-    const problem = this.isLatent ? `${node.name} has not restarted` : findUnhealed(node, image!)
+    if (node.isRetired) return undefined
+    const problem = this.isLatent(node) ? `${node.name} has not restarted` : findUnhealed(node, image!)
     if (problem !== undefined) return problem
     world.note(node.name, 'DISK HEALED')
     world.coverage.reached('a damaged disk heals')
@@ -74,15 +96,18 @@ export class BrokerDiskFaults {
       if (topic.partitions.some((_, index) => isDamaged(node, { topic: topic.name, index }))) node.lostTopicIds.add(id)
     }
     node.disk.damagedPaths.clear()
-    node.disk.hasLostWrites = false
-    this.#faulty = undefined
+    node.disk.intactLogs = new Set()
+    node.disk.hasLostWrites = node.disk.isOutdated = false
+    this.#faulty.delete(node)
     return undefined
   }
 
   async inject(random: Random): Promise<void> {
     const { brokers, nodes, world } = this.#cluster
-    const candidate = this.faultyNode ?? pick(random, brokers)
-    const down = pick(random, [[], [], [candidate], [candidate], brokers, nodes])
+    const candidate = this.faultyNodes[0] ?? pick(random, brokers)
+    const host = this.#hostToDamage(candidate)
+    if (host.length === 0) return
+    const down = pick(random, [[], [], host, host, brokers, nodes])
     const end = pick(random, ['stop', 'kill', 'losePower'] as const)
     // Brokers stop one after another, so that the last one leads every partition.
     const order =
@@ -96,48 +121,68 @@ export class BrokerDiskFaults {
       if (node.isUp && node.isStopping) node.kill()
       if (this.#phase.hasEnded) return node.start()
     }
-    const node = this.faultyNode ?? candidate
+    const victims = this.#hostToDamage(candidate)
+    const isOutage = down.length > host.length
     // Only a comparison with the other replicas can reveal the rollback of a whole disk, so outages favor it.
-    this.#damage(node, down.length > 1 && random.below(4) === 0 ? 'rollBackDisk' : pick(random, KINDS), random)
-    if (down.length > 1) world.coverage.reached('a disk is damaged during an outage of all brokers')
-    const headStartMs = pick(random, [0, 0, HEAD_START_MS])
-    for (const one of down) {
-      const delayMs = 10 * power(500, unit(random)) + (one.kind === 'broker' && one !== node ? headStartMs : 0)
-      this.#phase.undoAfter(delayMs, () => one.start())
+    const kind = isOutage && random.below(4) === 0 ? 'rollBackDisk' : pick(random, KINDS)
+    for (const node of victims) {
+      const damage = this.#apply(node, kind, random)
+      if (damage === undefined) continue
+      node.disk.mayBeCorrupt = true
+      this.record(node, damage)
     }
+    if (isOutage) world.coverage.reached('a disk is damaged during an outage of all brokers')
+    this.restart(down, victims, random)
     // A snapshot of a stopped broker may have the marks of a clean shutdown.
-    for (const one of down) if (one.kind === 'broker' && one !== node) this.#takeSnapshot(one)
+    for (const one of down) if (one.kind === 'broker' && !victims.includes(one)) this.#takeSnapshot(one)
+  }
+
+  /** Starts nodes after random delays. The brokers in `early` may get a head start. */
+  restart(
+    nodes: readonly SimNode[],
+    early: readonly SimNode[],
+    random: Random,
+    hasHeadStart = pick(random, [false, false, true])
+  ): void {
+    const headStartMs = hasHeadStart ? HEAD_START_MS : 0
+    for (const node of nodes) {
+      const delayMs =
+        10 * power(500, unit(random)) + (node.kind === 'broker' && !early.includes(node) ? headStartMs : 0)
+      if (!this.#phase.hasEnded) this.#phase.undoAfter(delayMs, () => node.start())
+    }
   }
 
   #takeSnapshot(node: SimNode): void {
+    // The operator may have mounted another volume.
+    if (this.#isReserved) return
     const kept = this.#snapshots.get(node) ?? []
     // Keep the oldest one, which may have topics and replicas that have since been deleted.
     if (kept.length === SNAPSHOTS_MAX) kept.splice(1, 1)
     this.#snapshots.set(node, [...kept, takeSnapshot(node.disk, node.dir)])
   }
 
-  #damage(node: SimNode, kind: (typeof KINDS)[number], random: Random): void {
+  /** Marks the disk of a broker as faulty until it has healed. */
+  record(node: SimNode, damage: Damage): void {
     const { disk, name, startCount } = node
-    const { world } = this.#cluster
-    const damage = this.#apply(node, kind, random)
-    if (damage === undefined) return
+    const { brokers, world } = this.#cluster
     world.note(name, 'DISK FAULT', damage.detail)
     if (node.isUp) world.coverage.reached('the disk of a running broker is damaged')
     disk.hasLostWrites = damage.isDetectable === true && !node.isUp && disk.damagedPaths.size === 0
-    disk.wasDamaged = disk.wasFaulty = true
-    disk.damagedPaths.add(damage.path)
-    node.restartsAfter = (reason) => DIRECTORY_LOST.test(reason) || this.#emptyUnidentified(node, reason, random)
-    this.#faulty = { node, startCount }
+    disk.isOutdated = damage.isOutdated === true
+    disk.markDamaged(damage.path)
+    for (const one of brokers) one.disk.intactLogs = new Set()
+    node.restartsAfter = (reason) => DIRECTORY_LOST.test(reason) || this.#emptyUnidentified(node, reason)
+    this.#faulty.set(node, startCount)
     this.onDamage?.(node)
   }
 
   /** A directory without an intact copy of its identity may be rejected. The error message advises emptying it. */
-  #emptyUnidentified(node: SimNode, reason: string, random: Random): boolean {
+  #emptyUnidentified(node: SimNode, reason: string): boolean {
     const { dir, disk, name } = node
     const isRejected = reason.includes(IDENTITY_FILE) || reason.includes('no record of its data directory')
-    if (node !== this.faultyNode || !isRejected || hasReplicaState(node)) return false
+    if (!this.#faulty.has(node) || !isRejected || hasReplicaState(node)) return false
     this.#cluster.world.note('operator', 'empties the data directory', name)
-    damageFiles(disk, dir, { fault: 'wipeDisk', snapshot: new Map(), random })
+    damageFiles(disk, dir, { fault: 'wipeDisk', snapshot: new Map(), random: this.#cluster.world.random })
     disk.damagedPaths.add(dir)
     return true
   }

@@ -10,6 +10,7 @@ import {
   BROKER_KEYS,
   CONTROLLER_KEYS,
   formatValue,
+  type BrokerConfig,
   type ControllerConfig,
   type NodeAddress
 } from '../../../src/config/keys.ts'
@@ -48,6 +49,7 @@ export class SimCluster {
   readonly observed: ObservedCluster
   readonly #options: SimClusterOptions
   readonly #allControllers: SimNode[] = []
+  readonly #clones = new Set<SimNode>()
   #controllers: readonly SimNode[] = []
   #brokers: readonly SimNode[] = []
   #clients = 0
@@ -120,6 +122,16 @@ export class SimCluster {
     return node
   }
 
+  /** Creates another machine with the id and data.dir of a broker. The checkers see it, but it is not one of `brokers`. */
+  addClone({ config, name: original }: SimNode): SimNode {
+    const name = `${original}.${this.#clones.size + 1}`
+    const own = { ...(config as BrokerConfig), listen: `${name}:9000`, 'kafka.listen': `${name}:9092` }
+    const clone = new SimNode(this.world, this.network, name, { kind: 'broker', config: own })
+    this.#clones.add(clone)
+    this.#register(clone)
+    return clone
+  }
+
   #addBroker(id: number): SimNode {
     const { brokerConfig, hasRacks } = this.#options
     const name = `${this.prefix}b${id}`
@@ -148,7 +160,7 @@ export class SimCluster {
 
   #register(node: SimNode): void {
     this.machines.set(node.name, node)
-    const inService = [...this.machines.values()].filter(({ isRetired }) => !isRetired)
+    const inService = [...this.machines.values()].filter((one) => !one.isRetired && !this.#clones.has(one))
     this.#controllers = inService.filter(({ kind }) => kind === 'controller')
     this.#brokers = inService.filter(({ kind }) => kind === 'broker')
   }

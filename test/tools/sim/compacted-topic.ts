@@ -74,13 +74,15 @@ export class CompactedTopic {
     const {
       cluster: { world },
       isStopping,
-      note
+      note,
+      plan: { compactedReplicas }
     } = this.#deps
     while (!isStopping()) {
       try {
         await weir.admin.createTopic({
           name: COMPACTED_TOPIC,
           partitions: 1,
+          ...(compactedReplicas !== undefined && { replicationFactor: compactedReplicas }),
           configs: {
             'cleanup.policy': 'compact',
             'segment.bytes': '1500',

@@ -129,7 +129,7 @@ export function flipRepairableBit(
 function rotByte(node: SimNode, { at, file }: StoredBatch, byte: number, random: Random): void {
   file.rot.set(at + byte, 1 << random.below(8))
   // A log whose recovery skipped a corrupt batch goes offline after the repair, in order to replay that batch.
-  node.disk.wasFaulty = true
+  node.disk.wasFaulty = node.disk.mayBeCorrupt = true
 }
 
 /**

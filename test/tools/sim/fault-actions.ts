@@ -8,7 +8,7 @@ import { CONTROLLER_DISK_FAULTS, ControllerDisk } from './controller-disk-faults
 import type { RareState } from './coverage.ts'
 import { flipRepairableBit } from './disk-corruption.ts'
 import { power, unit } from './links.ts'
-import type { FaultName } from './plan.ts'
+import type { FaultName, OperatorFault } from './plan.ts'
 import type { DiskOperation } from './sim-disk.ts'
 import type { SimNode } from './sim-node.ts'
 
@@ -65,6 +65,8 @@ const JOURNAL_FAILURES = [
 ] as const
 const METADATA_PATH = '/weir.v1.BrokerLink/Watch'
 
+type Moves = Parameters<Weir['admin']['movePartitions']>[0]
+
 /** The phase of a run during which faults are injected. All faults are healed when it ends. */
 export interface FaultPhase {
   readonly hasEnded: boolean
@@ -84,7 +86,7 @@ export class FaultActions {
     this.#phase = phase
   }
 
-  start(name: Exclude<FaultName, 'brokerDisk'>): void {
+  start(name: Exclude<FaultName, 'brokerDisk' | OperatorFault>): void {
     const { brokers, controllers, nodes } = this.#cluster
     switch (name) {
       case 'kill':
@@ -126,7 +128,9 @@ export class FaultActions {
       case 'transferLeadership':
         return this.#transferLeadership(this.#pick(controllers))
       case 'movePartitions':
-        return this.#movePartitions()
+        return this.#move(this.#drawMoves())
+      case 'interruptedMoves':
+        return void this.#interruptMoves()
       case 'failedSync':
       case 'fullDisk':
         return this.#failDisk(name)
@@ -457,11 +461,27 @@ export class FaultActions {
     })
   }
 
+  /** Starts moves, and then cancels, repeats or replaces them. A broker goes down before or between these steps. */
+  async #interruptMoves(): Promise<void> {
+    const { brokers, world } = this.#cluster
+    const moves = this.#drawMoves()
+    const cancellations = moves.map((move) => ({ ...move, replicas: [] }))
+    const downAt = this.#random.below(2)
+    for (let step = 0; step < 3 && !this.#phase.hasEnded; step++) {
+      if (step === downAt) {
+        const node = this.#pick(brokers)
+        this.#pick([kill, losePower])(node)
+        this.#phase.undoAfter(1_000 + this.#duration(), () => repair(node))
+      }
+      this.#move(step === 0 ? moves : this.#pick([cancellations, cancellations, moves, this.#drawMoves()]))
+      await world.sleep(this.#duration() / 4)
+    }
+  }
+
   /** Assigns random replicas to every partition. An empty list cancels a reassignment. */
-  #movePartitions(): void {
+  #drawMoves(): Moves {
     const topics = [...(this.#cluster.image?.topics.values() ?? [])]
-    if (topics.length === 0) return
-    const moves = topics.flatMap(({ name: topic, partitions }) =>
+    return topics.flatMap(({ name: topic, partitions }) =>
       partitions.map((_state, partition) => {
         const left = this.#cluster.brokers.map(({ id }) => id)
         const replicas = Array.from(
@@ -471,6 +491,10 @@ export class FaultActions {
         return { topic, partition, replicas }
       })
     )
+  }
+
+  #move(moves: Moves): void {
+    if (moves.length === 0) return
     const how = moves.map(({ topic, partition, replicas }) => `${topic}-${partition}→${replicas.join()}`).join(' ')
     this.#runAdminCommand('movePartitions', how, ({ admin }) => admin.movePartitions(moves))
   }

@@ -56,6 +56,23 @@ export function takeSnapshot(disk: SimDisk, dir: string): DirectorySnapshot {
   return root === undefined ? EMPTY : copy(root)
 }
 
+export function directoryFrom(snapshot: DirectorySnapshot): SimDirectory {
+  const directory = new SimDirectory()
+  restore(directory, snapshot)
+  return directory
+}
+
+/** Adds everything in `snapshot` that `directory` lacks, and returns the relative paths of these entries. */
+export function addLeftovers(directory: SimDirectory, snapshot: DirectorySnapshot): readonly string[] {
+  return [...snapshot].flatMap(([name, earlier]) => {
+    const entry = directory.live.get(name)
+    if (entry instanceof SimDirectory) return addLeftovers(entry, asDirectory(earlier)).map((path) => `${name}/${path}`)
+    if (entry !== undefined) return []
+    directory.setDurably(name, earlier instanceof SimFile ? earlier.clone() : directoryFrom(earlier))
+    return [name]
+  })
+}
+
 /** Applies a fault to `dir`, or to a random file or directory below it. Returns undefined if there is no target. */
 export function damageFiles(disk: SimDisk, dir: string, options: DamageOptions): FileDamage | undefined {
   const { fault, paths, random, snapshot } = options

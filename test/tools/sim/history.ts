@@ -31,6 +31,8 @@ export class History {
   readonly #world: Pick<World, 'fail' | 'coverage'>
   readonly #readers: Readers
   readonly errors = new Map<string, number>()
+  /** The exempt logs whose final content lacks a record that was acknowledged with acks=all. */
+  readonly incomplete = new Set<string>()
   acknowledged = 0
   reads = 0
 
@@ -132,7 +134,10 @@ export class History {
   /** Checks the final content of a partition. `records` must be the whole partition, read once the cluster is idle. */
   checkFinal(topic: string, partition: number, records: readonly ConsumedRecord[]): void {
     const log = logOf({ topic, partition })
-    if (this.groundTruth?.lossy.has(log) === true) return
+    if (this.groundTruth?.lossy.has(log) === true) {
+      if (this.findMissing(this.durableIn(log), records) !== undefined) this.incomplete.add(log)
+      return
+    }
     this.#readers.ended(log, (records.at(-1)?.offset ?? -1) + 1)
     const found = new ReadBack<TrackedSend>((promise, what) => {
       this.#world.fail('acked-is-durable', `${promise}: ${what}`)
@@ -153,6 +158,18 @@ export class History {
       }
     }
     found.end([...this.sent.values()].filter((sent) => sent.log === log && sent.acks === 'all'))
+  }
+
+  /** Returns the records of a log that have been acknowledged with acks=all so far. */
+  durableIn(log: string): readonly TrackedSend[] {
+    return [...this.sent.values()].filter(
+      (one) => one.log === log && one.acks === 'all' && one.state === 'acknowledged'
+    )
+  }
+
+  findMissing(expected: readonly TrackedSend[], records: readonly ConsumedRecord[]): TrackedSend | undefined {
+    const found = new Set(records.map(({ value }) => this.#identify(textOf(value))))
+    return expected.find((sent) => !found.has(sent))
   }
 
   #identify(text: string): TrackedSend | undefined {

@@ -33,11 +33,15 @@ export const FAULTS = [
   'controllerDiskFault'
 ] as const
 const JOURNAL_FAULTS = ['crashInJournal', 'failedJournal'] as const
+const OPERATOR_FAULTS = ['copyDirectories', 'cloneBroker', 'unmountVolumes', 'swapVolumes', 'restoreHost'] as const
+export type OperatorFault = (typeof OPERATOR_FAULTS)[number]
 /** The name of a fault. Each run decides separately whether to enable those that are not in the fault lists. */
 export type FaultName =
   | (typeof FAULTS)[number]
   | (typeof JOURNAL_FAULTS)[number]
+  | OperatorFault
   | 'movePartitions'
+  | 'interruptedMoves'
   | 'brokerDisk'
   | 'bitRot'
   | 'hostFailure'
@@ -60,6 +64,7 @@ export const FAST_SCRUB = { 'log.scrub.interval.ms': '6000', 'log.scrub.bytes.pe
 export interface TopicPlan {
   readonly name: string
   readonly partitions: number
+  readonly replicationFactor?: number
   readonly configs: Record<string, string>
 }
 
@@ -74,6 +79,10 @@ export interface Plan {
   readonly topics: readonly TopicPlan[]
   /** True if the workload includes a compacted topic, which is the case in half of the seeds. */
   readonly isCompacting: boolean
+  /** The replication factor of that topic. Default: 3. */
+  readonly compactedReplicas?: number
+  /** See `SimClusterOptions`. */
+  readonly hosts?: readonly number[] | undefined
   /** True if the workload includes transactions, which is the case in half of the seeds. */
   readonly hasTransactions: boolean
   /** True if the faults end with a power loss of all nodes, after which one broker returns late. */
@@ -179,6 +188,35 @@ export function drawPlan(seed: number, script: Steps, totalMs: number): Plan {
     recordsPerSecond: logUniform(2, 20),
     highWaterBytes: among(2_000, 64 * 1024, 1024 * 1024),
     latencyMs: among([0.05, 0.8], [0.5, 3], [0.05, 15] as const)
+  }
+}
+
+export function isOperatorFault(name: FaultName): name is OperatorFault {
+  return OPERATOR_FAULTS.some((fault) => fault === name)
+}
+
+/**
+ * Gives one in three plans at the newest feature level an operator, who causes two thirds of the faults. Such a plan also
+ * has the topics that suffer most from them: a compacted one, and one with a single replica.
+ */
+export function addOperator(plan: Plan): Plan {
+  const random = plan.script.randomFor('operator')
+  if (plan.controllerConfig['initial.feature.level'] !== '0' || random.below(3) > 0) return plan
+  const all = [...OPERATOR_FAULTS, 'interruptedMoves'] as const
+  const required = random.below(all.length)
+  const faults = all.filter((_, index) => index === required || random.below(3) === 0)
+  const weight = (2 * plan.weights.reduce((sum, [, one]) => sum + one, 0)) / faults.length
+  const { configs } = plan.topics[0]!
+  return {
+    ...plan,
+    hosts: [undefined, [1, 1, 2], [1, 2, 2]][random.below(3)],
+    topics: [
+      ...plan.topics,
+      { name: 'sole', partitions: 1, replicationFactor: 1, configs: { ...configs, 'min.insync.replicas': '1' } }
+    ],
+    isCompacting: true,
+    compactedReplicas: 1 + random.below(3),
+    weights: [...plan.weights, ...faults.map((fault) => [fault, weight] as const)]
   }
 }
 

@@ -66,11 +66,19 @@ export class SimDisk {
   isFaulty = false
   /** True if a fault was ever injected. The errors that it causes can be reported after the disk has been healed. */
   wasFaulty = false
+  /** True if a fault may ever have corrupted a log. A consistent copy of a directory does not, however old it is. */
+  mayBeCorrupt = false
+  /** How often injected errors have ended. */
+  healCount = 0
   /** True if the faults affect only the journal's files. They are then no excuse for a log that is not durable. */
   isOnlyJournalFaulty = false
   /** The files and directories that a fault has damaged since the broker's replicas were last known to be intact. */
   readonly damagedPaths = new Set<string>()
   wasDamaged = false
+  /** The logs (see `keyOf`) that a remounted volume has brought back complete. `damagedPaths` does not apply to them. */
+  intactLogs: ReadonlySet<string> = new Set()
+  /** True if the controllers can tell that the data directory is not the one from which the broker last served. */
+  isOutdated = false
   /** True if the only damage is the loss of batches before a recovery point, which recovery must detect. */
   hasLostWrites = false
   /** Called when an asynchronous operation starts. */
@@ -165,6 +173,21 @@ export class SimDisk {
     this.#root.losePower(this.#random)
   }
 
+  markDamaged(path: string): void {
+    this.wasDamaged = this.wasFaulty = true
+    this.damagedPaths.add(path)
+  }
+
+  /** Durably puts `volume` at `path`, and returns the directory that was there. No process may be using either. */
+  mount(path: string, volume: SimDirectory): SimDirectory {
+    this.#makeDirs(path)
+    const previous = this.#directory(path, 'mount')
+    const { parent, name } = this.#locate(path)
+    parent.setDurably(name, volume)
+    this.#root.endSync(this.#root.beginSync())
+    return previous
+  }
+
   /** Replaces the disk with an empty one. No process may be using the disk. */
   wipe(): void {
     this.#locks.clear()
@@ -176,14 +199,14 @@ export class SimDisk {
    * `heal` is called.
    */
   failNext(op: DiskOperation, path: RegExp, code: string, once = true): void {
-    this.isFaulty = this.wasFaulty = true
+    this.isFaulty = this.wasFaulty = this.mayBeCorrupt = true
     this.#faults.push({ op, path, code, once })
   }
 
   /** Simulates another program filling the volume, which leaves `freeBytes` free until `heal` is called. */
   fill(freeBytes: number): void {
     this.#freeBytes = freeBytes
-    this.isFaulty = this.wasFaulty = true
+    this.isFaulty = this.wasFaulty = this.mayBeCorrupt = true
   }
 
   /** Stalls the disk for `ms`. Asynchronous operations that start during the stall do not complete until it ends. */
@@ -200,6 +223,7 @@ export class SimDisk {
   }
 
   heal(): void {
+    this.healCount++
     this.#hangs = []
     for (const resume of this.#hungCalls.splice(0)) resume()
     this.#faults = []

@@ -104,6 +104,12 @@ export class SimNode {
   excusesFailure: ((reason: string) => boolean) | undefined
   /** Like `excusesFailure`, but a supervisor then restarts the process. */
   restartsAfter: ((reason: string) => boolean) | undefined
+  /** A supervisor also restarts the process after a failure whose reason contains one of these texts. */
+  readonly restartReasons = new Set<string>()
+  /** The start count of the last process that shut down cleanly. */
+  lastCleanStop = 0
+  #lastServed = 0
+  #healCountAtStart = 0
   #stopping = false
 
   constructor(world: World, network: SimNetwork, name: string, program: NodeProgram) {
@@ -147,6 +153,17 @@ export class SimNode {
     return server !== undefined && (!('state' in server) || server.state() === 'active')
   }
 
+  /** True if a later process than the one with this start count is known to have served, and could write to its disk. */
+  hasServedSince(startCount: number): boolean {
+    this.#noteServing()
+    return this.#lastServed > startCount
+  }
+
+  #noteServing(): void {
+    const couldWrite = !this.disk.isFaulty && this.disk.healCount === this.#healCountAtStart
+    if (this.isServing && couldWrite) this.#lastServed = this.#startCount
+  }
+
   get detail(): string {
     if (this.#lifetime === undefined) return this.failure ?? 'down'
     const server = this.#server
@@ -171,6 +188,7 @@ export class SimNode {
     this.failure = undefined
     this.#stopping = false
     this.#startCount++
+    this.#healCountAtStart = this.disk.healCount
     this.#network.powerOn(this.name)
     this.#world.note(this.name, 'START', `process ${this.#startCount}`)
     this.#world.after(0, lifetime, 'start', () => {
@@ -227,12 +245,14 @@ export class SimNode {
     const [lifetime, server] = [this.#lifetime, this.#server]
     if (lifetime === undefined || server === undefined || this.#stopping) return
     this.#stopping = true
+    this.#noteServing()
     this.#world.note(this.name, 'STOP')
     this.#world.after(0, lifetime, 'stop', () => {
       server.close().then(
         () => {
           if (!lifetime.alive) return
           this.#world.note(this.name, 'STOPPED')
+          this.lastCleanStop = this.#startCount
           this.#stopping = false
           this.kill()
         },
@@ -250,6 +270,7 @@ export class SimNode {
     if (lifetime !== undefined && this.#server === undefined) coverage.reached('a process is killed during startup')
     if (lifetime !== undefined && this.#stopping) coverage.reached('a process is killed during shutdown')
     if (lifetime !== undefined) this.onExit?.()
+    this.#noteServing()
     this.#lifetime = undefined
     this.#server = undefined
     this.broker = undefined
@@ -263,7 +284,7 @@ export class SimNode {
     this.kill()
     this.failure = why
     this.#world.note(this.name, 'DIED', why.split('\n', 1)[0])
-    if (this.restartsAfter?.(why) === true) {
+    if (this.restartsAfter?.(why) === true || [...this.restartReasons].some((text) => why.includes(text))) {
       return void this.#world.after(SUPERVISOR_DELAY_MS, undefined, 'restart', () => this.start())
     }
     if (!excused && this.excusesFailure?.(why) !== true) this.#world.fail(checker, `${this.name} ${why}`)

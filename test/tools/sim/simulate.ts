@@ -1,17 +1,19 @@
 // Runs the simulation for one seed: starts the cluster, injects faults, heals them, and runs the final checks.
 
 import type { ConsumedRecord } from '../../../src/client/types.ts'
-import { eligibleOf, type PartitionImage } from '../../../src/metadata/image.ts'
+import { eligibleOf, topicByName, type PartitionImage } from '../../../src/metadata/image.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { DataLosses } from './checkers/data-losses.ts'
 import { LogScanner } from './checkers/log-scanner.ts'
 import { ClusterCheckers } from './checkers/cluster-checkers.ts'
+import { isDamaged } from './checkers/partition-history.ts'
 import { SimCluster } from './cluster.ts'
 import { findUnrepaired } from './disk-corruption.ts'
 import { DiskRecovery } from './disk-recovery.ts'
 import { Nemesis } from './nemesis.ts'
-import { drawPlan, type Plan } from './plan.ts'
+import { addOperator, drawPlan, type Plan } from './plan.ts'
 import { Script } from './script.ts'
+import { expectTrueVerdicts } from './settled-verdicts.ts'
 import type { FeatureUse } from './swarm/features.ts'
 import { Workload } from './workload.ts'
 import { TRUSTED_ROLLBACK } from './checkers/raft-safety.ts'
@@ -71,7 +73,7 @@ export async function simulate(seed: number, options: SimulateOptions = {}): Pro
     ((client: string, what: string) => {
       world.note(client, what)
     })
-  const drawn = drawPlan(seed, new Script(seed, options.only, note), options.totalMs ?? 60_000)
+  const drawn = addOperator(drawPlan(seed, new Script(seed, options.only, note), options.totalMs ?? 60_000))
   const plan = options.plan?.(drawn) ?? drawn
   const cluster = new SimCluster(world, plan)
   cluster.network.highWaterBytes = plan.highWaterBytes
@@ -114,15 +116,20 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   await expectSoon(cluster, 'every node is serving', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await workload.start()
   await world.sleep(plan.warmupMs)
-  await nemesis.run()
+  await nemesis.run(losses)
   nemesis.heal()
   // Without checksums the damage may be permanent, but the healthy replicas must still keep their committed records.
-  if (losses.isUnprotected) return world.sleep(SETTLED_WITHIN_MS).then(() => losses.checkRemovals())
+  if (losses.isUnprotected) {
+    await world.sleep(SETTLED_WITHIN_MS)
+    checkers.checkVerdicts()
+    return readSpared(cluster, plan, workload, losses)
+  }
   await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await resumeAll(cluster)
   if (plan.hasFinalOutage && plan.script.take('outage 0'))
     await restartAllButOne(cluster, plan.script.randomFor('outage'))
-  if (!(await new DiskRecovery(cluster, nemesis.disks, losses).run())) return
+  if (!(await new DiskRecovery(cluster, nemesis.disks, losses).run()))
+    return readSpared(cluster, plan, workload, losses)
   const healedMs = world.nowMs
   await expectSoon(
     cluster,
@@ -160,6 +167,7 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   )
   workload.compacted.checkReplicas()
   await workload.transactions.checkFinal(await cluster.connect({ name: 'last' }))
+  await expectTrueVerdicts(cluster, losses, workload.history.incomplete)
   checkers.checkAtEnd()
   await checkMemoryReleased(cluster)
 }
@@ -285,6 +293,44 @@ async function readBack(cluster: SimCluster, plan: Plan, workload: Workload): Pr
     for (let index = 0; index < partitions; index++) workload.history.checkFinal(name, index, found.get(index) ?? [])
   }
   await weir.close()
+}
+
+/** Checks the durability of the other partitions if an exempt one keeps the cluster from recovering completely. */
+async function readSpared(
+  cluster: SimCluster,
+  plan: Plan,
+  { history }: Workload,
+  { lossy }: DataLosses
+): Promise<void> {
+  const { world } = cluster
+  const weir = await cluster.connect({ name: 'final' })
+  for (const { name: topic, partitions } of plan.topics) {
+    for (let partition = 0; partition < partitions; partition++) {
+      const log = `${topic}-${partition}`
+      if (lossy.has(log) || !isReadable(cluster, topic, partition)) continue
+      const expected = history.durableIn(log)
+      const consumer = weir.consumer({ partitions: [{ topic, partition, from: 0 }] })
+      const records: ConsumedRecord[] = []
+      const isRead = async () => {
+        records.push(...(await consumer.poll(200)))
+        return history.findMissing(expected, records) === undefined || lossy.has(log)
+      }
+      if (!(await world.until(isRead, RECOVERED_WITHIN_MS)))
+        world.fail(
+          'acked-is-durable',
+          `${log} is not exempt, but lacks ${history.findMissing(expected, records)!.value}`
+        )
+      await consumer.close()
+    }
+  }
+  await weir.close()
+}
+
+/** False if damage that cannot heal may keep the leader from serving its committed records. */
+export function isReadable(cluster: SimCluster, topic: string, index: number): boolean {
+  const { isr, leader, replicas } = topicByName(cluster.image!, topic)!.partitions[index]!
+  if (leader === -1 || isr.length < Math.min(2, replicas.length)) return false
+  return !isDamaged(cluster.leaderOf(topic, index), { topic, index })
 }
 
 export function findUnderReplicated(cluster: SimCluster): string | undefined {

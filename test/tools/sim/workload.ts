@@ -56,7 +56,7 @@ export class Workload {
   async start(): Promise<void> {
     const weir = await this.#connect('setup')
     for (const topic of this.#plan.topics) {
-      await weir.admin.createTopic({ name: topic.name, partitions: topic.partitions, configs: topic.configs })
+      await weir.admin.createTopic(topic)
       await weir.admin.waitForTopic(topic.name, 10_000)
     }
     void weir.close()

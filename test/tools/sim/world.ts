@@ -45,6 +45,8 @@ export class World {
   readonly coverage = new Coverage()
   /** Called after each event, once all microtasks have finished. */
   onSettled: ((node: string) => void) | undefined
+  /** A violation is ignored if one of these returns true. See `swarm/exemptions.ts`. */
+  readonly excuses: ((checker: string, message: string) => boolean)[] = []
   readonly #heap = new EventHeap()
   readonly #hostApiGuard = new HostApiGuard()
   #nowMs = 0
@@ -128,7 +130,7 @@ export class World {
 
   /** Records the first violation. The run stops after the current event. */
   fail(checker: string, message: string, cause?: unknown): void {
-    if (this.#violation !== undefined) return
+    if (this.#violation !== undefined || this.excuses.some((excuse) => excuse(checker, message))) return
     this.#violation = new Violation(checker, message, this.#nowMs, cause)
     this.note('world', 'VIOLATION', `${checker}: ${message.split('\n', 1)[0]!}`)
   }

@@ -12,6 +12,7 @@ import { MetadataSanity } from './metadata-sanity.ts'
 import { ProducerLogs } from './producer-logs.ts'
 import { RaftSafety } from './raft-safety.ts'
 import { Replication } from './replication.ts'
+import { findFalseVerdict } from './verdicts.ts'
 
 export class ClusterCheckers {
   readonly raft: RaftSafety
@@ -122,10 +123,20 @@ export class ClusterCheckers {
     return Math.max(...this.#cluster.controllers.map(({ controller }) => controller?.driver.raft.term ?? 0))
   }
 
+  /** Checks the verdicts that must be true even if the cluster has not recovered. */
+  checkVerdicts(): void {
+    const { brokers, image, world } = this.#cluster
+    const problem = image && findFalseVerdict({ image, brokers, losses: this.replication.losses })
+    if (problem !== undefined) world.fail('verdicts', problem)
+  }
+
   /** Runs the final checks. The cluster must be idle. */
   checkAtEnd(): void {
     this.#producers.checkAtEnd()
-    this.replication.losses.checkReports()
+    this.checkVerdicts()
+    const { brokers, world } = this.#cluster
+    if (this.replication.losses.exemptions.size === 0 && brokers.some(({ disk }) => disk.wasDamaged))
+      world.coverage.reached('a seed with a damaged disk needs no exemption')
     if (this.#stableTerm !== undefined && this.#term !== this.#stableTerm) {
       this.#cluster.world.fail('liveness', `unexpected controller election in term ${this.#term} with no fault active`)
     }

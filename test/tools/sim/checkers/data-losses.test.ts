@@ -5,15 +5,21 @@ import { expect } from 'chai'
 import { seededRandom } from '../../../../src/base/seeded-random.ts'
 import { DATA_LOSS_OWNER, storeLossRecord } from '../../../../src/metadata/data-loss.ts'
 import { RECOVERY_TIMEOUT_MS, settled, type ReplicationFixture } from './replication-fixture.ts'
+import { findFalseVerdict } from './verdicts.ts'
 
 /** Damages b1 so that its log ends at `end`, and elects it after the partition has had no leader for `waitedMs`. */
-function electDamaged({ brokers: [first], check, partition }: ReplicationFixture, end: number, waitedMs = 0): void {
+function electDamaged(
+  { brokers: [first], check, partition }: ReplicationFixture,
+  end: number,
+  waitedMs = 0,
+  condition = 'incomplete'
+): void {
   partition.commit({ leader: -1, isr: [], eligible: [1], leaderEpoch: 1 })
   check()
   first.disk.damagedPaths = new Set([first.dir])
   first.cutTo(end)
   first.losePower(seededRandom(1))
-  first.replica.log.integrity = { condition: 'incomplete' }
+  first.replica.log.integrity = { condition }
   partition.world.nowMs = waitedMs
   partition.commit({ leader: 1, isr: [1], eligible: [], leaderEpoch: 2 })
   partition.learn(first)
@@ -38,7 +44,12 @@ function committedAlone(): ReplicationFixture {
   return fixture
 }
 
-function reportLoss({ partition }: ReplicationFixture): void {
+function checkVerdicts({ brokers, partition, replication: { losses } }: ReplicationFixture): void {
+  const problem = findFalseVerdict({ image: partition.image, brokers, losses })
+  if (problem !== undefined) partition.violations.push(problem)
+}
+
+function reportLoss({ partition }: ReplicationFixture, toOffset = 3): void {
   const { image } = partition
   const { key, value } = storeLossRecord({
     topic: 't',
@@ -46,7 +57,7 @@ function reportLoss({ partition }: ReplicationFixture): void {
     partition: 0,
     leaderEpoch: 2,
     fromOffset: 1,
-    toOffset: 3,
+    toOffset,
     brokerId: 1,
     cause: 'disk-fault',
     acknowledged: false
@@ -71,10 +82,10 @@ describe('data loss checker', () => {
     } = fixture
     electDamaged(fixture, 3)
     expect([partition.violations, [...losses.lossy]]).to.deep.equal([[], ['t-0']])
-    losses.checkReports()
-    expect(partition.violations.pop()).to.match(/D3: t-0 has lost committed records, but no loss is reported/)
+    checkVerdicts(fixture)
+    expect(partition.violations.pop()).to.match(/V1: t-0 has lost committed records, but no loss is reported/)
     reportLoss(fixture)
-    losses.checkReports()
+    checkVerdicts(fixture)
     expect(partition.violations).to.deep.equal([])
   })
 
@@ -103,10 +114,10 @@ describe('data loss checker', () => {
     expect(remove()).to.equal('although no record was lost')
     electDamaged(fixture, 1, RECOVERY_TIMEOUT_MS)
     expect(remove()).to.equal('without a quarantine entry')
-    replication.losses.checkRemovals()
+    checkVerdicts(fixture)
     expect(partition.violations.pop()).to.match(/no loss is reported/)
     reportLoss(fixture)
-    replication.losses.checkRemovals()
+    checkVerdicts(fixture)
     expect(partition.violations).to.deep.equal([])
   })
 
@@ -115,16 +126,43 @@ describe('data loss checker', () => {
     electDamaged(fixture, 1, RECOVERY_TIMEOUT_MS)
     fixture.partition.commit({ replicas: [1] })
     fixture.check()
-    fixture.replication.losses.checkRemovals()
+    checkVerdicts(fixture)
     expect(fixture.partition.violations.pop()).to.match(/no loss is reported/)
   })
 
   it('reports a loss that did not occur', () => {
     const fixture = settled()
     reportLoss(fixture)
-    fixture.replication.losses.checkReports()
-    expect(fixture.partition.violations[0]).to.match(/D3: a loss is reported, but none occurred/)
+    checkVerdicts(fixture)
+    expect(fixture.partition.violations[0]).to.match(/V2: a loss is reported, but none was possible/)
   })
+
+  for (const isOutdated of [false, true]) {
+    it(`expects ${isOutdated ? 'a' : 'no'} report for a copy from ${isOutdated ? 'an earlier' : 'the last'} process`, () => {
+      const fixture = committedAlone()
+      Object.assign(fixture.brokers[0].disk, { isOutdated })
+      electDamaged(fixture, 3, 0, 'intact')
+      checkVerdicts(fixture)
+      expect(fixture.partition.violations.join()).to.match(isOutdated ? /^V1/ : /^$/)
+    })
+  }
+
+  for (const past of ['kept running', 'restarted cleanly', 'crashed']) {
+    it(`${past === 'crashed' ? 'accepts' : 'rejects'} a possible loss if the winner has ${past}`, () => {
+      const fixture = settled()
+      const { brokers, check, partition } = fixture
+      partition.commit({ leader: -1, isr: [], eligible: [1, 2], leaderEpoch: 1 })
+      check()
+      if (past === 'restarted cleanly') Object.assign(brokers[0], { lastCleanStop: brokers[0].startCount })
+      if (past !== 'kept running') Object.assign(brokers[0], { startCount: brokers[0].startCount + 1 })
+      const unverified = { leaderEpoch: 2, endOffset: 3, uncompared: [2], witnesses: [2] }
+      partition.commit({ leader: 1, isr: [1], eligible: [2], leaderEpoch: 2, unverified })
+      check()
+      reportLoss(fixture, -1)
+      checkVerdicts(fixture)
+      expect(partition.violations.join()).to.match(past === 'crashed' ? /^$/ : /^V2/)
+    })
+  }
 
   it('does not excuse a replica because another partition is damaged', () => {
     const {

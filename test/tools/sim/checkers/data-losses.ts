@@ -1,16 +1,17 @@
-// Decides whether a loss of committed records is within the fault model (docs/internals/fault-model.md), and checks
-// that the cluster reports exactly the losses that occur. All exemptions from the durability invariants are in this
-// file.
+// Decides whether a loss of committed records is within the fault model (docs/internals/fault-model.md), and which
+// losses the cluster may and must report. All exemptions from the durability invariants are in this file.
 
 import { topicSetting } from '../../../../src/config/resolver.ts'
-import { dataLosses, partitionLosses } from '../../../../src/metadata/data-loss.ts'
-import { DISK_FAULT_LEVEL } from '../../../../src/metadata/feature-level.ts'
-import { partitionOf, type PartitionImage } from '../../../../src/metadata/image.ts'
+import { partitionLosses, type DataLoss } from '../../../../src/metadata/data-loss.ts'
+import { DISK_FAULT_LEVEL, LINEAGE_LEVEL } from '../../../../src/metadata/feature-level.ts'
+import { eligibleOf, partitionOf, type PartitionImage } from '../../../../src/metadata/image.ts'
 import { RECOVERY_GAP } from '../../../../src/metadata/recovered-partition.ts'
 import type { Exemption } from '../coverage.ts'
 import type { BrokerNode, ObservedCluster, ObservedReplica } from './observed-cluster.ts'
 import {
   isDamaged,
+  keyOf,
+  nameOf,
   type LogPosition,
   type PartitionHistories,
   type PartitionHistory,
@@ -28,12 +29,13 @@ export class DataLosses {
   readonly #cluster: ObservedCluster
   readonly #histories: PartitionHistories
   readonly #recoveryTimeoutMs: number
-  /** The partitions whose leader knew that its log had lost records which no other replica has. */
+  /** The partitions that have lost the only copy of records from a log that was evidently incomplete or outdated. */
   readonly #mustReport: PartitionName[] = []
   /** The partitions in which a move has removed a replica with records that the leader lacks. */
   readonly #removed: PartitionName[] = []
   /** The healthy replicas that have more than an elected leader, until one of them is in the ISR. */
   readonly #passedOver = new Map<PartitionHistory, readonly BrokerNode[]>()
+  #initialLevel: number | undefined
 
   constructor(cluster: ObservedCluster, histories: PartitionHistories, recoveryTimeoutMs: number) {
     this.#cluster = cluster
@@ -54,14 +56,22 @@ export class DataLosses {
     for (const { id: topicId, name: topic, partitions } of image.topics.values()) {
       for (const index of partitions.keys()) {
         const partition = { topicId, topic, index }
-        if (isDamaged(node, partition)) this.#exempt(partition, 'exempt: the feature level is below 3')
+        if (!isDamaged(node, partition)) continue
+        this.#histories.of(partition).isLossUndetectable = true
+        this.#exempt(partition, 'exempt: the feature level is below 3')
       }
     }
   }
 
   /** Must be called for each committed state of a partition. */
-  changed(partition: PartitionName, { isr, leader, leaderEpoch, leaderRecovering, replicas }: PartitionImage): void {
+  changed(partition: PartitionName, state: PartitionImage): void {
+    const { isr, leader, leaderEpoch, leaderRecovering, replicas, unverified } = state
     const history = this.#histories.of(partition)
+    this.#initialLevel ??= this.#cluster.image!.featureLevel
+    const isNew = unverified !== undefined && unverified.leaderEpoch !== history.state?.unverified?.leaderEpoch
+    if (isNew && !this.#isProvenWinner(history, state))
+      history.doubtfulEpoch = Math.min(history.doubtfulEpoch, unverified.leaderEpoch)
+    history.state = state
     const better = this.#passedOver.get(history)
     if (better !== undefined) {
       const areRemoved = !better.some(({ id }) => replicas.includes(id))
@@ -79,9 +89,43 @@ export class DataLosses {
     if (this.#allowsUncleanElections(partition) || !this.#hasDamagedReplica(partition)) this.#markLossy(partition)
   }
 
+  /** True if the new leader was eligible, and has had neither a crash nor a disk fault since it was in the ISR. */
+  #isProvenWinner({ inSyncStarts, state: before }: PartitionHistory, { leader, leaderEpoch }: PartitionImage): boolean {
+    const node = this.#cluster.brokers.find(({ id }) => id === leader)
+    if (node === undefined || node.disk.wasFaulty === true || leaderEpoch >= RECOVERY_GAP) return false
+    if (before?.leaderEpoch !== leaderEpoch - 1 || !eligibleOf(before).includes(leader)) return false
+    const since = inSyncStarts.get(leader) ?? -1
+    const wasCleanStop = this.#initialLevel! >= LINEAGE_LEVEL && node.lastCleanStop === since
+    return node.startCount === since + Number(wasCleanStop)
+  }
+
+  /**
+   * Must be called before a broker's volume is unmounted. Call the result when it is back. That returns the complete logs
+   * of the partitions that have had no leader since, and counts their records again.
+   */
+  setAside(node: BrokerNode): () => ReadonlySet<string> {
+    const complete = [...this.#cluster.image!.topics.values()].flatMap(({ id: topicId, name: topic, partitions }) =>
+      partitions.flatMap((state, index) => {
+        const partition = { topicId, topic, index }
+        const history = this.#histories.of(partition)
+        if (![...state.isr, ...eligibleOf(state)].includes(node.id) || this.#hasDamagedReplica(partition)) return []
+        return [{ partition, history, held: history.held.get(node.id), leaderEvents: history.leaderEvents }]
+      })
+    )
+    return () => {
+      const intact = complete.filter(
+        ({ history, leaderEvents }) =>
+          history.state?.leader === -1 && history.leaderEvents === leaderEvents && !history.isLossy
+      )
+      for (const { held, history } of intact) if (held !== undefined) history.held.set(node.id, held)
+      return new Set(intact.map(({ partition }) => keyOf(partition)))
+    }
+  }
+
   /** Notes that the members of `isr` hold everything below the high watermark of the current leader. */
   committed(leader: ObservedReplica, isr: readonly number[]): void {
     const history = this.#histories.of(leader)
+    history.leaderEvents++
     const { epochs, highWatermark: offset, logStartOffset } = leader.log
     const position = { offset, epoch: offset > logStartOffset ? (epochs?.epochAt(offset - 1) ?? -1) : -1 }
     for (const id of isr) if (offset >= (history.held.get(id)?.offset ?? 0)) history.held.set(id, position)
@@ -91,15 +135,17 @@ export class DataLosses {
   /** Checks a replica that an election has relied on, if the partition has a damaged replica (D1). */
   checkComplete(node: BrokerNode, replica: ObservedReplica): void {
     const history = this.#histories.of(replica)
-    if (history.isLossy || !this.#hasDamagedReplica(replica)) return
-    const isIncomplete = replica.log.integrity?.condition === 'incomplete'
+    if (!this.#hasDamagedReplica(replica)) return
+    const isEvident = replica.log.integrity?.condition === 'incomplete' || node.disk.isOutdated === true
+    if (!isEvident && (history.isLossy || lacks(replica, history.committed))) history.isLossUndetectable = true
+    if (history.isLossy) return
     // A sole replica cannot tell whether the records that it has lost were committed.
     if (replica.log.integrity?.condition !== 'intact' && replica.image.replicas.length === 1)
       history.mayReportLoss = true
     if (!lacks(replica, history.committed)) return
     const better = this.#healthyHolders(replica, (held) => lacks(replica, held))
     if (better.length === 0) {
-      if (isIncomplete) this.#mustReport.push(replica)
+      if (isEvident) this.#mustReport.push(replica)
       this.#exempt(replica, 'exempt: only the faulty disk held the records')
     } else if (this.#allowsUncleanElections(replica)) this.#markLossy(replica)
     else if (history.timedOutEpoch > history.committed.leaderEpoch) {
@@ -118,8 +164,14 @@ export class DataLosses {
   excusesCorruption(partition: PartitionName, endOffset: number): boolean {
     const isHeld = this.#healthyHolders(partition, ({ offset }) => offset >= endOffset).length > 0
     if (isHeld && !this.#histories.of(partition).isLossy) return false
+    this.#histories.of(partition).isBeyondRepair = true
     this.#exempt(partition, 'exempt: only the faulty disk held the records')
     return true
+  }
+
+  /** Notes that an operator has given up corrupt records. */
+  accepted(partition: PartitionName): void {
+    this.#mustReport.push(partition)
   }
 
   /** Returns why a healthy replica must not truncate below its high watermark, or undefined if it may (D2). */
@@ -143,39 +195,20 @@ export class DataLosses {
     return disk.names(`${dir}/quarantine`).some(isEntry) ? undefined : 'without a quarantine entry'
   }
 
-  /** Checks that the conflict of each removed replica is reported as a loss, or is still open on another one (D3). */
-  checkRemovals(): void {
+  /** The partitions whose loss the cluster can know of. A conflict that is still open on some replica is no loss yet. */
+  get detectable(): readonly PartitionName[] {
     const replicas = this.#cluster.brokers.flatMap(({ broker }) => [...(broker?.replicas.partitions() ?? [])])
     const conflicts = new Set(replicas.filter(({ conflict }) => conflict !== undefined).map(nameOf))
-    this.#expectReports(this.#removed.filter((partition) => !conflicts.has(nameOf(partition))))
+    return [...this.#mustReport, ...this.#removed.filter((partition) => !conflicts.has(nameOf(partition)))]
   }
 
-  /** Checks the reported losses (D3). The cluster must be idle. */
-  checkReports(): void {
-    const { image } = this.#cluster
-    if (image === undefined) return
-    if (this.exemptions.size === 0 && this.#cluster.brokers.some(({ disk }) => disk.wasDamaged)) {
-      this.#cluster.world.coverage.reached('a seed with a damaged disk needs no exemption')
-    }
-    for (const loss of dataLosses(image)) {
-      const { hadUncleanElection, isLossy, mayReportLoss } = this.#histories.of({ ...loss, index: loss.partition })
-      // After an unverified election, a longer log is reported as a possible loss, without an end offset.
-      const unverifiedEpoch = partitionOf(image, loss.topicId, loss.partition)?.unverified?.leaderEpoch ?? -1
-      const isWarning = loss.toOffset < 0 && (loss.leaderEpoch <= unverifiedEpoch || !image.topics.has(loss.topicId))
-      if (!isLossy && !hadUncleanElection && !mayReportLoss && !isWarning)
-        this.#fail(`D3: a loss is reported, but none occurred: ${JSON.stringify(loss)}`)
-    }
-    this.#expectReports(this.#mustReport)
-    this.checkRemovals()
+  isUndetectable(partition: PartitionName): boolean {
+    return this.#histories.of(partition).isLossUndetectable
   }
 
-  #expectReports(partitions: readonly PartitionName[]): void {
-    const image = this.#cluster.image!
-    for (const partition of partitions) {
-      const { index, topicId } = partition
-      if (!image.topics.has(topicId) || partitionLosses(image, topicId, index).length > 0) continue
-      this.#fail(`D3: ${nameOf(partition)} has lost committed records, but no loss is reported`)
-    }
+  wasPossible({ leaderEpoch, partition: index, toOffset, topicId }: DataLoss): boolean {
+    const { doubtfulEpoch, hadUncleanElection, isLossy, mayReportLoss } = this.#histories.of({ topicId, index })
+    return isLossy || hadUncleanElection || mayReportLoss || (toOffset < 0 && leaderEpoch >= doubtfulEpoch)
   }
 
   #healthyHolders(partition: PartitionName, matches: (held: LogPosition) => boolean): readonly BrokerNode[] {
@@ -216,8 +249,4 @@ export class DataLosses {
 /** A log can be long enough and still lack committed records, if its tail is from an earlier leader epoch. */
 function lacks({ log }: ObservedReplica, { epoch, offset }: LogPosition): boolean {
   return log.logEndOffset < offset || (offset > log.logStartOffset && (log.epochs?.latestEpoch ?? epoch) < epoch)
-}
-
-function nameOf({ index, topic }: PartitionName): string {
-  return `${topic}-${index}`
 }

@@ -3,7 +3,7 @@
 // modifying fields directly.
 
 import type { TopicConfig } from '../../../../src/config/keys.ts'
-import { DISK_FAULT_LEVEL } from '../../../../src/metadata/feature-level.ts'
+import { LINEAGE_LEVEL } from '../../../../src/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage, type PartitionImage } from '../../../../src/metadata/image.ts'
 import { buildBatch } from '../../../../src/records/builder.ts'
 import type { Random } from '../../../../src/ports.ts'
@@ -252,7 +252,7 @@ function imageOf(offset: number, partition: PartitionImage): MetadataImage {
   return {
     ...EMPTY_IMAGE,
     offset,
-    featureLevel: DISK_FAULT_LEVEL,
+    featureLevel: LINEAGE_LEVEL,
     topics: new Map([[TOPIC.id, { ...TOPIC, partitions: [partition] }]])
   }
 }

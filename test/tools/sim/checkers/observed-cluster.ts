@@ -53,6 +53,7 @@ export interface ControllerNode extends ObservedNode {
 
 export interface BrokerNode extends ObservedNode {
   readonly isRetired?: boolean
+  readonly lastCleanStop?: number
   readonly lostTopicIds?: ReadonlySet<string>
   readonly broker:
     | {
@@ -67,6 +68,10 @@ export interface BrokerNode extends ObservedNode {
     readonly isOnlyJournalFaulty: boolean
     readonly hasLostWrites: boolean
     readonly wasDamaged: boolean
+    readonly wasFaulty?: boolean
+    readonly mayBeCorrupt?: boolean
+    readonly isOutdated?: boolean
+    readonly intactLogs?: ReadonlySet<string>
     readonly damagedPaths: ReadonlySet<string>
   }
   /** The files on `disk`, together with the bytes in the write-behind buffers of the running broker. */
@@ -83,6 +88,7 @@ export type ObservedReplica = Pick<
     'offline' | 'logStartOffset' | 'highWatermark' | 'flushedOffset' | 'logEndOffset'
   > & {
     readonly localLogStartOffset?: number
+    readonly corruptRanges?: readonly unknown[]
     readonly isOpen?: boolean
     readonly segments?: { readonly all: readonly unknown[] }
     readonly epochs?: { readonly latestEpoch: number; epochAt(offset: number): number }

@@ -37,6 +37,18 @@ export interface PartitionHistory {
   committed: LogPosition & { readonly leaderEpoch: number }
   /** The committed records that each replica has held as an ISR member and not given up since, keyed by broker id. */
   readonly held: Map<number, LogPosition>
+  /** The start count of each broker when its replica was last seen in the ISR, keyed by broker id. */
+  readonly inSyncStarts: Map<number, number>
+  /** The last committed state that was observed. */
+  state: ObservedReplica['image'] | undefined
+  /** Increases whenever a confirmed leader is seen at work. */
+  leaderEvents: number
+  /** The first leader epoch whose winner could have lacked committed records, for all that the cluster knew. */
+  doubtfulEpoch: number
+  /** True if a faulty disk may have lost records without leaving any evidence. */
+  isLossUndetectable: boolean
+  /** True if an operator may give up corrupt batches, which replaces them with empty ones. */
+  isBeyondRepair: boolean
   leaderlessSinceMs: number | undefined
   /** The latest leader epoch whose election waited for leader.recovery.timeout.ms, or -1. */
   timedOutEpoch: number
@@ -86,6 +98,12 @@ export class PartitionHistories {
         durable: new Map(),
         committed: { offset: 0, epoch: -1, leaderEpoch: -1 },
         held: new Map(),
+        inSyncStarts: new Map(),
+        state: undefined,
+        leaderEvents: 0,
+        doubtfulEpoch: Infinity,
+        isLossUndetectable: false,
+        isBeyondRepair: false,
         leaderlessSinceMs: undefined,
         timedOutEpoch: -1,
         hadUncleanElection: false,
@@ -164,6 +182,7 @@ export function isDamaged(
   { topic, topicId = '', index }: Pick<ObservedReplica, 'topic' | 'index'> & { readonly topicId?: string }
 ): boolean {
   if (lostTopicIds?.has(topicId) === true) return true
+  if (disk.damagedPaths.size === 0 || hasReturned({ disk }, { topicId, index })) return false
   for (const path of disk.damagedPaths) {
     const [name = ''] = path.slice(dir.length + 1).split('/', 1)
     const owner = parsePartitionDir(name)
@@ -171,6 +190,19 @@ export function isDamaged(
     if (name === `${topic}-${index}` || owner === undefined || mayReturn) return true
   }
   return false
+}
+
+/** True if a remounted volume has brought back all committed records of the partition. */
+export function hasReturned({ disk }: Pick<BrokerNode, 'disk'>, partition: Omit<PartitionName, 'topic'>): boolean {
+  return disk.intactLogs?.has(keyOf(partition)) === true
+}
+
+export function keyOf({ index, topicId }: Omit<PartitionName, 'topic'>): string {
+  return `${topicId}:${index}`
+}
+
+export function nameOf({ index, topic }: PartitionName): string {
+  return `${topic}-${index}`
 }
 
 export function logDir(node: BrokerNode, { topic, index }: Pick<ObservedReplica, 'topic' | 'index'>): string {

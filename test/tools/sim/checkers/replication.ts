@@ -110,6 +110,7 @@ export class Replication implements GroundTruth {
       this.#checkCandidate(node, partition, history)
     }
     if (role === 'leader') this.#checkLeader(node, partition, seen, history)
+    if (role !== 'offline' && image.isr.includes(node.id)) history.inSyncStarts.set(node.id, node.startCount)
     if (role === 'follower') history.followerEpochs.set(node.id, leaderEpoch)
     if (flushedOffset > seen.flushedOffset) {
       this.#histories.checkDurable(node, partition, flushedOffset, 'reports having flushed')
@@ -132,7 +133,7 @@ export class Replication implements GroundTruth {
     node: BrokerNode,
     partition: ObservedReplica,
     seen: LastReplicaState,
-    { isLossy }: PartitionHistory
+    { isBeyondRepair, isLossy }: PartitionHistory
   ): void {
     const {
       highWatermark,
@@ -142,7 +143,7 @@ export class Replication implements GroundTruth {
       localLogStartOffset: start = logStartOffset
     } = partition.log
     if (isOpen !== false) this.#histories.checkReplayIsHarmless(node, partition)
-    if (this.mayBeCompacted(partition) || (isLossy && this.losses.isUnprotected)) return
+    if (this.mayBeCompacted(partition) || isBeyondRepair || (isLossy && this.losses.isUnprotected)) return
     if (highWatermark > seen.highWatermark || end > seen.logEndOffset || seen.role !== partition.role) {
       seen.reader.advance({ start, end, highWatermark }, isLossy)
     }

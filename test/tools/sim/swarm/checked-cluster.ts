@@ -6,8 +6,10 @@ import { HostPlacement } from '../checkers/host-placement.ts'
 import { MoveConcurrency } from '../checkers/move-concurrency.ts'
 import { isDamaged } from '../checkers/partition-history.ts'
 import type { Nemesis } from '../nemesis.ts'
+import { expectTrueVerdicts } from '../settled-verdicts.ts'
 import { checkMemoryReleased } from '../simulate.ts'
 import { BucketRun } from './bucket/bucket-run.ts'
+import { isExcused } from './exemptions.ts'
 import { KafkaConnections } from './kafka-connections.ts'
 import { readReplicas } from './kafka-readers.ts'
 import { Queue } from './queue.ts'
@@ -26,7 +28,7 @@ export class CheckedCluster {
   readonly bucket: BucketRun | undefined
   readonly queue: Queue | undefined
   readonly schemas: SchemaWorkload | undefined
-  /** Ends the run after a loss that the fault model allows. */
+  /** Called after the first loss that the fault model allows. */
   readonly onExempt: () => void
 
   /** Must be called before the nodes start. `source` is the cluster from which this one gets its records. */
@@ -92,6 +94,7 @@ export class CheckedCluster {
 
   /** No other cluster may be reading from this one. */
   async checkAtEnd(): Promise<void> {
+    await expectTrueVerdicts(this.swarm.cluster, this.checkers.replication.losses)
     this.checkers.checkAtEnd()
     await checkMemoryReleased(this.swarm.cluster)
   }
@@ -101,11 +104,14 @@ export class CheckedCluster {
     const check = world.onSettled!
     const moves = new MoveConcurrency(cluster.observed, Number(plan.controllerConfig['move.max.concurrent']))
     const placement = new HostPlacement(cluster)
+    const { exemptions, lossy } = this.checkers.replication.losses
+    let isExempt = false
     world.onSettled = (name) => {
       check(name)
-      if (this.checkers.replication.losses.exemptions.size > 0) {
-        this.swarm.isExempt = true
-        return this.onExempt()
+      if (exemptions.size > 0 && !isExempt) {
+        isExempt = true
+        world.excuses.push((checker, message) => isExcused(lossy, checker, message))
+        this.onExempt()
       }
       const node = cluster.machines.get(name)
       if (node !== undefined) recorder.observe(node)

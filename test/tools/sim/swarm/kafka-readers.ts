@@ -40,9 +40,13 @@ export function rereadPartitions(swarm: Swarm): Promise<void> {
  * Reads every replica. The cluster must be idle. Returns a description of the first replica that is unreadable or still
  * contains a deleted key.
  */
-export async function readReplicas(swarm: Swarm, connections: KafkaConnections): Promise<string | undefined> {
+export async function readReplicas(
+  swarm: Swarm,
+  connections: KafkaConnections,
+  logs = swarm.recorder.liveLogs
+): Promise<string | undefined> {
   const random = swarm.plan.script.randomFor('last reader')
-  for (const log of swarm.recorder.liveLogs) {
+  for (const log of logs) {
     for (const brokerId of swarm.stateOf(log)!.replicas) {
       const name = `${swarm.cluster.prefix}b${brokerId}`
       const reading = swarm.reading(`the reader of ${name}`, WHOLE_READING)

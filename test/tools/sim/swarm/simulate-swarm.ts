@@ -13,6 +13,7 @@ import { TRUSTED_ROLLBACK } from '../checkers/raft-safety.ts'
 import { Violation, World } from '../world.ts'
 import { RestoreRun } from './bucket/restore-run.ts'
 import { CheckedCluster } from './checked-cluster.ts'
+import { checkSpared } from './exemptions.ts'
 import { parseFeatures, type Feature } from './features.ts'
 import { rereadPartitions, runKafkaGroup, runDeniedClient } from './kafka-readers.ts'
 import { KafkaTransactions } from './kafka-writers.ts'
@@ -73,7 +74,7 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
   const nemesis = new Nemesis(cluster, plan)
   let violation: Violation | undefined
   try {
-    await world.run(() => runUntilExempt(swarm, nemesis))
+    await world.run(() => runChecked(swarm, nemesis))
   } catch (error) {
     violation = error instanceof Violation ? error : new Violation('crashed', String(error), world.nowMs, error)
   }
@@ -95,14 +96,18 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
   }
 }
 
-/** A loss that the fault model allows ends the run, because the recorded histories cannot be truncated. */
-function runUntilExempt(swarm: Swarm, nemesis: Nemesis): Promise<void> {
+/** The final checks need complete histories, so an exemption that arises only during them ends the run. */
+function runChecked(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   return new Promise((resolve, reject) => {
-    runPhases(new CheckedCluster(swarm, resolve), nemesis).then(resolve, reject)
+    let hasRecovered = false
+    const source = new CheckedCluster(swarm, () => {
+      if (hasRecovered) resolve()
+    })
+    runPhases(source, nemesis, () => (hasRecovered = true)).then(resolve, reject)
   })
 }
 
-async function runPhases(source: CheckedCluster, nemesis: Nemesis): Promise<void> {
+async function runPhases(source: CheckedCluster, nemesis: Nemesis, onRecovered: () => void): Promise<void> {
   const { bucket, checkers, queue, schemas, swarm } = source
   const { cluster, plan, start, world } = swarm
   const { script } = plan
@@ -133,13 +138,18 @@ async function runPhases(source: CheckedCluster, nemesis: Nemesis): Promise<void
   await world.sleep(plan.warmupMs)
   if (script.take('outage 0')) await runOutage(swarm, prober, script.randomFor('outage'))
   if (swarm.has('absent replica')) start('absence', () => keepReplicaAway(swarm, script.randomFor('absence')))
-  await nemesis.run()
+  const { losses } = checkers.replication
+  await nemesis.run(losses)
   nemesis.heal()
+  // Without checksums the damage may be permanent.
+  if (losses.isUnprotected) return checkSpared(swarm, losses)
   if (cluster.hasSharedHosts) swarm.used('shared hosts')
   await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await resumeAll(cluster)
   swarm.phase = 'draining'
-  if (!(await new DiskRecovery(cluster, nemesis.disks, checkers.replication.losses).run())) return
+  await new DiskRecovery(cluster, nemesis.disks, losses).run()
+  if (swarm.isExempt) return checkSpared(swarm, losses)
+  onRecovered()
   swarm.writes.check()
   await source.expectOperationsFinished()
   await expectSettled(swarm)

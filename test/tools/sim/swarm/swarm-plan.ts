@@ -84,6 +84,8 @@ export function drawSwarmPlan(seed: number, script: Steps, totalMs: number, forc
   if (hosts !== undefined) weights.push(['hostFailure', 8])
   const levels =
     hasBucket(features) || NEED_LATEST_LEVEL.some((one) => features.has(one)) ? ['0'] : ['2', '0', '0', '0', '0', '0']
+  const level = pick(script.randomFor('level'), features.has('finalized upgrade') ? ['1', '1', '2', '3'] : levels)
+  if (features.has('disk faults') && level === '0') weights.push(['copyDirectories', 3], ['restoreHost', 2])
   return {
     ...base,
     role: 'source',
@@ -118,10 +120,7 @@ export function drawSwarmPlan(seed: number, script: Steps, totalMs: number, forc
       ...base.controllerConfig,
       ...access,
       ...(features.has('queues') && widestShareLimits()),
-      'initial.feature.level': pick(
-        script.randomFor('level'),
-        features.has('finalized upgrade') ? ['1', '1', '2', '3'] : levels
-      ),
+      'initial.feature.level': level,
       ...(hosts !== undefined && { 'balance.interval.ms': '1000' }),
       ...(features.has('automatic balancing') && { 'balance.interval.ms': '300', 'balance.broker.timeout.ms': '2000' }),
       'move.max.concurrent': pick(script.randomFor('concurrent moves'), ['1', '1', '2'])

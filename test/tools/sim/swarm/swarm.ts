@@ -52,8 +52,6 @@ export class Swarm {
   /** In the `draining` phase, clients write no new records, and SDK programs neither stall nor close. */
   phase: 'running' | 'draining' | 'stopping' = 'running'
   reads = 0
-  /** True after a loss that the fault model allows, which ends the run. */
-  isExempt = false
   readonly #used: ReadonlyMap<string, Set<Feature>>
 
   constructor(cluster: SimCluster, plan: SwarmPlan) {
@@ -68,6 +66,10 @@ export class Swarm {
     this.writes = new WriteHistory(this.recorder.logs, (what) => this.fail(what), cluster.prefix)
   }
 
+  /** True once any cluster of the run has had a loss that the fault model allows. */
+  get isExempt(): boolean {
+    return this.world.excuses.length > 0
+  }
   get isRunning(): boolean {
     return this.phase === 'running'
   }
@@ -115,6 +117,8 @@ export class Swarm {
     const limitMs = withinMs + cluster.electionDelayMs
     let problem: string | undefined
     if (await world.until(async () => (problem = await findProblem()) === undefined, limitMs, 250)) return
+    // The goal may depend on an exempt partition, and the caller relies on the goal.
+    if (this.isExempt) return new Promise(() => undefined)
     world.fail('liveness', `timed out after ${limitMs} ms waiting until ${goal}: ${problem} (${cluster.detail})`)
     await world.sleep(0)
   }

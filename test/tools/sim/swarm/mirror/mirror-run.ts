@@ -180,13 +180,13 @@ export class MirrorRun {
     const { cluster, world } = this.#target
     const { losses } = this.#checked.checkers.replication
     this.#checked.observeDamage(nemesis)
-    await nemesis.run()
+    await nemesis.run(losses)
     // Healing restores every link of the shared network, so it waits for the end of the source's faults.
     await world.until(() => !this.#source.isRunning, Infinity, 250)
     nemesis.heal()
     await this.#expectServing()
     await resumeAll(cluster)
-    if (!(await new DiskRecovery(cluster, nemesis.disks, losses).run())) this.#checked.onExempt()
+    if (!(await new DiskRecovery(cluster, nemesis.disks, losses).run())) return
     await this.#expectNo('every replica is in sync', RECOVERED_WITHIN_MS, () => findUnderReplicated(cluster))
   }
 
