@@ -46,6 +46,11 @@ export class MirrorObserver {
     return Math.max(0, ...[...this.#pairs.values()].map(({ copy, source }) => (source === log ? copy.copiedEnd : 0)))
   }
 
+  /** Returns the offset before which an operator has deleted a copy's records by turning its tiering off. */
+  discardedEndOf({ identity: { partition, topicId } }: CommittedLog): number {
+    return tierHeadOf(this.#target.cluster.image!, topicId, partition).discardedOffset
+  }
+
   readonly fail = (what: string): void => {
     this.#target.world.fail('mirror', what)
   }
@@ -61,9 +66,7 @@ export class MirrorObserver {
       // A leader follows the source's log start until it learns of the promotion.
       if (source.startOffset > 0) this.#target.recorder.logStarts.allowTrim(copy.name, source.startOffset)
       if (copy.startOffset <= source.startOffset || copy.isDeleted || !this.isMirrored(copy)) continue
-      // Turning tiering off in the target deletes what it has uploaded.
-      const { partition, topicId } = copy.identity
-      if (copy.startOffset <= tierHeadOf(this.#target.cluster.image!, topicId, partition).discardedOffset) continue
+      if (copy.startOffset <= this.discardedEndOf(copy)) continue
       this.fail(`X2: the copy of ${copy.name} starts at ${copy.startOffset}, but its source at ${source.startOffset}`)
     }
   }

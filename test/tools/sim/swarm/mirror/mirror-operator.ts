@@ -104,6 +104,7 @@ export class MirrorOperator {
       const name = `${topic}-${partition}`
       const pair = before.find(({ copy }) => copy.name === name)
       if (pair === undefined || pair.copy.isDeleted || pair.justifiesStop('purged')) continue
+      if (offset < this.#observer.discardedEndOf(pair.copy) && reason.includes('the copy starts at')) continue
       // The logs really differ if the copy has compacted a record that the source's new policy keeps.
       const mayBeKept = this.#observer.uncompacted.has(pair.source) && pair.isRemovableAt(offset)
       if (mayBeKept && reason === 'the record is missing from the copy') continue
