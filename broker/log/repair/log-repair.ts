@@ -102,7 +102,7 @@ export class LogRepairer {
       return false
     } catch (error) {
       if (!(error instanceof CorruptRangeError)) throw error
-      return true
+      return error.range.to.offset > this.#log.logStartOffset
     }
   }
 

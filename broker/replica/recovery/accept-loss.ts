@@ -79,7 +79,10 @@ async function acceptOnLeader(
   request: LossRequest
 ): Promise<AcceptedLoss> {
   const { index, leader, leaderEpoch, log, topic, topicId } = partition
-  if (!(await log.repairer.isCorruptAt(request.offset))) return NO_LOSS
+  if (!(await log.repairer.isCorruptAt(request.offset))) {
+    await checkIntact(partition, request.offset)
+    return NO_LOSS
+  }
   return deps.repairs.takeOver(log, async () => {
     if (log.corruptRanges.length === 0) return NO_LOSS
     const salvage = new Salvage(deps, partition)
@@ -116,6 +119,31 @@ async function acceptOnLeader(
     await salvage.awaitFollowers(plan)
     return loss
   })
+}
+
+/** Rejects if "nothing to give up" would mislead, although the leader's disk has no fault at `offset`. */
+async function checkIntact({ index, log, topic }: Partition, offset: number): Promise<void> {
+  const name = `${topic}:${index}`
+  try {
+    if (offset >= log.logStartOffset) await log.tier.readCopy(offset, log.logEndOffset)
+  } catch (error) {
+    if (!(error instanceof RemoteReadError)) throw error
+    throw weirError(
+      'INVALID_REQUEST',
+      `offset ${offset} of ${name} is unreadable in the bucket, where records cannot be replaced: ${error.message}`,
+      offset < log.localLogStartOffset
+        ? 'restore the object or access to it, or discard it and all earlier records with `weir topic trim`'
+        : 'restore the object or access to it before local retention deletes the intact copy on the leader'
+    )
+  }
+  const [range] = log.corruptRanges
+  if (range === undefined) return
+  const corrupt = Math.max(range.from.offset, log.localLogStartOffset)
+  throw weirError(
+    'INVALID_REQUEST',
+    `offset ${offset} of ${name} is not corrupt on the leader, but offset ${corrupt} is`,
+    `run \`weir loss accept ${name} --offset ${corrupt}\``
+  )
 }
 
 /** A follower copies only what is corrupt in its own log, so it would keep a batch that the leader overwrites. */

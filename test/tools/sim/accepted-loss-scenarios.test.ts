@@ -151,7 +151,7 @@ describe('accepting a loss @slow', () => {
       expect(await admin.acceptLoss({ topic: 't', partition: 0 }, 0, { validateOnly: true })).to.deep.include({
         ranges
       })
-      expect((await accept(5)).ranges).to.deep.equal([])
+      expect(await errorOf(accept(5))).to.contain('`weir loss accept t:0 --offset 0`')
       expect(await errorOf(accept(14))).to.contain('has no offset 14')
       expect(await losses()).to.deep.equal([])
       expect(await accept(0)).to.deep.include({ ranges })
@@ -282,6 +282,25 @@ describe('accepting a loss @slow', () => {
       await send(['next'])
       await until(() => logOf().localLogStartOffset >= 14)
       await expectEverywhere([...VALUES, 'kept', 'next'])
+    })
+  )
+
+  it(
+    'fails for an offset that only the bucket has, if it is unreadable there',
+    scenario(async ({ accept, create, logOf, store, until }) => {
+      await create([1], { ...SMALL_SEGMENTS, 'remote.storage.enable': 'true', 'local.retention.bytes': '0' })
+      await until(() => logOf().localLogStartOffset >= 8)
+      const heal = store.inject({ kind: 'denied', affects: () => true })
+      expect(await errorOf(accept(2)))
+        .to.contain('is unreadable in the bucket')
+        .and.contain('weir topic trim')
+      heal()
+      await until(() =>
+        accept(2).then(
+          ({ ranges }) => ranges.length === 0,
+          () => false
+        )
+      )
     })
   )
 
