@@ -33,7 +33,7 @@ export function* exportRecords(dir: string, { journal, note, unresolved }: Expor
   const name = basename(resolve(dir))
   const manifest = readManifest(dir)
   const { topic, partition } = manifest ?? parsePartitionDir(parseEntryName(name)?.source ?? name) ?? {}
-  const segments = listSegments(dir, note)
+  const segments = listSegments(dir, journal, note)
   const outcomes = transactionOutcomes(batchesOfDir(dir, segments, journal))
   const counts = { exported: 0, aborted: 0, unresolved: 0 }
   let transactional = 0
@@ -97,13 +97,16 @@ function transactionOutcomes(batches: Iterable<ScannedBatch | string>): readonly
   return outcomes
 }
 
-function listSegments(dir: string, note: ExportOptions['note']): readonly string[] {
-  const names = readdirSync(dir).filter((name) => parseOffsetFileName(name)?.suffix === LOG_SUFFIX)
+function listSegments(dir: string, journal: JournalView, note: ExportOptions['note']): readonly string[] {
+  const all = readdirSync(dir)
+  const names = all.filter((name) => parseOffsetFileName(name)?.suffix === LOG_SUFFIX)
   if (names.length === 0) {
     throw new UsageError(`no log segments found in ${dir}`, 'pass a directory that `weir log quarantine` lists')
   }
   try {
-    const leftovers = findLeftovers(dir, names, readStoredState(dirname(resolve(dir))))
+    const leftovers = findLeftovers(dir, all, readStoredState(dirname(resolve(dir))), journal).filter((name) =>
+      names.includes(name)
+    )
     for (const name of leftovers)
       note(`warning: skipped ${name}, which the log had removed; move it elsewhere to export it`)
     return names.filter((name) => !leftovers.includes(name)).sort()

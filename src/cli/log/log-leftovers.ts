@@ -3,15 +3,21 @@
 import { statSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 
-import { lastOffset } from '../../records/batch.ts'
-import { LOG_SUFFIX } from '../../storage/file-names.ts'
+import { baseOffset, lastOffset, partitionLeaderEpoch } from '../../records/batch.ts'
+import { INDEX_SUFFIX, LOG_SUFFIX, offsetFileName, offsetsOfFiles } from '../../storage/file-names.ts'
 import { leftoverSegments, pendingReplacements } from '../../storage/leftover-files.ts'
 import { decodeSegmentList } from '../../storage/log-layout.ts'
-import { batchesOfFile } from './log-files.ts'
+import { batchesOfFile, salvageBatches } from './log-files.ts'
+import type { JournalView } from './log-journal.ts'
 import type { StoredState } from './log-stored-state.ts'
 
 /** `names` lists the partition directory `dir`. Errors from node:fs are propagated. */
-export function findLeftovers(dir: string, names: readonly string[], state: StoredState): readonly string[] {
+export function findLeftovers(
+  dir: string,
+  names: readonly string[],
+  state: StoredState,
+  journal: JournalView
+): readonly string[] {
   const { layout, logStartOffset = 0, recoveryPoint = 0 } = state.records.get(basename(resolve(dir))) ?? {}
   const segments = decodeSegmentList(layout)
   if (segments === undefined) return []
@@ -24,7 +30,52 @@ export function findLeftovers(dir: string, names: readonly string[], state: Stor
     const path = join(dir, file)
     return statSync(path).size === sizeBytes && (!file.endsWith(LOG_SUFFIX) || endOffsetOf(path) === endOffset)
   })
-  return leftoverSegments(names, listing, committed)
+  const unlisted = leftoverSegments(names, listing, committed)
+  const rest = names.filter((name) => !unlisted.includes(name))
+  return [...unlisted, ...truncatedSegments(dir, rest, journal, segments.at(-1)?.baseOffset ?? 0, recoveryPoint)]
+}
+
+/**
+ * Returns the segments after `lastListed` that a truncation had removed. Those that may instead follow a corrupt or
+ * missing file are not among them, so that the tools report the gap.
+ */
+function truncatedSegments(
+  dir: string,
+  names: readonly string[],
+  journal: JournalView,
+  lastListed: number,
+  recoveryPoint: number
+): string[] {
+  const [first, ...later] = offsetsOfFiles(names, LOG_SUFFIX).filter((base) => base >= lastListed)
+  if (first !== lastListed || later.length === 0) return []
+  const leftovers: string[] = []
+  let previous = surveySegment(dir, first, journal)
+  for (const base of later) {
+    const { endOffset, epoch, isRegular } = previous
+    const segment = surveySegment(dir, base, journal)
+    const isOlder = segment.epoch >= 0 && segment.epoch < epoch
+    // A truncation lowers the recovery point to the log end, and a lost file leaves its index behind.
+    const wasLogEnd =
+      endOffset === recoveryPoint && (epoch < 0 || !names.includes(offsetFileName(endOffset, INDEX_SUFFIX)))
+    const isEmpty = segment.endOffset === base && segment.isRegular
+    const isRemoved = isOlder || (isRegular && (base < endOffset || wasLogEnd)) || (isEmpty && leftovers.length > 0)
+    if (base !== endOffset && isRemoved) leftovers.push(offsetFileName(base, LOG_SUFFIX))
+    else previous = segment
+  }
+  return leftovers
+}
+
+/** Returns the end and the last leader epoch of the valid batches. A regular segment has no corruption and no gap. */
+function surveySegment(dir: string, base: number, journal: JournalView) {
+  const path = join(dir, offsetFileName(base, LOG_SUFFIX))
+  const found = { endOffset: base, epoch: -1, isRegular: true }
+  for (const batch of salvageBatches(path, journal.patchesOf(path))) {
+    found.isRegular &&= 'bytes' in batch && baseOffset(batch.bytes, batch.at) === found.endOffset
+    if (!('bytes' in batch)) continue
+    found.endOffset = lastOffset(batch.bytes, batch.at) + 1
+    found.epoch = partitionLeaderEpoch(batch.bytes, batch.at)
+  }
+  return found
 }
 
 function endOffsetOf(path: string): number {

@@ -124,7 +124,7 @@ class PartitionVerifier {
     this.#dir = dir
     this.#journal = journal
     const names = existsSync(dir) ? readdirSync(dir).sort() : []
-    const leftovers = findLeftovers(dir, names, state)
+    const leftovers = findLeftovers(dir, names, state, journal)
     for (const name of leftovers)
       this.#warnings.push(`${name}: not part of the log, will be quarantined on the next start`)
     const prefixes = new Set(leftovers.map((name) => name.split('.')[0]))

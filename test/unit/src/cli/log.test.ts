@@ -172,6 +172,26 @@ describe('weir log', () => {
     expect(JSON.stringify(exported)).to.include('records exported: 3').and.include('which the log had removed')
   })
 
+  for (const appended of [0, 2]) {
+    it(`skips revived segments after the recovery point, which ${appended} records follow`, async () => {
+      const [broker, copied] = [dir(), dir()]
+      const { log, logs } = await openLog(broker, true)
+      logs.enableSegmentLists()
+      for (let offset = 0; offset < 30; offset++) log.append(buildBatch([record(offset)]), 0)
+      await log.flusher.flushNow()
+      await logs.checkpoint()
+      cpSync(join(broker, 'a-b-2'), join(copied, 'a-b-2'), { recursive: true })
+      await log.truncation.truncateTo(1)
+      for (let offset = 1; offset <= appended; offset++) log.append(buildBatch([record(offset)]), 1)
+      await log.flusher.flushNow()
+      cpSync(broker, copied, { recursive: true })
+      await logs.close(9)
+      expect((await verify(copied)).verdict.partitions[0]).to.deep.include({ problems: [], records: 1 + appended })
+      const exported = await run([addLog], ['log', 'export', join(copied, 'a-b-2')])
+      expect(JSON.stringify(exported)).to.match(new RegExp(`records exported: ${1 + appended}\\b`))
+    })
+  }
+
   it("verifies a mirror's copy that starts within a batch and has gaps", async () => {
     const broker = dir()
     const { log, logs } = await openLog(broker, true, { copy: { firstLocalEpoch: Infinity, startOffset: 40 } })
