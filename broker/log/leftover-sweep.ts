@@ -109,6 +109,8 @@ function leftoverDerivedFiles(names: readonly string[], log: KnownLog, leftovers
   const removed = new Set(offsetsOfFiles(leftovers, LOG_SUFFIX))
   const hasSnapshot = (offset: number) => offset === 0 || present.has(offsetFileName(offset, SNAPSHOT_SUFFIX))
   return names.filter((name) => {
+    // A log without deleted batches cannot lack their producers. Any other merely asks its replicas again.
+    if (name === LOST_PRODUCERS_FILE) return log.localStartOffset === 0 && hasAllSegments(present, log)
     const file = parseOffsetFileName(originalName(name))
     // A start marker only serves to explain missing files, and may belong to an earlier log with the same name.
     if (file === undefined)

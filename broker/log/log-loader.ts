@@ -1,5 +1,6 @@
 // Decides from the stored state how a log is opened: from its summary, by recovery, or as a new log.
 
+import { isOutOfSpace } from '../../src/ports.ts'
 import { LOG_SUFFIX, partitionDirName } from '../../src/storage/file-names.ts'
 import { EMPTY_RECORD, localStartOf, type ReplicaRecord } from '../../src/storage/replica-state.ts'
 import type { DataDirectory } from './directory/data-directory.ts'
@@ -75,8 +76,13 @@ export class LogLoader {
     const damage = isNew ? NEW_LOG : record.damage
     if (claimed === 'new' && localStartOf(record) === 0) return { ...(await createLog(deps, config)), damage }
     const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && failed === undefined && !isRetry && !isUndeleted
+    const saveUncertainty = (reason: string) =>
+      this.markUncertain(reason, [name]).catch((error: unknown) => {
+        // The log must open for retention to free space.
+        if (!isOutOfSpace(error)) throw error
+      })
     // New fields come first, because V8 is much slower at adding fields to a spread copy.
-    return loadLog(deps, config, { clean, isVerified, isRetry, ...record, damage })
+    return loadLog(deps, config, { clean, isVerified, isRetry, saveUncertainty, ...record, damage })
   }
 
   /** Moves the segments of a discarded log to the quarantine, and removes its directory. */

@@ -12,8 +12,10 @@ import {
   INDEX_SUFFIX,
   isLeftover,
   LOG_SUFFIX,
+  LOST_PRODUCERS_FILE,
   offsetFileName,
   offsetsOfFiles,
+  parseStartMarkerName,
   partitionDirName,
   TIME_INDEX_SUFFIX
 } from '../../src/storage/file-names.ts'
@@ -36,6 +38,7 @@ import type { LogConfig } from './log-config.ts'
 import { recoverProducers } from './producer/producer-recovery.ts'
 import { ProducerState } from './producer/producer-state.ts'
 import { removeSnapshots, snapshotOffsets } from './producer/producer-snapshots.ts'
+import { fileBytes } from './quarantine/file-copy.ts'
 import type { Quarantine } from './quarantine/quarantine.ts'
 import { finishReplacements } from './segment/segment-replacement.ts'
 import { Segment, type SegmentOptions } from './segment/segment.ts'
@@ -69,6 +72,8 @@ export interface LoadHints extends ReplicaRecord {
   readonly isVerified?: boolean
   /** True if an earlier attempt to open the log has failed. */
   readonly isRetry?: boolean
+  /** Durably marks the log as uncertain, before recovery removes the evidence. Rejects with DiskError. */
+  readonly saveUncertainty?: (reason: string) => Promise<void>
   /** The offset of a batch that the scan must treat as invalid. */
   readonly rejectedOffset?: number
   /** True after a clean shutdown, in which case no scan is needed. */
@@ -122,15 +127,29 @@ export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: 
   }
 }
 
+/** Returns true if the replica state would list the log's segments, had there been any batch at the last checkpoint. */
+function wasEmpty(deps: LoadDependencies, { isVerified, layout, recoveryPoint }: LoadHints): boolean {
+  return isVerified === true && layout === undefined && recoveryPoint === 0 && deps.listsSegments()
+}
+
 /** Returns true if the log has begun since the last checkpoint, so that its segment list is empty. */
-function isUncheckpointed(deps: LoadDependencies, { isVerified, layout, recoveryPoint }: LoadHints): boolean {
-  if (isVerified !== true || layout !== undefined || recoveryPoint > 0 || !deps.listsSegments()) return false
+function isUncheckpointed(deps: LoadDependencies, hints: LoadHints): boolean {
+  if (!wasEmpty(deps, hints)) return false
   // A directory that an operator has put back has no record either.
   return deps.epochJournal.entriesOf(partitionDirName(deps.topic, deps.partition)).some((one) => one.startOffset === 0)
 }
 
+/** Resolves with true if a log that has never had a batch has a marker, which must then be from an earlier log. */
+async function hasForeignMarker(deps: LoadDependencies, hints: LoadHints, names: readonly string[]): Promise<boolean> {
+  const first = offsetFileName(0, LOG_SUFFIX)
+  const hasMarker = names.some((name) => name === LOST_PRODUCERS_FILE || parseStartMarkerName(name) !== undefined)
+  if (!hasMarker || !wasEmpty(deps, hints) || !names.includes(first)) return false
+  return (await fileBytes(deps.disk, `${deps.dir}/${first}`)) === 0
+}
+
 async function sweep(deps: LoadDependencies, hints: LoadHints, names: readonly string[]): Promise<readonly string[]> {
-  const segments = isUncheckpointed(deps, hints) ? [] : decodeSegmentList(hints.layout)
+  const isNew = isUncheckpointed(deps, hints) || (await hasForeignMarker(deps, hints, names))
+  const segments = isNew ? [] : decodeSegmentList(hints.layout)
   if (segments === undefined || hints.clearOffset >= 0) return names
   const completeBefore = hints.clean && segments.length > 0 ? Infinity : hints.recoveryPoint
   return sweepClosedLog(deps, names, { segments, completeBefore, localStartOffset: localStartOf(hints), ...hints })
@@ -328,10 +347,7 @@ async function load(
     tier: start.tier,
     highWatermark: hints.highWatermark,
     cleanedOffset,
-    damage: worseOf(
-      hints.damage,
-      loss ?? (scan.hasLostSector ? uncertain('the end of the log is unreadable') : undefined)
-    ),
+    damage: worseOf(hints.damage, loss ?? (scan.uncertainty === undefined ? undefined : uncertain(scan.uncertainty))),
     wasClosedCleanly: hints.clean,
     purgedOffset
   }

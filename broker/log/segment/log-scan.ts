@@ -3,10 +3,13 @@
 // a torn write, and the log is truncated there. Whatever is removed goes to the quarantine first.
 
 import { DiskError, type Clock, type Disk, type Logger, type Metrics } from '../../../src/ports.ts'
+import { BATCH_HEADER_BYTES, batchBytes, lastOffset } from '../../../src/records/batch.ts'
+import { headerFault } from '../../../src/storage/batch-format.ts'
 import {
   GAP_INDEX_SUFFIX,
   INDEX_SUFFIX,
   LOG_SUFFIX,
+  offsetFileName,
   offsetsOfFiles,
   SNAPSHOT_SUFFIX
 } from '../../../src/storage/file-names.ts'
@@ -14,10 +17,14 @@ import type { LogLayout, SealedSegment } from '../../../src/storage/log-layout.t
 import type { EpochRecovery } from '../epoch-recovery.ts'
 import { replay } from '../producer/producer-recovery.ts'
 import type { Quarantine } from '../quarantine/quarantine.ts'
+import { headerAt } from './corruption.ts'
+import { SalvagingReader, type ReadableFile } from './salvaging-reader.ts'
 import type { InvalidTail } from './segment-recovery.ts'
 import { Segment, type SegmentOptions } from './segment.ts'
 
 const UNSYNCED = 'the segment may contain a torn write after an unclean shutdown'
+/** A segment whose last batch is larger does not count as continued, so a fault after it makes the log uncertain. */
+const LAST_BATCH_BYTES = 2 * 1024 * 1024
 const ZEROS = new Uint8Array(64 * 1024)
 
 export interface LogScanDependencies {
@@ -36,6 +43,7 @@ export interface LogScanRequest {
   readonly clean: boolean
   readonly isVerified?: boolean
   readonly isRetry?: boolean
+  readonly saveUncertainty?: (reason: string) => Promise<void>
   readonly logStartOffset: number
   readonly recoveryPoint: number
   readonly cleanedOffset: number
@@ -63,8 +71,10 @@ export class LogScan {
   /** The batches before this offset are known to have been flushed. */
   #flushedEnd: number
   #truncation: { readonly truncatedBytes: number; readonly reason: string } | undefined
-  /** True if the log was truncated at a sector that could not be read. */
-  hasLostSector = false
+  /** The batches before this offset were flushed, unless the files that say so are left over from an earlier log. */
+  #claimedEnd = 0
+  /** Set if a torn write does not explain where the log ends. */
+  uncertainty: string | undefined
 
   constructor(deps: LogScanDependencies, request: LogScanRequest) {
     this.#deps = deps
@@ -99,9 +109,14 @@ export class LogScan {
       await this.#recover(segment, isKnown ? next : undefined, start, readsAll)
       if (!isKnown) await segment.seal()
     }
+    const end = valid.at(-1)?.nextOffset ?? 0
+    if (end < this.#claimedEnd) {
+      this.uncertainty ??= `the log ends at offset ${end}, but had a producer snapshot at offset ${this.#claimedEnd}`
+      await this.#request.saveUncertainty?.(this.uncertainty)
+    }
     const kept = new Set(valid)
     await this.#drop(opened.filter((segment) => !kept.has(segment)))
-    this.#report(valid.at(-1)?.nextOffset ?? 0, opened.length - valid.length)
+    this.#report(end, opened.length - valid.length)
     return valid
   }
 
@@ -113,21 +128,34 @@ export class LogScan {
 
   /** Returns how far up to `limit` the segments after the recovery point continue each other. `lost` have no file. */
   async #continuousEnd(bases: readonly number[], lost: readonly number[], limit: number): Promise<number> {
-    const { epochs, recoveryPoint } = this.#request
     for (const [index, base] of bases.entries()) {
       if (base >= limit) break
       const next = bases[index + 1]!
-      if (next < recoveryPoint) continue
-      const segment = await Segment.open(this.#request.optionsAt(base))
-      try {
-        const { needsRecovery, nextOffset } = segment
-        if (needsRecovery !== undefined || (nextOffset !== next && !lost.includes(nextOffset))) return base
-        if (epochs.tailFault(segment.readFirstHeader(), 0) !== undefined) return base
-      } finally {
-        await segment.close()
-      }
+      if (next < this.#request.recoveryPoint) continue
+      const isContinued = await this.#read(base, (file) => endsAt(file, [next, ...lost]))
+      if (!isContinued || (await this.#hasWrongEpoch(base))) return base
     }
     return limit
+  }
+
+  /** Resolves with true if the leader epoch of the segment's first batch shows that it is not part of this log. */
+  #hasWrongEpoch(base: number): Promise<boolean> {
+    return this.#read(base, (file) => {
+      const header = headerAt(file, 0)
+      return (
+        headerFault(header, 0, file.size()) === undefined && this.#request.epochs.tailFault(header, 0) !== undefined
+      )
+    })
+  }
+
+  async #read<T>(base: number, use: (file: ReadableFile) => Promise<T> | T): Promise<T> {
+    const { dir, files } = this.#request.optionsAt(base)
+    const file = files.open(`${dir}/${offsetFileName(base, LOG_SUFFIX)}`)
+    try {
+      return await use(new SalvagingReader(file))
+    } finally {
+      await file.close()
+    }
   }
 
   async #open(): Promise<void> {
@@ -143,8 +171,10 @@ export class LogScan {
     const snapshots = offsetsOf(SNAPSHOT_SUFFIX).filter((offset) => present.has(offset) && offset > logStartOffset)
     const [last = 0, secondLast = 0] = snapshots.sort((a, b) => b - a)
     let provenEnd = orphans.some((offset) => offset > first) ? last : epochs.isProtected ? secondLast : 0
-    if (request.hasSegmentList && provenEnd > recoveryPoint)
-      provenEnd = await this.#continuousEnd(bases, orphans, provenEnd)
+    if (request.hasSegmentList && provenEnd > recoveryPoint) {
+      if (!(await this.#hasWrongEpoch(provenEnd))) this.#claimedEnd = provenEnd
+      provenEnd = await this.#continuousEnd(bases, orphans, this.#claimedEnd)
+    }
     this.#flushedEnd = Math.max(recoveryPoint, provenEnd)
     // Without a verified record, retention may have deleted the first segments after the last checkpoint.
     if (first > logStartOffset && (isVerified || (clean && orphans.some((offset) => offset <= logStartOffset)))) {
@@ -201,7 +231,7 @@ export class LogScan {
     if (isUnreadable && this.#request.isRetry !== true) {
       throw new DiskError('EIO', path, `${path} is unreadable after position ${from.position}`)
     }
-    this.hasLostSector ||= isUnreadable
+    if (isUnreadable) this.uncertainty = 'the end of the log is unreadable'
     if (await isAllZeros(tail)) return
     const ranges = [{ path, position: from.position }]
     await quarantine.keep({
@@ -227,7 +257,7 @@ export class LogScan {
 
   /** Flushed records cannot be a torn write, and may have been acknowledged. */
   #kindFrom(offset: number): 'committed' | 'tail' {
-    return offset < this.#flushedEnd ? 'committed' : 'tail'
+    return offset < Math.max(this.#flushedEnd, this.#claimedEnd) ? 'committed' : 'tail'
   }
 
   #report(batchesEnd: number, segmentsDropped: number): void {
@@ -244,6 +274,18 @@ export class LogScan {
     metrics.count('weir_log_lost_durable_total')
     logger.error('data loss detected: flushed records are missing from this disk', fields)
   }
+}
+
+/** Returns true if the header of the file's last batch ends it at one of `offsets`. Any other byte may be corrupt. */
+async function endsAt(file: ReadableFile, offsets: readonly number[]): Promise<boolean> {
+  const tail = new Uint8Array(Math.min(file.size(), LAST_BATCH_BYTES))
+  await file.read(tail, file.size() - tail.length)
+  for (let at = tail.length - BATCH_HEADER_BYTES; at >= 0; at--) {
+    const left = tail.length - at
+    if (batchBytes(tail, at) !== left || headerFault(tail, at, left) !== undefined) continue
+    if (offsets.includes(lastOffset(tail, at) + 1)) return true
+  }
+  return false
 }
 
 async function isAllZeros({ file, from }: InvalidTail): Promise<boolean> {

@@ -524,15 +524,10 @@ export class Segment {
 
   // ---- look up and read -----------------------------------------------------------------------------------
 
-  /** The result is not validated. Throws DiskError. */
-  readFirstHeader(): Uint8Array {
-    return headerAt(this.#content.readable, 0)
-  }
-
   /** Returns the base offset of the first batch, or undefined if there is no valid header. Throws DiskError. */
   readFirstBatchOffset(): number | undefined {
     if (this.fileBytes === 0) return undefined
-    const header = this.readFirstHeader()
+    const header = headerAt(this.#content.readable, 0)
     return headerFault(header, 0, this.fileBytes) === undefined ? batchBaseOffset(header) : undefined
   }
 

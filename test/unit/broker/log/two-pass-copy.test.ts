@@ -229,6 +229,17 @@ describe('a data directory that is copied in two passes', () => {
       await expectSameLog(first, await broker.stop(how), OTHER_ID)
     })
 
+    it(`ignores the markers of an earlier topic in an empty log after a ${how}`, async () => {
+      const broker = await filled()
+      const first = new Map(broker.files)
+      for (const name of ['00000000000000000004.start', 'producers.lost'])
+        first.set(`${DIR}/${name}`, new Uint8Array(0))
+      await broker.restart('clean stop')
+      await broker.recreate()
+      const { log } = await broker.start(new Map([...first, ...(await broker.stop(how))]))
+      expect([log.logEndOffset, log.producers.lostBefore]).to.deep.equal([0, undefined])
+    })
+
     for (const isStillDeleted of [true, false]) {
       it(`undeletes the later directory ${isStillDeleted ? 'after' : 'at'} the start that follows a ${how}`, async () => {
         const broker = await filled()
@@ -294,6 +305,59 @@ describe('a data directory that is copied in two passes', () => {
       await expectSameLog(first, await broker.stop(STOPS[below(3)]!), broker.topicId).catch((error: Error) => {
         throw Object.assign(error, { message: `seed ${seed}: ${error.message}` })
       })
+    }
+  })
+})
+
+describe('a flushed segment after the recovery point', () => {
+  const PATH = `${DIR}/00000000000000000008.log`
+
+  /** Returns the files after a crash, without the journal, which would restore the segment. */
+  async function crashed(): Promise<Files> {
+    const broker = await new Broker().start()
+    await broker.write(2)
+    await broker.checkpoint()
+    await broker.write(24)
+    await broker.wait(broker.log.flusher.flushNow())
+    return new Map([...broker.files].filter(([path]) => !path.startsWith('/data/journal')))
+  }
+
+  it('keeps the later segments if its last record is corrupt', async () => {
+    const files = await crashed()
+    files.get(PATH)!.fill(0xff, -1)
+    const { log } = await new Broker().start(files)
+    expect(log.corruptRanges.map(({ from, to }) => [from.offset, to.offset])).to.deep.equal([[11, 12]])
+    expect([log.logEndOffset, log.integrity.damage]).to.deep.equal([26, undefined])
+  })
+
+  it('leaves the log uncertain if it is cut short, also after a crash during recovery', async () => {
+    const files = await crashed()
+    const broker = new Broker()
+    await broker.boot(new Map(files).set(PATH, files.get(PATH)!.slice(0, -1)))
+    const { disk } = broker.fixture
+    const remove = disk.remove.bind(disk)
+    const states: Files[] = []
+    disk.remove = (path) => {
+      if (path.endsWith('.log')) states.push(broker.files)
+      return remove(path)
+    }
+    await broker.open()
+    expect(states).to.have.length.above(2)
+    for (const state of states)
+      expect((await new Broker().start(state)).log.integrity.damage?.condition).to.equal('uncertain')
+  })
+
+  it('is never dropped silently @slow', async () => {
+    const files = await crashed()
+    const bytes = files.get(PATH)!
+    const cases = [new Map([...files].filter(([path]) => !path.startsWith(PATH.slice(0, -3))))]
+    for (let at = 0; at < bytes.length; at += 11) {
+      for (const damaged of [bytes.slice(0, at), bytes.with(at, bytes[at]! ^ 1)])
+        cases.push(new Map(files).set(PATH, damaged))
+    }
+    for (const [index, damaged] of cases.entries()) {
+      const { log } = await new Broker().start(damaged)
+      expect(log.integrity.damage?.condition, `case ${index}`).to.equal(log.logEndOffset < 26 ? 'uncertain' : undefined)
     }
   })
 })
