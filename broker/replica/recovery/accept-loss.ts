@@ -7,6 +7,7 @@
 import { sleep } from '../../../src/base/async.ts'
 import { errFrom, fault, ok, WeirError, weirError, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { checkFeatureLevel, LINEAGE_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { DiskError, type Logger } from '../../../src/ports.ts'
 import type { AcceptLossResponse } from '../../../src/rpc/messages.ts'
@@ -47,8 +48,7 @@ export async function acceptLoss(
   const found = authorizeAndFindLeader(deps, principal, 'acceptLoss', request)
   if (!found.ok) return found
   const { offset, partition, topic, validateOnly } = request
-  // A follower of an earlier release would keep producer state that contradicts the substitutes.
-  const invalid = checkFeatureLevel(deps.image(), LINEAGE_LEVEL, 'accepting a loss') ?? checkOffset(found.value, offset)
+  const invalid = checkLevel(deps, topic) ?? checkOffset(found.value, offset)
   const result =
     invalid === undefined
       ? await acceptOnLeader(deps.losses, found.value, request).then(ok, (error: unknown) => errFrom(faultOf(error)))
@@ -62,6 +62,14 @@ export async function acceptLoss(
     })
   }
   return result
+}
+
+/** A follower of an earlier release would keep producer state that contradicts the substitutes. */
+function checkLevel(deps: LookupDependencies, topic: string): Fault | undefined {
+  const tooOld = checkFeatureLevel(deps.image(), LINEAGE_LEVEL, 'accepting a loss')
+  if (tooOld === undefined || isInternalTopic(deps.image(), topic)) return tooOld
+  const alternative = 'alternatively, `weir topic trim` deletes the corrupt and all earlier records at any level'
+  return { ...tooOld, hint: `${tooOld.hint}; ${alternative}` }
 }
 
 function checkOffset({ index, log, topic }: Partition, offset: number): Fault | undefined {

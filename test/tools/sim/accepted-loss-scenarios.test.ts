@@ -325,11 +325,23 @@ describe('accepting a loss @slow', () => {
   )
 
   it(
-    'needs feature level 4',
+    'needs feature level 4, which can be finalized although the only other replica is gone',
     scenario(
-      async ({ accept, create }) => {
-        await create([1])
-        expect(await errorOf(accept(0))).to.contain('needs feature level 4')
+      async ({ accept, admin, cluster, create, move, read, restart, until, world }) => {
+        await create([1, 2])
+        await restart((node) => node.name === 'b3' || corrupt(node, [3]))
+        cluster.node('b2').kill()
+        await world.sleep(10_000)
+        expect(await errorOf(accept(3))).to.match(/needs feature level 4.*upgrade finalize.*topic trim/)
+        expect(await errorOf(admin.finalizeUpgrade())).to.contain('node decommission')
+        await admin.decommissionBroker(2)
+        await move([1])
+        await admin.decommissionBroker(2)
+        await until(() => !cluster.image!.brokers.has(2))
+        await admin.finalizeUpgrade()
+        await world.sleep(1_000)
+        await accept(3)
+        expect(await read()).to.deep.equal(without(3))
       },
       { controllerConfig: { 'initial.feature.level': '3' } }
     )
