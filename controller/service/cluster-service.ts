@@ -277,8 +277,9 @@ function listPartitions(
   )
 }
 
-function displacedBrokers({ displaced = [] }: PartitionImage): number[] {
-  return displaced.map(({ brokerId }) => brokerId)
+/** An entry stays after its directory has returned. */
+function displacedBrokers({ displaced = [], eligible = [] }: PartitionImage): number[] {
+  return displaced.map(({ brokerId }) => brokerId).filter((id) => !eligible.includes(id))
 }
 
 /** Omits deleted topics, and leaderless partitions, which are reported as offline. */
