@@ -160,6 +160,7 @@ class ChangeList {
       case 'schemaIdSkips':
       case 'jobTopic':
       case 'missedMarker':
+      case 'deletedPartition':
       case 'checkedEpochs':
       case 'request':
       case 'origin':

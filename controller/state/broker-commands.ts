@@ -16,9 +16,10 @@ import { isPurged } from '../../src/metadata/deleted-topics.ts'
 import { brokerFileDifference } from '../../src/metadata/delta.ts'
 import { nextDirectoryEpoch } from '../../src/metadata/directory-epoch.ts'
 import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
-import { partitionOf, type BrokerImage, type MetadataImage } from '../../src/metadata/image.ts'
+import { type BrokerImage, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch, notRegistered } from './broker-epoch.ts'
+import { discardReplaced, displaceDeleted } from './deleted-replicas.ts'
 import { discardRecords } from './deleted-topic-commands.ts'
 import { advancedLineage, checkDuplicate, directoryChange, initialLineage, type Claimant } from './directory-lineage.ts'
 import { keptIntent } from './drain.ts'
@@ -26,6 +27,7 @@ import { checkBrokerRelease } from './feature-commands.ts'
 import { completeReplicas } from './eligibility.ts'
 import { removeFromPartitions, transferLeaderships, electWhereLeaderless } from './leadership.ts'
 import { accept, type CommandResult } from './command-result.ts'
+import type { RemovalOptions } from './leaders/decide-partition.ts'
 import type { Elector } from './leaders/elector.ts'
 
 const ID_LENGTH_MAX = 64
@@ -82,10 +84,10 @@ export function registerBroker(
   const diskLost = directory?.left !== undefined
   const brokerEpoch = image.offset + 1
   const removal = { directory, diskLost, restarted: true, responsive: command.responsive }
-  const changes = before === undefined ? [] : removeFromPartitions(elector, brokerId, removal)
+  const changes = before === undefined ? [] : replicaChanges(elector, brokerId, removal)
   return accept({ brokerEpoch }, [
     ...(isReplaced ? retainFileOf(image, brokerId) : []),
-    ...(isReplaced ? discardRecords(image.deletedTopics.values(), [brokerId]) : []),
+    ...(isReplaced ? discardReplaced(image, brokerId) : []),
     ...changes.filter((change) => !restoresEligibility(image, brokerId, change)),
     {
       kind: 'registerBroker',
@@ -106,9 +108,15 @@ export function registerBroker(
   ])
 }
 
+function replicaChanges(elector: Elector, brokerId: number, removal: RemovalOptions): MetadataRecord[] {
+  return [...removeFromPartitions(elector, brokerId, removal), ...displaceDeleted(elector, brokerId, removal)]
+}
+
 function restoresEligibility(image: MetadataImage, brokerId: number, change: MetadataRecord): boolean {
-  if (change.kind !== 'partitionChange' || change.eligible?.includes(brokerId) !== true) return false
-  return !completeReplicas(partitionOf(image, change.topicId, change.partition)!).includes(brokerId)
+  if (change.kind !== 'partitionChange' && change.kind !== 'deletedPartition') return false
+  if (change.eligible?.includes(brokerId) !== true) return false
+  const topic = image.topics.get(change.topicId) ?? image.deletedTopics.get(change.topicId)!.topic
+  return !completeReplicas(topic.partitions[change.partition]!).includes(brokerId)
 }
 
 /** Returns the records of a registration that did not fit into the entry with its `registerBroker` record. */
@@ -123,7 +131,7 @@ function remainingRecords(
   const removal = { directory: directoryChange(broker, command), diskLost: false }
   return [
     ...(broker.directoryEpoch === undefined ? initialLineage(image, command, broker.epoch) : []),
-    ...removeFromPartitions(elector, broker.id, removal).filter((one) => restoresEligibility(image, broker.id, one))
+    ...replicaChanges(elector, broker.id, removal).filter((one) => restoresEligibility(image, broker.id, one))
   ]
 }
 

@@ -23,7 +23,12 @@ import { withPausedMirrors, withStoppedCopy } from './mirror/recovered-mirrors.t
  * an epoch by at most one and allocates at most one block of producer ids.
  */
 export function recoveredImage(image: MetadataImage, epoch: number): MetadataImage {
-  const recovered = ({ displaced: _displaced, eligible, ...old }: PartitionImage): PartitionImage => ({
+  const recovered = ({
+    displaced: _displaced,
+    eligible,
+    isLeaderRequested: _isRequested,
+    ...old
+  }: PartitionImage): PartitionImage => ({
     ...old,
     leader: -1,
     isr: [],

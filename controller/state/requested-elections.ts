@@ -8,17 +8,9 @@ import { accept, type CommandResult } from './command-result.ts'
 import { activeIn, unfencedIn } from './election.ts'
 import { completeReplicas } from './eligibility.ts'
 import type { Elector } from './leaders/elector.ts'
-import type { Handicap, OffsetRange } from './leaders/facts.ts'
+import type { OffsetRange } from './leaders/facts.ts'
 import { currentLogs, type ReportedLog } from './leaders/recovery-elections.ts'
 import { epochBefore } from './log-comparison.ts'
-
-const HANDICAP_TEXTS: Readonly<Record<Handicap, string>> = {
-  'disk-hung': 'has a hung disk',
-  disconnection: 'cannot reach enough replicas',
-  'disk-full': 'has a full disk',
-  'corrupt-replica': 'has a corrupt replica',
-  standby: 'is a standby until `weir node resume`'
-}
 
 /** What the replicas have reported to the active controller. */
 export interface ElectionEvidence {
@@ -57,7 +49,7 @@ export function electLeaders(
       ? found
       : command.unclean
         ? electUncleanly(elector, found.value, { partition, evidence: command.evidence })
-        : electPreferredOf(elector, found.value, partition)
+        : electPreferredOf(elector, found.value, partition, !all)
     if (change.ok) records.push(...change.value.records)
     if (change.ok || !all) reply.push({ topic: name, partition, fault: change.ok ? undefined : change.fault })
   }
@@ -173,18 +165,23 @@ function lossOfChoice(
   }
 }
 
-function electPreferredOf(elector: Elector, topic: TopicImage, partition: number): CommandResult<undefined> {
+function electPreferredOf(
+  elector: Elector,
+  topic: TopicImage,
+  partition: number,
+  isNamed: boolean
+): CommandResult<undefined> {
   const { image } = elector
   const { leader, replicas } = topic.partitions[partition]!
   const preferred = replicas[0]!
   if (leader === preferred) return err('ELECTION_NOT_NEEDED', `the preferred leader ${preferred} is already the leader`)
-  const { reason, records } = elector.decide(topic, partition, { kind: 'preferred' })
+  const { records } = elector.decide(topic, partition, { kind: 'preferred', isNamed })
   if (records.length > 0) return accept(undefined, records)
   const state = activeIn(image)(preferred) ? 'is not in the ISR' : 'is fenced or draining'
   return err(
     'PREFERRED_LEADER_NOT_AVAILABLE',
-    `the preferred leader ${preferred} ${reason === undefined ? state : HANDICAP_TEXTS[reason]}`,
-    reason === undefined ? 'retry once the preferred leader is active and in sync' : 'see `weir cluster health`'
+    `the preferred leader ${preferred} ${state}`,
+    'retry once the preferred leader is active and in sync'
   )
 }
 

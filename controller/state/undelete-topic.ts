@@ -97,8 +97,8 @@ function checkComplete(image: MetadataImage, deleted: DeletedTopic): Fault | und
     return fault(
       'POLICY_VIOLATION',
       `no complete copy is left of ${lost.length} of the ${partitions.length} partitions of deleted topic ${name}, ` +
-        'because brokers needed the disk space, lost their files or were removed',
-      'with --force, these partitions return offline, and `weir partition elect --unclean` accepts their loss'
+        'because brokers needed the disk space, lost their files, run on another data directory or were removed',
+      'mount any missing volume; or with --force, these partitions return offline, and `weir partition elect --unclean` accepts their loss'
     )
   }
   const isRolledBack = deleted.expiresMs === NEVER_EXPIRES_MS && image.topicIdByName.has(TRANSACTIONS_TOPIC)
@@ -113,11 +113,13 @@ function checkComplete(image: MetadataImage, deleted: DeletedTopic): Fault | und
 }
 
 function leaderless(deleted: DeletedTopic, old: PartitionImage, leaderEpoch: number): PartitionImage {
-  const { displaced: _displaced, eligible: _eligible, ...kept } = old
+  const { displaced: _displaced, eligible: _eligible, isLeaderRequested: _isRequested, ...kept } = old
+  const displaced = (old.displaced ?? []).filter(({ brokerId }) => !deleted.discardedBy.includes(brokerId))
   const eligible = completeReplicas(old).filter((id) => !deleted.discardedBy.includes(id))
   return {
     ...kept,
     ...(eligible.length > 0 && { eligible }),
+    ...(displaced.length > 0 && { displaced }),
     leader: -1,
     isr: [],
     leaderEpoch,

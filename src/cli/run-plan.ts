@@ -66,7 +66,10 @@ async function finish(run: CommandRun, admin: Admin, plan: MovePlan, topics: rea
       'run the command again to make a new plan'
     )
   }
+  const { brokers } = await admin.describeCluster()
+  const standbys = new Set(brokers.filter(({ standby }) => standby === true).map(({ id }) => id))
   const unelected = partitions
+    .filter(({ replicas }) => !standbys.has(replicas[0]!))
     .filter(({ leader, replicas, isr }) => leader !== replicas[0] && isr.includes(replicas[0]!))
     .map(({ topic, partition }) => ({ topic, partition }))
   for (let at = 0; at < unelected.length; at += ELECTIONS_PER_REQUEST) {

@@ -232,8 +232,9 @@ function intentLevel({ intent }: { readonly intent?: BrokerIntent }): number {
   return intent === undefined ? 1 : 3
 }
 
-function partitionLevel({ displaced, eligible, unclean, unverified }: RecordBody<'partitionChange'>): number {
-  if (displaced !== undefined) return 4
+function partitionLevel(record: RecordBody<'partitionChange'>): number {
+  const { displaced, eligible, isLeaderRequested, unclean, unverified } = record
+  if ((displaced ?? isLeaderRequested) !== undefined) return 4
   return (eligible ?? unclean ?? unverified) === undefined ? 1 : 3
 }
 
@@ -286,7 +287,8 @@ const SCHEMAS: Schemas = {
       eligible: extended(ids),
       unclean: extended(uncleanElection),
       unverified: extended(unverifiedElection),
-      displaced: extended(displacedReplicas, 2)
+      displaced: extended(displacedReplicas, 2),
+      isLeaderRequested: extended(flag, 3)
     }
   },
   partitionChange: {
@@ -306,7 +308,8 @@ const SCHEMAS: Schemas = {
       eligible: extended(ids),
       unclean: extended(uncleanElection),
       unverified: extended(unverifiedElection),
-      displaced: extended(displacedReplicas, 2)
+      displaced: extended(displacedReplicas, 2),
+      isLeaderRequested: extended(flag, 3)
     }
   },
   queueMove: { number: 21, version: 0, level: 2, fields: { topicId, partition: int, replicas: ids } },
@@ -328,6 +331,12 @@ const SCHEMAS: Schemas = {
       aclHash: text,
       discardedBy: ids
     }
+  },
+  deletedPartition: {
+    number: 51,
+    version: 0,
+    level: 4,
+    fields: { topicId, partition: int, eligible: ids, displaced: displacedReplicas }
   },
   undeleteTopic: { number: 35, version: 0, level: 3, fields: { topicId } },
   purgeTopic: { number: 36, version: 0, level: 3, fields: { topicId } },

@@ -28,6 +28,7 @@ import type {
   BrokerFileRecord,
   BrokerLineageRecord,
   ConfigRecord,
+  DeletedPartitionRecord,
   DeletedTopicRecord,
   GroupConfigRecord,
   MetadataRecord,
@@ -72,6 +73,8 @@ export class MetadataDelta {
   readonly #deletedTopics = new Map<string, TopicImage>()
   /** The changes to `MetadataImage.deletedTopics`. */
   readonly #retained = new Map<string, DeletedTopic | undefined>()
+  /** The partitions of the deleted topic that was changed last, which need not be copied again. */
+  #deletedPartitions: PartitionImage[] = []
   /** The names of removed topics in record order, including topics that were not in `base`. */
   readonly #deletedNames: string[] = []
   readonly #moves: MoveQueueDraft
@@ -144,14 +147,7 @@ export class MetadataDelta {
         this.#featureLevel = record.level
         return
       case 'topic':
-        assert(this.#topic(record.topicId) === undefined, () => `topic id ${record.topicId} already exists`)
-        this.#drafts.set(record.topicId, {
-          id: record.topicId,
-          name: record.name,
-          partitions: [],
-          touched: new Set()
-        })
-        return
+        return this.#addTopic(record.topicId, record.name)
       case 'checkedEpochs':
         this.#draft(record.topicId).firstCheckedEpochs = record.epochs
         return
@@ -182,6 +178,7 @@ export class MetadataDelta {
       case 'undeleteTopic':
       case 'purgeTopic':
       case 'missedMarker':
+      case 'deletedPartition':
         return this.#changeDeleted(record)
       case 'config':
       case 'brokerFile':
@@ -292,6 +289,11 @@ export class MetadataDelta {
     return this.#deletedTopics.has(topicId) ? undefined : this.base.topics.get(topicId)
   }
 
+  #addTopic(id: string, name: string): void {
+    assert(this.#topic(id) === undefined, () => `topic id ${id} already exists`)
+    this.#drafts.set(id, { id, name, partitions: [], touched: new Set() })
+  }
+
   #draft(topicId: string): TopicDraft {
     let draft = this.#drafts.get(topicId)
     if (draft === undefined) {
@@ -358,7 +360,7 @@ export class MetadataDelta {
     return topic
   }
 
-  #changeDeleted(record: DeletedTopicRecord): void {
+  #changeDeleted(record: DeletedTopicRecord | DeletedPartitionRecord): void {
     const { topicId } = record
     const old = this.#retained.has(topicId) ? this.#retained.get(topicId) : this.base.deletedTopics.get(topicId)
     if (record.kind === 'retainTopic') {
@@ -373,10 +375,22 @@ export class MetadataDelta {
       else this.#retained.set(topicId, { ...old, topic: { ...old.topic, missedMarkers } })
     } else {
       assert(old !== undefined, () => `topic id ${topicId} is not a deleted topic`)
+      if (record.kind === 'deletedPartition') return this.#changeDeletedPartition(old, record)
       this.#retained.set(topicId, undefined)
       if (record.kind === 'purgeTopic') this.#deletedNames.push(old.topic.name)
       else this.#undelete(old)
     }
+  }
+
+  /** The leader epoch stays, because missed markers refer to it. */
+  #changeDeletedPartition(deleted: DeletedTopic, { partition, topicId, ...lists }: DeletedPartitionRecord): void {
+    const { topic } = deleted
+    const old = topic.partitions[partition]
+    assert(old !== undefined, () => `partition ${topicId}-${partition} does not exist`)
+    const change = { ...lists, leader: -1, isr: [], leaderRecovering: false, partitionEpoch: old.partitionEpoch + 1 }
+    if (this.#deletedPartitions !== topic.partitions) this.#deletedPartitions = [...topic.partitions]
+    this.#deletedPartitions[partition] = { ...withChange(old, change), leaderEpoch: old.leaderEpoch }
+    this.#retained.set(topicId, { ...deleted, topic: { ...topic, partitions: this.#deletedPartitions } })
   }
 
   /** If the same delta has deleted the topic, it counts as changed instead. */

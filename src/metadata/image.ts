@@ -194,6 +194,8 @@ export function withChange(
   if (eligible.length > 0) next.eligible = eligible
   const displaced = (change.displaced ?? old.displaced)?.filter(({ brokerId }) => next.replicas.includes(brokerId))
   if (next.leader === -1 && displaced !== undefined && displaced.length > 0) next.displaced = displaced
+  if (change.isLeaderRequested ?? (old.isLeaderRequested === true && next.leader === old.leader))
+    next.isLeaderRequested = true
   if (unclean !== undefined)
     next.unclean = { ...unclean, overruled: unclean.overruled.filter((id) => !next.isr.includes(id)) }
   if (unverified !== undefined) {

@@ -35,6 +35,8 @@ export interface PartitionImage {
   readonly unverified?: UnverifiedElection
   /** Absent if there are none, and whenever the partition has a leader. Needs feature level 4. */
   readonly displaced?: readonly DisplacedReplica[]
+  /** Set while a standby leads because an operator has elected it. Needs feature level 4. */
+  readonly isLeaderRequested?: boolean
 }
 
 /**
@@ -133,6 +135,7 @@ export interface PartitionChangeRecord {
   readonly unclean?: UncleanElection
   readonly unverified?: UnverifiedElection
   readonly displaced?: readonly DisplacedReplica[]
+  readonly isLeaderRequested?: boolean
 }
 
 /** A reassignment that has not started yet. `replicas` is its target, with the preferred leader first. */
@@ -195,6 +198,15 @@ export type DeletedTopicRecord =
   | { readonly kind: 'undeleteTopic'; readonly topicId: string }
   | { readonly kind: 'purgeTopic'; readonly topicId: string }
   | ({ readonly kind: 'missedMarker'; readonly topicId: string } & MissedMarker)
+
+/** Replaces the leader and ISR of a deleted topic's partition with these lists. Needs feature level 4. */
+export interface DeletedPartitionRecord {
+  readonly kind: 'deletedPartition'
+  readonly topicId: string
+  readonly partition: number
+  readonly eligible: readonly number[]
+  readonly displaced: readonly DisplacedReplica[]
+}
 
 /** Sets one configuration key. A null value resets the key to its default. */
 export interface ConfigRecord {
@@ -399,6 +411,7 @@ export type MetadataRecord =
   | GroupConfigRecord
   | JobTopicRecord
   | InternalTopicRecord
+  | DeletedPartitionRecord
   | CheckedEpochsRecord
   | RestoreRecord
   | RegisterBrokerRecord

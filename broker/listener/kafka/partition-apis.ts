@@ -130,6 +130,8 @@ function electable(image: MetadataImage, unclean: boolean) {
   const found: { topic: string; partition: number }[] = []
   for (const { name, partitions } of image.topics.values()) {
     for (const [partition, { leader, replicas }] of partitions.entries()) {
+      // Naming the partition would make a standby its leader.
+      if (!unclean && image.brokers.get(replicas[0]!)?.intent === 'standby') continue
       if (unclean ? leader < 0 : leader !== replicas[0]) found.push({ topic: name, partition })
     }
   }

@@ -48,7 +48,9 @@ export type ListChange = Pick<
 >
 
 export type Intent =
-  | { readonly kind: 'create' | 'preferred' }
+  | { readonly kind: 'create' }
+  /** An operator who names the partition overrides the ranking. */
+  | { readonly kind: 'preferred'; readonly isNamed?: boolean }
   /** A broker is out of service, or only its replica of this partition has failed. */
   | ({ readonly kind: 'remove' | 'fail' } & Removal)
   /** Brokers become available with the same command, or are being drained. */
@@ -75,7 +77,7 @@ function decideLeaderAndIsr(old: PartitionImage, facts: PartitionFacts, intent: 
       return { change: { leader: bestOf(old, facts, isr, 'confirmed'), isr } }
     }
     case 'preferred':
-      return electPreferred(old, facts)
+      return electPreferred(old, facts, intent.isNamed === true)
     case 'remove':
       return removeBroker(old, facts, intent)
     case 'fail':
@@ -113,13 +115,15 @@ function eligibleAfter(old: PartitionImage, facts: PartitionFacts, change: Parti
   return eligible.length === 0 && old.eligible === undefined ? undefined : eligible
 }
 
-function electPreferred(old: PartitionImage, facts: PartitionFacts): PartitionDecision {
+function electPreferred(old: PartitionImage, facts: PartitionFacts, isNamed: boolean): PartitionDecision {
   const leader = old.replicas[0]!
   const isActive = activeIn(facts.image)
   if (old.leader === leader || !old.isr.includes(leader) || !isActive(leader)) return {}
+  const isStandby = facts.image.brokers.get(leader)!.intent === 'standby'
+  if (isNamed) return { change: { leader, ...(isStandby && { isLeaderRequested: true }) } }
   const current = rankOf(old, facts, old.leader, isActive(old.leader) ? 'confirmed' : 'suspected')
   const reason = old.leader === -1 ? undefined : handicapOf(rankOf(old, facts, leader, 'confirmed'), current)
-  return reason === undefined ? { change: { leader } } : { reason }
+  return reason === undefined ? { change: { leader } } : {}
 }
 
 function removeBroker(old: PartitionImage, facts: PartitionFacts, removal: Removal): PartitionDecision {

@@ -59,6 +59,6 @@ export interface PartitionDecision {
   readonly change?: PartitionUpdate | undefined
   /** The committed records that an unclean election may lose. */
   readonly loss?: OffsetRange | undefined
-  /** Why `reconcile` makes its change, or why `preferred` passes over a replica that is in sync. */
+  /** Why `reconcile` makes its change. */
   readonly reason?: Handicap | undefined
 }

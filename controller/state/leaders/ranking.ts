@@ -32,6 +32,7 @@ export function rankOf(old: PartitionImage, facts: PartitionFacts, id: number, e
   const { brokers } = facts.image
   const broker = brokers.get(id)
   const isSuccessor = evidence === 'suspected'
+  const isStandby = broker?.intent === 'standby' && !(id === old.leader && old.isLeaderRequested === true)
   const mayBeStalled = unresponsive.includes(id) || (hung.includes(old.leader) && !tested.includes(id))
   const hadDiskFault = recentlyFull.includes(id) || recentlyHung.includes(id)
   const usable = disconnections.size === 0 ? undefined : usableReplicas(old, facts)
@@ -42,7 +43,7 @@ export function rankOf(old: PartitionImage, facts: PartitionFacts, id: number, e
     full.includes(id) ? 2 : Number(isSuccessor && hadDiskFault),
     Number(corrupt.some(({ brokerId }) => brokerId === id)),
     // A draining leader hands over when its drain or decommission says so.
-    isSuccessor && broker?.draining === true ? 2 : Number(broker?.intent === 'standby'),
+    isSuccessor && broker?.draining === true ? 2 : Number(isStandby),
     (usable?.length ?? 0) - reach,
     disconnections.get(id)?.length ?? 0,
     // The other brokers of the leader's host are probably stopping or failing with it.

@@ -195,6 +195,79 @@ describe('brokers that start without their volumes', () => {
   }
 })
 
+for (const directory of ['an older copy', 'an empty volume']) {
+  describe(`a deleted topic whose only broker starts on ${directory}`, () => {
+    async function startOn(f: Fixture, snapshot: DirectorySnapshot): Promise<DirectorySnapshot> {
+      await f.stop(f.b1)
+      const previous = snapshotOf(f.b1)
+      f.mount(f.b1, snapshot)
+      await f.start(f.b1)
+      await f.world.sleep(3_000)
+      return previous
+    }
+
+    for (const order of [
+      'delete leave return undelete',
+      'leave delete return undelete',
+      'delete leave undelete return'
+    ]) {
+      it(`waits for the right directory, and loses nothing: ${order}`, () =>
+        run([1], async (f) => {
+          const { admin } = f.weir
+          let other: DirectorySnapshot = directory === 'an older copy' ? snapshotOf(f.b1) : new Map()
+          let isAway = false
+          await f.write()
+          for (const step of order.split(' ')) {
+            if (step === 'delete') await admin.deleteTopic('t')
+            else if (step === 'undelete') {
+              expect((await admin.listDeletedTopics())[0]!.lostPartitions).to.deep.equal(isAway ? [0] : [])
+              await admin.undeleteTopic('t', { force: isAway })
+            } else {
+              other = await startOn(f, other)
+              isAway = !isAway
+            }
+          }
+          await f.expectNoLoss()
+        }))
+    }
+  })
+}
+
+describe('a volume that returns while its partition still waits for another replica', () => {
+  it('is no longer reported as missing', () =>
+    run([1, 2], async (f) => {
+      const missing = async () => (await f.weir.admin.listPartitions(['t']))[0]!.displaced ?? []
+      for (const node of [f.b1, f.cluster.node('b2')]) node.kill()
+      const volume = snapshotOf(f.b1)
+      await f.world.sleep(1_000)
+      f.mount(f.b1, new Map())
+      await f.start(f.b1)
+      expect(await missing()).to.deep.equal([1])
+      await f.stop(f.b1)
+      f.mount(f.b1, volume)
+      await f.start(f.b1)
+      expect([f.state().leader, await missing()]).to.deep.equal([-1, []])
+    }))
+})
+
+describe('a standby', () => {
+  it('keeps a leadership that an operator has asked for, but gets none from an election of all partitions', () =>
+    run([1, 2], async (f) => {
+      await f.weir.admin.drainBroker(1, { persistent: true })
+      await f.stop(f.b1)
+      await f.start(f.b1)
+      await f.until(() => f.state().isr.includes(1))
+      await f.weir.admin.electLeaders([])
+      expect([f.state().leader, f.registered().intent]).to.deep.equal([2, 'standby'])
+      const [outcome] = await f.weir.admin.electLeaders([{ topic: 't', partition: 0 }])
+      expect(outcome!.error?.message).to.equal(undefined)
+      await f.world.sleep(2_000)
+      expect([f.state().leader, f.registered().intent]).to.deep.equal([1, 'standby'])
+      await f.stop(f.b1)
+      expect(f.state()).not.to.have.property('isLeaderRequested')
+    }))
+})
+
 describe('a clean restart while another replica is dead', () => {
   for (const replicas of [
     [1, 3],

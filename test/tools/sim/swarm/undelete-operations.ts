@@ -59,6 +59,8 @@ export class UndeleteOperations implements OperationGroup {
     const { swarm } = this.#operator
     const hasCause = (id: number) => swarm.broker(id)!.disk.wasFaulty || !swarm.cluster.image!.brokers.has(id)
     if (deleted === undefined || deleted.discardedBy.some(hasCause)) return
+    const displaced = deleted.topic.partitions.flatMap((state) => state.displaced ?? [])
+    if (displaced.some(({ brokerId }) => hasCause(brokerId))) return
     swarm.fail(`U2: ${deleted.topic.name} cannot be undeleted, although no disk was full, faulty or removed`)
   }
 }

@@ -154,7 +154,10 @@ describe('the ranking of leaders', () => {
         replicas: [{ topicId: cluster.topicId(), partition: 0 }]
       }),
     move: (cluster) => move(cluster, [2, 3, 4]),
-    'preferred election': (cluster) => [move(cluster, [2, 1, 3, 4]), preferred(cluster)],
+    'preferred election of all partitions': (cluster) => [
+      move(cluster, [2, 1, 3, 4]),
+      cluster.run({ kind: 'electLeaders', unclean: false, partitions: [] })
+    ],
     rebalancing: (cluster) => [
       move(cluster, [2, 1, 3, 4]),
       cluster.run({ kind: 'rebalanceLeaders', brokers: [2], max: 1 })
@@ -198,8 +201,15 @@ describe('the ranking of leaders', () => {
     })
     expect([0, 1, 2].map((index) => cluster.partition('t', index).leader)).to.deep.equal([3, 2, 3])
     expect(cluster.partition().isr).to.deep.equal([1, 3])
-    expect(nameOf(preferred(cluster))).to.equal('PREFERRED_LEADER_NOT_AVAILABLE')
-    expect(preferred(cluster)!.fault!.message).to.contain('is a standby')
+  })
+
+  it('does not apply to a preferred election that names the partition', () => {
+    const cluster = new StateCluster().brokers(1, 2).standbys(1)
+    cluster.create('t', { assignment: [[1, 2]] })
+    cluster.observed = { full: [1] }
+    expect(nameOf(preferred(cluster))).to.equal('')
+    expect(cluster.reconcile('standby', {})).to.equal(0)
+    expect(cluster.reconcile('disk-full', { full: [1] })).to.equal(1)
   })
 
   it('replaces a hung leader only with a broker whose disk was tested', () => {

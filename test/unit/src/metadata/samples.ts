@@ -108,6 +108,12 @@ function recoverySamples(random: () => number) {
       discardedBy: [int()]
     }),
     undeleteTopic: () => ({ topicId: text() }),
+    deletedPartition: () => ({
+      topicId: text(),
+      partition: int(),
+      eligible: [int()],
+      displaced: [{ brokerId: int(), directoryId: text(), epochs: [1, 2] }]
+    }),
     purgeTopic: () => ({ topicId: text() }),
     missedMarker: () => ({
       topicId: text(),
@@ -142,6 +148,7 @@ export function samplesFor(random: () => number) {
   const { acl, below, flag, ids, int, maybe, offset, oneOf, text } = fieldSamples(random)
   const elections = () => ({
     ...maybe({ eligible: ids() }),
+    ...maybe({ isLeaderRequested: true }),
     ...maybe({ displaced: ids().map((brokerId) => ({ brokerId, directoryId: text(), epochs: ids().map(offset) })) })
   })
   const intent = () => maybe({ intent: oneOf({ drain: 0, decommission: 1, standby: 2 }) })
@@ -415,8 +422,29 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'mirror', ...MIRROR, name: 'gone' },
   { kind: 'removeMirror', name: 'gone' },
   { kind: 'topic', topicId: 'd1', name: 'deleted' },
+  {
+    kind: 'partition',
+    topicId: 'd1',
+    partition: 0,
+    replicas: [1],
+    isr: [1],
+    leader: 1,
+    leaderEpoch: 0,
+    partitionEpoch: 0,
+    adding: [],
+    removing: [],
+    leaderRecovering: false,
+    isLeaderRequested: true
+  },
   { kind: 'config', scope: 'topic', name: 'd1', key: 'retention.ms', value: '1' },
   { kind: 'retainTopic', topicId: 'd1', ...DELETION },
+  {
+    kind: 'deletedPartition',
+    topicId: 'd1',
+    partition: 0,
+    eligible: [],
+    displaced: [{ brokerId: 1, directoryId: 'a', epochs: [1, 2] }]
+  },
   {
     kind: 'missedMarker',
     topicId: 'd1',
