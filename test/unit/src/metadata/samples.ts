@@ -144,6 +144,28 @@ function recoverySamples(random: () => number) {
   } satisfies Partial<Bodies>
 }
 
+function mirrorSamples(random: () => number) {
+  const { ids, int, maybe, offset, oneOf, text } = fieldSamples(random)
+  return {
+    mirror: () => ({ ...MIRROR, name: text(), id: offset(), source: { ...MIRROR.source, ca: text().repeat(200) } }),
+    mirrorManager: () => ({ name: text(), brokerId: int(), epoch: offset() }),
+    promotedName: () => ({ name: text(), topic: text() }),
+    copiedAcl: () => ({ name: text(), aclKey: text() }),
+    removeMirror: () => ({ name: text() }),
+    topicMirror: () => ({
+      topicId: text(),
+      name: text(),
+      sourceTopicId: text(),
+      startOffsets: ids().map(offset),
+      state: oneOf({ copying: 0, stopped: 1, promoted: 2 }),
+      ...maybe({ stop: { code: text(), reason: text() } }),
+      generation: int(),
+      promotedEpochs: ids(),
+      ...maybe({ promotedEnd: offset() })
+    })
+  } satisfies Partial<Bodies>
+}
+
 export function samplesFor(random: () => number) {
   const { acl, below, flag, ids, int, maybe, offset, oneOf, text } = fieldSamples(random)
   const elections = () => ({
@@ -236,22 +258,7 @@ export function samplesFor(random: () => number) {
     }),
     jobTopic: () => ({ topicId: text() }),
     groupConfig: () => ({ group: text(), key: text(), value: flag() ? null : text() }),
-    mirror: () => ({ ...MIRROR, name: text(), id: offset(), source: { ...MIRROR.source, ca: text().repeat(200) } }),
-    mirrorManager: () => ({ name: text(), brokerId: int(), epoch: offset() }),
-    promotedName: () => ({ name: text(), topic: text() }),
-    copiedAcl: () => ({ name: text(), aclKey: text() }),
-    removeMirror: () => ({ name: text() }),
-    topicMirror: () => ({
-      topicId: text(),
-      name: text(),
-      sourceTopicId: text(),
-      startOffsets: ids().map(offset),
-      state: oneOf({ copying: 0, stopped: 1, promoted: 2 }),
-      ...maybe({ stop: { code: text(), reason: text() } }),
-      generation: int(),
-      promotedEpochs: ids(),
-      ...maybe({ promotedEnd: offset() })
-    }),
+    ...mirrorSamples(random),
     origin: () => ({ timeMs: 1_800_000_000_000, json: text() }),
     history: () => ({ id: 2 ** 40, ordinal: 3, timeMs: 1_800_000_000_000, type: text(), json: text() }),
     quota: () => ({ entity: text(), key: text(), value: flag() ? null : text() })
