@@ -412,7 +412,8 @@ describe('accepting a loss among transactions @slow', () => {
           await world.sleep((index + 1) * stepMs)
           node.losePower()
           node.start()
-          await interrupted
+          // The client's retry fails if only the first range was replaced.
+          await interrupted.catch((error: Error) => expect(error.message).to.contain('but offset 9 is'))
           await accept(9, topic)
           const values = await read(topic)
           const recorded = await losses(topic)
