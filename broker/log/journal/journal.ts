@@ -382,7 +382,9 @@ export class Journal {
   async #isEmpty(): Promise<boolean> {
     const { dir, disk } = this.#deps
     if (!this.#deps.keepsEmptyFiles()) return false
-    for (const name of JOURNAL_STATE_FILES) if (await disk.exists(`${dir}/${name}`)) return false
+    for (const name of JOURNAL_STATE_FILES.flatMap((one) => [one, one + TEMPORARY_SUFFIX])) {
+      if (await disk.exists(`${dir}/${name}`)) return false
+    }
     for (const name of JOURNAL_FILES) if ((await tryRead(() => fileBytes(disk, `${dir}/${name}`))) !== 0) return false
     return true
   }

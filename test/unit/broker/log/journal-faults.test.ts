@@ -51,9 +51,11 @@ async function stopCleanly(broker: Broker): Promise<void> {
   await broker.stop()
 }
 
+/** An odd seed finalizes feature level 4, and an even one level 3. */
 async function runWorkload(seed: number, fault: Fault, faultAt: number): Promise<Machine> {
   const world = new World(seed)
   const machine = new Machine(world, CONFIGS, fault, faultAt)
+  machine.listsSegments = seed % 2 === 1
   const { disk, metrics } = machine
   const main = async () => {
     let isFinished = await machine.run(beforeCrash)
@@ -71,7 +73,8 @@ async function runWorkload(seed: number, fault: Fault, faultAt: number): Promise
       await broker.stop()
     })
     machine.operations.length = operations
-    expect(disk.names('/data').filter((name) => name.startsWith('journal'))).to.deep.equal([])
+    const isEmptied = (name: string) => machine.listsSegments && disk.peek(`/data/${name}`)!.copy().length === 0
+    expect(disk.names('/data').filter((name) => name.startsWith('journal') && !isEmptied(name))).to.deep.equal([])
     expect(metrics.counts.get('weir_log_lost_durable_total'), 'reports of data loss').to.equal(undefined)
   }
   await world.run(main).catch((error: unknown) => {

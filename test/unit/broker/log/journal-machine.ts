@@ -111,6 +111,8 @@ export class Machine {
   #lastId = 0
   /** True once feature level 3 is finalized. */
   isFinalized = false
+  /** If true, finalizing raises the feature level to 4 instead of 3. */
+  listsSegments = false
 
   /** `configs` has one element per partition. The fault comes before the operation with the index `faultAt`. */
   constructor(world: World, configs: readonly Partial<LogConfig>[], fault: Fault, faultAt: number) {
@@ -203,6 +205,7 @@ export class Broker {
   finalize(): void {
     this.#machine.isFinalized = true
     this.#manager!.enableReplicaState()
+    if (this.#machine.listsSegments) this.#manager!.enableSegmentLists()
   }
 
   /** Appends one record to each of the partitions, and waits until each log is flushed or offline. */
