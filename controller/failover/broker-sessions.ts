@@ -372,6 +372,10 @@ export class BrokerSessions {
     const session = this.#sessions.get(brokerId)
     return session !== undefined && this.#nowMs() - session.lastContactMs < this.#deps.sessionTimeoutMs
   }
+  /** True if the session is new, and has had no message yet. */
+  isConnecting(brokerId: number): boolean {
+    return this.hasRecentContact(brokerId) && this.#sessions.get(brokerId)!.lastMessageMs === -Infinity
+  }
   isConnected(brokerId: number): boolean {
     return (this.#sessions.get(brokerId)?.streams ?? 0) > 0
   }

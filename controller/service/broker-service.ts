@@ -135,6 +135,7 @@ async function register(
     release: reportedRelease(request),
     responsive: deps.sessions.responsive(),
     isIdConnected: deps.sessions.isConnected(brokerId) && deps.sessions.hasRecentContact(brokerId),
+    isIdConnecting: deps.sessions.isConnecting(brokerId),
     isIdInUse: deps.sessions.claim(brokerId, incarnationId, directoryEpoch)
   })
   if (before?.directoryId === directoryId && !isCurrentDirectory(before, request)) {

@@ -19,6 +19,8 @@ export interface Claimant {
   readonly previousBrokerEpoch?: number
   /** True if the registered process has an open stream, and its session has not expired. */
   readonly isIdConnected?: boolean
+  /** True if the registered process has not had the time to open its stream. */
+  readonly isIdConnecting?: boolean
   /** False if the registered process may have exited. See `BrokerSessions.claim`. */
   readonly isIdInUse?: boolean
 }
@@ -48,7 +50,10 @@ export function checkDuplicate(image: MetadataImage, before: BrokerImage, claima
   const isCurrent = isCurrentDirectory(before, claimant)
   // After a controller failover, a running broker has no stream yet. But it would still hold its address.
   const isRestart = isCurrent && claimant.address === before.address
-  if (claimant.isIdConnected !== true && (before.fenced || isRestart)) return undefined
+  // A displaced process registers again at once, possibly before its successor has opened a stream.
+  const isAlive =
+    claimant.isIdConnected === true || (claimant.isIdConnecting === true && claimant.address !== before.address)
+  if (!isAlive && (before.fenced || isRestart)) return undefined
   // A stale copy that registered during a restart must give way. The strict comparison keeps two from alternating.
   const { gained, lost } = isCurrent ? { gained: 0, lost: 0 } : countAffectedPartitions(image, claimant)
   if (gained > lost) return undefined

@@ -6,6 +6,9 @@ import type { DisplacedReplica } from '../../../src/metadata/records.ts'
 import { completeReplicas } from '../eligibility.ts'
 import type { PartitionUpdate } from './facts.ts'
 
+/** The most epochs of one entry. It gains two whenever its directory returns and leaves again without an election. */
+const EPOCHS_MAX = 16
+
 /** The data directories of a broker's previous and new registration. */
 export interface DirectoryChange {
   /** The previous directory, if the new one is a replacement or an older copy. */
@@ -32,5 +35,8 @@ export function withDirectoryChange(
     return isComplete ? undefined : { eligible: [...eligibleOf(old), brokerId] }
   }
   if (!isComplete || left === undefined) return removal
-  return { ...removal, displaced: [...displaced.filter((one) => one !== own), { brokerId, ...left }] }
+  // The directory may still store the epoch of an earlier registration. Nothing has been committed since then.
+  const earlier = own?.directoryId === left.directoryId ? own.epochs.filter((one) => !left.epochs.includes(one)) : []
+  const entry = { brokerId, ...left, epochs: [...earlier, ...left.epochs].slice(-EPOCHS_MAX) }
+  return { ...removal, displaced: [...displaced.filter((one) => one !== own), entry] }
 }

@@ -122,6 +122,19 @@ for (const when of ['stopped', 'running'] as const) {
         }))
     }
 
+    it('does not take the id back while the returning original is slow to connect', () =>
+      run([1], async (f) => {
+        const copy = await startStaleCopy(f)
+        f.b1.stop()
+        await f.until(() => copy.isServing)
+        for (const { name } of f.cluster.controllers) f.cluster.network.links.slow('b1', name, 100)
+        f.b1.start()
+        await f.until(() => f.registered().address === 'b1:9000')
+        const { epoch } = f.registered()
+        await f.expectNoLoss()
+        expect(f.registered().epoch).to.equal(epoch)
+      }))
+
     it('does not alternate with the original if each has the only replica of a partition', () =>
       run([1], async (f) => {
         const copy = await startStaleCopy(f)

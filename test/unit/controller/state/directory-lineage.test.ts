@@ -42,6 +42,15 @@ describe('the lineage of a data directory', () => {
     expect(isEligible()).to.equal(false)
   })
 
+  it('includes an epoch that a displaced process stored after it had registered again', () => {
+    cluster.fence(1)
+    register(0)
+    register(current)
+    const late = cluster.epoch(1)
+    for (const epoch of [0, current, 0, late]) register(epoch)
+    expect(isEligible()).to.equal(true)
+  })
+
   it('starts again after a quorum recovery', () => {
     cluster.image = recoveredImage(cluster.image, 1_000_000)
     expect(cluster.image.brokers.get(1)).to.not.have.any.keys('directoryEpoch', 'isCleanStart')
