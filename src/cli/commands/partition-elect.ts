@@ -92,7 +92,7 @@ async function electRestored(run: CommandRun, id: number, { dryRun = false, yes 
     const none = `no partition waits only for the previous data directory of broker ${id}\n`
     return run.print({ elections: plans, dryRun }, () => describe(plans, 'would lead') || none)
   }
-  if (!run.json) run.io.note(describe(plans, 'would lead'))
+  if (!run.json && !yes) run.io.note(describe(plans, 'would lead'))
   if (!(await run.confirm(`this gives up the records in the previous data directory of broker ${id}`, yes))) return
   const elections = await electAll(false)
   await run.print({ elections, dryRun }, () => describe(elections, 'leads'))

@@ -1,8 +1,8 @@
 // Derives a health report from the cluster state that `health-observer.ts` collects. This module performs no I/O.
 
 import { conflictText, lossText } from '../../base/loss-text.ts'
+import { command } from '../../base/shell-word.ts'
 import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../metadata/topic-name.ts'
-import { command } from '../diagnosis/wording.ts'
 import type {
   BrokerDescription,
   ClusterDescription,
@@ -353,7 +353,8 @@ export function brokerNotices({
   if (displacedReplicas !== undefined) {
     const message =
       `broker ${id} started with an empty or older data directory, and the previous one has the records of ` +
-      `${pluralize(displacedReplicas, 'leaderless partition', 'leaderless partitions')}: ${remountStep(`broker ${id}`)}`
+      `${pluralize(displacedReplicas, 'leaderless partition', 'leaderless partitions')}: ${remountStep(`broker ${id}`)}; ` +
+      `only if that directory is gone for good, give up its records with \`weir partition elect --unclean --restored ${id}\``
     notices.push({ code: 'volume-missing', message })
   }
   if (standby === true && state === 'active') {

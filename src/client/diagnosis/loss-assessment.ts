@@ -20,9 +20,9 @@ function lossFinding(losses: readonly DataLoss[]): Finding {
     severity: 'error',
     topic,
     partitions: [partition],
-    message: `${losses.map((loss) => sentence(lossText(loss))).join(' ')} New records may reuse these offsets.`,
+    message: `${losses.map((loss) => sentence(lossText(loss))).join(' ')} New records may reuse offsets that were lost from the end of the log.`,
     nextStep:
-      'A replica that still had the records keeps them for a limited time: on each broker of the partition, ' +
+      'If a replica still had the records, it keeps them for a limited time: on each broker of the partition, ' +
       'see `weir log quarantine DATA_DIR` and ' +
       `\`weir log export DIR\`. Then run ${command('loss acknowledge', `${topic}:${partition}`)}.`
   }

@@ -1,9 +1,9 @@
 // Formats the numbers, lists and command arguments in the sentences of findings.
 
 import { durationText as positiveDurationText } from '../../base/quantities.ts'
-import { shellWord } from '../../base/shell-word.ts'
 
 export { bytesText } from '../../base/quantities.ts'
+export { command } from '../../base/shell-word.ts'
 
 const LISTED_MAX = 5
 /** The latest time that JavaScript can format. */
@@ -31,12 +31,6 @@ export function named(noun: string, items: readonly (string | number)[]): string
 export function sentence(text: string): string {
   const capitalized = text.replace(/^[a-z](?=[a-z]*[ ,:])/, (letter) => letter.toUpperCase())
   return capitalized.endsWith('.') ? capitalized : `${capitalized}.`
-}
-
-/** Returns a `weir` command in backticks. `name` comes from a user, so it is quoted and cannot act as an option. */
-export function command(words: string, name: string, options = ''): string {
-  const parts = name.startsWith('-') ? [options, '--', shellWord(name)] : [shellWord(name), options]
-  return `\`${['weir', words, ...parts].filter((part) => part !== '').join(' ')}\``
 }
 
 /** The difference between times from two machines can be negative, which is shown as 0. */

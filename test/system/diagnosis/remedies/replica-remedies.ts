@@ -102,6 +102,22 @@ export const REPLICA_REMEDIES: readonly SimulatedRemedy[] = [
     })
   ),
   {
+    state: 'a volume that is gone',
+    stage: unmounted,
+    ask: 'cluster health',
+    code: 'volume-missing',
+    fix: ['health: partition elect']
+  },
+  ...['doctor', 'explain broker 1'].map(
+    (ask): SimulatedRemedy => ({
+      state: 'a volume that is gone',
+      stage: unmounted,
+      ask,
+      code: 'volume-missing',
+      fix: ['partition elect']
+    })
+  ),
+  {
     state: 'a lost volume',
     stage: unmounted,
     ask: 'explain t',
