@@ -17,7 +17,7 @@ import {
   UNCLEAN,
   type LogFixture
 } from './log-fixture.ts'
-import { batch, concat, DIR, emptyBatch, segmentOptions } from './samples.ts'
+import { announced, batch, concat, DIR, emptyBatch, segmentOptions } from './samples.ts'
 
 const DELAY_MS = 5_000
 
@@ -107,7 +107,7 @@ describe('segment replacement', () => {
     })
     cleaned.appendAll(concat(two(6), two(8), emptyBatch(10, 11)))
     await cleaned.seal()
-    await list.replace(list.all.slice(1, 3), cleaned, DELAY_MS)
+    await list.replace(announced(list.all.slice(1, 3), cleaned), cleaned, DELAY_MS)
     return list
   }
 
@@ -153,7 +153,7 @@ describe('segment replacement', () => {
     const rest = emptyBatch(4, 7)
     cleaned.append(rest, 0, rest.length)
     await cleaned.seal()
-    await list.replace([old!], cleaned, DELAY_MS)
+    await list.replace(announced([old!], cleaned), cleaned, DELAY_MS)
     const request = { offset: 4, endOffset: 16, maxBytes: 1000, atLeastOneBatch: true }
     expect(outline((await old!.read(request)).bytes)).to.equal('4-5@0 6-7@0')
     expect(outline((await list.find(4).read(request)).bytes)).to.equal('4-7@0')

@@ -9,7 +9,7 @@ import { TailCache } from '../../../../broker/log/tail-cache.ts'
 import { noop } from '../../../../src/base/async.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { createLogFixture } from './log-fixture.ts'
-import { batch, diskWithDir, segmentOf } from './samples.ts'
+import { announced, batch, diskWithDir, segmentOf } from './samples.ts'
 
 const BASE = 100
 const BATCHES = 2_500
@@ -49,7 +49,7 @@ describe('a read of very many batches', () => {
     const segments = new SegmentList(deps, [old, active])
     time.soon = (resume) => {
       void segments
-        .replace([old], cleaned, 0)
+        .replace(announced([old], cleaned), cleaned, 0)
         .then(() => old.close())
         .then(resume)
     }

@@ -65,3 +65,10 @@ export async function segmentOf(
   })
   return { segment, positions }
 }
+
+/** Marks `old` as compaction does before it replaces them with `cleaned`, and returns them. */
+export function announced(old: readonly Segment[], cleaned: Segment): readonly Segment[] {
+  for (const segment of old) segment.mayBeReplaced = true
+  old[0]!.replacement = { endOffset: cleaned.nextOffset, sizeBytes: cleaned.sizeBytes }
+  return old
+}

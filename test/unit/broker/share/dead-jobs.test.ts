@@ -79,7 +79,7 @@ describe('dead jobs of a share partition', () => {
     await start()
     letters.configs.clear()
     await reject(1)
-    expect(queue.status.deadLetterFault?.message).to.contain('reserved')
+    expect(queue.status.deadLetterFault?.message).to.contain('upgrade finalize')
   })
 
   for (const ordering of ['none', 'key'] as const) {
