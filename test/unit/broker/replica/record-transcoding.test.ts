@@ -169,7 +169,7 @@ describe('transcoding protobuf to batches', () => {
       // Unknown proto2 groups: empty, nested, with the wrong end tag, and without one.
       {
         weight: 2,
-        arbitrary: fc.constantFrom('4b4c', '4b530801544c', '4b54', '4b0801').map((hex) => Buffer.from(hex, 'hex'))
+        arbitrary: fc.constantFrom('4b4c', '4b530801544c', '4b54', '4b0801').map((text) => Buffer.from(text, 'hex'))
       }
     )
     const message = (at: number, fields: fc.Arbitrary<Uint8Array>) =>
