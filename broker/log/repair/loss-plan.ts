@@ -4,6 +4,7 @@
 // next marker would decide it. Complete producer state still knows the outcome. Otherwise the transaction is aborted,
 // because losing its records is safer than exposing aborted ones.
 
+import { weirError } from '../../../src/base/error-code.ts'
 import {
   baseOffset,
   isControl,
@@ -47,6 +48,8 @@ export class LossPlanner {
   readonly #open = new Map<number, Transaction>()
   /** The interruptions whose producer's next batch has not been seen. */
   readonly #undecided = new Map<number, Interruption>()
+  /** The other interruptions that need a marker. */
+  readonly #unmarked: Interruption[] = []
   readonly #substitutions: Substitution[] = []
   readonly #overwrites: Substitution[] = []
   readonly #aborted = new Map<number, LossPlan['abortedTransactions'][number]>()
@@ -81,7 +84,10 @@ export class LossPlanner {
       const next = isControl(bytes, at) ? markerAt(bytes, at)?.type : this.#outcomeAt(id, fromOffset)
       // After a promotion, the id of a copied producer can pass to a local one, whose markers do not apply to it.
       const isSameProducer = producer.coordinatorEpoch === interruption.producer.coordinatorEpoch
-      if (next !== interruption.outcome || !isSameProducer) this.#placeMarker(interruption)
+      if (next !== interruption.outcome || !isSameProducer) {
+        this.#open.delete(id)
+        this.#unmarked.push(interruption)
+      }
     }
     if (isControl(bytes, at)) return void this.#open.delete(id)
     const firstOffset = this.#open.get(id)?.firstOffset ?? fromOffset
@@ -101,7 +107,10 @@ export class LossPlanner {
   }
 
   finish(): LossPlan {
-    for (const interruption of this.#undecided.values()) this.#placeMarker(interruption)
+    // A transaction without a local batch comes first, because it cannot make room for its marker.
+    const hasBatch = ({ lastBatch }: Interruption) => Number(lastBatch !== undefined)
+    const all = [...this.#unmarked, ...this.#undecided.values()].sort((a, b) => hasBatch(a) - hasBatch(b))
+    for (const interruption of all) this.#placeMarker(interruption)
     return {
       substitutions: this.#substitutions,
       overwrites: this.#overwrites,
@@ -118,13 +127,19 @@ export class LossPlanner {
 
   #placeMarker(interruption: Interruption): void {
     const { firstOffset, lastBatch, outcome, places, producer } = interruption
-    this.#open.delete(producer.producerId)
     const place = places.find(({ fromOffset, markers, toOffset }) => markers.length < toOffset - fromOffset)
     if (place !== undefined) place.markers.push({ ...producer, type: outcome })
     else if (lastBatch !== undefined) {
       this.#giveUp(interruption)
       const markers = firstOffset < lastBatch.fromOffset ? [{ ...producer, type: 'ABORT' as const }] : []
       this.#overwrites.push({ ...lastBatch, markers })
+    } else {
+      const { toOffset } = places.at(-1)!
+      throw weirError(
+        'INVALID_REQUEST',
+        `the lost offsets have no room for the marker of producer ${producer.producerId}, whose transaction began before the local log`,
+        `give up all records before offset ${toOffset} with \`weir topic trim\``
+      )
     }
   }
 
