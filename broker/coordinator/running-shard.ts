@@ -22,7 +22,7 @@ import {
   producerId
 } from '../../src/records/batch.ts'
 import { BatchBuilder } from '../../src/records/builder.ts'
-import { isPadding } from '../../src/records/padding.ts'
+import { isLossPadding } from '../../src/records/padding.ts'
 import { batchesIn, markerAt, recordsOf, RecordWalker } from '../../src/records/record.ts'
 import { LatestRecords, recordAt, type KeyedRecord } from './latest-records.ts'
 import type { CoordinatorLog, RecordCodec, Shard, ShardContext, ShardWrite } from './shard.ts'
@@ -202,11 +202,11 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
         sliceEnd = count + SLICE_SCANNED_RECORDS
       }
       try {
-        if (isTransactional(bytes, at) || isPadding(bytes, at)) {
+        if (isTransactional(bytes, at) || isLossPadding(bytes, at)) {
           // Replay the collected records first. Transactional batches, markers and losses must be applied in log order.
           await this.#replayLatest(latest)
           latest = new LatestRecords()
-          if (isPadding(bytes, at)) this.#shard.replayLoss?.(lastOffsetDelta(bytes, at) + 1)
+          if (isLossPadding(bytes, at)) this.#shard.replayLoss?.(lastOffsetDelta(bytes, at) + 1)
           else count += this.#replayTransaction(bytes, at)
         } else if (!isControl(bytes, at)) count += latest.add(bytes, at)
       } catch (error) {

@@ -63,6 +63,8 @@ interface TransactionEntry {
   deadlineMs?: number | undefined
   /** The metadata offset at which the last transaction began, or undefined if that was before the shard was loaded. */
   beganAt?: number
+  /** If set, the id expires once its transaction is complete. */
+  isRetired?: true
   /** Callbacks of the requests that are waiting for the previous transaction to complete. */
   completionWaiters: (() => void)[]
 }
@@ -77,7 +79,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   readonly #deps: TransactionShardDependencies
   readonly #transactions = new StringMap<TransactionEntry>()
   readonly #commits = new CommitGate()
-  /** The number of lost offsets that follow each prepared commit which keeps its producer's epoch. */
+  /** The number of lost offsets that follow each state in the log. */
   readonly #lostAfter = new WeakMap<TransactionState, number>()
 
   constructor(context: ShardContext<TransactionRecord>, deps: TransactionShardDependencies) {
@@ -96,23 +98,34 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   replayLoss(count: number): void {
-    for (const { state } of this.#transactions.values()) {
-      if (state.status === 'PrepareCommit' && !state.bumpsEpoch)
-        this.#lostAfter.set(state, (this.#lostAfter.get(state) ?? 0) + count)
-    }
+    for (const { state } of this.#transactions.values())
+      this.#lostAfter.set(state, (this.#lostAfter.get(state) ?? 0) + count)
   }
 
   start(): void {
     for (const transaction of this.#transactions.values()) {
-      if ((this.#lostAfter.get(transaction.state) ?? 0) < 2) this.#onStateChanged(transaction)
-      else {
-        // Two lost records may have completed this commit and begun another transaction, which its markers would commit.
-        this.#context.logger.warn('aborting a transaction whose state may be lost', { transactionalId: transaction.id })
-        transaction.state = { ...transaction.state, status: 'Ongoing' }
-        this.#context.spawn(this.#abort(transaction))
-      }
+      const lost = this.#lostAfter.get(transaction.state)
+      if (lost === undefined) this.#onStateChanged(transaction)
+      else this.#retire(transaction, lost)
     }
     this.#scheduleExpiry()
+  }
+
+  /**
+   * Ends the known transaction of an id whose latest records may be lost, and expires the id. Its producer may have
+   * written to unknown partitions, where the markers of its next transaction would decide those records.
+   */
+  #retire(transaction: TransactionEntry, lostOffsets: number): void {
+    const { id, state } = transaction
+    transaction.isRetired = true
+    // Two lost records may have completed this commit and begun another transaction, which its markers would commit.
+    const isDoubtful = state.status === 'PrepareCommit' && !state.bumpsEpoch && lostOffsets >= 2
+    if (state.status === 'Ongoing' || isDoubtful) {
+      this.#context.logger.warn('aborting a transaction whose state may be lost', { transactionalId: id })
+      transaction.state = { ...state, status: 'Ongoing' }
+      this.#context.spawn(this.#abort(transaction))
+    } else if (checkNotCompleting(state) === undefined) this.#transactions.delete(id)
+    else this.#onStateChanged(transaction)
   }
 
   stop(): void {
@@ -224,7 +237,9 @@ export class TransactionShard implements Shard<TransactionRecord> {
       state.status === 'PrepareCommit' ? 'weir_transactions_committed_total' : 'weir_transactions_aborted_total'
     )
     for (;;) {
-      const { isAppended, replication } = this.#save(transaction, prepareComplete(state, clock.wallMs()))
+      const { isAppended, replication } = transaction.isRetired
+        ? this.#context.write([{ transactionalId: transaction.id, value: null }])
+        : this.#save(transaction, prepareComplete(state, clock.wallMs()))
       if (isAppended) return this.#context.spawn(replication)
       await sleep(timers, RETRY_MS)
     }

@@ -2,6 +2,7 @@
 // compaction has emptied.
 
 import {
+  baseTimestamp,
   BATCH_HEADER_BYTES,
   batchBytes,
   isControl,
@@ -14,8 +15,8 @@ import {
 /** The maximum number of offsets in one padding batch. */
 export const PADDING_OFFSETS_MAX = 2 ** 31 - 1
 
-/** Returns a batch for the offsets [baseOffset, endOffset). */
-export function paddingBatch(baseOffset: number, endOffset: number, leaderEpoch: number): Uint8Array {
+/** Returns a batch for the offsets [baseOffset, endOffset). With `isLoss`, it stands for an accepted loss. */
+export function paddingBatch(baseOffset: number, endOffset: number, leaderEpoch: number, isLoss = false): Uint8Array {
   const bytes = new Uint8Array(BATCH_HEADER_BYTES)
   writeBatchHeader(bytes, 0, {
     baseOffset,
@@ -23,7 +24,7 @@ export function paddingBatch(baseOffset: number, endOffset: number, leaderEpoch:
     batchBytes: bytes.length,
     attributes: 0,
     lastOffsetDelta: endOffset - baseOffset - 1,
-    baseTimestamp: -1,
+    baseTimestamp: isLoss ? 0 : -1,
     maxTimestamp: -1,
     producerId: -1,
     producerEpoch: -1,
@@ -35,6 +36,10 @@ export function paddingBatch(baseOffset: number, endOffset: number, leaderEpoch:
 
 export function isPadding(bytes: Uint8Array, at = 0): boolean {
   return recordCount(bytes, at) === 0 && producerId(bytes, at) < 0 && maxTimestamp(bytes, at) < 0
+}
+
+export function isLossPadding(bytes: Uint8Array, at = 0): boolean {
+  return isPadding(bytes, at) && baseTimestamp(bytes, at) === 0
 }
 
 /** Returns true if every batch in `bytes` is padding. */

@@ -18,7 +18,7 @@ import {
   recordCount
 } from '../../../src/records/batch.ts'
 import { emptiedBatch, filterBatch, withDeleteHorizon, type RecordFilter } from '../../../src/records/filter-batch.ts'
-import { isPadding } from '../../../src/records/padding.ts'
+import { isLossPadding } from '../../../src/records/padding.ts'
 import { markerAt } from '../../../src/records/record.ts'
 import type { RecordKeyWalker } from '../../../src/records/record-key-walker.ts'
 import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
@@ -41,8 +41,6 @@ export interface RetentionRules {
    * written a batch in its current epoch.
    */
   readonly markerEpochs: ReadonlyMap<number, number>
-  /** True if the reader of the log must learn where records were lost. See `Shard.replayLoss`. */
-  readonly keepsPadding?: boolean
   readonly deleteRetentionMs: number
   /** Tombstones and markers at or after this offset are not purged, because a follower may still need them. */
   readonly purgeLimit: number
@@ -108,7 +106,8 @@ export class BatchRetention implements RecordFilter {
       else if (markerAt(bytes, at)?.type === 'ABORT') this.abortMarkers.add(last)
       return marker
     }
-    if (this.#rules.keepsPadding === true && isPadding(bytes, at)) return wholeBatch(bytes, at)
+    // A coordinator that loads the log must learn where records were lost.
+    if (isLossPadding(bytes, at)) return wholeBatch(bytes, at)
     const mustStay = isNeeded || (id >= 0 && this.#producerEnds.has(last))
     const retained = this.#retainedBatch(bytes, at) ?? (mustStay ? emptiedBatch(bytes, at) : undefined)
     const { keepsTransaction } = this.#pass

@@ -2,7 +2,6 @@
 // `SegmentCleaning`. Appends, reads, flushes and retention continue during a pass, but a truncation aborts it.
 
 import { assert } from '../../../src/base/assert.ts'
-import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { DiskError, type Clock, type Logger } from '../../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/storage/file-names.ts'
 import type { LogOffsets } from '../../../src/storage/replica-state.ts'
@@ -354,7 +353,6 @@ export class LogCompaction {
         aborted: aborted.within(0, endOffset),
         producerEnds: lastOffsets.filter((offset) => offset < endOffset),
         markerEpochs,
-        keepsPadding: this.#deps.topic === TRANSACTIONS_TOPIC,
         purgeLimit: this.purgeLimit(),
         deleteRetentionMs: compaction?.deleteRetentionMs ?? 0,
         nowMs: clock.wallMs()

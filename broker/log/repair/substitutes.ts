@@ -30,7 +30,7 @@ export function buildSubstitutes(
   for (let offset = fromOffset + markers.length; offset < toOffset; ) {
     const epochEnd = epochs.entries.find(({ startOffset }) => startOffset > offset)?.startOffset ?? Infinity
     const end = Math.min(toOffset, epochEnd, offset + PADDING_OFFSETS_MAX)
-    batches.push(paddingBatch(offset, end, epochs.epochAt(offset)))
+    batches.push(paddingBatch(offset, end, epochs.epochAt(offset), true))
     offset = end
   }
   return Buffer.concat(batches)

@@ -77,11 +77,19 @@ function elected(append = (): Result<number> => ok(1), records: readonly Metadat
       }
     })
   }
+  const loaded = () => valueOf(valueOf(runtime.find(ID)).call<Result<TransactionShard>>(ok, errFrom))
   const openLog = () => {
     lead(new Uint8Array(0), 0)
-    return valueOf(valueOf(runtime.find(ID)).call<Result<TransactionShard>>(ok, errFrom))
+    return loaded()
   }
-  return { time, commits, lead, openLog, coordinator: new TransactionCoordinator(runtime, OPEN_ACCESS, () => image) }
+  return {
+    time,
+    commits,
+    lead,
+    loaded,
+    openLog,
+    coordinator: new TransactionCoordinator(runtime, OPEN_ACCESS, () => image)
+  }
 }
 
 describe('a prepared commit that precedes an accepted loss', () => {
@@ -95,10 +103,26 @@ describe('a prepared commit that precedes an accepted loss', () => {
       const batch = buildBatch([
         { ...transactionCodec.encode({ transactionalId: ID, value }), headers: [], timestamp: 0 }
       ])
-      lead(Buffer.concat([batch, paddingBatch(1, 1 + lost, 0)]), 1 + lost)
+      lead(Buffer.concat([batch, paddingBatch(1, 1 + lost, 0, true)]), 1 + lost)
       await time.advance(100)
       expect(commits).to.deep.equal([lost === 1])
     })
+  }
+})
+
+describe('a producer whose latest state precedes padding', () => {
+  for (const status of ['Ongoing', 'PrepareCommit', 'CompleteCommit'] as const) {
+    for (const isLoss of [true, false]) {
+      it(`${isLoss ? 'needs a new id after a loss' : 'continues after a repair'}, in state ${status}`, async () => {
+        const { lead, loaded, time } = elected()
+        const value = { ...initialState(7, TIMEOUT_MS, time.wallMs()), status, startMs: time.wallMs() }
+        const record = { ...transactionCodec.encode({ transactionalId: ID, value }), headers: [], timestamp: 0 }
+        lead(Buffer.concat([buildBatch([record]), paddingBatch(1, 2, 0, isLoss)]), 2)
+        await time.advance(100)
+        expect((await loaded().addPartitions(ID, value, [PARTITION])) === undefined).to.equal(!isLoss)
+        expect(valueOf(await loaded().initialize(ID, TIMEOUT_MS, undefined)).producerId).to.equal(isLoss ? 8 : 7)
+      })
+    }
   }
 })
 
