@@ -3,8 +3,14 @@
 import type { HistoryCause } from '../../src/base/history-kinds.ts'
 import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import { isCurrentDirectory, type Command, type CommandKind, type CommandOf } from '../state/commands.ts'
-import type { Handicap, Observations } from '../state/leaders/facts.ts'
+import {
+  isCurrentDirectory,
+  type Command,
+  type CommandKind,
+  type CommandOf,
+  type Handicap,
+  type Observations
+} from '../state/commands.ts'
 import type { Origin } from './events.ts'
 
 const DISCONNECTIONS_MAX = 10

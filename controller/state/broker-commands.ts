@@ -80,15 +80,16 @@ export function registerBroker(
   const duplicate = before && checkDuplicate(image, before, command)
   if (duplicate !== undefined) return duplicate
   const isReplaced = before !== undefined && before.directoryId !== directoryId
-  const directory = before && directoryChange(before, command)
-  const diskLost = directory?.left !== undefined
+  const directory = directoryChange(before, command)
+  const diskLost = directory.left !== undefined
   const brokerEpoch = image.offset + 1
   const removal = { directory, diskLost, restarted: true, responsive: command.responsive }
-  const changes = before === undefined ? [] : replicaChanges(elector, brokerId, removal)
+  // Partitions can also wait for the directory of a broker that was unregistered.
+  const changes = replicaChanges(elector, brokerId, removal)
   return accept({ brokerEpoch }, [
     ...(isReplaced ? retainFileOf(image, brokerId) : []),
     ...(isReplaced ? discardReplaced(image, brokerId) : []),
-    ...changes.filter((change) => !restoresEligibility(image, brokerId, change)),
+    ...changes.filter((change) => before !== undefined && !restoresEligibility(image, brokerId, change)),
     {
       kind: 'registerBroker',
       brokerId,

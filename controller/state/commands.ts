@@ -65,6 +65,7 @@ export { canTransferAny } from './leadership.ts'
 export { awaitsCompletion } from './reassignment-commands.ts'
 export { explainIneffective } from './ineffective-settings.ts'
 export { retentionMismatches } from './retention-mismatches.ts'
+export type { Handicap, Observations } from './leaders/facts.ts'
 export type { ElectResult } from './requested-elections.ts'
 
 /** Changes no metadata. Its Raft entry adds a change that was made by other means to the metadata history. */

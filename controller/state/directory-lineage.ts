@@ -37,9 +37,9 @@ function isCleanStart(before: BrokerImage | undefined, claimant: Claimant): bool
   return before !== undefined && claimant.previousBrokerEpoch === before.epoch && isCurrentDirectory(before, claimant)
 }
 
-export function directoryChange(before: BrokerImage, claimant: Claimant): DirectoryChange {
+export function directoryChange(before: BrokerImage | undefined, claimant: Claimant): DirectoryChange {
   const arrived = { directoryId: claimant.directoryId, epoch: claimant.directoryEpoch }
-  if (isCurrentDirectory(before, claimant)) return { arrived }
+  if (before === undefined || isCurrentDirectory(before, claimant)) return { arrived }
   const epochs = [before.directoryEpoch ?? 0, nextDirectoryEpoch(before)]
   return { arrived, left: { directoryId: before.directoryId, epochs } }
 }

@@ -51,6 +51,14 @@ describe('the lineage of a data directory', () => {
     expect(isEligible()).to.equal(true)
   })
 
+  it('outlasts the unregistration of a broker that has started on an older copy', () => {
+    cluster.fence(1)
+    register(0)
+    cluster.run({ kind: 'unregisterBroker', brokerId: 1 })
+    register(current)
+    expect(isEligible()).to.equal(true)
+  })
+
   it('starts again after a quorum recovery', () => {
     cluster.image = recoveredImage(cluster.image, 1_000_000)
     expect(cluster.image.brokers.get(1)).to.not.have.any.keys('directoryEpoch', 'isCleanStart')
