@@ -814,5 +814,23 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'A tool that copies settings to Kafka must leave it out',
     allows: ({ path, kafka, weir }) =>
       path.endsWith('configs') && kafka === undefined && nameOf(weir) === 'remote.backup.enable'
+  },
+  {
+    here: 'ElectLeaders for all partitions skips those whose preferred replica is a drained broker that has restarted',
+    kafka: 'Has no drain that outlasts a restart',
+    why: 'A periodic election must not undo maintenance',
+    cost: 'Name the partition, or run `weir node resume`'
+  },
+  {
+    here: 'Replicas stay eligible to lead while the whole ISR is on one host',
+    kafka: 'Clears the eligible replicas once the ISR meets `min.insync.replicas`',
+    why: 'The brokers of a host can lose their data together',
+    cost: 'The next commit waits for one request to the controller'
+  },
+  {
+    here: "After a quorum recovery, Produce returns `INVALID_TXN_STATE` if the producer's previous transaction has lost its marker",
+    kafka: 'Adds the batch to the open transaction',
+    why: 'The next commit would expose aborted records',
+    cost: 'An operator must run `weir transaction abort`'
   }
 ]
