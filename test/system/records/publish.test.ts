@@ -164,21 +164,15 @@ describe('Records.Publish', () => {
     const request = { topic, producerToken: await client.token(topic), records: [record('once')] }
     await client.publish(request)
     const leader = grpcNetwork().dial(await leaderAddress(fixture.weir, topic, 0))
-    const produceAs = (producerId: number) => {
-      const batch = buildBatch([{ key: null, value: null, headers: [], timestamp: Date.now() }], {
-        producerId,
-        producerEpoch: 0,
-        baseSequence: 0
-      })
-      return leader.call(
-        methods.data.produce,
-        { acks: 1, timeoutMs: 0, partitions: [{ topic, partition: 0, batch }] },
-        60_000
-      )
-    }
+    const empty = [{ key: null, value: null, headers: [], timestamp: Date.now() }]
     try {
-      for (let first = 0; first < PRODUCERS_MAX; first += 100) {
-        await Promise.all(numbered(100, 1_000_000 + first).map((id) => produceAs(Number(id))))
+      for (let first = 0; first < PRODUCERS_MAX; first += 500) {
+        const partitions = numbered(500, 1_000_000 + first).map((id) => ({
+          topic,
+          partition: 0,
+          batch: buildBatch(empty, { producerId: Number(id), producerEpoch: 0, baseSequence: 0 })
+        }))
+        await leader.call(methods.data.produce, { acks: -1, timeoutMs: 0, partitions }, 60_000)
       }
     } finally {
       leader.close()
