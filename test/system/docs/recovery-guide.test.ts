@@ -109,6 +109,23 @@ describe('the manual: the recovery guide', () => {
     for (const topic of ['flights', 'later', 'needs-its-vote']) await cluster.expectValues(topic, ['first'])
   })
 
+  procedure(['Giving up corrupt records'], { controllers: 1, brokers: 1 }, async (cluster, step) => {
+    const broker = cluster.broker(1)
+    await cluster.createTopic('flights', [1])
+    await cluster.send('flights', 'second')
+    await cluster.stop(broker)
+    const segment = join(broker.dir, 'flights-0', `${'0'.repeat(20)}.log`)
+    const bytes = readFileSync(segment)
+    bytes[bytes.indexOf('first')]! ^= 1
+    writeFileSync(segment, bytes)
+    await cluster.start(broker)
+    await waitForLeader(cluster, 1)
+    expect(await step(/loss accept flights/, { confirms: true, replace: { 1200: '0' } })).to.contain('gave up offset 0')
+    await step(/loss acknowledge flights/)
+    await cluster.waitUntilHealthy()
+    await cluster.expectValues('flights', ['second'])
+  })
+
   procedure(['Permanently lost broker'], { controllers: 1, brokers: 3 }, async (cluster, step) => {
     await cluster.createTopic('flights', [3, 1])
     await cluster.kill(cluster.broker(3))

@@ -104,19 +104,22 @@ describe('guarded commands', () => {
     expect(results.map(({ code }) => code)).to.have.members([0, 1])
   })
 
-  it('keeps a broker drained across restarts of the controllers and the broker, until it is resumed', async () => {
+  it('keeps a broker drained across restarts of the controllers, and a standby after its own, until it is resumed', async () => {
     expect((await weir('node drain 2')).code).to.equal(0)
     await Promise.all(fixture.cluster.controllers.map((node) => node.kill()))
     await restoreAll(fixture.cluster)
-    await restartBroker(2)
+    const asksToResume = (list: 'problems' | 'notices') => async () => [
+      JSON.stringify((await admin().describeHealth())[list] ?? []).includes('weir node resume 2')
+    ]
     await untilStates('active,draining,active')
-    await untilEqual(
-      async () => [JSON.stringify((await admin().describeHealth()).problems).includes('weir node resume 2')],
-      'true'
-    )
+    await untilEqual(asksToResume('problems'), 'true')
+    await restartBroker(2)
+    await untilStates('active,active,active')
+    await untilEqual(asksToResume('notices'), 'true')
     await admin().resumeBroker(2)
     await restartBroker(2)
     await untilStates('active,active,active')
+    await untilEqual(asksToResume('notices'), 'false')
   })
 
   it('ends a drain at the next restart if the SDK does not ask for more, as in release 0.3', async () => {

@@ -226,7 +226,7 @@ describe('Records.Publish', () => {
     }
     expect(await client.refusal({ topic, partition: 3 })).to.match(/^NOT_FOUND: .* partitions 0 to 2, not 3/)
     expect(await client.refusal({})).to.match(/^INVALID_ARGUMENT: invalid topic name/)
-    expect(await client.refusal({ topic: '__weir_dead_jobs' })).to.match(/^INVALID_ARGUMENT: .* internal/)
+    expect(await client.refusal({ topic: '__consumer_offsets' })).to.match(/^INVALID_ARGUMENT: .* internal/)
     expect(await stored(topic)).to.deep.equal([])
   })
 

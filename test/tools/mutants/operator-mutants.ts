@@ -45,8 +45,8 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'controller/state/leaders/displaced-replicas.ts',
-        find: '{ brokerId, ...left }',
-        replace: ''
+        find: ', entry]',
+        replace: ']'
       }
     ]
   },
