@@ -220,7 +220,7 @@ test-nodes: build $(NODE_BINARIES)
 	expected=$$(trace node); status=$$?; for node in $(NODE_BINARIES); do \
 		echo "Node $$($$node --version)"; \
 		[ "$$(trace $$node)" = "$$expected" ] || { echo "FAILED seed 3 has a different trace on $$node"; status=1; }; \
-		PATH="$(CURDIR)/$$(dirname $$node):$$PATH" $$node $(MOCHA) $(if $(SHORT),$(SLICE),$(SUITE)) || status=1; \
+		PATH="$(CURDIR)/$$(dirname $$node):$$PATH" $$node $(PARALLEL_MOCHA) $(if $(SHORT),$(SLICE),$(SUITE)) || status=1; \
 	done; exit $$status
 
 # As in the tests, an internal error that an error boundary would normally contain fails the drill.
