@@ -79,7 +79,7 @@ describe('dead jobs of a share partition', () => {
     await start()
     letters.configs.clear()
     await reject(1)
-    expect(queue.status.deadLetterFault?.message).to.contain('upgrade finalize')
+    expect(queue.status.deadLetterFault?.message).to.contain('feature level 3 needs')
   })
 
   for (const ordering of ['none', 'key'] as const) {
