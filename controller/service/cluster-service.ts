@@ -11,7 +11,7 @@ import { topicSetting } from '../../src/config/resolver.ts'
 import { colocatedIn, countHosts, hostOfBroker } from '../../src/metadata/broker-host.ts'
 import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { dataLosses } from '../../src/metadata/data-loss.ts'
-import { type BrokerImage, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
+import { displacedBrokers, type BrokerImage, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { conflictsByPartition, partitionConflicts, type StoredConflict } from '../../src/metadata/log-conflict.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { isUnderReplicated, replicationFactor, targetReplicas } from '../../src/metadata/reassignment.ts'
@@ -275,11 +275,6 @@ function listPartitions(
       return [awaitsLogEnds(state) ? { ...listing, awaitsAllReplicas: true } : listing]
     })
   )
-}
-
-/** An entry stays after its directory has returned. */
-function displacedBrokers({ displaced = [], eligible = [] }: PartitionImage): number[] {
-  return displaced.map(({ brokerId }) => brokerId).filter((id) => !eligible.includes(id))
 }
 
 /** Omits deleted topics, and leaderless partitions, which are reported as offline. */

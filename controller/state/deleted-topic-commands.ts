@@ -13,6 +13,7 @@ import {
 } from '../../src/metadata/deleted-topics.ts'
 import { checkFeatureLevel, LINEAGE_LEVEL } from '../../src/metadata/feature-level.ts'
 import {
+  displacedBrokers,
   retainRecord,
   topicByName,
   type DeletedTopic,
@@ -154,7 +155,9 @@ export function discardDeletedTopics(
   if (stale !== undefined) return errFrom(stale)
   const current = topics.flatMap(({ deletedOffset, topicId }) => {
     const deleted = image.deletedTopics.get(topicId)
-    return deleted?.deletedOffset === deletedOffset ? [deleted] : []
+    if (deleted?.deletedOffset !== deletedOffset) return []
+    // The report is not about a directory that is away, which would otherwise erase its files when it returns.
+    return deleted.topic.partitions.some((state) => displacedBrokers(state).includes(brokerId)) ? [] : [deleted]
   })
   return accept(undefined, discardRecords(current, [brokerId]))
 }

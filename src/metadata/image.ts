@@ -217,6 +217,11 @@ export function eligibleOf(partition: Pick<PartitionImage, 'eligible'>): readonl
   return partition.eligible ?? NO_REPLICAS
 }
 
+/** An entry stays after its directory has returned. */
+export function displacedBrokers({ displaced = [], eligible = [] }: PartitionImage): number[] {
+  return displaced.map(({ brokerId }) => brokerId).filter((id) => !eligible.includes(id))
+}
+
 /** True if the broker is registered, unfenced and not draining, so it may become a leader and join ISRs. */
 export function isActive(broker: BrokerImage | undefined): broker is BrokerImage {
   return broker !== undefined && !broker.fenced && !broker.draining

@@ -59,6 +59,19 @@ describe('the lineage of a data directory', () => {
     expect(isEligible()).to.equal(true)
   })
 
+  it("keeps an older copy that runs out of space from discarding the current one's deleted topics", () => {
+    const topicId = cluster.topicId()
+    cluster.run({ kind: 'deleteTopics', names: ['t'], grace: { nowMs: 0, graceMs: 500 } })
+    cluster.fence(1)
+    const deleted = () => cluster.image.deletedTopics.get(topicId)!
+    for (const epoch of [0, current]) {
+      register(epoch)
+      const topics = [{ topicId, deletedOffset: deleted().deletedOffset }]
+      cluster.run({ kind: 'discardDeletedTopics', brokerId: 1, brokerEpoch: cluster.epoch(1), topics })
+      expect(deleted().discardedBy).to.deep.equal(epoch === current ? [1] : [])
+    }
+  })
+
   it('starts again after a quorum recovery', () => {
     cluster.image = recoveredImage(cluster.image, 1_000_000)
     expect(cluster.image.brokers.get(1)).to.not.have.any.keys('directoryEpoch', 'isCleanStart')
