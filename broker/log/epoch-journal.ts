@@ -11,17 +11,18 @@ import { noop, SerialQueue } from '../../src/base/async.ts'
 import type { Disk, DiskFile } from '../../src/ports.ts'
 import type { EpochStart } from '../../src/storage/checkpoint-format.ts'
 import { epochJournalName, parseEpochJournalName, withMirror } from '../../src/storage/file-names.ts'
-import { decodeEpochEntries, encodeEpochEntry, type EpochEntry } from '../../src/storage/log-layout.ts'
+import {
+  decodeEpochEntries,
+  encodeEpochEntry,
+  FIRST_FILE,
+  validEpochEntries,
+  type EpochEntry
+} from '../../src/storage/log-layout.ts'
 import { FilePool } from './segment/file-pool.ts'
 import { SalvagingReader } from './segment/salvaging-reader.ts'
 
 /** The number of entries, on top of twice the live ones, from which obsolete entries are dropped. */
 const PRUNE_ENTRIES = 1024
-/**
- * The name of the entry whose offset is the number of the oldest valid file. An older file may have been deleted, like
- * the entries that superseded its own, and come back with a copy of the data directory.
- */
-const FIRST_FILE = '.'
 const NO_ENTRIES: readonly EpochEntry[] = []
 
 export class EpochJournal {
@@ -71,9 +72,7 @@ export class EpochJournal {
       this.#number = number
       this.isEnabled = true
     }
-    const first = entries.findLast(({ name }) => name === FIRST_FILE)?.startOffset ?? 0
-    const valid = entries.filter(({ number }) => number >= first)
-    for (const entry of valid.sort((a, b) => a.sequence - b.sequence)) this.#remember(entry)
+    for (const entry of validEpochEntries(entries)) this.#remember(entry)
   }
 
   #pathsOf(number: number): readonly string[] {

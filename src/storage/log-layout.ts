@@ -110,6 +110,18 @@ export interface EpochEntry extends EpochStart {
   readonly sequence: number
 }
 
+/**
+ * The name of the entry whose offset is the number of the oldest valid file. An older file may have been deleted, like
+ * the entries that superseded its own, and come back with a copy of the data directory.
+ */
+export const FIRST_FILE = '.'
+
+/** Returns the entries of the valid files in the order of their writes. `entries` must be ordered by file number. */
+export function validEpochEntries(entries: readonly (EpochEntry & { readonly number: number })[]): EpochEntry[] {
+  const first = entries.findLast(({ name }) => name === FIRST_FILE)?.startOffset ?? 0
+  return entries.filter(({ number }) => number >= first).sort((a, b) => a.sequence - b.sequence)
+}
+
 export function encodeEpochEntry({ epoch, name, sequence, startOffset }: EpochEntry): Uint8Array {
   const writer = new ByteWriter(EPOCH_HEADER_BYTES + name.length)
   writer.int32(0)

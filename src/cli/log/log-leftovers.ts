@@ -1,12 +1,18 @@
 // Finds the segment files that the broker will quarantine on its next start, so that the offline tools skip them.
 
-import { statSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
 
 import { baseOffset, lastOffset, partitionLeaderEpoch } from '../../records/batch.ts'
-import { INDEX_SUFFIX, LOG_SUFFIX, offsetFileName, offsetsOfFiles } from '../../storage/file-names.ts'
+import {
+  INDEX_SUFFIX,
+  LOG_SUFFIX,
+  offsetFileName,
+  offsetsOfFiles,
+  parseEpochJournalName
+} from '../../storage/file-names.ts'
 import { leftoverSegments, pendingReplacements } from '../../storage/leftover-files.ts'
-import { decodeSegmentList } from '../../storage/log-layout.ts'
+import { decodeEpochEntries, decodeSegmentList, validEpochEntries } from '../../storage/log-layout.ts'
 import { batchesOfFile, salvageBatches } from './log-files.ts'
 import type { JournalView } from './log-journal.ts'
 import type { StoredState } from './log-stored-state.ts'
@@ -49,20 +55,34 @@ function truncatedSegments(
   const [first, ...later] = offsetsOfFiles(names, LOG_SUFFIX).filter((base) => base >= lastListed)
   if (first !== lastListed || later.length === 0) return []
   const leftovers: string[] = []
+  const epochs = journaledEpochs(resolve(dir)).filter(
+    ({ startOffset }) => startOffset >= recoveryPoint || startOffset < 0
+  )
   let previous = surveySegment(dir, first, journal)
   for (const base of later) {
     const { endOffset, epoch, isRegular } = previous
     const segment = surveySegment(dir, base, journal)
-    const isOlder = segment.epoch >= 0 && segment.epoch < epoch
     // A truncation lowers the recovery point to the log end, and a lost file leaves its index behind.
     const wasLogEnd =
       endOffset === recoveryPoint && (epoch < 0 || !names.includes(offsetFileName(endOffset, INDEX_SUFFIX)))
     const isEmpty = segment.endOffset === base && segment.isRegular
-    const isRemoved = isOlder || (isRegular && (base < endOffset || wasLogEnd)) || (isEmpty && leftovers.length > 0)
-    if (base !== endOffset && isRemoved) leftovers.push(offsetFileName(base, LOG_SUFFIX))
+    const isRemoved = (isRegular && (base < endOffset || wasLogEnd)) || (isEmpty && leftovers.length > 0)
+    const expectedEpoch = epochs.findLast(({ startOffset }) => startOffset <= base)?.epoch ?? -1
+    const isSuperseded = segment.epoch >= 0 && segment.epoch < Math.max(epoch, expectedEpoch)
+    if (isSuperseded || (base !== endOffset && isRemoved)) leftovers.push(offsetFileName(base, LOG_SUFFIX))
     else previous = segment
   }
   return leftovers
+}
+
+/** Returns the log's entries in the epoch journal. Each supersedes the earlier ones from its offset onward. */
+function journaledEpochs(dir: string) {
+  const entries = readdirSync(dirname(dir)).flatMap((file) => {
+    const number = parseEpochJournalName(file)
+    if (number === undefined) return []
+    return Array.from(decodeEpochEntries(readFileSync(join(dirname(dir), file))), (entry) => ({ number, ...entry }))
+  })
+  return validEpochEntries(entries.sort((a, b) => a.number - b.number)).filter(({ name }) => name === basename(dir))
 }
 
 /** Returns the end and the last leader epoch of the valid batches. A regular segment has no corruption and no gap. */

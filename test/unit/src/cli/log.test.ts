@@ -172,8 +172,8 @@ describe('weir log', () => {
     expect(JSON.stringify(exported)).to.include('records exported: 3').and.include('which the log had removed')
   })
 
-  for (const appended of [0, 2]) {
-    it(`skips revived segments after the recovery point, which ${appended} records follow`, async () => {
+  for (const gap of [Infinity, 1, 0]) {
+    it(`skips revived segments that start up to ${gap} offsets after the end of a crashed log`, async () => {
       const [broker, copied] = [dir(), dir()]
       const { log, logs } = await openLog(broker, true)
       logs.enableSegmentLists()
@@ -181,6 +181,7 @@ describe('weir log', () => {
       await log.flusher.flushNow()
       await logs.checkpoint()
       cpSync(join(broker, 'a-b-2'), join(copied, 'a-b-2'), { recursive: true })
+      const appended = Math.max(log.segments.all[1]!.baseOffset - 1 - gap, 0)
       await log.truncation.truncateTo(1)
       for (let offset = 1; offset <= appended; offset++) log.append(buildBatch([record(offset)]), 1)
       await log.flusher.flushNow()
