@@ -11,7 +11,7 @@ import { RecordStates } from './record-states.ts'
 
 export interface InitialStateDependencies {
   readonly partition: Partition
-  readonly reset: NonNullable<ShareGroupSettings['autoOffsetReset']>
+  readonly reset: ShareGroupSettings['autoOffsetReset']
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger

@@ -60,8 +60,6 @@ const NOTHING: Acquisition = {
   confirmed: Promise.resolve(true)
 }
 const LOADING = fault('COORDINATOR_NOT_AVAILABLE', 'the delivery state is still loading', 'retry')
-/** The first backoff of a worker's failed job, unless the group sets `share.retry.backoff.ms`. */
-const WORKER_BACKOFF_MS = 1_000
 /** Timers cannot be longer than about 24 days, but a delay can. */
 const TIMER_MS_MAX = 3_600_000
 
@@ -241,7 +239,7 @@ export class SharePartition {
     if (stored === undefined) return
     const states = await restoreStates<Holder>(stored, {
       partition: this.#partition,
-      reset: this.#settings.autoOffsetReset ?? (protocol === 'grpc' ? 'earliest' : 'latest'),
+      reset: this.#deps.settingsOf(this.#groupId, protocol === 'grpc').autoOffsetReset,
       clock: this.#deps.clock,
       timers: this.#boundary,
       logger: this.#logger,
@@ -422,8 +420,8 @@ export class SharePartition {
     const deletedBefore = this.#dead.jobs.redriven.size > 0 ? 0 : this.#partition.log.logStartOffset
     const error = states.checkHeld(holder, acks, deletedBefore)
     if (error !== undefined) return Promise.resolve(error)
-    const { deliveryCountLimit, lockDurationMs, retryBackoffMaxMs: maxMs, retryBackoffMs } = settings
-    const firstMs = retryBackoffMs >= 0 ? retryBackoffMs : holder.protocol === 'grpc' ? WORKER_BACKOFF_MS : 0
+    const { deliveryCountLimit, lockDurationMs, retryBackoffMaxMs: maxMs } = settings
+    const firstMs = this.#deps.settingsOf(this.#groupId, holder.protocol === 'grpc').retryBackoffMs
     const { metrics, random } = this.#deps
     const { accepted, failed } = states.acknowledge(
       acks,

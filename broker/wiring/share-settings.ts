@@ -1,11 +1,15 @@
 // Resolves the settings of a share group from its stored settings and the broker configuration.
 
+import { groupConfig, type GroupConfig } from '../../src/config/group-config.ts'
 import { BY_DURATION, DEAD_LETTER_TOPIC_KEY, GROUP_KEYS } from '../../src/config/group-keys.ts'
-import type { BrokerConfig, GroupKeyName } from '../../src/config/keys.ts'
-import { NO_CONFIGS, type MetadataImage } from '../../src/metadata/image.ts'
+import type { BrokerConfig } from '../../src/config/keys.ts'
+import { groupLayers } from '../../src/config/resolver.ts'
+import { SHARE_KEYS } from '../../src/config/share-keys.ts'
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import type { ShareGroupSettings, ShareMembershipSettings } from '../group/share/share-settings.ts'
 
 const HEARTBEATS_PER_SESSION_MIN = 3
+const INHERITED = Object.keys(SHARE_KEYS) as (keyof typeof SHARE_KEYS)[]
 
 /**
  * The returned function reads the current values on every call, and is cheap enough to call for each request.
@@ -15,47 +19,62 @@ export function createShareSettings(
   config: BrokerConfig,
   image: () => MetadataImage
 ): (groupId: string, isWorkerQueue?: boolean) => ShareMembershipSettings {
+  let inherited: readonly unknown[] = []
+  let cache = new WeakMap<ConfigEntries, Record<'kafka' | 'worker', ShareMembershipSettings>>()
+  const resolveFor = (groupId: string, isWorkerQueue: boolean) => {
+    const broker = new Map(INHERITED.map((name) => [name, String(config[name])]))
+    const values = groupConfig(groupLayers(image(), groupId, [['broker', broker]]), isWorkerQueue)
+    return toSettings(values, isWorkerQueue, config['group.share.max.size'])
+  }
   return (groupId, isWorkerQueue = false) => {
-    const entries = image().configs.groups.get(groupId) ?? NO_CONFIGS
-    const textOf = (name: GroupKeyName) => entries.get(name)
-    const numberOf = (name: GroupKeyName, fallback: number) => Number(entries.get(name) ?? fallback)
-    const sessionTimeoutMs = numberOf('share.session.timeout.ms', config['group.share.session.timeout.ms'])
-    const isolation = textOf('share.isolation.level') ?? (isWorkerQueue ? 'read_committed' : 'read_uncommitted')
-    const rateMax = numberOf('share.rate.limit.max', 0)
-    const durationMs = numberOf('share.rate.limit.duration.ms', GROUP_KEYS['share.rate.limit.duration.ms'].default)
-    return {
-      lockDurationMs: numberOf('share.record.lock.duration.ms', config['group.share.record.lock.duration.ms']),
-      deliveryCountLimit: numberOf('share.delivery.count.limit', config['group.share.delivery.count.limit']),
-      maxRecordLocks: numberOf('share.partition.max.record.locks', config['group.share.partition.max.record.locks']),
-      sessionTimeoutMs,
-      heartbeatIntervalMs: Math.min(
-        numberOf('share.heartbeat.interval.ms', config['group.share.heartbeat.interval.ms']),
-        Math.floor(sessionTimeoutMs / HEARTBEATS_PER_SESSION_MIN)
-      ),
-      autoOffsetReset: parseOffsetReset(textOf('share.auto.offset.reset')),
-      isolation: isolation === 'read_committed' ? 'committed' : 'uncommitted',
-      canRenew: textOf('share.renew.acknowledge.enable') !== 'false',
-      retryBackoffMs: numberOf('share.retry.backoff.ms', config['group.share.retry.backoff.ms']),
-      retryBackoffMaxMs: numberOf('share.retry.backoff.max.ms', config['group.share.retry.backoff.max.ms']),
-      deadLetterTopic: textOf(DEAD_LETTER_TOPIC_KEY) ?? '',
-      copiesDeadLetters: textOf('errors.deadletterqueue.copy.record.enable') !== 'false',
-      keepsDeadJobs: (textOf('share.dead.jobs.keep') ?? String(isWorkerQueue)) === 'true',
-      isDelayEnabled: (textOf('share.delay.enable') ?? String(isWorkerQueue)) === 'true',
-      ordering: textOf('share.ordering') === 'key' ? 'key' : 'none',
-      maxWaitingRecords: numberOf(
-        'share.partition.max.waiting.records',
-        config['group.share.partition.max.waiting.records']
-      ),
-      isPaused: textOf('share.paused') === 'true',
-      rateLimit: rateMax === 0 ? undefined : { max: rateMax, durationMs },
-      assignmentIntervalMs: numberOf('share.assignment.interval.ms', config['group.share.assignment.interval.ms']),
-      membersMax: config['group.share.max.size']
+    if (INHERITED.some((name, index) => config[name] !== inherited[index])) {
+      inherited = INHERITED.map((name) => config[name])
+      cache = new WeakMap()
     }
+    const entries = image().configs.groups.get(groupId) ?? NO_CONFIGS
+    let resolved = cache.get(entries)
+    if (resolved === undefined) {
+      resolved = { kafka: resolveFor(groupId, false), worker: resolveFor(groupId, true) }
+      cache.set(entries, resolved)
+    }
+    return isWorkerQueue ? resolved.worker : resolved.kafka
   }
 }
 
-function parseOffsetReset(text: string | undefined): ShareGroupSettings['autoOffsetReset'] {
-  if (text === undefined || text === 'earliest' || text === 'latest') return text
+function toSettings(values: GroupConfig, isWorkerQueue: boolean, membersMax: number): ShareMembershipSettings {
+  const sessionTimeoutMs = values['share.session.timeout.ms']
+  const rateMax = values['share.rate.limit.max']
+  const backoffMs = values['share.retry.backoff.ms']
+  const defaultBackoffMs = isWorkerQueue ? GROUP_KEYS['share.retry.backoff.ms'].workerDefault : 0
+  return {
+    lockDurationMs: values['share.record.lock.duration.ms'],
+    deliveryCountLimit: values['share.delivery.count.limit'],
+    maxRecordLocks: values['share.partition.max.record.locks'],
+    sessionTimeoutMs,
+    heartbeatIntervalMs: Math.min(
+      values['share.heartbeat.interval.ms'],
+      Math.floor(sessionTimeoutMs / HEARTBEATS_PER_SESSION_MIN)
+    ),
+    autoOffsetReset: parseOffsetReset(values['share.auto.offset.reset']),
+    isolation: values['share.isolation.level'] === 'read_committed' ? 'committed' : 'uncommitted',
+    canRenew: values['share.renew.acknowledge.enable'],
+    retryBackoffMs: backoffMs < 0 ? defaultBackoffMs : backoffMs,
+    retryBackoffMaxMs: values['share.retry.backoff.max.ms'],
+    deadLetterTopic: values[DEAD_LETTER_TOPIC_KEY],
+    copiesDeadLetters: values['errors.deadletterqueue.copy.record.enable'],
+    keepsDeadJobs: values['share.dead.jobs.keep'],
+    isDelayEnabled: values['share.delay.enable'],
+    ordering: values['share.ordering'],
+    maxWaitingRecords: values['share.partition.max.waiting.records'],
+    isPaused: values['share.paused'],
+    rateLimit: rateMax === 0 ? undefined : { max: rateMax, durationMs: values['share.rate.limit.duration.ms'] },
+    assignmentIntervalMs: values['share.assignment.interval.ms'],
+    membersMax
+  }
+}
+
+function parseOffsetReset(text: string): ShareGroupSettings['autoOffsetReset'] {
+  if (text === 'earliest' || text === 'latest') return text
   const [, days = 0, hours = 0, minutes = 0, seconds = 0] = BY_DURATION.exec(text) ?? []
   const totalSeconds = ((Number(days) * 24 + Number(hours)) * 60 + Number(minutes)) * 60 + Number(seconds)
   return { durationMs: Math.round(totalSeconds * 1000) }

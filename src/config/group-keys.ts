@@ -41,30 +41,29 @@ export const GROUP_KEYS = {
   'share.auto.offset.reset': {
     type: 'text',
     default: 'latest',
+    workerDefault: 'earliest',
     form: new RegExp(`^earliest$|^latest$|${BY_DURATION.source}`),
     expected: 'earliest, latest, or by_duration: followed by an ISO 8601 duration such as PT1H',
     dynamic: true,
     doc:
       'Where a share group starts in a partition that it has not read before: `earliest`, `latest`, or a time ago ' +
-      'such as `by_duration:PT1H`. Unless it is set, workers start at `earliest`'
+      'such as `by_duration:PT1H`'
   },
   'share.dead.jobs.keep': {
     type: 'bool',
     default: false,
+    workerDefault: true,
     dynamic: true,
     featureLevel: 3,
-    doc:
-      'Whether a share group without a dead-letter topic keeps its dead jobs. Unless it is set, it is `true` in a ' +
-      'queue of workers'
+    doc: 'Whether a share group without a dead-letter topic keeps its dead jobs'
   },
   'share.delay.enable': {
     type: 'bool',
     default: false,
+    workerDefault: true,
     dynamic: true,
     featureLevel: 3,
-    doc:
-      'Whether a record waits until the time in its header `weir.deliver.at`. Unless it is set, it is `true` in a ' +
-      'queue of workers'
+    doc: 'Whether a record waits until the time in its header `weir.deliver.at`'
   },
   'share.delivery.count.limit': SHARE_KEYS['group.share.delivery.count.limit'],
   'share.heartbeat.interval.ms': SHARE_KEYS['group.share.heartbeat.interval.ms'],
@@ -72,10 +71,9 @@ export const GROUP_KEYS = {
     type: 'enum',
     values: ['read_committed', 'read_uncommitted'],
     default: 'read_uncommitted',
+    workerDefault: 'read_committed',
     dynamic: true,
-    doc:
-      'With `read_committed`, a share group receives no records of open or aborted transactions. Unless it is ' +
-      'set, a queue of workers uses `read_committed`'
+    doc: 'With `read_committed`, a share group receives no records of open or aborted transactions'
   },
   'share.ordering': {
     type: 'enum',
@@ -126,7 +124,7 @@ export const GROUP_KEYS = {
     doc: 'Whether the members of a share group may renew their locks'
   },
   'share.retry.backoff.max.ms': SHARE_KEYS['group.share.retry.backoff.max.ms'],
-  'share.retry.backoff.ms': SHARE_KEYS['group.share.retry.backoff.ms'],
+  'share.retry.backoff.ms': { ...SHARE_KEYS['group.share.retry.backoff.ms'], workerDefault: 1_000 },
   'share.session.timeout.ms': SHARE_KEYS['group.share.session.timeout.ms']
 } as const satisfies KeyTable
 

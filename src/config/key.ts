@@ -22,6 +22,10 @@ interface KeyBase {
   readonly featureLevel?: number
   /** For a broker setting that provides the default of a topic setting, the name of that topic setting. */
   readonly defaultFor?: string
+  /** For a group setting, the default in a queue that a worker has used. */
+  readonly workerDefault?: string | number | boolean
+  /** For a group setting, another group setting whose value is the default, unless `workerDefault` applies. */
+  readonly defaultFrom?: string
   /** An internal setting is omitted from describe responses unless it has been set. */
   readonly internal?: true
 }

@@ -18,13 +18,13 @@ export interface ShareGroupSettings {
   readonly sessionTimeoutMs: number
   /** share.heartbeat.interval.ms, capped at a third of the session timeout. */
   readonly heartbeatIntervalMs: number
-  /** share.auto.offset.reset, or undefined if it is not set on the group. The default then depends on the protocol. */
-  readonly autoOffsetReset: 'earliest' | 'latest' | { readonly durationMs: number } | undefined
+  /** share.auto.offset.reset */
+  readonly autoOffsetReset: 'earliest' | 'latest' | { readonly durationMs: number }
   /** share.isolation.level */
   readonly isolation: 'committed' | 'uncommitted'
   /** share.renew.acknowledge.enable */
   readonly canRenew: boolean
-  /** share.retry.backoff.ms. With -1, the backoff depends on the protocol. */
+  /** share.retry.backoff.ms, with -1 replaced by the default. */
   readonly retryBackoffMs: number
   /** share.retry.backoff.max.ms */
   readonly retryBackoffMaxMs: number

@@ -104,7 +104,7 @@ function settings(
     ['Setting', 'Default', 'Unit', 'Valid values', ...(extra ? [extra[0]] : []), 'Description'],
     Object.entries(keys).map(([name, key]) => [
       code(name),
-      key.required === true ? 'required' : key.default === '' ? 'empty' : code(valueText(key)),
+      defaultText(key),
       key.type === 'int' ? key.unit : '',
       rangeOf(key),
       ...(extra ? [extra[1](name, key)] : []),
@@ -125,6 +125,12 @@ function kafkaSettings(all: KeyTable, ours: KeyTable): string {
     ['Setting', 'Value', 'Description'],
     others.map(([name, key]) => [code(name), key.dynamic === true ? code(valueText(key)) : 'per broker', key.doc])
   )
+}
+
+function defaultText(key: Key): string {
+  if (key.required === true) return 'required'
+  const text = key.default === '' ? 'empty' : code(key.defaultFrom ?? valueText(key))
+  return key.workerDefault === undefined ? text : `${text}; for workers, ${code(String(key.workerDefault))}`
 }
 
 function valueText(key: Key): string {
