@@ -22,7 +22,6 @@ import type { JobView } from './jobs/job-view.ts'
 import { PartitionLocks, type Holder } from './partition-locks.ts'
 import type { RecordStates } from './record-states.ts'
 import { Schedule, type ScheduleDependencies, type ScheduledPartition } from './schedule/schedule.ts'
-import { StartedCopies } from './schedule/started-copies.ts'
 import type {
   Acknowledgement,
   AcquireLimits,
@@ -76,7 +75,6 @@ export class SharePartition {
   readonly #locks: PartitionLocks
   readonly #reader: BatchReader
   readonly #schedule: Schedule<Holder>
-  readonly #copies: StartedCopies
   readonly #watcher: Watcher
   readonly #acquisitions = new SerialQueue()
   readonly #holders = new Set<Holder>()
@@ -160,8 +158,6 @@ export class SharePartition {
       warn: (message, fields) => this.#warn(message, fields)
     }
     this.#schedule = new Schedule(deps, scheduled)
-    const states = () => this.#loaded
-    this.#copies = new StartedCopies({ ...scheduled, states, dead: this.#dead, schedule: this.#schedule })
     this.#watcher = {
       highWatermarkMoved: () => {
         if (this.#loaded !== undefined) this.#schedule.wake()
@@ -187,7 +183,7 @@ export class SharePartition {
   /** True if unloading would lose nothing and affect nobody. */
   get isUnused(): boolean {
     const isIdle = this.#locks.isIdle && this.#writer.isIdle && this.#schedule.isIdle
-    return this.#holders.size === 0 && isIdle && this.#dead.isIdle && !this.#copies.isNeeded
+    return this.#holders.size === 0 && isIdle && this.#dead.isIdle
   }
 
   get status(): SharePartitionStatus | undefined {
@@ -279,7 +275,6 @@ export class SharePartition {
 
   close(reason: Fault): void {
     if (this.isClosed) return
-    this.#copies.close()
     this.#closedBy = reason
     this.#closedAtMs = this.#deps.clock.monotonicMs()
     this.#partition.watchers.remove(this.#watcher)

@@ -101,13 +101,12 @@ export function createCoordinators(
     [...hosted.map(({ topic }) => topic), ...DEAD_JOBS_NAMES.map((name) => deadJobsTopic(name, config))]
   )
   const shares = createShares(config, ports, membership, { access, groups, internalTopics, replicas })
-  const keptBytesMax = () => config['group.share.delayed.retention.bytes']
   return {
     runtimes: hosted.map(({ runtime }) => runtime),
     groups,
     shares,
     schemas,
-    jobGuard: new JobGuard({ ...ports, access, brokerCalls, image, keptBytesMax, replicas, shares }),
+    jobGuard: new JobGuard(replicas),
     transactions: new TransactionCoordinator(transactionShards, access, image),
     addOrVerifyPartition,
     producerIds,

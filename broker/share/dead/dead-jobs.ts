@@ -152,13 +152,6 @@ export class DeadJobs {
     this.#commit()
   }
 
-  /** Makes unfinished jobs independent of their records. */
-  addCopies(entries: readonly IndexEntry[]): void {
-    if (this.#owner.states() === undefined) return
-    for (const entry of entries) if (entry.hasCopy && this.#isUnfinished(entry.offset)) this.redriven.add(entry)
-    this.#commit()
-  }
-
   has(offset: number): boolean {
     return this.#dead.has(offset)
   }

@@ -1,7 +1,7 @@
 // Finishes the dead records of one share partition, which were rejected or have reached the delivery limit. Their letters
 // are written, with retries for as long as it takes, unless the group discards them.
 
-import { backoffMs, noop, sleep } from '../../../src/base/async.ts'
+import { backoffMs, sleep } from '../../../src/base/async.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { Ports } from '../../../src/ports.ts'
 import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
@@ -74,18 +74,6 @@ export class DeadRecords {
     if (this.#discards()) this.#discard(states, states.dead)
     else if (deadLetterTopic === '' && !this.#owner.writer.pages.isEnabled) this.#hold(states)
     if (states.hasDead && !this.#isWriting) this.#owner.boundary.spawn(this.#writeAll(states))
-  }
-
-  /** Copies jobs to the internal topic without changing their state. `offsets` must be ascending. */
-  copyUnfinished(offsets: readonly number[]): Promise<Fault | undefined> {
-    return new DeadLetterWriter(this.#deps, this.#owner, {
-      deadLetterTopic: '',
-      copiesRecords: true,
-      isIndexed: true,
-      onWritten: (written) => this.jobs.addCopies(written),
-      onGaps: noop,
-      onRestricted: noop
-    }).write(offsets.map((offset) => ({ first: offset, last: offset, deliveryCount: 0, reason: '', worker: '' })))
   }
 
   #discards(): boolean {

@@ -21,16 +21,13 @@ export interface AdmissionLimits {
   readonly unfinishedMax: number
   /** Returns the used fraction of the room for parked records. */
   fullness(): number
-  /** True if retention is waiting to delete the record. */
-  isExpiring(offset: number): boolean
 }
 
 /**
  * - later: the scan is far enough ahead of the consumers or of the dead letters.
  * - full: the record has to be parked, and there is no room.
- * - deleted: like the two above, but retention is about to delete the record, and scheduled jobs may follow it.
  */
-export type Destination = 'dead' | 'deleted' | 'full' | 'later' | 'page' | 'states'
+export type Destination = 'dead' | 'full' | 'later' | 'page' | 'states'
 
 /** While consumers have work, a backlog may take this much of the room. The rest is for delays and retries. */
 const BACKLOG_FULLNESS_MAX = 0.5
@@ -42,7 +39,6 @@ export class Admission<Holder> {
   hasUrgent = false
   /** The number of added records that are ready. */
   ready = 0
-  deleted = 0
   readonly #parking: Parking<Holder>
   readonly #limits: AdmissionLimits
   readonly #now: Instant
@@ -69,12 +65,6 @@ export class Admission<Holder> {
 
   destinationOf(record: ScannedRecord): Destination {
     if (record.problem !== undefined) return this.#deadRoom > 0 ? 'dead' : 'later'
-    const destination = this.#findRoom(record)
-    const mustWait = destination === 'later' || destination === 'full'
-    return mustWait && this.#limits.isExpiring(record.offset) ? 'deleted' : destination
-  }
-
-  #findRoom(record: ScannedRecord): Destination {
     if (record.dueMs <= this.#now.wallMs) {
       if (this.#available >= READY_AHEAD_MAX) return 'later'
       // A parked record's due time is checked again at delivery, when the clock may have been set back.
@@ -98,8 +88,6 @@ export class Admission<Holder> {
     if (destination === 'dead') {
       kill(parking.activate(offset, keyHash), record.problem!)
       this.#deadRoom--
-    } else if (destination === 'deleted') {
-      this.deleted++
     } else if (destination === 'page') {
       const isReady = dueMs <= this.#now.wallMs && !parking.isKeyBusy(keyHash)
       this.hasUrgent ||= isReady && !this.#hasParkedReady

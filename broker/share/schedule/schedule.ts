@@ -8,7 +8,6 @@ import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Clock, LogFields, Timer } from '../../../src/ports.ts'
 import { PageKind } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
-import type { Cleanup } from '../../log/cleanup-holds.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { BatchReader } from '../batch-reader.ts'
 import type { JobSet } from '../job-types.ts'
@@ -23,7 +22,6 @@ import { NO_KEY, type Instant } from './parked-page.ts'
 import { ParkedRecords } from './parked-records.ts'
 import { Parking } from './parking.ts'
 import { scan } from './scanner.ts'
-import type { StartedQueue } from './started-jobs.ts'
 import { UnfinishedJobs } from './unfinished-jobs.ts'
 
 export interface ScheduleDependencies {
@@ -102,21 +100,17 @@ export class Schedule<Holder> {
     this.#hasBeenUsed = states.isWorkerQueue || states.startOffset < states.endOffset
     this.#expiry = new Expiry(this.#parking, {
       startOffset: () => log.logStartOffset,
-      isCompacted: () => log.retention.isCompacted,
-      hasDelays: () => this.#owner.settings().isDelayEnabled && this.#owner.writer.pages.isEnabled,
       isRevived: (offset) => this.#owner.isRevived(offset)
     })
-    log.retention.holds.all.add(this.#hold)
   }
 
   close(): void {
     this.#isClosed = true
     if (this.#alarm !== undefined) this.#owner.boundary.cancel(this.#alarm.timer)
-    this.#owner.partition.log.retention.holds.all.delete(this.#hold)
     this.#deps.parkedMemory.usedBytes -= this.#reportedBytes
   }
 
-  /** Parked records keep their partition loaded, so that retention does not delete them unnoticed. */
+  /** Parked records keep their partition loaded, so that their deletion is noticed. */
   get isIdle(): boolean {
     return this.#parked.size === 0 && this.#work === undefined
   }
@@ -124,10 +118,6 @@ export class Schedule<Holder> {
   /** Valid for the current tick. */
   get jobs(): JobSet {
     return new UnfinishedJobs(this.#parking, this.#now())
-  }
-
-  get started(): StartedQueue {
-    return this.#expiry
   }
 
   get counts(): ShareCounts {
@@ -294,7 +284,7 @@ export class Schedule<Holder> {
     const settings = this.#owner.settings()
     if (this.#isClosed) return false
     if (this.#expiry.canSweep(settings.maxRecordLocks)) {
-      this.#owner.onDeleted(this.#expiry.sweep(settings.maxRecordLocks, this.#now()))
+      this.#owner.onDeleted(this.#expiry.sweep(settings.maxRecordLocks))
       this.#owner.onChanged(this.#parking.states.hasDead)
       return true
     }
@@ -314,8 +304,7 @@ export class Schedule<Holder> {
     if (this.#isClosed || !this.#checkRead(error)) return false
     if (states.endOffset !== from || parking.isOrdered !== readsKeys || parking.isIndexing) return true
     const [admission, now] = [this.#admission(owner.settings(), demand), this.#now()]
-    this.#stoppedAt = records.find((record) => !admission.add(this.#expiry.check(record)))
-    owner.onDeleted(admission.deleted)
+    this.#stoppedAt = records.find((record) => !admission.add(record))
     states.advanceTo(this.#stoppedAt?.offset ?? nextOffset)
     states.commit()
     if (!admission.hasUrgent && this.#stoppedAt === undefined) for (const batch of finished) owner.reader.evict(batch)
@@ -360,15 +349,6 @@ export class Schedule<Holder> {
     return this.#readFault === undefined
   }
 
-  readonly #hold = (cleanup: Cleanup, end: number): number => {
-    const { states } = this.#parking
-    const allowed = cleanup === 'retention' ? this.#expiry.holdRetention(end) : this.#expiry.holdCompaction(end)
-    this.wake()
-    // Compaction does not wait for a scan that a backlog has stopped. `UncopiedJobs` searches the rest of the log then.
-    const isScanning = this.#owner.settings().isDelayEnabled && (states.hasDead || this.#hasWork())
-    return isScanning && this.#owner.writer.pages.isEnabled ? Math.min(allowed, states.endOffset) : allowed
-  }
-
   #rejectLongDeferrals(): void {
     const { states } = this.#parking
     const maxMs = maxDelayMs({ retentionMs: this.#owner.partition.log.retention.retentionMs, isCompacted: false })
@@ -404,7 +384,7 @@ export class Schedule<Holder> {
     if (record?.offset !== this.#parking.states.endOffset || !this.#scans(settings)) return undefined
     const isCurrent = (record.keyHash !== undefined) === this.#parking.isOrdered
     if (!isCurrent || (record.dueMs > 0 && !settings.isDelayEnabled)) return undefined
-    return this.#admission(settings, demand).destinationOf(this.#expiry.check(record))
+    return this.#admission(settings, demand).destinationOf(record)
   }
 
   #admission(settings: ShareGroupSettings, demand: number): Admission<Holder> {
@@ -412,8 +392,7 @@ export class Schedule<Holder> {
     const limits = {
       demand: Math.min(demand, unfinishedMax),
       unfinishedMax,
-      fullness: () => this.#fullness(settings),
-      isExpiring: (offset: number) => this.#expiry.awaitsScan(offset)
+      fullness: () => this.#fullness(settings)
     }
     return new Admission(this.#parking, limits, this.#now())
   }

@@ -302,7 +302,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/share/schedule/expiry.ts',
-        find: 'kill(parking.restore(record), reason)',
+        find: 'kill(parking.restore(record), RECORD_DELETED)',
         replace: 'parking.remove(record)'
       }
     ]
