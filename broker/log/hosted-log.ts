@@ -1,6 +1,6 @@
 // A partition log together with the topic, partition and directory that identify it.
 
-import type { Cleanup } from './cleanup-holds.ts'
+import type { Cleanup, Hold } from './cleanup/hold.ts'
 import type { PartitionLog } from './partition-log.ts'
 
 export interface HostedLog {
@@ -10,6 +10,17 @@ export interface HostedLog {
   /** The name of the partition directory. */
   readonly name: string
   readonly log: PartitionLog
+}
+
+/** Supplies holds for any log of a broker. See `LogManager.addHoldSource`. */
+export interface HoldSource {
+  /**
+   * Runs before `cleanup` removes records up to `end`, and before a preview. Many logs may call it at once. It must have
+   * a deadline and must not reject: whatever it fails to learn must be reported as a hold.
+   */
+  refresh?(hosted: HostedLog, cleanup: Cleanup, end: number): Promise<void>
+  /** Called for every plan, including at the moment of each deletion and segment swap. It must not read the plan. */
+  holds(hosted: HostedLog): readonly Hold[]
 }
 
 /** Resolves with the offset up to which a cleanup that would reach `end` may remove records now. */

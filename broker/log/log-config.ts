@@ -1,6 +1,7 @@
 // The settings of a partition log, derived from the topic and broker configuration. A value of -1 means no limit.
 
 import type { StoredHead } from '../../src/storage/tier-state.ts'
+import type { Hold } from './cleanup/hold.ts'
 import type { CompactionRules } from './compaction/cleanable.ts'
 import type { RetentionLimits } from './retention.ts'
 
@@ -38,6 +39,8 @@ export interface LogConfig {
   readonly flushMs: number
   readonly fileDeleteDelayMs: number
   readonly producerIdExpirationMs: number
+  /** The holds that follow from the metadata. */
+  readonly holds?: readonly Hold[]
   /** Set if a mirror or a restore created the topic. */
   readonly copy?: CopyConfig
   /**

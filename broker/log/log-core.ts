@@ -5,7 +5,8 @@ import { assert } from '../../src/base/assert.ts'
 import { SerialQueue } from '../../src/base/async.ts'
 import type { Metrics } from '../../src/ports.ts'
 import type { StoredHead, TierRoot, TierState } from '../../src/storage/tier-state.ts'
-import { LogCompaction, type LogCompactionDependencies } from './compaction/log-compaction.ts'
+import type { Cleanup, Hold } from './cleanup/hold.ts'
+import { LogCompaction, type CompactionPlanner, type LogCompactionDependencies } from './compaction/log-compaction.ts'
 import type { FreeSpace } from './directory/free-space.ts'
 import { Durability, type DurabilityDependencies } from './durability.ts'
 import { EpochFile } from './epoch-file.ts'
@@ -37,6 +38,11 @@ export interface PartitionLogDependencies
     readonly openRemote: OpenRemoteRecords | undefined
     readonly checkRemote?: (root: TierRoot) => Promise<void>
   }
+  /** Every `HoldSource` of the broker, bound to this log. */
+  readonly holdSources?: {
+    refresh(cleanup: Cleanup, end: number): Promise<unknown>
+    holds(): readonly Hold[]
+  }
   /** The tier head that is durable in the replica state. */
   readonly storedHead: () => StoredHead | undefined
   /** Called when `LogIntegrity.reset` has made the stored damage obsolete. */
@@ -47,7 +53,7 @@ export interface PartitionLogDependencies
 /** See the fields of `PartitionLog` with the same names. */
 type LogListeners = Readonly<
   Record<'onFlushed' | 'onStartMoved' | 'onStartSaved' | 'onOffline', (() => void) | undefined>
->
+> & { readonly cleanup: CompactionPlanner }
 
 export class LogCore {
   readonly listeners: LogListeners
@@ -78,8 +84,6 @@ export class LogCore {
   isTruncating = false
   /** The result of `PartitionLog.close`, once it has been called. */
   closing: Promise<boolean> | undefined
-  /** See `LogPin`. */
-  pin: { readonly compactionEnd: number; readonly keptOffset: number } | undefined
 
   /** `loaded` is the result of `loadLog`. All of its batches must be durable. */
   constructor(deps: PartitionLogDependencies, config: LogConfig, loaded: LoadedLog, listeners: LogListeners) {
@@ -119,7 +123,8 @@ export class LogCore {
           logStartOffset: this.localStartOffset,
           listsGaps: deps.epochJournal.isEnabled
         }),
-        stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset, this.pin?.compactionEnd ?? Infinity),
+        stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),
+        cleanup: () => listeners.cleanup,
         evictBefore: (offset) => {
           this.tail.dropBefore(offset)
         },

@@ -1,7 +1,7 @@
 // Tracks which logs need retention, compaction or a file check, so that periodic tasks do not iterate over all logs. An
 // idle log needs no work until its oldest records expire.
 
-import { forEachYielding } from '../../src/base/async.ts'
+import { forEachYielding, Semaphore } from '../../src/base/async.ts'
 import type { Clock, Timers } from '../../src/ports.ts'
 import type { CleanupGuard, HostedLog } from './hosted-log.ts'
 
@@ -9,7 +9,7 @@ import type { CleanupGuard, HostedLog } from './hosted-log.ts'
 const CHANGED_CHECKS = 32
 /** Each call to `checkFiles` also checks this many logs in round-robin order, whether or not they have changed. */
 const ROUTINE_CHECKS = 8
-/** This many tiered logs check the bucket at once, and then share a checkpoint. */
+/** This many tiered logs check the bucket at once. */
 const TIER_CHECKS = 64
 
 export class LogMaintenance {
@@ -27,9 +27,11 @@ export class LogMaintenance {
   readonly #expiryMs = new Map<HostedLog, number>()
   /** The earliest time in `#expiryMs`. */
   #firstExpiryMs = Infinity
-  /** The tiered logs that wait for a check of the bucket before they delete segments. */
-  readonly #unconfirmed = new Set<HostedLog>()
-  #isConfirming = false
+  /** The logs with expired segments whose holds are being checked. */
+  readonly #checking = new Set<HostedLog>()
+  readonly #checked = new Map<HostedLog, { readonly end: number; readonly isTiered: boolean }>()
+  readonly #tierChecks = new Semaphore(TIER_CHECKS)
+  #isDeleting = false
 
   constructor(ports: { readonly clock: Clock; readonly timers: Timers }) {
     this.#ports = ports
@@ -52,7 +54,7 @@ export class LogMaintenance {
 
   remove(hosted: HostedLog): void {
     this.#changed.delete(hosted)
-    this.#unconfirmed.delete(hosted)
+    this.#checked.delete(hosted)
     for (const logs of [this.#all, this.#unchecked, this.#compactable, this.#retentionDue, this.#expiryMs]) {
       logs.delete(hosted)
     }
@@ -88,50 +90,63 @@ export class LogMaintenance {
         else this.#firstExpiryMs = Math.min(this.#firstExpiryMs, expiryMs)
       }
     }
-    const due = [...this.#retentionDue]
-    const guard = this.createGuard()
-    const limits = new Map<HostedLog, number>()
-    const findLimit = async (hosted: HostedLog) => {
-      // See `#deleteCopies`. The leader applies the holds when it moves the log start offset.
-      if (hosted.log.retention.isTiered) return 0
-      const { expiredOffset, holds } = hosted.log.retention
-      // The holds stop making way if nothing has expired, as after retention has been raised again.
-      if (expiredOffset === undefined) holds.apply('retention', 0)
-      else limits.set(hosted, await guard(hosted, 'retention', expiredOffset))
-      return limits.get(hosted) ?? 0
-    }
-    // A log saves its start offset before it deletes segments. This way, one checkpoint serves all logs.
-    await forEachYielding(this.#ports.timers, due, 1, async (hosted) =>
-      hosted.log.retention.advanceStart(await findLimit(hosted))
-    )
-    await forEachYielding(this.#ports.timers, due, 1, async (hosted) => {
+    const expired = new Map<HostedLog, number>()
+    await forEachYielding(this.#ports.timers, [...this.#retentionDue], 1, async (hosted) => {
       this.#retentionDue.delete(hosted)
-      await hosted.log.retention.apply(limits.get(hosted) ?? 0)
-      const { expiryMs, hasExpiredCopies } = hosted.log.retention
-      if (hasExpiredCopies) this.#unconfirmed.add(hosted)
-      if (expiryMs < Infinity && this.#all.has(hosted)) this.#expiryMs.set(hosted, expiryMs)
-      else this.#expiryMs.delete(hosted)
-      this.#firstExpiryMs = Math.min(this.#firstExpiryMs, expiryMs)
+      await this.#apply(hosted, 0)
+      const { expiredOffset } = hosted.log.retention
+      if (expiredOffset !== undefined) expired.set(hosted, expiredOffset)
+      else if (!hosted.log.retention.isTiered) hosted.log.retention.holds.apply('retention', 0)
     })
-    // A slow bucket must not delay the retention of other logs.
-    if (!this.#isConfirming) void this.#deleteCopies()
+    const guard = this.createGuard()
+    // A slow bucket or hold source must not delay the retention of other logs.
+    await forEachYielding(this.#ports.timers, [...expired], 1, ([hosted, end]) => {
+      if (!this.#checking.has(hosted) && hosted.log.isOpen) void this.#checkHolds(hosted, end, guard)
+    })
   }
 
-  /** Applies local retention to tiered logs, right after the bucket has shown that it still has their tiers. */
-  async #deleteCopies(): Promise<void> {
-    this.#isConfirming = true
-    while (this.#unconfirmed.size > 0) {
-      const next = firstOf(this.#unconfirmed, TIER_CHECKS)
-      for (const hosted of next) this.#unconfirmed.delete(hosted)
-      const logs = next.map(({ log }) => log).filter(({ isOpen }) => isOpen)
-      const checked = await Promise.all(logs.map(async (log) => ({ log, end: await log.tier.confirm() })))
-      for (const step of ['advanceStart', 'apply'] as const) {
-        await forEachYielding(this.#ports.timers, checked, 1, async ({ end, log }) => {
-          if (end > 0 && log.retention.isTiered) await log.retention[step](end)
-        })
-      }
+  async #apply(hosted: HostedLog, checkedEnd: number): Promise<void> {
+    await hosted.log.retention.apply(checkedEnd)
+    const { expiryMs } = hosted.log.retention
+    if (expiryMs < Infinity && this.#all.has(hosted)) this.#expiryMs.set(hosted, expiryMs)
+    else this.#expiryMs.delete(hosted)
+    this.#firstExpiryMs = Math.min(this.#firstExpiryMs, expiryMs)
+  }
+
+  async #checkHolds(hosted: HostedLog, expiredOffset: number, guard: CleanupGuard): Promise<void> {
+    const { log } = hosted
+    const { isTiered } = log.retention
+    this.#checking.add(hosted)
+    try {
+      let end = isTiered
+        ? await this.#tierChecks.run(async () => (log.isOpen ? await log.tier.confirm() : 0))
+        : await log.cleanup.refresh('retention', expiredOffset)
+      if (!isTiered && !log.health.isDiskFull) end = Math.min(end, await guard(hosted, 'retention', end))
+      if (end > 0 && this.#all.has(hosted)) this.#checked.set(hosted, { end, isTiered })
+    } finally {
+      this.#checking.delete(hosted)
     }
-    this.#isConfirming = false
+    if (this.#isDeleting) return
+    this.#isDeleting = true
+    try {
+      await new Promise<void>((resolve) => this.#ports.timers.soon(resolve))
+      while (this.#checked.size > 0) await this.#deleteChecked()
+    } finally {
+      this.#isDeleting = false
+    }
+  }
+
+  async #deleteChecked(): Promise<void> {
+    const checked = [...this.#checked]
+    this.#checked.clear()
+    const forEach = (act: (hosted: HostedLog, end: number) => Promise<void>) =>
+      forEachYielding(this.#ports.timers, checked, 1, async ([hosted, { end, isTiered }]) => {
+        // A check of the bucket is no check of the hold sources, and the reverse.
+        if (hosted.log.retention.isTiered === isTiered) await act(hosted, end)
+      })
+    // A log saves its start offset before it deletes segments. This way, one checkpoint serves all logs.
+    await forEach(({ log }, end) => log.retention.advanceStart(end))
+    await forEach((hosted, end) => this.#apply(hosted, end))
   }
 }
 

@@ -20,7 +20,7 @@ import { isLogDir, type PartitionDirs } from './directory/partition-dirs.ts'
 import { maxOpenSegmentFiles } from './directory/file-budget.ts'
 import { type ZeroCopyMode, FilePool } from './segment/file-pool.ts'
 import { Flusher } from './flusher.ts'
-import { LOG_CONCURRENCY, type CleanupGuard, type HostedLog } from './hosted-log.ts'
+import { LOG_CONCURRENCY, type CleanupGuard, type HoldSource, type HostedLog } from './hosted-log.ts'
 import { writeCleanShutdown } from './directory/identity.ts'
 import { JournalFlusher } from './journal/journal-flusher.ts'
 import { Journal } from './journal/journal.ts'
@@ -109,6 +109,7 @@ export class LogManager {
   readonly #maintenance: LogMaintenance
   readonly #scrubber: LogScrubber
   readonly #cleaner: LogCleaner
+  readonly #holdSources: HoldSource[] = []
   readonly #tasks: PeriodicTask[] = []
   /** The most recent pending open or delete operation of each partition, keyed by directory name. */
   readonly #pendingOperations = new Map<string, Promise<void>>()
@@ -414,6 +415,11 @@ export class LogManager {
       quarantine: this.#quarantine,
       tailBudget: this.#tailBudget,
       remote: this,
+      holdSources: {
+        refresh: (cleanup, end) =>
+          Promise.all(this.#holdSources.flatMap((one) => one.refresh?.(hosted, cleanup, end) ?? [])),
+        holds: () => this.#holdSources.flatMap((source) => source.holds(hosted))
+      },
       space: this.#opened.space,
       files: this.#files,
       listsSegments: this.#listsSegments,
@@ -596,6 +602,11 @@ export class LogManager {
   optionsChanged(): void {
     this.#tailBudget.resize(this.#options.tailCacheBytes)
     for (const task of [...this.#tasks, this.#scrubber, this.#cleaner]) task.reschedule()
+  }
+
+  /** Call this before opening any log. */
+  addHoldSource(source: HoldSource): void {
+    this.#holdSources.push(source)
   }
 
   /** `createGuard` is called once for each retention check and compaction pass. */

@@ -1,31 +1,26 @@
-// Removes records from the start of a partition log. See retention.ts for the policy. In a tiered log, the policy
-// only moves the local log start, and the leader's tier calls `deleteRecordsBefore`.
+// Executes the cleanup plan at the start of a partition log. In a tiered log, each replica moves its local start, and
+// only the leader moves the log start.
 
 import { assert } from '../../src/base/assert.ts'
 import { CleanupHolds } from './cleanup-holds.ts'
+import type { CleanupStep, Hold } from './cleanup/hold.ts'
+import type { LogCleanup } from './cleanup/log-cleanup.ts'
+import { firstHeld, type CleanupPlan } from './cleanup/plan.ts'
+import { NOT_SEARCHED, type SearchableTier } from './cleanup/tier-expiry.ts'
 import type { LogCore } from './log-core.ts'
 import { removeOldSnapshots } from './producer/producer-snapshots.ts'
 import { mirrorStartSnapshot } from './producer/start-snapshot.ts'
-import {
-  additionalDeletion,
-  NO_LIMITS,
-  segmentsToDelete,
-  type Deletion,
-  type RetentionInput,
-  type RetentionLimits
-} from './retention.ts'
+import type { RetentionInput } from './retention.ts'
 import type { LogTier } from './tier/log-tier.ts'
-import { predictExpiry, type Expiry } from './tier/tiered-expiry.ts'
 
 export class LogRetention {
   readonly holds: CleanupHolds
   readonly #core: LogCore
   readonly #tier: LogTier
-  /** True if the last check has left expired segments. */
-  #isPostponed = false
-  #wasPinned = false
+  readonly #cleanup: LogCleanup
 
-  constructor(core: LogCore, tier: LogTier) {
+  constructor(core: LogCore, tier: LogTier, cleanup: LogCleanup) {
+    this.#cleanup = cleanup
     this.#tier = tier
     this.#core = core
     this.holds = new CleanupHolds(core)
@@ -44,20 +39,15 @@ export class LogRetention {
     return this.#core.config.localRetention !== undefined || this.#tier.endOffset >= 0
   }
 
-  /** True if the last check has kept uploaded segments that are past the local retention. */
-  get hasExpiredCopies(): boolean {
-    return this.isTiered && this.#isPostponed
-  }
-
-  /** The offset up to which `apply` would delete. Undefined if a limit makes no difference at this time. */
+  /** The offset up to which `apply` could delete once the holds have been checked, or undefined if nothing is due. */
   get expiredOffset(): number | undefined {
-    const { logStartOffset, segments } = this.#core
-    const end = this.#endOf(segmentsToDelete(this.input))
-    return end > logStartOffset || segments.all.some((one) => one.needsWriteTime) ? end : undefined
+    const end = Math.min(this.#plan().unheld.localStartOffset, this.isTiered ? this.#tier.uploadedEnd : Infinity)
+    return end > this.#core.localStartOffset && end >= this.#endOf(1) ? end : undefined
   }
 
   /**
-   * Advances the log start offset. Retention deletes the files later. Until `saveLogStart` resolves, the records may
+   * Advances the log start offset whatever the holds, as a trim or the leader demands.
+   * Retention deletes the files later. Until `saveLogStart` resolves, the records may
    * reappear after a crash.
    */
   deleteRecordsBefore(offset: number): void {
@@ -71,42 +61,48 @@ export class LogRetention {
   }
 
   /**
-   * Removes old segments based on age, size and the log start offset. Their files are deleted after
-   * `file.delete.delay.ms`, or immediately if disk space is low. Only then are records from `limit` on deleted,
-   * and never those of a tiered log.
+   * Removes the segments that the plan releases. Their files are deleted after `file.delete.delay.ms`, or immediately if
+   * disk space is low. `checkedEnd` is the result of `LogCleanup.refresh`, or of `LogTier.confirm` for a tiered log.
    */
-  apply(limit = Infinity): Promise<void> {
+  apply(checkedEnd = Infinity): Promise<void> {
     const core = this.#core
     return core.runExclusive(async () => {
-      if (this.isTiered && limit > 0) await this.#tier.store()
+      if (this.isTiered && checkedEnd > 0) await this.#tier.store()
       const nowMs = core.deps.clock.wallMs()
       core.producers.expire(nowMs - core.config.producerIdExpirationMs)
       for (const segment of core.segments.all) if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
-      const count = this.#withoutPinned(this.#countDeletable(this.#inputAt(nowMs), limit))
-      if (count > 0) await this.#retire(count)
-      this.#sealForUpload(nowMs)
+      const plan = this.#plan(checkedEnd)
+      if (plan.deletedSegments > 0) await this.#retire(plan)
+      this.#sealForUpload()
       if (core.deps.space.isFull) await core.segments.removeRetired()
     })
   }
 
-  /** Returns what `apply` would delete now with `limits`, and keeps with the current limits. */
-  preview(limits: RetentionLimits): Deletion {
-    return additionalDeletion(this.#inputAt(this.#core.deps.clock.wallMs()), limits)
+  /** Moves the log start offset of a tiered log. The followers, the next head and the sweeper follow from that. */
+  async applyToTier(
+    tier: SearchableTier,
+    isLeader: () => boolean,
+    guard: (end: number) => Promise<number>
+  ): Promise<void> {
+    const core = this.#core
+    const currentPlan = await this.#cleanup.search(tier)
+    const end = currentPlan().unheld.logStartOffset
+    if (end <= core.logStartOffset) return
+    const checkedEnd = await guard(await this.#cleanup.refresh('retention', end))
+    const plan = currentPlan()
+    const logStartOffset = Math.min(plan.logStartOffset, checkedEnd)
+    if (!isLeader() || logStartOffset <= core.logStartOffset) return
+    const { logger, partition, topic } = core.deps
+    logger.info('tiered records deleted by retention', { topic, partition, logStartOffset })
+    this.#expireBefore(logStartOffset, plan)
   }
 
-  /** See `predictExpiry`. `limits` override the configured ones. */
-  predict(limits: Partial<RetentionLimits> = {}): Promise<Expiry> {
-    const { input } = this
-    const { retentionBytes = input.retentionBytes, retentionMs = input.retentionMs } = limits
-    return predictExpiry(this.#core, { ...input, retentionBytes, retentionMs })
+  async predict(limits: { retentionMs: number; retentionBytes: number }): Promise<{ offset: number }> {
+    return { offset: (await this.#cleanup.forecast(limits)).logStartOffset }
   }
 
   /** The local segments, and the limits of the whole log. */
   get input(): RetentionInput {
-    return this.#inputAt(this.#core.deps.clock.wallMs())
-  }
-
-  #inputAt(nowMs: number): RetentionInput {
     const core = this.#core
     return {
       segments: core.segments.all,
@@ -114,7 +110,7 @@ export class LogRetention {
       retentionBytes: core.config.retentionBytes,
       highWatermark: core.highWatermark,
       logStartOffset: core.localStartOffset,
-      nowMs
+      nowMs: core.deps.clock.wallMs()
     }
   }
 
@@ -124,7 +120,9 @@ export class LogRetention {
    */
   get expiryMs(): number {
     const core = this.#core
-    if (core.segments.hasRetired || this.#isPostponed || this.#wasPinned) return 0
+    // A hold can end without a change to the log.
+    const isHeld = !core.segments.isEmpty && this.#plan().unheld.localStartOffset >= this.#endOf(1)
+    if (core.segments.hasRetired || isHeld) return 0
     const { localRetention, producerIdExpirationMs } = core.config
     const { retentionMs } = localRetention ?? core.config
     const { newestMs } = core.segments.all[0]!
@@ -150,75 +148,64 @@ export class LogRetention {
   }
 
   /** Advances the log start offset past the flushed segments that `apply` would remove, and changes no file. */
-  advanceStart(limit = Infinity): Promise<void> {
+  advanceStart(checkedEnd: number): Promise<void> {
     const core = this.#core
     return core.runExclusive(() => {
-      const { all } = core.segments
-      const count = all.some(({ needsWriteTime }) => needsWriteTime) ? 0 : this.#countDeletable(this.input, limit)
-      const start = this.#endOf(count)
-      if (start <= core.flushedOffset) this.#moveStart(start)
+      const plan = this.#plan(checkedEnd)
+      const areAgesKnown = !core.segments.all.some(({ needsWriteTime }) => needsWriteTime)
+      if (areAgesKnown && plan.localStartOffset <= core.flushedOffset) this.#moveStart(plan.localStartOffset, plan)
       return Promise.resolve()
     })
   }
 
-  /** Only sealed segments are uploaded, so an idle log would otherwise keep records past its local retention. */
-  #sealForUpload(nowMs: number): void {
-    const core = this.#core
-    const [{ localRetention }, { all }] = [core.config, core.segments]
-    if (localRetention === undefined || all.length > 1 || !core.state.isOpen) return
-    if (segmentsToDelete({ ...this.#inputAt(nowMs), ...localRetention }) > 0) core.roll()
+  /** Records that have expired since the holds were checked must wait for the next check. */
+  #plan(checkedEnd = 0): CleanupPlan {
+    const unchecked: Hold = { kind: 'paused', name: '', offset: checkedEnd, blocks: ['logStart', 'localStart'] }
+    const holds = [...(this.#core.config.holds ?? []), unchecked]
+    return this.#cleanup.planWith(this.isTiered ? NOT_SEARCHED : undefined, { holds })
   }
 
-  #moveStart(start: number): void {
-    const { highWatermark } = this.#core
-    assert(start <= highWatermark, () => `retention must stop at the high watermark ${highWatermark}, not at ${start}`)
-    if (this.isTiered) this.#tier.advanceLocalStart(start)
-    else this.deleteRecordsBefore(start)
+  /** Only sealed segments are uploaded, so an idle log would otherwise keep records past its local retention. */
+  #sealForUpload(): void {
+    const core = this.#core
+    const { config, segments, state } = core
+    if (config.localRetention === undefined || segments.all.length > 1 || segments.isEmpty || !state.isOpen) return
+    if (this.#plan().unheld.localStartOffset === core.logEndOffset) core.roll()
+  }
+
+  #moveStart(start: number, plan: CleanupPlan): void {
+    if (start <= this.#core.localStartOffset) return
+    if (!this.isTiered) return this.#expireBefore(start, plan)
+    this.#assertReleased('localStart', start, plan)
+    this.#tier.advanceLocalStart(start)
+  }
+
+  #expireBefore(start: number, plan: CleanupPlan): void {
+    const { retentionBytes, retentionMs } = this.#core.config
+    assert(retentionMs >= 0 || retentionBytes >= 0, 'unlimited retention must not delete records')
+    this.#assertReleased('logStart', start, plan)
+    this.deleteRecordsBefore(start)
+  }
+
+  #assertReleased(step: CleanupStep, end: number, { holds }: CleanupPlan): void {
+    const { deps, highWatermark } = this.#core
+    assert(end <= highWatermark, () => `retention must stop at the high watermark ${highWatermark}, not at ${end}`)
+    const binding = holds.filter(({ yields }) => yields !== true || !deps.space.isFull)
+    const held = firstHeld(binding, step)
+    assert(end <= held, () => `retention must stop at the hold on ${step} at offset ${held}, not at ${end}`)
   }
 
   #endOf(segmentCount: number): number {
     return this.#core.segments.all[segmentCount]?.baseOffset ?? this.#core.logEndOffset
   }
 
-  #withoutPinned(deletable: number): number {
-    const { deps, pin } = this.#core
-    const keptOffset = pin === undefined || deps.space.isFull ? Infinity : pin.keptOffset
-    let count = deletable
-    while (count > 0 && this.#endOf(count) > keptOffset) count--
-    this.#wasPinned = count < deletable
-    return count
-  }
-
-  /** Counts the segments before `end` that are past the local retention. */
-  #countCopies(input: RetentionInput, end: number): number {
-    const { localRetention = NO_LIMITS } = this.#core.config
-    const highWatermark = Math.max(Math.min(input.highWatermark, end), input.logStartOffset)
-    return segmentsToDelete({ ...input, ...localRetention, highWatermark })
-  }
-
-  #countDeletable(input: RetentionInput, limit: number): number {
-    if (this.isTiered) {
-      const replaceable = this.#countCopies(input, Math.min(limit, this.#tier.replaceableEnd))
-      this.#isPostponed = replaceable < this.#countCopies(input, this.#tier.uploadedEnd)
-      return replaceable
-    }
-    const count = segmentsToDelete(input)
-    const end = this.#endOf(count)
-    const { logger, partition, space, topic } = this.#core.deps
-    const allowed = Math.max(limit, input.logStartOffset)
-    this.#isPostponed = allowed < end && !space.isFull
-    if (allowed < end && space.isFull) {
-      const fields = { topic, partition, fromOffset: allowed, beforeOffset: end }
-      logger.warn('low disk space, deleting expired records that may include scheduled jobs', fields)
-    }
-    return this.#isPostponed ? segmentsToDelete({ ...input, highWatermark: allowed }) : count
-  }
-
-  async #retire(count: number): Promise<void> {
+  async #retire(plan: CleanupPlan): Promise<void> {
     const core = this.#core
+    const count = plan.deletedSegments
     if (count === core.segments.all.length) core.roll()
     const start = core.segments.all[count]!.baseOffset
-    this.#moveStart(start)
+    this.#assertReleased('files', start, plan)
+    this.#moveStart(start, plan)
     core.deps.logger.info('segments deleted by retention', {
       topic: core.deps.topic,
       partition: core.deps.partition,

@@ -19,6 +19,7 @@ import {
 } from '../../src/records/batch.ts'
 import { PADDING_OFFSETS_MAX, paddingBatch } from '../../src/records/padding.ts'
 import { RELATIVE_OFFSET_MAX } from '../../src/storage/index-format.ts'
+import { LogCleanup } from './cleanup/log-cleanup.ts'
 import type { LogCompaction } from './compaction/log-compaction.ts'
 import { checkCopied } from './copied-batches.ts'
 import { LogCheckpoint } from './log-checkpoint.ts'
@@ -69,6 +70,7 @@ export class PartitionLog {
   readonly timestamps: LogTimestamps
   readonly checkpoint: LogCheckpoint
   readonly truncation: LogTruncation
+  readonly cleanup: LogCleanup
   readonly retention: LogRetention
   readonly tier: LogTier
   readonly health: LogHealth
@@ -94,7 +96,8 @@ export class PartitionLog {
     this.checkpoint = new LogCheckpoint(core)
     this.tier = new LogTier(core)
     this.truncation = new LogTruncation(core, this.checkpoint, this.tier)
-    this.retention = new LogRetention(core, this.tier)
+    this.cleanup = new LogCleanup(core, this.tier)
+    this.retention = new LogRetention(core, this.tier, this.cleanup)
     this.health = new LogHealth(core)
     this.integrity = new LogIntegrity(loaded.damage, loaded.wasClosedCleanly === true, deps.onIntegrityReset)
     this.compaction = core.compaction
@@ -351,7 +354,7 @@ export class PartitionLog {
   }
 
   pin(): LogPin {
-    return new LogPin(this.#core)
+    return new LogPin(this.#core, this.cleanup)
   }
 
   /** Like `checkFiles`, but only for a log that was loaded from its summary and has not been checked since. */

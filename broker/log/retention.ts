@@ -71,16 +71,3 @@ export function isShorter(next: RetentionLimits, current: RetentionLimits): bool
   const isLower = (name: keyof RetentionLimits) => next[name] >= 0 && (current[name] < 0 || next[name] < current[name])
   return isLower('retentionMs') || isLower('retentionBytes')
 }
-
-/** Returns what `limits` would delete in addition to what the limits in `input` delete. */
-export function additionalDeletion(input: RetentionInput, { retentionMs, retentionBytes }: RetentionLimits): Deletion {
-  const { segments, logStartOffset } = input
-  const count = segmentsToDelete({ ...input, retentionMs, retentionBytes })
-  const deleted = segments.slice(segmentsToDelete(input), count)
-  if (deleted.length === 0) return { records: 0, sizeBytes: 0 }
-  const end = segments[count]?.baseOffset ?? deleted.at(-1)!.nextOffset
-  return {
-    records: end - Math.max(deleted[0]!.baseOffset, logStartOffset),
-    sizeBytes: deleted.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
-  }
-}

@@ -16,8 +16,13 @@ import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/me
 import { firstLocalEpoch, isMirrored } from '../../src/metadata/mirror.ts'
 import { NO_TIER, tierHeadOf } from '../../src/metadata/remote.ts'
 import { DEAD_JOBS_NAMES, isReservedName } from '../../src/metadata/topic-name.ts'
+import { RECORD_REMOVAL, type Hold } from '../log/cleanup/hold.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import { buildLogConfig } from './topic-log-config.ts'
+
+const PAUSED: Hold = { kind: 'paused', name: '', offset: 0, blocks: RECORD_REMOVAL }
+/** While a topic is mirrored, only the source's retention applies. */
+const MIRRORED: Hold = { kind: 'mirror', name: '', offset: 0, blocks: ['logStart'] }
 
 export interface ResolvedConfigs {
   readonly topic: TopicConfig
@@ -66,7 +71,7 @@ export class TopicConfigs {
     return configs
   }
 
-  /** Returns the configuration of one partition's log. While a topic is mirrored, only the source's retention applies. */
+  /** Returns the configuration of one partition's log. */
   logOf(topicId: string, partition: number, image: MetadataImage): LogConfig {
     const { log: shared } = this.of(topicId, image)
     const tierHead = tierHeadOf(image, topicId, partition)
@@ -78,7 +83,7 @@ export class TopicConfigs {
       firstLocalEpoch: Math.max(firstLocalEpoch(topic, partition), restored?.leaderEpoch ?? 0),
       startOffset: Math.max(mirror?.startOffsets[partition] ?? 0, restored?.startOffsets[partition] ?? 0)
     }
-    return isMirrored(topic) ? { ...log, copy, retentionMs: -1, retentionBytes: -1 } : { ...log, copy }
+    return isMirrored(topic) ? { ...log, copy, holds: [...(log.holds ?? []), MIRRORED] } : { ...log, copy }
   }
 
   #resolve(name: string, entries: ConfigEntries, isInternal: boolean): ResolvedConfigs {
@@ -89,7 +94,7 @@ export class TopicConfigs {
     return {
       topic,
       needsKeys: mayBeCompacted(layers),
-      log: isPaused ? { ...log, retentionMs: -1, retentionBytes: -1, compaction: undefined } : log
+      log: isPaused ? { ...log, holds: [PAUSED] } : log
     }
   }
 }

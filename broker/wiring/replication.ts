@@ -7,6 +7,7 @@ import type { Ports } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { createMissingRecordsReporter } from '../cluster/missing-records-reporter.ts'
 import type { LogManager } from '../log/log-manager.ts'
+import { deletedTopicHolds } from '../replica/deleted-topic-holds.ts'
 import type { RecompressBatch } from '../replica/produce/batch-recompression.ts'
 import { reportDiscardedReplicas } from '../replica/deleted-replicas.ts'
 import type { LossDependencies } from '../replica/recovery/accept-loss.ts'
@@ -43,6 +44,7 @@ export function createReplication(
     validate
   }: { readonly recompress?: RecompressBatch; readonly validate?: ValidateBatch }
 ): Replication {
+  logs.addHoldSource(deletedTopicHolds(membership.image))
   const { clock, logger, timers } = ports
   const { brokerEpoch, brokerId, image, lifecycle, link, metadata, peers } = membership
   const isrUpdates = new IsrUpdates({

@@ -74,7 +74,7 @@ export class LogCleaner {
     const aborted = new Set<PartitionLog>()
     for (let next = this.#findDirtiest(aborted); next !== undefined; next = this.#findDirtiest(aborted)) {
       const end = next.log.compaction.range!.endOffset
-      const allowed = await this.#deps.guard(next, 'compaction', end)
+      const allowed = await this.#deps.guard(next, 'compaction', await next.log.cleanup.refresh('compaction', end))
       if (this.#closed || next.log.offline || !(await this.#clean(next, allowed)) || allowed < end)
         aborted.add(next.log)
     }

@@ -2,6 +2,7 @@
 // `SegmentCleaning`. Appends, reads, flushes and retention continue during a pass, but a truncation aborts it.
 
 import { assert } from '../../../src/base/assert.ts'
+import { noop } from '../../../src/base/async.ts'
 import { DiskError, type Clock, type Logger } from '../../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/storage/file-names.ts'
 import type { LogOffsets } from '../../../src/storage/replica-state.ts'
@@ -35,10 +36,17 @@ export interface LogCompactionDependencies
   listsSegments(): boolean
 }
 
+/** See `LogCleanup`. */
+export interface CompactionPlanner {
+  readonly plan: { readonly compactionEnd: number }
+  refresh(cleanup: 'compaction', end: number): Promise<number>
+}
+
 /** The operations that compaction needs from the partition log. */
 interface CompactedLog {
   config(): LogConfig
   source(): SourceLog
+  cleanup(): CompactionPlanner
   /** Returns the first offset whose record could still be removed by a truncation or lost in a crash. */
   stableEnd(): number
   /** Evicts the batches before `offset` from the tail cache. */
@@ -100,6 +108,8 @@ export class LogCompaction {
   #purgedOffset: number
   #pass: AbortController | undefined
   #failure = ''
+  /** See `LogCleanup.swapInProgress`. */
+  swapInProgress: Promise<void> | undefined
   /**
    * Returns the lowest offset at which a follower may still need tombstones and transaction markers. The `Partition`
    * sets this function.
@@ -171,7 +181,7 @@ export class LogCompaction {
         }
   }
 
-  /** The range that the next pass would compact, or undefined if the topic is not compacted. */
+  /** The range that the next pass would compact without holds, or undefined if the topic is not compacted. */
   get range(): CleanableRange | undefined {
     return this.#rangeBefore(Infinity)
   }
@@ -276,7 +286,7 @@ export class LogCompaction {
    * partly compacted. The records from `maxEnd` on are not compacted.
    */
   async run(cleaning: SegmentCleaning, limits: PassLimits, maxEnd = Infinity): Promise<PassResult | undefined> {
-    const range = this.#rangeBefore(maxEnd)
+    const range = this.#rangeBefore(Math.min(maxEnd, this.#log.cleanup().plan.compactionEnd))
     if (range === undefined || range.dirtyBytes === 0 || this.isRunning) return undefined
     const pass = new AbortController()
     this.#pass = pass
@@ -318,7 +328,7 @@ export class LogCompaction {
     await this.allowReplacement(before)
     let bytesAfter = 0
     for (const group of groupSegments(before, this.#log.config())) {
-      bytesAfter += await this.#rewrite(group, cleaning, limits, signal)
+      bytesAfter += await this.#rewrite(group, endOffset, cleaning, limits, signal)
     }
     await this.#log.runExclusive(async () => {
       signal.throwIfAborted()
@@ -335,6 +345,7 @@ export class LogCompaction {
   /** Rewrites a group of segments as one segment, and resolves with the size of the new segment. */
   async #rewrite(
     group: readonly Segment[],
+    passEnd: number,
     cleaning: SegmentCleaning,
     limits: PassLimits,
     signal: AbortSignal
@@ -360,18 +371,25 @@ export class LogCompaction {
       signal
     )
     assert(purgedOffset <= endOffset, () => `compaction must not purge beyond offset ${endOffset}: ${purgedOffset}`)
+    const cleanup = this.#log.cleanup()
+    const neededEnd = Math.max(passEnd, endOffset)
+    const isHeld = () => cleanup.plan.compactionEnd < neededEnd
+    // A source holds everything once its knowledge is outdated, so a long pass would otherwise never finish.
+    if (isHeld() && !signal.aborted) await cleanup.refresh('compaction', neededEnd)
     // A follower may have subscribed during the rewrite. Abort if that follower still needs the purged records. A
     // follower that subscribes later sees the new `purgedOffset`.
-    if (purgedOffset > this.purgeLimit()) this.abort()
+    if (purgedOffset > this.purgeLimit() || isHeld()) this.abort()
     if (purgedOffset > 0 && !signal.aborted) await this.#savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
     const { generation } = aborted
-    const sizeBytes = await this.replacements.run(group[0]!.baseOffset, endOffset, (isAllowed) =>
+    const swap = this.replacements.run(group[0]!.baseOffset, endOffset, (isAllowed) =>
       this.replace(
         group,
-        () => isAllowed && !signal.aborted,
+        () => isAllowed && !signal.aborted && !isHeld(),
         () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
       )
     )
+    this.swapInProgress = swap.then(noop, noop)
+    const sizeBytes = await swap.finally(() => (this.swapInProgress = undefined))
     if (aborted.generation !== generation) {
       // Until the state has the new checksum, recovery would rebuild the transaction indexes.
       this.#deps.onChange()

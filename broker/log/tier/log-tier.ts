@@ -5,6 +5,7 @@
 
 import { DiskError, ObjectStoreError } from '../../../src/ports.ts'
 import type { StoredHead, TierState } from '../../../src/storage/tier-state.ts'
+import type { Hold } from '../cleanup/hold.ts'
 import type { LogCore } from '../log-core.ts'
 import { readUploaded } from './tiered-reads.ts'
 
@@ -103,6 +104,12 @@ export class LogTier {
     const stored = this.#core.deps.storedHead()
     if (stored?.root === undefined || stored.discardedOffset !== this.head?.discardedOffset) return 0
     return this.contains(stored) ? Math.min(stored.endOffset, this.uploadedEnd) : 0
+  }
+
+  /** Keeps the local segments that the bucket cannot replace. */
+  get holds(): readonly Hold[] {
+    if (this.#core.config.localRetention === undefined) return []
+    return [{ kind: 'tier', name: '', offset: this.#isUnreadable ? 0 : this.replaceableEnd, blocks: ['localStart'] }]
   }
 
   /** Resolves with `uploadedEnd` if the bucket has the tier right now, and otherwise with 0. */

@@ -1,5 +1,6 @@
 // Runs the uploads, the retention and the sweeps of the tiered partitions that this broker leads.
 
+import { firstSegment } from '../../../src/archive/manifest.ts'
 import { forEachYielding, Semaphore } from '../../../src/base/async.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MetricSamples } from '../../../src/ports.ts'
@@ -10,9 +11,9 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { TaskFault } from '../task-fault.ts'
 import { forEachTier } from './for-each-tier.ts'
 import { HeadCommits } from './head-commits.ts'
+import { needsRecovery } from './head-recovery.ts'
 import { LedTier, type LedTierDependencies } from './led-tier.ts'
 import type { TierContext } from './tier-context.ts'
-import { applyRetention } from './tier-retention.ts'
 import { TierSweeper } from './tier-sweeper.ts'
 
 const CHECK_INTERVAL_MS_MAX = 2_000
@@ -85,10 +86,17 @@ export class TierManager {
   }
 
   #applyRetention(guard: CleanupGuard): Promise<void> {
-    return forEachTier(this.#deps.timers, this.#tiers, (tier) => {
+    return forEachTier(this.#deps.timers, this.#tiers, async (tier) => {
       const { index: partition, log, topic, topicId } = tier.partition
       const hosted = { topic, topicId, partition, name: `${topic}-${partition}`, log }
-      return applyRetention(this.#deps, tier, (end) => guard(hosted, 'retention', end))
+      if (!log.retention.isTiered || needsRecovery(this.#deps.image(), tier.partition)) return
+      const { head } = tier
+      await log.retention.applyToTier(
+        { head, findSegment: (matches) => firstSegment(this.#deps.loadNode, head.root!, matches) },
+        () => tier.isLeader,
+        (end) => guard(hosted, 'retention', end)
+      )
+      if (log.checkpoint.savedLogStart < log.logStartOffset) await log.checkpoint.saveLogStart()
     })
   }
 }

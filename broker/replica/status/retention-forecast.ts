@@ -36,15 +36,15 @@ export async function forecastLog(
   const { input } = retention
   if (logStartOffset === localLogStartOffset) return forecastRetention(input)
   const predict = (retentionBytes: number) =>
-    retention.predict({ retentionMs: lowered(input.retentionMs), retentionBytes })
+    log.cleanup.forecast({ retentionMs: lowered(input.retentionMs), retentionBytes })
   const found = await unlessBucketFails(
     timers,
     () => Promise.all([predict(lowered(input.retentionBytes)), predict(-1)]),
     bucketWaitMs
   )
-  if (found === undefined || found[0].offset <= logStartOffset) return undefined
-  const [{ offset }, byTime] = found
-  return { offset, setting: byTime.offset === offset ? 'retention.ms' : 'retention.bytes' }
+  if (found === undefined || found[0].logStartOffset <= logStartOffset) return undefined
+  const [{ logStartOffset: offset }, byTime] = found
+  return { offset, setting: byTime.logStartOffset === offset ? 'retention.ms' : 'retention.bytes' }
 }
 
 function lowered(limit: number): number {

@@ -12,7 +12,8 @@ import { MetadataDelta } from '../../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { checkItemCount } from '../../../src/metadata/item-limit.ts'
 import type { PreviewRetentionRequest, ReplicaRetention } from '../../../src/rpc/messages.ts'
-import { isShorter, type Deletion, type RetentionLimits } from '../../log/retention.ts'
+import type { CleanupSettings } from '../../log/cleanup/log-cleanup.ts'
+import { isShorter, NO_LIMITS, type Deletion, type RetentionLimits } from '../../log/retention.ts'
 import { readFault } from '../fetch/read-fault.ts'
 import { CONCURRENT_LOOKUPS_MAX } from '../fetch/read-pacer.ts'
 import type { LookupDependencies } from '../lookup.ts'
@@ -42,28 +43,37 @@ export async function previewRetention(
   const retentionIn = (version: MetadataImage) => {
     const configs = new TopicConfigs(brokerId, config, deps.staticConfig)
     configs.updateDefaults(version)
-    return (topic: string) => configs.of(version.topicIdByName.get(topic) ?? '', version).log
+    return ({ index, topicId }: Partition) => {
+      const { holds = [], retentionBytes, retentionMs } = configs.logOf(topicId, index, version)
+      return { holds, retentionBytes, retentionMs }
+    }
   }
   const [current, next] = [retentionIn(image), retentionIn(withChange(image, resource, request))]
   const slots = new Semaphore(CONCURRENT_LOOKUPS_MAX)
   const previews = replicas
     .partitions()
-    .filter(({ topic }) => (request.topic === '' || topic === request.topic) && isShorter(next(topic), current(topic)))
+    .filter(({ topic }) => request.topic === '' || topic === request.topic)
+    .filter((partition) => isShorter(unlessPaused(next(partition)), unlessPaused(current(partition))))
     .map(async (partition) => {
-      const { index, log, topic } = partition
-      const deletion = log.retention.isTiered
-        ? await slots.run(() => previewTiered(partition, next(topic)))
-        : log.retention.preview(next(topic))
+      const { index, topic } = partition
+      const deletion = await slots.run(() => previewDeletion(partition, next(partition)))
       return { topic, partition: index, ...deletion }
     })
   return Promise.all(previews)
 }
 
-async function previewTiered({ index, log, topic }: Partition, limits: RetentionLimits): Promise<Deletion> {
+function unlessPaused(settings: Required<CleanupSettings>): RetentionLimits {
+  return settings.holds.some(({ kind }) => kind === 'paused') ? NO_LIMITS : settings
+}
+
+/** Resolves with what `settings` would delete in addition to the current ones. */
+async function previewDeletion({ index, log, topic }: Partition, settings: CleanupSettings): Promise<Deletion> {
   try {
-    const [before, after] = await Promise.all([log.retention.predict(), log.retention.predict(limits)])
-    if (after.offset <= before.offset) return { records: 0, sizeBytes: 0 }
-    return { records: after.offset - before.offset, sizeBytes: Math.max(before.retainedBytes - after.retainedBytes, 0) }
+    const [before, after] = await Promise.all([log.cleanup.preview(), log.cleanup.preview(settings)])
+    return {
+      records: Math.max(after.logStartOffset - before.logStartOffset, 0),
+      sizeBytes: Math.max(after.deletedBytes - before.deletedBytes, 0)
+    }
   } catch (error) {
     throwIf(readFault(topic, index, error))
     throw error

@@ -2,9 +2,11 @@
 
 import { expect } from 'chai'
 
+import { planCleanup } from '../../../../broker/log/cleanup/plan.ts'
+import { findTierExpiry } from '../../../../broker/log/cleanup/tier-expiry.ts'
 import { segmentsToDelete } from '../../../../broker/log/retention.ts'
-import { expiredOffset } from '../../../../broker/remote/tier/tier-retention.ts'
 import { dueSegments } from '../../../../broker/remote/tier/upload-plan.ts'
+import { firstSegment } from '../../../../src/archive/manifest.ts'
 import { topicConfig } from '../../../../src/config/resolver.ts'
 import { NO_TIER } from '../../../../src/metadata/remote.ts'
 
@@ -42,10 +44,11 @@ describe('the rules of a tiered log', () => {
         const head =
           uploaded === 0 ? NO_TIER : { ...NO_TIER, root: ROOT, endOffset: uploaded * 10, bytes: uploaded * 100 }
         for (let removed = 0; removed <= uploaded; removed++) {
-          const offset = await expiredOffset(() => ENTRIES.slice(0, uploaded), head, {
-            ...input,
-            segments: SEGMENTS.slice(removed)
-          })
+          const localStartOffset = Math.max(removed * 10, limit.logStartOffset)
+          const log = { ...input, segments: SEGMENTS.slice(removed), localStartOffset }
+          const load = () => ENTRIES.slice(0, uploaded)
+          const tier = await findTierExpiry({ head, findSegment: (matches) => firstSegment(load, ROOT, matches) }, log)
+          const offset = planCleanup({ ...log, tier }, limit, [], { isFull: false }).logStartOffset
           expect(offset, JSON.stringify({ ...limit, uploaded, removed })).to.equal(expected)
         }
       }

@@ -1,0 +1,28 @@
+// A hold keeps the records of a log from an offset on, whatever its cleanup policy says. Features never delete expired
+// records or change a policy. They only report holds to the planner.
+
+export type Cleanup = 'compaction' | 'retention'
+
+export type HoldKind =
+  'backup' | 'tier' | 'mirror' | 'paused' | 'deleted-topic' | 'leader' | 'queue' | 'unknown-queues' | 'delayed-job'
+
+/**
+ * - `logStart`: retention, which removes records from both tiers.
+ * - `localStart`: local retention, after which records are read from the bucket.
+ * - `files`: the deletion of segment files, even of those before the log start offset.
+ */
+export type CleanupStep = 'logStart' | 'localStart' | 'files' | 'compaction'
+
+/** Blocking these steps keeps the records readable, from either tier. */
+export const RECORD_REMOVAL: readonly CleanupStep[] = ['logStart', 'compaction']
+
+export interface Hold {
+  readonly kind: HoldKind
+  /** Identifies the owner within its kind, such as a queue's group id. It is empty if a log can have only one. */
+  readonly name: string
+  /** The first offset that is kept. It may be before the log start offset, so 0 keeps everything. */
+  readonly offset: number
+  readonly blocks: readonly CleanupStep[]
+  /** If true, the hold is ignored while the disk is full and the hold keeps local bytes. */
+  readonly yields?: boolean
+}

@@ -1,0 +1,122 @@
+// Collects the segments, the policy and the holds of one log for the planner. It deletes nothing.
+
+import type { LogConfig } from '../log-config.ts'
+import type { LogCore } from '../log-core.ts'
+import type { LogTier } from '../tier/log-tier.ts'
+import { searchRemote } from '../tier/tiered-reads.ts'
+import type { Cleanup, Hold } from './hold.ts'
+import { firstHeld, planCleanup, type CleanupPlan, type PlannedLog, type TierExpiry } from './plan.ts'
+import { findTierExpiry, NOT_SEARCHED, type SearchableTier } from './tier-expiry.ts'
+
+/** The settings that a preview can override. */
+export type CleanupSettings = Partial<Pick<LogConfig, 'retentionMs' | 'retentionBytes' | 'holds'>>
+
+export class LogCleanup {
+  readonly #core: LogCore
+  readonly #tier: LogTier
+  #added: readonly { readonly holds: readonly Hold[] }[] = []
+  #lastSearch: { readonly config: LogConfig; readonly expiry: TierExpiry } | undefined
+
+  constructor(core: LogCore, tier: LogTier) {
+    this.#core = core
+    this.#tier = tier
+  }
+
+  /** Applies `owner.holds`, which may change, until the returned function is called. */
+  add(owner: { readonly holds: readonly Hold[] }): () => void {
+    this.#added = [...this.#added, owner]
+    return () => {
+      this.#added = this.#added.filter((other) => other !== owner)
+    }
+  }
+
+  /** The plan according to the last refresh of the holds and the last search of the tier. It needs no I/O. */
+  get plan(): CleanupPlan {
+    return this.planWith(this.#isLocal ? undefined : this.#lastExpiry)
+  }
+
+  /** Set while compaction swaps segments. A hold that appears meanwhile may be too late for those segments. */
+  get swapInProgress(): Promise<void> | undefined {
+    return this.#core.compaction.swapInProgress
+  }
+
+  /** Returns the first offset that `cleanup` has yet to reach. */
+  startOf(cleanup: Cleanup): number {
+    return Math.max(this.#core.logStartOffset, cleanup === 'compaction' ? this.#core.compaction.cleanedOffset : 0)
+  }
+
+  /** Searches the tier, refreshes the holds, and plans as if the log had `settings`. Rejects with RemoteReadError. */
+  async preview(settings: CleanupSettings = {}): Promise<CleanupPlan> {
+    const expiry = await this.#searchOwnTier(settings)
+    const { compactionEnd, logStartOffset } = this.planWith(expiry, settings).unheld
+    const { holdSources } = this.#core.deps
+    await holdSources?.refresh('retention', logStartOffset)
+    if (compactionEnd > this.startOf('compaction')) await holdSources?.refresh('compaction', compactionEnd)
+    return this.planWith(expiry, settings)
+  }
+
+  /** Like `preview`, but ignores the hold sources, so it asks no other broker. */
+  async forecast(settings: CleanupSettings): Promise<CleanupPlan> {
+    return this.planWith(await this.#searchOwnTier(settings), settings, [])
+  }
+
+  /** Refreshes the holds before `cleanup` removes records up to `end`. Resolves with the offset that was checked. */
+  async refresh(cleanup: Cleanup, end: number): Promise<number> {
+    const { config, deps } = this.#core
+    const checked = Math.min(end, firstHeld(config.holds ?? [], cleanup === 'retention' ? 'logStart' : 'compaction'))
+    if (checked > this.startOf(cleanup)) await deps.holdSources?.refresh(cleanup, checked)
+    return checked
+  }
+
+  /** Searches `tier` with the configured limits. The returned function discards the result once they have changed. */
+  async search(tier: SearchableTier): Promise<() => CleanupPlan> {
+    const { config } = this.#core
+    this.#lastSearch = { config, expiry: await findTierExpiry(tier, { ...config, ...this.#log }) }
+    return () => this.planWith(this.#lastExpiry)
+  }
+
+  planWith(
+    tier: TierExpiry | undefined,
+    settings: CleanupSettings = {},
+    ofSources = this.#core.deps.holdSources?.holds() ?? []
+  ): CleanupPlan {
+    const { compaction, config, deps } = this.#core
+    const {
+      holds = config.holds ?? [],
+      retentionBytes = config.retentionBytes,
+      retentionMs = config.retentionMs
+    } = settings
+    return planCleanup(
+      { ...this.#log, tier },
+      { retentionMs, retentionBytes, localRetention: config.localRetention, cleanable: compaction.range },
+      [...holds, ...this.#tier.holds, ...this.#added.flatMap((owner) => owner.holds), ...ofSources],
+      deps.space
+    )
+  }
+
+  get #isLocal(): boolean {
+    return this.#core.logStartOffset === this.#core.localStartOffset
+  }
+
+  get #lastExpiry(): TierExpiry {
+    const { retentionBytes, retentionMs } = this.#core.config
+    const last = this.#lastSearch
+    const isCurrent = last?.config.retentionMs === retentionMs && last.config.retentionBytes === retentionBytes
+    return isCurrent ? last.expiry : NOT_SEARCHED
+  }
+
+  get #log(): PlannedLog {
+    const { deps, highWatermark, localStartOffset, logStartOffset, segments } = this.#core
+    return { segments: segments.all, logStartOffset, localStartOffset, highWatermark, nowMs: deps.clock.wallMs() }
+  }
+
+  async #searchOwnTier(settings: CleanupSettings): Promise<TierExpiry | undefined> {
+    if (this.#isLocal) return undefined
+    const core = this.#core
+    const tier: SearchableTier = {
+      head: core.tierHead!,
+      findSegment: (matches) => searchRemote(core, (remote) => remote.findSegment(matches))
+    }
+    return await findTierExpiry(tier, { ...core.config, ...settings, ...this.#log })
+  }
+}
