@@ -40,7 +40,8 @@ export const ACTIONS = {
     'OffsetForLeaderEpoch',
     'Data/ListOffsets',
     'Data/DescribeLag',
-    'Data/DescribeReplicas'
+    'Data/DescribeReplicas',
+    'Queues/CountUnfinishedJobs'
   ),
   describeTopic: on('TOPIC', 'DESCRIBE', 'Metadata', 'DescribeTopicPartitions', 'Data/GetMetadata'),
   createTopic: on('TOPIC', 'CREATE', 'CreateTopics'),

@@ -1,10 +1,15 @@
 // The admin methods of the gRPC Queues service. Each request is routed to the coordinator of its share group.
 
+import { findTopic } from '../../../src/access/visible-topics.ts'
 import { ErrorCode, throwIf, valueOf, weirError } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { unary, type Caller, type Handler, type Method } from '../../../src/ports.ts'
-import type { ListQueuesResponse } from '../../../src/rpc/messages.ts'
+import type {
+  CountUnfinishedJobsRequest,
+  CountUnfinishedJobsResponse,
+  ListQueuesResponse
+} from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { checkShareGroupsEnabled } from '../../group/share/share-checks.ts'
@@ -14,6 +19,7 @@ import { alterJob, checkJobsEnabled, describeJob, listJobs } from '../../share/q
 import { resetQueue } from '../../share/queue/queue-reset.ts'
 import { Redrives } from '../../share/queue/redrive.ts'
 import { readQueues } from '../../share/queue/stored-queue.ts'
+import { countUnfinishedJobs, sumByQueue } from '../../share/queue/unfinished-jobs.ts'
 
 const PARTITIONS_MAX = 10_000
 
@@ -37,11 +43,10 @@ export function queueAdminService(deps: QueueAdminDependencies): readonly Handle
   const routedJobs: typeof routed = (method, handle) => routed(method, handle, checkJobsEnabled)
   return [
     unary(methods.queues.listQueues, (_request, caller) => listQueues(deps, routing, caller)),
+    unary(methods.queues.countUnfinishedJobs, (request, caller) => countJobs(deps, routing, request, caller)),
     routed(methods.queues.describeQueue, ({ group }, caller) => describeQueue(deps, group, caller)),
     routed(methods.queues.resetQueue, async (request, caller) => {
-      const { length } = request.partitions
-      if (length > PARTITIONS_MAX)
-        throw weirError('INVALID_REQUEST', `too many partitions in one request: ${length} (limit ${PARTITIONS_MAX})`)
+      checkPartitionCount(request.partitions)
       return resetQueue(deps, request, caller)
     }),
     routed(methods.queues.redriveQueue, (request, caller) => redrives.step(request, caller)),
@@ -88,4 +93,29 @@ async function listQueues(
     Promise.all(routing.coordinators().map((id) => routing.at(id, call, callFor)))
   )
   return { queues: lists.flatMap(({ queues }) => queues).sort((a, b) => (a.group < b.group ? -1 : 1)) }
+}
+
+async function countJobs(
+  deps: QueueAdminDependencies,
+  routing: CoordinatorRouting,
+  request: CountUnfinishedJobsRequest,
+  caller: Caller
+): Promise<CountUnfinishedJobsResponse> {
+  checkPartitionCount(request.before)
+  valueOf(findTopic(deps.access, caller.principal, deps.image(), request.topic))
+  if (checkShareGroupsEnabled(deps.image()) !== undefined) return { queues: [] }
+  const local = async (): Promise<CountUnfinishedJobsResponse> => ({
+    queues: await countUnfinishedJobs(deps, request, caller)
+  })
+  if (caller.forwarded !== undefined) return local()
+  const call = { method: methods.queues.countUnfinishedJobs, request, local }
+  const lists = await routing.retry(caller, (callFor) =>
+    Promise.all(routing.coordinators().map((id) => routing.at(id, call, callFor)))
+  )
+  return { queues: sumByQueue(lists.flatMap(({ queues }) => queues)) }
+}
+
+function checkPartitionCount({ length }: readonly unknown[]): void {
+  if (length > PARTITIONS_MAX)
+    throw weirError('INVALID_REQUEST', `too many partitions in one request: ${length} (limit ${PARTITIONS_MAX})`)
 }

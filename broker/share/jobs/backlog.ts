@@ -52,9 +52,17 @@ async function ageOf(view: JobView, { dueMs = 0, failures, offset }: JobEntry): 
   return sinceMs < 0 ? -1 : Math.max(Math.ceil(view.clock.wallMs() - sinceMs), 0)
 }
 
-/** Counts the unfinished records before `offset`. Scheduled jobs count only against a size limit. */
-function countExpiring({ partition, schedule, states }: JobView, { offset, setting }: Forecast): number {
-  const countsScheduled = setting !== 'retention.ms'
+/** Scheduled jobs count only against a size limit. */
+function countExpiring(view: JobView, { offset, setting }: Forecast): number {
+  return countUnfinished(view, offset, setting !== 'retention.ms')
+}
+
+/** Counts the unfinished records that the log has before `offset`. */
+export function countUnfinished(
+  { partition, schedule, states }: JobView,
+  offset: number,
+  countsScheduled = true
+): number {
   const sizeOf = (first: number, end: number) =>
     Math.max(Math.min(end, offset) - Math.max(first, partition.log.logStartOffset), 0)
   const parkedBefore = (end: number) => {

@@ -37,7 +37,7 @@ export function countsOf(
 }
 
 /** Returns an upper bound for the number of jobs that are delivered from their dead letters instead of the log. */
-function countRedriven(state: DeliveryState | undefined): number {
+export function countRedriven(state: DeliveryState | undefined): number {
   return (state && totalsOf(state, PageKind.redriven)?.counts[0]) ?? 0
 }
 
@@ -50,15 +50,20 @@ function storedCounts(state: DeliveryState, inspection: ShareInspection | undefi
     ...parked,
     ready: parked.ready + sizeOf(state.endOffset, highWatermark),
     dead: state.deadLetters,
-    expiring: sizeOf(state.endOffset, expiringOffset)
+    expiring: countListed(state, logStartOffset, expiringOffset)
   }
   for (const { first, isDead, isScheduled, last, lock, notBeforeMs } of state.unfinished) {
     const unlocked = notBeforeMs <= nowMs ? 'ready' : isScheduled === true ? 'scheduled' : 'waiting'
     counts[isDead ? 'deadPending' : lock === undefined ? unlocked : 'inFlight'] +=
       isDead || countRedriven(state) > 0 ? last + 1 - first : sizeOf(first, last + 1)
-    counts.expiring += sizeOf(first, Math.min(last + 1, expiringOffset))
   }
   return counts
+}
+
+/** Counts the unfinished records from `start` up to `end`, except those in pages. */
+export function countListed({ endOffset, unfinished }: DeliveryState, start: number, end: number): number {
+  const sizeOf = (first: number, last: number) => Math.max(Math.min(last + 1, end) - Math.max(first, start), 0)
+  return unfinished.reduce((sum, { first, last }) => sum + sizeOf(first, last), sizeOf(endOffset, Infinity))
 }
 
 /** Only the leader knows which of these records have become due since they were stored. */

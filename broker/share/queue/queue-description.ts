@@ -112,7 +112,7 @@ function needsLeader(
   return state.isWorkerQueue === true || (state.pages ?? []).length > 0 || isDelayEnabled || ordering === 'key'
 }
 
-async function askLeaders(
+export async function askLeaders(
   { brokerCalls }: QueueDescriptionDependencies,
   shares: readonly InspectedShare[],
   timeoutMs: number

@@ -16,7 +16,7 @@ import { readPacer } from '../../replica/fetch/read-pacer.ts'
 import { startBucketWait } from '../../replica/status/optional-read.ts'
 import { forecastLog } from '../../replica/status/retention-forecast.ts'
 import { mustWait } from '../dead/dead-jobs.ts'
-import { measureBacklog } from '../jobs/backlog.ts'
+import { countUnfinished, measureBacklog } from '../jobs/backlog.ts'
 import { describeShareJob, listShareJobs } from '../jobs/job-list.ts'
 import type { JobViews } from '../jobs/job-view.ts'
 import type { Shares } from '../share-types.ts'
@@ -124,6 +124,10 @@ async function inspect(
   const view = status && deps.shares.viewOf(share.group, id)
   const { highWatermark, lastStableOffset } = partition.log
   const behindTransaction = view?.settings.isolation === 'committed' ? highWatermark - lastStableOffset : 0
+  const unfinishedBefore =
+    view && typeof share.countBefore === 'number'
+      ? countUnfinished(view, Math.min(share.countBefore, highWatermark))
+      : undefined
   const backlog = view && (await measureBacklog(view, forecast))
   const { startOffset } = share
   const lag = valueOf(
@@ -142,6 +146,7 @@ async function inspect(
         : {
             ...status,
             ...backlog,
+            unfinishedBefore,
             ...(behindTransaction > 0 && { behindTransaction }),
             waitingLimit: status.limitFault?.message,
             deadLetterStatus: statusOf(status.deadLetterFault)

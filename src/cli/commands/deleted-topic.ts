@@ -3,8 +3,10 @@
 import type { Command } from 'commander'
 
 import { WeirError } from '../../base/error-code.ts'
+import { JOBS_OF_DELETED_TOPIC } from '../../base/job-count-text.ts'
 import type { Admin } from '../../client/types.ts'
 import type { CommandLine, CommandRun } from '../command-run.ts'
+import { jobWarning } from '../job-warning.ts'
 import { table } from '../output/table.ts'
 
 const ID_HELP = 'select one of several deleted topics with this name'
@@ -91,7 +93,9 @@ async function purge(
   { id, yes }: { readonly id?: string; readonly yes?: boolean }
 ): Promise<void> {
   const { admin } = await run.connect()
-  if (!(await run.confirm(`this permanently erases the deleted topic ${name}`, yes))) return
+  const jobs = jobWarning(run, JOBS_OF_DELETED_TOPIC)
+  if (!(await run.confirm(`this permanently erases the deleted topic ${name}${jobs.prompt}`, yes))) return
   await admin.purgeDeletedTopic(name, { topicId: id })
-  await run.print({ name }, () => `purged deleted topic ${name}\n`)
+  await run.print({ name, ...jobs.fields }, () => `purged deleted topic ${name}\n`)
+  jobs.note()
 }

@@ -8,6 +8,7 @@ import { option, type CommandRun, type CommandLine, type ExitCode } from '../com
 import { durationText } from '../output/group-text.ts'
 import { openTransactions } from '../records/blocking-transactions.ts'
 import { alterSettings, type SettingChanges } from '../alter-settings.ts'
+import { jobWarning } from '../job-warning.ts'
 import { alterReplicationFactor } from '../run-plan.ts'
 import { keyValueTable, table } from '../output/table.ts'
 import { tierText } from '../output/bucket-text.ts'
@@ -248,14 +249,16 @@ async function remove(
   const dryRun = options.dryRun === true
   const purge = options.purge === true
   const what = `topic ${name}: ${count(partitions.length, 'partition')} and all records, on every replica`
+  const jobs = jobWarning(run, await admin.countUnfinishedJobs(name))
   if (!dryRun) {
-    if (!(await run.confirm(`this ${purge ? 'permanently ' : ''}deletes ${what}`, options.yes))) return
+    if (!(await run.confirm(`this ${purge ? 'permanently ' : ''}deletes ${what}${jobs.prompt}`, options.yes))) return
     await admin.deleteTopic(name, { purge })
   }
   await run.print(
-    { name, partitions: partitions.length, dryRun },
+    { name, partitions: partitions.length, dryRun, ...jobs.fields },
     () => `${dryRun ? 'would delete' : 'deleted'} ${what}\n`
   )
+  jobs.note()
   if (!dryRun && !purge && !run.json) await noteUndelete(run, admin, topicId)
 }
 
@@ -284,15 +287,17 @@ async function trim(run: CommandRun, name: string, options: TrimOptions): Promis
   const dryRun = options.dryRun === true
   const records = offset - first!.offset
   const what = `${count(records, 'record')} of ${name}:${partition}, offsets ${first!.offset} to ${offset - 1}`
+  const jobs = jobWarning(run, await admin.countUnfinishedJobs(name, records > 0 ? [{ partition, offset }] : []))
   if (!dryRun && records > 0) {
-    if (!(await run.confirm(`this deletes records from every replica: ${what}`, options.yes))) return
+    if (!(await run.confirm(`this deletes records from every replica: ${what}${jobs.prompt}`, options.yes))) return
     await admin.trimPartition({ topic: name, partition }, offset)
   }
-  await run.print({ name, partition, logStartOffset: offset, records, dryRun }, () =>
+  await run.print({ name, partition, logStartOffset: offset, records, dryRun, ...jobs.fields }, () =>
     records === 0
       ? `nothing to delete: ${name}:${partition} already starts at offset ${offset}\n`
       : `${dryRun ? 'would delete' : 'deleted'} ${what}\n`
   )
+  jobs.note()
 }
 
 function count(number: number, noun: string): string {

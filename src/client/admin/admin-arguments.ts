@@ -41,6 +41,7 @@ import type {
   FinalizeUpgradeOptions,
   GroupResetOptions,
   GroupSelection,
+  JobCountEnd,
   HistoryQuery,
   JobPosition,
   JobQuery,
@@ -463,6 +464,10 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   ],
   deleteGroup: [['group', NAME]],
   listQueues: [],
+  countUnfinishedJobs: [
+    ['topic', NAME],
+    ['before', listOf(shape<JobCountEnd>({ partition: ID, offset: ID }))]
+  ],
   describeQueue: [['group', NAME]],
   pauseQueue: [['group', NAME]],
   resumeQueue: [['group', NAME]],

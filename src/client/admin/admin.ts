@@ -27,7 +27,7 @@ import { toMovePlan } from './move-plan.ts'
 import { callLeader } from '../cluster/leader-call.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
 import { jobAdmin } from './job-admin.ts'
-import { deleteQueue, describeQueue, listQueues, redriveQueue } from './queue-admin.ts'
+import { countUnfinishedJobs, deleteQueue, describeQueue, listQueues, redriveQueue } from './queue-admin.ts'
 import { quorumAdmin } from './quorum-admin.ts'
 import { describeReplicas } from './replica-description.ts'
 import { transactionAdmin } from './transaction-admin.ts'
@@ -78,6 +78,7 @@ export function createAdmin(cluster: ClusterClient, diagnosis: DiagnosisAdmin): 
     pauseQueue: (group) => setPaused(cluster, group, true),
     resumeQueue: (group) => setPaused(cluster, group, false),
     ...jobAdmin(cluster),
+    countUnfinishedJobs: (topic, before) => countUnfinishedJobs(cluster, topic, before),
     listQueues: () => listQueues(cluster),
     describeQueue: (group) => describeQueue(cluster, group),
     redriveQueue: (group, options) => redriveQueue(cluster, group, options),

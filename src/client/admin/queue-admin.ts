@@ -6,13 +6,23 @@ import { methods } from '../../rpc/protos.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
 import { integerOption, TIMEOUT_MS } from '../arguments/numeric-options.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { asWeirError, failureReason } from '../errors.ts'
 import { callBroker } from './admin-caller.ts'
-import type { QueueDescription, QueueSummary, RedriveOptions, RedriveResult, SkippedDeadLetter } from './queue-types.ts'
+import type {
+  JobCountEnd,
+  QueueDescription,
+  QueueSummary,
+  RedriveOptions,
+  RedriveResult,
+  SkippedDeadLetter,
+  UnfinishedJobs
+} from './queue-types.ts'
 
 const LIMIT = { name: 'limit', min: 1, max: Number.MAX_SAFE_INTEGER, defaultValue: Number.MAX_SAFE_INTEGER }
 const STEP_RECORDS = 1_000
 const SKIPPED_LISTED_MAX = 1_000
 const STALL_RETRY_MS = 100
+const COUNT_TIMEOUT_MS = 5_000
 
 export async function listQueues(cluster: ClusterClient): Promise<readonly QueueSummary[]> {
   return (await callBroker(cluster, methods.queues.listQueues, {})).queues.map(toSummary)
@@ -37,6 +47,23 @@ export async function describeQueue(cluster: ClusterClient, group: string): Prom
       deadLetterError: errorOf(deadLetterStatus),
       error: errorOf(status)
     }))
+  }
+}
+
+export async function countUnfinishedJobs(
+  cluster: ClusterClient,
+  topic: string,
+  before?: readonly JobCountEnd[]
+): Promise<UnfinishedJobs> {
+  if (before?.length === 0) return { queues: [] }
+  const deadlineMs = cluster.nowMs + Math.min(cluster.timeoutMs, COUNT_TIMEOUT_MS)
+  try {
+    return await cluster.callBroker(methods.queues.countUnfinishedJobs, { topic, before: before ?? [] }, deadlineMs)
+  } catch (caught) {
+    cluster.lifetime.throwIfEnded()
+    const error = asWeirError(caught)
+    if (!(error instanceof WeirError)) throw error
+    return { queues: [], unknown: failureReason(error) }
   }
 }
 

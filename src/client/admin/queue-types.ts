@@ -10,6 +10,11 @@ export interface QueueAdmin {
   listQueues(): Promise<readonly QueueSummary[]>
   /** Returns the workers and the counts of a queue. Rejects with GROUP_ID_NOT_FOUND if the queue does not exist. */
   describeQueue(group: string): Promise<QueueDescription>
+  /**
+   * Counts the unfinished jobs of every queue in a topic or, with `before`, only those before these offsets. If that
+   * fails or takes more than 5 s, the result has `unknown`, so that a broken queue does not prevent a deletion.
+   */
+  countUnfinishedJobs(topic: string, before?: readonly JobCountEnd[]): Promise<UnfinishedJobs>
   /** Stops deliveries to all members of a queue by setting `share.paused`. Running jobs finish. Needs feature level 3. */
   pauseQueue(group: string): Promise<void>
   /** Resumes the deliveries of a paused queue. */
@@ -97,6 +102,27 @@ export interface QueueDescription extends QueueSummary {
   readonly keepsDeadJobs?: boolean
   readonly workers: readonly GroupMember[]
   readonly partitions: readonly QueuePartition[]
+}
+
+export interface JobCountEnd {
+  readonly partition: number
+  readonly offset: number
+}
+
+export interface UnfinishedJobs {
+  /** The queues that have such jobs, sorted by name. */
+  readonly queues: readonly QueueJobCount[]
+  /** Why the jobs could not be counted. `queues` is then empty. */
+  readonly unknown?: string
+}
+
+export interface QueueJobCount {
+  /** Empty for the total of the queues that the caller may not describe. */
+  readonly group: string
+  /** Offsets without a record count until a worker has passed them. */
+  readonly jobs: number
+  /** If false, `jobs` is an upper bound. */
+  readonly exact: boolean
 }
 
 export interface RedriveOptions {

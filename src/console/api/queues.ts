@@ -10,7 +10,7 @@ import type {
 } from '../../client/types.ts'
 import type { RecordContent } from './records.ts'
 
-export type { JobPosition, QueueCounts } from '../../client/types.ts'
+export type { JobPosition, QueueCounts, UnfinishedJobs } from '../../client/types.ts'
 
 /** An item of `GET /queues`. `topics` has only the first few names. */
 export interface QueueRow extends QueueSummary {

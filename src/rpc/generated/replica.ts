@@ -20,6 +20,8 @@ import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_
 import type { CopiedMarker as _weir_v1_CopiedMarker, CopiedMarker__Output as _weir_v1_CopiedMarker__Output } from './weir/v1/CopiedMarker.ts';
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from './weir/v1/CopyGroupsRequest.ts';
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from './weir/v1/CopyGroupsResponse.ts';
+import type { CountUnfinishedJobsRequest as _weir_v1_CountUnfinishedJobsRequest, CountUnfinishedJobsRequest__Output as _weir_v1_CountUnfinishedJobsRequest__Output } from './weir/v1/CountUnfinishedJobsRequest.ts';
+import type { CountUnfinishedJobsResponse as _weir_v1_CountUnfinishedJobsResponse, CountUnfinishedJobsResponse__Output as _weir_v1_CountUnfinishedJobsResponse__Output } from './weir/v1/CountUnfinishedJobsResponse.ts';
 import type { CutBackupRequest as _weir_v1_CutBackupRequest, CutBackupRequest__Output as _weir_v1_CutBackupRequest__Output } from './weir/v1/CutBackupRequest.ts';
 import type { CutBackupResponse as _weir_v1_CutBackupResponse, CutBackupResponse__Output as _weir_v1_CutBackupResponse__Output } from './weir/v1/CutBackupResponse.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
@@ -68,6 +70,7 @@ import type { InspectedShare as _weir_v1_InspectedShare, InspectedShare__Output 
 import type { Job as _weir_v1_Job, Job__Output as _weir_v1_Job__Output } from './weir/v1/Job.ts';
 import type { JobClaim as _weir_v1_JobClaim, JobClaim__Output as _weir_v1_JobClaim__Output } from './weir/v1/JobClaim.ts';
 import type { JobContent as _weir_v1_JobContent, JobContent__Output as _weir_v1_JobContent__Output } from './weir/v1/JobContent.ts';
+import type { JobCountEnd as _weir_v1_JobCountEnd, JobCountEnd__Output as _weir_v1_JobCountEnd__Output } from './weir/v1/JobCountEnd.ts';
 import type { JobPosition as _weir_v1_JobPosition, JobPosition__Output as _weir_v1_JobPosition__Output } from './weir/v1/JobPosition.ts';
 import type { JobRequest as _weir_v1_JobRequest, JobRequest__Output as _weir_v1_JobRequest__Output } from './weir/v1/JobRequest.ts';
 import type { JoinGroup as _weir_v1_JoinGroup, JoinGroup__Output as _weir_v1_JoinGroup__Output } from './weir/v1/JoinGroup.ts';
@@ -103,6 +106,7 @@ import type { PublishedBatch as _weir_v1_PublishedBatch, PublishedBatch__Output 
 import type { PublishedResult as _weir_v1_PublishedResult, PublishedResult__Output as _weir_v1_PublishedResult__Output } from './weir/v1/PublishedResult.ts';
 import type { QueueCounts as _weir_v1_QueueCounts, QueueCounts__Output as _weir_v1_QueueCounts__Output } from './weir/v1/QueueCounts.ts';
 import type { QueueJob as _weir_v1_QueueJob, QueueJob__Output as _weir_v1_QueueJob__Output } from './weir/v1/QueueJob.ts';
+import type { QueueJobCount as _weir_v1_QueueJobCount, QueueJobCount__Output as _weir_v1_QueueJobCount__Output } from './weir/v1/QueueJobCount.ts';
 import type { QueuePartition as _weir_v1_QueuePartition, QueuePartition__Output as _weir_v1_QueuePartition__Output } from './weir/v1/QueuePartition.ts';
 import type { QueueSettings as _weir_v1_QueueSettings, QueueSettings__Output as _weir_v1_QueueSettings__Output } from './weir/v1/QueueSettings.ts';
 import type { QueueSummary as _weir_v1_QueueSummary, QueueSummary__Output as _weir_v1_QueueSummary__Output } from './weir/v1/QueueSummary.ts';
@@ -198,6 +202,8 @@ export interface ProtoGrpcType {
       CopiedMarker: MessageTypeDefinition<_weir_v1_CopiedMarker, _weir_v1_CopiedMarker__Output>
       CopyGroupsRequest: MessageTypeDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsRequest__Output>
       CopyGroupsResponse: MessageTypeDefinition<_weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsResponse__Output>
+      CountUnfinishedJobsRequest: MessageTypeDefinition<_weir_v1_CountUnfinishedJobsRequest, _weir_v1_CountUnfinishedJobsRequest__Output>
+      CountUnfinishedJobsResponse: MessageTypeDefinition<_weir_v1_CountUnfinishedJobsResponse, _weir_v1_CountUnfinishedJobsResponse__Output>
       CutBackupRequest: MessageTypeDefinition<_weir_v1_CutBackupRequest, _weir_v1_CutBackupRequest__Output>
       CutBackupResponse: MessageTypeDefinition<_weir_v1_CutBackupResponse, _weir_v1_CutBackupResponse__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
@@ -247,6 +253,7 @@ export interface ProtoGrpcType {
       Job: MessageTypeDefinition<_weir_v1_Job, _weir_v1_Job__Output>
       JobClaim: MessageTypeDefinition<_weir_v1_JobClaim, _weir_v1_JobClaim__Output>
       JobContent: MessageTypeDefinition<_weir_v1_JobContent, _weir_v1_JobContent__Output>
+      JobCountEnd: MessageTypeDefinition<_weir_v1_JobCountEnd, _weir_v1_JobCountEnd__Output>
       JobOutcome: EnumTypeDefinition
       JobPosition: MessageTypeDefinition<_weir_v1_JobPosition, _weir_v1_JobPosition__Output>
       JobRequest: MessageTypeDefinition<_weir_v1_JobRequest, _weir_v1_JobRequest__Output>
@@ -283,6 +290,7 @@ export interface ProtoGrpcType {
       PublishedResult: MessageTypeDefinition<_weir_v1_PublishedResult, _weir_v1_PublishedResult__Output>
       QueueCounts: MessageTypeDefinition<_weir_v1_QueueCounts, _weir_v1_QueueCounts__Output>
       QueueJob: MessageTypeDefinition<_weir_v1_QueueJob, _weir_v1_QueueJob__Output>
+      QueueJobCount: MessageTypeDefinition<_weir_v1_QueueJobCount, _weir_v1_QueueJobCount__Output>
       QueuePartition: MessageTypeDefinition<_weir_v1_QueuePartition, _weir_v1_QueuePartition__Output>
       QueueSettings: MessageTypeDefinition<_weir_v1_QueueSettings, _weir_v1_QueueSettings__Output>
       QueueSummary: MessageTypeDefinition<_weir_v1_QueueSummary, _weir_v1_QueueSummary__Output>

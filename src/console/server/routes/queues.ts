@@ -32,6 +32,9 @@ export const queueRoutes = new Hono<ConsoleEnv>()
     })
     return c.json({ items: items.map(rowOf), total })
   })
+  .get('/unfinished-jobs', async (c) =>
+    c.json(await c.var.weir.admin.countUnfinishedJobs(queryOf(c, { topic: ID }).topic))
+  )
   .get('/queue', async (c) => {
     const { deadLetterTopic, partitions, workers: _workers, ...summary } = await describe(c)
     return c.json({ ...rowOf(summary), deadLetterTopic, partitionCount: partitions.length } satisfies QueueOverview)

@@ -104,6 +104,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Groups/DescribeGroups': of({ groups: ['hidden'] }),
   'Groups/ResetOffsets': of({ group: 'hidden', partitions: [partition], offset: 0, execute: true }),
   'Groups/DeleteGroups': of({ groups: ['hidden-gone'] }),
+  'Queues/CountUnfinishedJobs': of({ topic: 'secret', before: [] }),
   'Queues/ListQueues': list({}),
   'Queues/DescribeQueue': of({ group: 'hidden-gone' }),
   'Queues/ResetQueue': of({ group: 'hidden-queue-reset', partitions: [partition], offset: 0, execute: true }),

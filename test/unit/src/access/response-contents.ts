@@ -367,6 +367,7 @@ export function grpcContents(topicId: string): Readonly<Record<string, ExpectedC
         of({ ...reset, group: 'hidden', partitions: [{ topic: 'secret', partition: -1 }] })
       ]
     },
+    'Queues/CountUnfinishedJobs': { filtered: ['group'] },
     'Queues/ListQueues': { filtered: ['topic', 'group'] },
     'Queues/DescribeQueue': { filtered: ['topic'], probes: [of({ group: MIXED.queue })] },
     'Queues/ResetQueue': { filtered: ['topic'], probes: [of({ ...reset, group: MIXED.queue, partitions: [] })] },

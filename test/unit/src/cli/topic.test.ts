@@ -128,6 +128,7 @@ describe('weir topic', () => {
       const deleted: string[] = []
       const weir = new FakeWeir({
         listDeletedTopics: () => Promise.resolve([]),
+        countUnfinishedJobs: () => Promise.resolve({ queues: [] }),
         deleteTopic: (name: string) => {
           deleted.push(name)
           return Promise.resolve()
@@ -213,6 +214,7 @@ describe('weir topic', () => {
             offset: position === 'start' ? 10 : position === 'end' ? 30 : Number(position)
           }
         ]),
+      countUnfinishedJobs: () => Promise.resolve({ queues: [] }),
       trimPartition: (...args) => {
         requests.push(args)
         return Promise.resolve({ logStartOffset: 15 })

@@ -2,10 +2,12 @@
 
 import { useState } from 'preact/hooks'
 
+import { JOBS_OF_DELETED_TOPIC } from '../../../../base/job-count-text.ts'
 import type { DeletedTopicListing } from '../../../api/backup.ts'
 import { Badge } from '../../components/badge.tsx'
 import { Button } from '../../components/button.tsx'
 import { ConfirmDialog, FormDialog } from '../../components/dialog.tsx'
+import { JobsNotice } from '../../components/jobs-notice.tsx'
 import { Card } from '../../components/page.tsx'
 import { Empty } from '../../components/states.tsx'
 import { ListTable, type Column } from '../../components/table.tsx'
@@ -87,6 +89,7 @@ function ActionDialog({ action, onClose, topic: { name, topicId } }: Choice & { 
       <p>
         This erases the records of <strong>{name}</strong> from the brokers. It cannot be undone.
       </p>
+      <JobsNotice jobs={JOBS_OF_DELETED_TOPIC} />
     </ConfirmDialog>
   ) : (
     <FormDialog title="Undelete this topic?" submitLabel="Undelete topic" onSubmit={submit} onClose={onClose}>

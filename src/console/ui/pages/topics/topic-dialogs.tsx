@@ -3,12 +3,15 @@
 import { useLocation } from 'preact-iso/router'
 import { useState } from 'preact/hooks'
 
+import type { UnfinishedJobs } from '../../../api/queues.ts'
 import type { TopicSummary } from '../../../api/topics.ts'
 import { ConfirmDialog, FormDialog } from '../../components/dialog.tsx'
 import { Select, TextArea, TextField } from '../../components/form.tsx'
 import { Notice } from '../../components/states.tsx'
+import { JobsNotice } from '../../components/jobs-notice.tsx'
 import { showToast } from '../../components/toast.tsx'
 import { api } from '../../data/api.ts'
+import { useQuery } from '../../data/use-query.ts'
 import { formatBytes, formatCount } from '../../format.ts'
 import { paths } from '../../paths.ts'
 
@@ -112,6 +115,8 @@ export function AddPartitionsDialog({ name, topic, onClose }: Props) {
 
 export function DeleteTopicDialog({ name, topic, onClose }: Props) {
   const { route } = useLocation()
+  const { data, error } = useQuery<UnfinishedJobs>('/unfinished-jobs', { topic: name }, { intervalMs: 0 })
+  const jobs = data ?? (error && { queues: [], unknown: error.message })
   const remove = async () => {
     await api.delete(topicApiPath(name), {}, { query: { topicId: topic.topicId } })
     showToast(`Deleted topic ${name}`)
@@ -130,6 +135,7 @@ export function DeleteTopicDialog({ name, topic, onClose }: Props) {
         {topic.sizeBytes !== undefined && ` (${formatBytes(topic.sizeBytes)})`}. Undeleting it needs feature level 3,
         and works only within <code>delete.topic.grace.ms</code> (one day by default) while the disks have room.
       </p>
+      {jobs ? <JobsNotice jobs={jobs} /> : <p class="muted">Counting its unfinished jobs…</p>}
     </ConfirmDialog>
   )
 }

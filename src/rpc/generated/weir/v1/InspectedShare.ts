@@ -10,7 +10,9 @@ export interface InspectedShare {
   'startOffset'?: (number | string | Long);
   'resume'?: (boolean);
   'refresh'?: (boolean);
+  'countBefore'?: (number | string | Long);
   '_refresh'?: "refresh";
+  '_countBefore'?: "countBefore";
 }
 
 export interface InspectedShare__Output {
@@ -21,5 +23,7 @@ export interface InspectedShare__Output {
   'startOffset': (number);
   'resume': (boolean);
   'refresh'?: (boolean);
+  'countBefore'?: (number);
   '_refresh'?: "refresh";
+  '_countBefore'?: "countBefore";
 }

@@ -18,12 +18,14 @@ export interface LoadedShare {
   'rateLimited'?: (boolean);
   'waitingLimit'?: (string);
   'behindTransaction'?: (number | string | Long);
+  'unfinishedBefore'?: (number | string | Long);
   '_sinceDeliveryMs'?: "sinceDeliveryMs";
   '_rateLimited'?: "rateLimited";
   '_waitingLimit'?: "waitingLimit";
   '_behindTransaction'?: "behindTransaction";
   '_oldestMs'?: "oldestMs";
   '_expiring'?: "expiring";
+  '_unfinishedBefore'?: "unfinishedBefore";
 }
 
 export interface LoadedShare__Output {
@@ -41,10 +43,12 @@ export interface LoadedShare__Output {
   'rateLimited'?: (boolean);
   'waitingLimit'?: (string);
   'behindTransaction'?: (number);
+  'unfinishedBefore'?: (number);
   '_sinceDeliveryMs'?: "sinceDeliveryMs";
   '_rateLimited'?: "rateLimited";
   '_waitingLimit'?: "waitingLimit";
   '_behindTransaction'?: "behindTransaction";
   '_oldestMs'?: "oldestMs";
   '_expiring'?: "expiring";
+  '_unfinishedBefore'?: "unfinishedBefore";
 }

@@ -3,6 +3,8 @@
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
 import type { AlterJobResponse as _weir_v1_AlterJobResponse, AlterJobResponse__Output as _weir_v1_AlterJobResponse__Output } from '../../weir/v1/AlterJobResponse.ts';
+import type { CountUnfinishedJobsRequest as _weir_v1_CountUnfinishedJobsRequest, CountUnfinishedJobsRequest__Output as _weir_v1_CountUnfinishedJobsRequest__Output } from '../../weir/v1/CountUnfinishedJobsRequest.ts';
+import type { CountUnfinishedJobsResponse as _weir_v1_CountUnfinishedJobsResponse, CountUnfinishedJobsResponse__Output as _weir_v1_CountUnfinishedJobsResponse__Output } from '../../weir/v1/CountUnfinishedJobsResponse.ts';
 import type { DeleteQueueRequest as _weir_v1_DeleteQueueRequest, DeleteQueueRequest__Output as _weir_v1_DeleteQueueRequest__Output } from '../../weir/v1/DeleteQueueRequest.ts';
 import type { DeleteQueueResponse as _weir_v1_DeleteQueueResponse, DeleteQueueResponse__Output as _weir_v1_DeleteQueueResponse__Output } from '../../weir/v1/DeleteQueueResponse.ts';
 import type { DescribeQueueRequest as _weir_v1_DescribeQueueRequest, DescribeQueueRequest__Output as _weir_v1_DescribeQueueRequest__Output } from '../../weir/v1/DescribeQueueRequest.ts';
@@ -29,6 +31,15 @@ export interface QueuesClient extends grpc.Client {
   cancelJob(argument: _weir_v1_JobRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
   cancelJob(argument: _weir_v1_JobRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
   cancelJob(argument: _weir_v1_JobRequest, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
+  
+  CountUnfinishedJobs(argument: _weir_v1_CountUnfinishedJobsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CountUnfinishedJobsResponse__Output>): grpc.ClientUnaryCall;
+  CountUnfinishedJobs(argument: _weir_v1_CountUnfinishedJobsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CountUnfinishedJobsResponse__Output>): grpc.ClientUnaryCall;
+  CountUnfinishedJobs(argument: _weir_v1_CountUnfinishedJobsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CountUnfinishedJobsResponse__Output>): grpc.ClientUnaryCall;
+  CountUnfinishedJobs(argument: _weir_v1_CountUnfinishedJobsRequest, callback: grpc.requestCallback<_weir_v1_CountUnfinishedJobsResponse__Output>): grpc.ClientUnaryCall;
+  countUnfinishedJobs(argument: _weir_v1_CountUnfinishedJobsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CountUnfinishedJobsResponse__Output>): grpc.ClientUnaryCall;
+  countUnfinishedJobs(argument: _weir_v1_CountUnfinishedJobsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CountUnfinishedJobsResponse__Output>): grpc.ClientUnaryCall;
+  countUnfinishedJobs(argument: _weir_v1_CountUnfinishedJobsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CountUnfinishedJobsResponse__Output>): grpc.ClientUnaryCall;
+  countUnfinishedJobs(argument: _weir_v1_CountUnfinishedJobsRequest, callback: grpc.requestCallback<_weir_v1_CountUnfinishedJobsResponse__Output>): grpc.ClientUnaryCall;
   
   DeleteQueue(argument: _weir_v1_DeleteQueueRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DeleteQueueResponse__Output>): grpc.ClientUnaryCall;
   DeleteQueue(argument: _weir_v1_DeleteQueueRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DeleteQueueResponse__Output>): grpc.ClientUnaryCall;
@@ -112,6 +123,8 @@ export interface QueuesClient extends grpc.Client {
 export interface QueuesHandlers extends grpc.UntypedServiceImplementation {
   CancelJob: grpc.handleUnaryCall<_weir_v1_JobRequest__Output, _weir_v1_AlterJobResponse>;
   
+  CountUnfinishedJobs: grpc.handleUnaryCall<_weir_v1_CountUnfinishedJobsRequest__Output, _weir_v1_CountUnfinishedJobsResponse>;
+  
   DeleteQueue: grpc.handleUnaryCall<_weir_v1_DeleteQueueRequest__Output, _weir_v1_DeleteQueueResponse>;
   
   DescribeJob: grpc.handleUnaryCall<_weir_v1_JobRequest__Output, _weir_v1_QueueJob>;
@@ -134,6 +147,7 @@ export interface QueuesHandlers extends grpc.UntypedServiceImplementation {
 
 export interface QueuesDefinition extends grpc.ServiceDefinition {
   CancelJob: MethodDefinition<_weir_v1_JobRequest, _weir_v1_AlterJobResponse, _weir_v1_JobRequest__Output, _weir_v1_AlterJobResponse__Output>
+  CountUnfinishedJobs: MethodDefinition<_weir_v1_CountUnfinishedJobsRequest, _weir_v1_CountUnfinishedJobsResponse, _weir_v1_CountUnfinishedJobsRequest__Output, _weir_v1_CountUnfinishedJobsResponse__Output>
   DeleteQueue: MethodDefinition<_weir_v1_DeleteQueueRequest, _weir_v1_DeleteQueueResponse, _weir_v1_DeleteQueueRequest__Output, _weir_v1_DeleteQueueResponse__Output>
   DescribeJob: MethodDefinition<_weir_v1_JobRequest, _weir_v1_QueueJob, _weir_v1_JobRequest__Output, _weir_v1_QueueJob__Output>
   DescribeQueue: MethodDefinition<_weir_v1_DescribeQueueRequest, _weir_v1_DescribeQueueResponse, _weir_v1_DescribeQueueRequest__Output, _weir_v1_DescribeQueueResponse__Output>

@@ -1,0 +1,20 @@
+// Adds the unfinished jobs that a command deletes to its prompt and its output.
+
+import { jobCountText } from '../base/job-count-text.ts'
+import { printable } from '../base/printable.ts'
+import type { UnfinishedJobs } from '../client/types.ts'
+import type { CommandRun } from './command-run.ts'
+
+export function jobWarning(run: CommandRun, unfinishedJobs: UnfinishedJobs) {
+  const text = jobCountText(unfinishedJobs)
+  return {
+    /** The line to append to the prompt. */
+    prompt: text === undefined ? '' : `\n${printable(text)}`,
+    /** The fields to add to the JSON output. */
+    fields: text === undefined ? {} : { unfinishedJobs },
+    /** Writes to stderr, because scripts may parse the text on stdout. */
+    note(): void {
+      if (text !== undefined && !run.json) run.note(`warning: ${text}`)
+    }
+  }
+}
