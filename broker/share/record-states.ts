@@ -3,7 +3,9 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
+import type { JobLossCause } from '../../src/metadata/job-loss.ts'
 import type { DeliveryState } from '../group/share/delivery-state.ts'
+import { withLoss, type PendingLoss } from '../group/share/stored-losses.ts'
 import { failAbandoned, needsIsolation } from './crash-suspicion.ts'
 import {
   fail,
@@ -22,6 +24,7 @@ import {
   type LockedRange,
   type Run
 } from './record-runs.ts'
+import { NO_KEY } from './schedule/parked-page.ts'
 import type { Acknowledgement, AcquiredRange, OffsetRange, ShareCounts } from './share-types.ts'
 
 export interface RetryRules {
@@ -67,14 +70,19 @@ export class RecordStates<Holder> {
   #hasDead = false
   deadLetters: number
   isWorkerQueue: boolean
+  losses: readonly PendingLoss[]
   /** The unfinished records that are not in a run. */
   parked: { readonly firstOffset: number; has(offset: number): boolean } = { firstOffset: Infinity, has: () => false }
 
   /** `wallToMonotonicMs` is the difference between the monotonic clock and Unix time. */
-  constructor({ deadLetters, endOffset, isWorkerQueue, unfinished }: DeliveryState, wallToMonotonicMs: number) {
+  constructor(
+    { deadLetters, endOffset, isWorkerQueue, losses = [], unfinished }: DeliveryState,
+    wallToMonotonicMs: number
+  ) {
     this.#endOffset = endOffset
     this.deadLetters = deadLetters
     this.isWorkerQueue = isWorkerQueue === true
+    this.losses = losses
     this.#runs = unfinished.flatMap((range) => restoreRuns<Holder>(range, wallToMonotonicMs))
     this.#normalize()
   }
@@ -115,8 +123,19 @@ export class RecordStates<Holder> {
 
   toStored(leaderEpoch: number, wallToMonotonicMs: number): DeliveryState {
     const unfinished = storeRuns(this.#runs, wallToMonotonicMs)
-    const { deadLetters, endOffset, isWorkerQueue } = this
-    return { endOffset, leaderEpoch, deadLetters, unfinished, isWorkerQueue }
+    const { deadLetters, endOffset, isWorkerQueue, losses } = this
+    return { endOffset, leaderEpoch, deadLetters, unfinished, isWorkerQueue, losses }
+  }
+
+  /** Call this in the same tick as the change that drops the jobs or their content, so that both are stored together. */
+  noteLost(cause: JobLossCause, { first, last }: OffsetRange): void {
+    this.losses = withLoss(this.losses, { cause, fromOffset: first, toOffset: last + 1 })
+  }
+
+  /** A gap is a loss only if there is evidence that it had a record. */
+  #finishGap(run: Run<Holder>): void {
+    finishMissing(run)
+    if (run.isDead || (run.keyHash ?? NO_KEY) !== NO_KEY) this.noteLost('compacted', run)
   }
 
   // ---- acquisition ------------------------------------------------------------------------------------------
@@ -157,7 +176,7 @@ export class RecordStates<Holder> {
    * the first offset that has never been delivered. Call `commit` afterward.
    */
   skip(range: OffsetRange): void {
-    for (const run of this.within(range)) if (isAvailable(run)) finishMissing(run)
+    for (const run of this.within(range)) if (isAvailable(run)) this.#finishGap(run)
     this.advanceTo(range.last + 1)
   }
 
@@ -249,7 +268,7 @@ export class RecordStates<Holder> {
         const { lock } = run
         run.lock = type === 'renew' ? renewed(run.lock, renewal, nowMs) : undefined
         run.isFinished = type === 'accept'
-        if (type === 'gap') finishMissing(run)
+        if (type === 'gap') this.#finishGap(run)
         if (type === 'accept') outcome.accepted += sizeOf(run)
         if (type === 'return' && delayMs !== undefined && delayMs > 0) {
           run.notBeforeMs = nowMs + delayMs
@@ -343,12 +362,14 @@ export class RecordStates<Holder> {
   ): number {
     if (logStartOffset <= (this.#runs[0]?.first ?? this.#endOffset)) return 0
     let deleted = Math.max(logStartOffset - this.#endOffset, 0)
+    if (deleted > 0) this.noteLost('deleted', { first: this.#endOffset, last: logStartOffset - 1 })
     this.#endOffset += deleted
     const runs = this.within({ first: 0, last: logStartOffset - 1 }).filter(({ isDead, lock }) => !lock && !isDead)
     for (const run of runs.flatMap((one) => withoutRedriven(one)).flatMap((range) => this.within(range))) {
       assert(run.last < logStartOffset, 'a job is dropped only after its record has been deleted')
       assert(!run.lock && !run.isDead, 'a running or dead job must outlive its record')
       finishMissing(run)
+      this.noteLost('deleted', run)
       if (run.isFinished) deleted += sizeOf(run)
     }
     this.#normalize()

@@ -18,7 +18,9 @@ import type { DeadLetterDependencies } from './dead/letter-writer.ts'
 import { restoreRead } from './dead/restored-read.ts'
 import type { DecodeDependencies } from './decoded-batch.ts'
 import { restoreStates } from './initial-state.ts'
+import type { RecordJobLoss } from './job-loss-recorder.ts'
 import type { JobView } from './jobs/job-view.ts'
+import { LossReporter } from './loss-reporter.ts'
 import { PartitionLocks, type Holder } from './partition-locks.ts'
 import type { RecordStates } from './record-states.ts'
 import { Schedule, type ScheduleDependencies, type ScheduledPartition } from './schedule/schedule.ts'
@@ -43,6 +45,7 @@ export interface SharePartitionDependencies
     ScheduleDependencies,
     Pick<Ports, 'timers' | 'random' | 'logger' | 'metrics'> {
   readonly sendUpdate: SendUpdate
+  readonly recordJobLoss: RecordJobLoss
   readonly batchCache: BatchCache
   settingsOf(groupId: string, isWorkerQueue?: boolean): ShareGroupSettings
   nextTick(): Promise<void>
@@ -73,6 +76,7 @@ export class SharePartition {
   readonly #writer: StateWriter
   readonly #dead: DeadRecords
   readonly #locks: PartitionLocks
+  readonly #losses: LossReporter
   readonly #reader: BatchReader
   readonly #schedule: Schedule<Holder>
   readonly #watcher: Watcher
@@ -137,6 +141,15 @@ export class SharePartition {
       isAttached: (holder) => this.#holders.has(holder),
       onChanged: () => this.#afterChange(true)
     })
+    this.#losses = new LossReporter({
+      boundary: this.#boundary,
+      states: () => this.#loaded,
+      recordsLosses: () => this.#states!.isWorkerQueue || this.#settings.isDelayEnabled,
+      // A copy that a reset has replaced would report jobs that the queue no longer has.
+      record: async (loss) =>
+        !(await this.#writer.confirm()) && deps.recordJobLoss({ ...loss, ...this.id, group: groupId }),
+      onChanged: () => this.#writer.markChanged()
+    })
     this.#reader = new BatchReader(deps, {
       isolation: () => this.#settings.isolation,
       hasRedriven: () => this.#dead.jobs.redriven.size > 0,
@@ -183,7 +196,7 @@ export class SharePartition {
   /** True if unloading would lose nothing and affect nobody. */
   get isUnused(): boolean {
     const isIdle = this.#locks.isIdle && this.#writer.isIdle && this.#schedule.isIdle
-    return this.#holders.size === 0 && isIdle && this.#dead.isIdle
+    return this.#holders.size === 0 && isIdle && this.#dead.isIdle && this.#losses.isIdle
   }
 
   get status(): SharePartitionStatus | undefined {
@@ -280,6 +293,7 @@ export class SharePartition {
     this.#partition.watchers.remove(this.#watcher)
     if (this.#deadline !== undefined) this.#boundary.cancel(this.#deadline.timer)
     this.#locks.close()
+    this.#losses.close()
     this.#dead.jobs.close()
     this.#schedule.close()
     this.#reader.close()
@@ -482,6 +496,7 @@ export class SharePartition {
 
   #deleteBeforeLogStart(states: RecordStates<Holder>): void {
     this.#reportDeleted(states.deleteBefore(this.#partition.log.logStartOffset, this.#dead.jobs.withoutRedriven))
+    this.#losses.wake()
   }
 
   #reportDeleted(records: number): void {

@@ -12,6 +12,7 @@ import type { GroupCoordinator } from '../group/group-coordinator.ts'
 import { syncShareStates } from '../listener/grpc/share-state-sync.ts'
 import { JobTopicMarker } from '../replica/produce/job-topic-marker.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
+import { createJobLossRecorder } from '../share/job-loss-recorder.ts'
 import { createPermitClient } from '../share/permit-client.ts'
 import { LetterTopics } from '../share/dead/letter-topics.ts'
 import { ShareManager } from '../share/share-manager.ts'
@@ -20,6 +21,7 @@ import type { ClusterMembership } from './membership.ts'
 import { createShareSettings } from './share-settings.ts'
 
 const MARK_TIMEOUT_MS = 2_000
+const LOSS_TIMEOUT_MS = 2_000
 
 export function createShares(
   config: BrokerConfig,
@@ -46,6 +48,10 @@ export function createShares(
       return link.call(methods.brokerLink.markJobTopic, request, MARK_TIMEOUT_MS, { isIdempotent: true })
     }
   })
+  const recordJobLoss = createJobLossRecorder((loss) => {
+    const request = { ...loss, brokerId, brokerEpoch: brokerEpoch() }
+    return link.call(methods.brokerLink.recordJobLoss, request, LOSS_TIMEOUT_MS, { isIdempotent: true })
+  })
   const shares = new ShareManager({
     clock,
     timers,
@@ -57,6 +63,7 @@ export function createShares(
     replicas,
     image,
     recompress: replicas.recompress,
+    recordJobLoss,
     parkedMemory: { usedBytes: 0, maxBytes: () => config['group.share.waiting.max.bytes'] },
     letters: new LetterTopics({
       access,

@@ -46,6 +46,8 @@ export function originOf(
 ): Origin | undefined {
   if (command.kind === 'allocateProducerIds' || command.kind === 'markJobTopic') return undefined
   if (command.kind === 'commitBackup' || command.kind === 'recordDirectoryEpoch') return undefined
+  // Earlier releases would list these as settings, and show their topics and groups without checking the ACLs.
+  if (command.kind === 'recordJobLoss' || command.kind === 'acknowledgeJobLosses') return undefined
   if (command.kind === 'startArchive' || command.kind === 'commitTiers') return undefined
   return { cause: CAUSES[command.kind] ?? 'admin-request', ...detailsOf(image, command, observed), ...known }
 }

@@ -66,6 +66,7 @@ const OPERATIONS: { readonly [Name in keyof AdminMethods]: OperationOf<AdminMeth
   listTopics: { actions: ['describeTopic'] },
   listDeletedTopics: { actions: ['describeTopic'] },
   listPartitions: { actions: ['describeTopic'] },
+  listJobLosses: { actions: ['describeTopic', 'describeGroup'] },
   listDataLosses: { actions: ['describeTopic'] },
   listHistory: { actions: ['describeTopic'] },
   describeConfigs: { actions: ['describeTopicConfigs', 'describeGroupConfigs', 'describeClusterConfigs'] },
@@ -182,6 +183,13 @@ const OPERATIONS: { readonly [Name in keyof AdminMethods]: OperationOf<AdminMeth
               request: { partition, leaderEpoch, losses: response?.acknowledged }
             }
           ]
+  },
+  acknowledgeJobLosses: {
+    actions: ['alterCluster'],
+    audit: ({ topic, partition, group }, response) => {
+      const request = { partition, group, losses: response?.acknowledged }
+      return request.losses === 0 ? [] : [{ resource: topic === undefined ? 'CLUSTER' : `TOPIC:${topic}`, request }]
+    }
   },
   reserveStop: {
     actions: ['alterCluster'],

@@ -11,6 +11,7 @@ import { topicSetting } from '../../src/config/resolver.ts'
 import { colocatedIn, countHosts, hostOfBroker } from '../../src/metadata/broker-host.ts'
 import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { dataLosses } from '../../src/metadata/data-loss.ts'
+import { jobLosses } from '../../src/metadata/job-loss.ts'
 import { displacedBrokers, type BrokerImage, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { conflictsByPartition, partitionConflicts, type StoredConflict } from '../../src/metadata/log-conflict.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
@@ -31,6 +32,7 @@ import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../failover/broker-sessions.ts'
 import { releaseFields } from '../node-releases.ts'
 import { retentionMismatches } from '../state/commands.ts'
+import { canDescribeJobLoss } from './data-loss-service.ts'
 import type { Forwarder } from './forwarder.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
 import type { LeaderRecovery } from '../failover/leader-recovery.ts'
@@ -218,13 +220,16 @@ function lossesAndConflicts(
   deps: ClusterServiceDependencies,
   principal: Principal,
   image: MetadataImage
-): Pick<ClusterHealth, 'dataLosses' | 'logConflicts'> {
+): Pick<ClusterHealth, 'dataLosses' | 'jobLosses' | 'logConflicts'> {
   const firstVisible = <T extends { readonly topic: string }>(items: readonly T[]) =>
     items.filter(({ topic }) => deps.access.isAuthorized(principal, 'describeTopic', topic)).slice(0, HEALTH_LISTED_MAX)
   const losses = dataLosses(image).filter(({ acknowledged }) => !acknowledged)
+  const lostJobs = jobLosses(image).filter(({ acknowledged }) => !acknowledged)
+  const listed = lostJobs.filter((loss) => canDescribeJobLoss(deps.access, principal, loss)).slice(0, HEALTH_LISTED_MAX)
   const conflicts = toLogConflicts(image, conflictsByPartition(image).flat())
   return {
     ...(losses.length > 0 && { dataLosses: { losses: firstVisible(losses), total: losses.length } }),
+    ...(lostJobs.length > 0 && { jobLosses: { losses: listed, total: lostJobs.length } }),
     ...(conflicts.length > 0 && { logConflicts: { conflicts: firstVisible(conflicts), total: conflicts.length } })
   }
 }

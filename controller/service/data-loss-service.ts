@@ -1,8 +1,10 @@
-// The Admin RPCs that list and acknowledge losses of committed records.
+// The Admin RPCs that list and acknowledge losses of committed records and of jobs.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { throwIf, weirError } from '../../src/base/error-code.ts'
+import type { Principal } from '../../src/base/principal.ts'
 import { dataLosses, isSelected, type LossFilter } from '../../src/metadata/data-loss.ts'
+import { isJobLossSelected, jobLosses, type JobLoss } from '../../src/metadata/job-loss.ts'
 import type { Handler } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
@@ -36,8 +38,35 @@ export function dataLossService({ access, controller, forwarder }: DataLossServi
         throw weirError('INVALID_REQUEST', 'select either all losses or those of one topic')
       checkFilter(request)
       return controller.submit({ kind: 'acknowledgeDataLosses', topic, partition, leaderEpoch }, requestId, origin)
+    }),
+    forwarder.active(methods.admin.listJobLosses, async (request, { principal }) => {
+      const { topic, group, includeAcknowledged } = request
+      if (topic !== undefined) throwIf(access.authorize(principal, 'describeTopic', topic))
+      if (group !== undefined && group !== '') throwIf(access.authorize(principal, 'describeGroup', group))
+      checkFilter(request)
+      const losses = jobLosses(await controller.read()).filter(
+        (loss) =>
+          (includeAcknowledged || !loss.acknowledged) &&
+          isJobLossSelected(loss, request) &&
+          canDescribeJobLoss(access, principal, loss)
+      )
+      return { losses, total: losses.length }
+    }),
+    forwarder.idempotent(methods.admin.acknowledgeJobLosses, async (request, _caller, origin) => {
+      const { all, topic, partition, group, requestId } = request
+      if (all === (topic !== undefined || group !== undefined))
+        throw weirError('INVALID_REQUEST', 'select either all losses or those of a topic or a group')
+      checkFilter(request)
+      return controller.submit({ kind: 'acknowledgeJobLosses', topic, partition, group }, requestId, origin)
     })
   ]
+}
+
+export function canDescribeJobLoss(access: Access, principal: Principal, { topic, group }: JobLoss): boolean {
+  return (
+    access.isAuthorized(principal, 'describeTopic', topic) &&
+    (group === '' || access.isAuthorized(principal, 'describeGroup', group))
+  )
 }
 
 function checkFilter({ topic, partition, leaderEpoch }: LossFilter): void {

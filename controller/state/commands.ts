@@ -42,6 +42,7 @@ import { undeleteTopic } from './undelete-topic.ts'
 import { withAbandonedRecords } from './abandoned-records.ts'
 import { createAcls, deleteAcls } from './acl-commands.ts'
 import { commitBackup } from './backup-commands.ts'
+import { acknowledgeJobLosses, recordJobLoss } from './job-loss-commands.ts'
 import { markJobTopic } from './job-topics.ts'
 import { alterMirror } from './mirror/alter-mirror.ts'
 import { withMirrorManagers } from './mirror/managers.ts'
@@ -77,6 +78,7 @@ const HANDLERS = {
   formCluster,
   finalizeUpgrade,
   acknowledgeDataLosses,
+  acknowledgeJobLosses,
   createTopics,
   deleteTopics,
   undeleteTopic,
@@ -107,6 +109,7 @@ const HANDLERS = {
   allocateProducerIds,
   commitBackup,
   markJobTopic,
+  recordJobLoss,
   alterMirror,
   startArchive,
   commitTiers,

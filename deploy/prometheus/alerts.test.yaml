@@ -220,6 +220,18 @@ tests:
         exp_samples:
           - { labels: '{job="bad"}', value: 1 }
 
+  - name: WeirUnacknowledgedJobLoss
+    interval: 1m
+    input_series:
+      - { series: 'weir_cluster_unacknowledged_job_losses{job="bad", instance="a"}', values: 0x29 1x10 }
+      - { series: 'weir_cluster_unacknowledged_job_losses{job="healthy", instance="a"}', values: 0x40 }
+      - { series: 'weir_cluster_unacknowledged_job_losses{job="resolved", instance="a"}', values: 1x29 0x9 }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirUnacknowledgedJobLoss", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad"}', value: 1 }
+
   - name: WeirLogConflict
     interval: 1m
     input_series:

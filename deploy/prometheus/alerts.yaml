@@ -170,6 +170,15 @@ groups:
             Run `weir loss list`, export the records before the quarantine expires, and run `weir loss acknowledge`.
           runbook: docs/troubleshooting.md#data-loss
 
+      - alert: WeirUnacknowledgedJobLoss
+        expr: max by (job) (weir_cluster_unacknowledged_job_losses) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Unfinished jobs were lost.
+          description: '{{ $value }} losses of jobs in {{ $labels.job }} have not been acknowledged.'
+          next_step: Run `weir loss list`, send the jobs again if they are needed, and run `weir loss acknowledge`.
+          runbook: docs/troubleshooting.md#lost-jobs
+
       - alert: WeirLogConflict
         expr: max by (job) (weir_cluster_log_conflicts) > 0
         for: 1m

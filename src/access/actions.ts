@@ -219,6 +219,7 @@ export const ACTIONS = {
     'BrokerLink/AlterRestore',
     'BrokerLink/CommitBackup',
     'BrokerLink/MarkJobTopic',
+    'BrokerLink/RecordJobLoss',
     'BrokerLink/AlterMirror',
     'BrokerLink/StartArchive',
     'BrokerLink/CommitTiers',

@@ -26,6 +26,23 @@ export function lossText(
   )
 }
 
+const JOB_LOSS_REASONS: Readonly<Record<string, string>> = {
+  abandoned: 'they were abandoned',
+  deleted: 'their records were deleted',
+  compacted: 'their records were compacted',
+  'letter-deleted': 'their dead letters were deleted'
+}
+
+export function jobLossText(
+  loss: TopicPartition & LostRange & { readonly cause: string; readonly group: string }
+): string {
+  const { topic, partition, cause, group } = loss
+  const outcome = `were lost because ${JOB_LOSS_REASONS[cause] ?? cause}`
+  if (partition < 0) return `jobs of further partitions ${outcome}`
+  const jobs = group === '' ? 'delayed jobs' : `unfinished jobs of queue ${group}`
+  return `${jobs} at ${offsetsText(loss)} of ${topic}:${partition} ${outcome}`
+}
+
 export function conflictText(
   conflict: TopicPartition & LostRange & { readonly brokerId: number; readonly leader: number }
 ): string {

@@ -6,6 +6,7 @@
 import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
 import { err, ok, type Result } from '../../../src/base/error-code.ts'
 import { readLocks, writeLocks, type StoredLock } from './stored-locks.ts'
+import { readLosses, writeLosses, type PendingLoss } from './stored-losses.ts'
 
 /** Consecutive records that are not finished. Format 0 omits the optional fields. */
 export interface UnfinishedRange {
@@ -63,6 +64,7 @@ export interface DeliveryState {
   readonly isWorkerQueue?: boolean
   /** One entry for each kind that has pages. The coordinator deletes the pages of all other kinds. */
   readonly pages?: readonly PageTotals[]
+  readonly losses?: readonly PendingLoss[] | undefined
 }
 
 /** The feature level that adds format 1 and pages. */
@@ -128,6 +130,7 @@ export function encodeDeliveryState(state: DeliveryState, format: 0 | 1 = 0): Ui
     to.int8(state.isWorkerQueue ? 1 : 0)
     writeTotals(to, state.pages ?? [])
   }
+  if (state.losses !== undefined) writeLosses(to, state.losses)
   return to.finish()
 }
 
@@ -240,7 +243,8 @@ export function decodeDeliveryState(bytes: Uint8Array): Result<DeliveryState> {
     readKeyHashes(from, unfinished)
   }
   const added = version === 1 && { isWorkerQueue: from.int8() === 1, pages: readTotals(from) }
+  const lost = from.remaining > 0 && { losses: readLosses(from) }
   return from.fault === undefined
-    ? ok({ endOffset, leaderEpoch, deadLetters, unfinished, ...added })
+    ? ok({ endOffset, leaderEpoch, deadLetters, unfinished, ...added, ...lost })
     : err('INVALID_RECORD', `invalid delivery state: ${from.fault}`)
 }

@@ -183,8 +183,8 @@ function isValidPage({ content, kind, number }: SharePage): boolean {
 
 /** Returns the record after an administrator has set the position. The leader's copy can no longer be written. */
 function afterReset(stored: ShareStateRecord | undefined, offset: number): ShareStateRecord {
-  const { deadLetters, isWorkerQueue = false, pages } = stateOf(stored) ?? {}
-  const kept = { isWorkerQueue, pages: pages?.filter(({ kind }) => kind === PageKind.dead) ?? [] }
+  const { deadLetters, isWorkerQueue = false, losses, pages } = stateOf(stored) ?? {}
+  const kept = { isWorkerQueue, losses, pages: pages?.filter(({ kind }) => kind === PageKind.dead) ?? [] }
   const format = pages === undefined ? 0 : 1
   const state =
     offset < 0 ? NO_STATE : encodeDeliveryState({ ...stateStartingAt(offset, deadLetters), ...kept }, format)

@@ -44,6 +44,7 @@ export class Expiry<Holder> {
       pass.offset = record.offset + 1
       if (this.#log.isRevived(record.offset)) continue
       assert(record.offset < this.#log.startOffset(), 'a job is dropped only after its record has been deleted')
+      parking.states.noteLost('deleted', { first: record.offset, last: record.offset })
       if (record.wait === Wait.none) {
         parking.remove(record)
         deleted++

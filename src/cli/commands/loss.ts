@@ -1,10 +1,11 @@
-// `weir loss`: lists, accepts and acknowledges losses of committed records.
+// `weir loss`: lists, accepts and acknowledges losses of committed records and of jobs.
 
 import type { Command } from 'commander'
 
+import { ErrorCode, WeirError } from '../../base/error-code.ts'
 import { offsetsText } from '../../base/loss-text.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
-import type { AcceptedLoss, DataLoss } from '../../client/types.ts'
+import type { AcceptedLoss, DataLoss, JobLoss } from '../../client/types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { table } from '../output/table.ts'
 import { integer, parseTopicOrPartition, parseTopicPartition, UsageError, type TopicOrPartition } from '../parse.ts'
@@ -23,11 +24,14 @@ interface AcceptOptions {
 }
 interface AcknowledgeOptions {
   readonly epoch?: number
+  readonly queue?: string
   readonly all?: boolean
 }
 
 export function addLoss(program: Command, cli: CommandLine): void {
-  const loss = program.command('loss').description('list, accept and acknowledge losses of committed records')
+  const loss = program
+    .command('loss')
+    .description('list, accept and acknowledge losses of committed records and of jobs')
   loss
     .command('list')
     .description('list the unacknowledged losses with their offsets')
@@ -51,6 +55,7 @@ export function addLoss(program: Command, cli: CommandLine): void {
     .argument('[topic]', 'topic or partition, such as orders or orders:0', option(parseTopicOrPartition))
     .description('acknowledge losses, so that they no longer make the cluster unhealthy')
     .option('--epoch <n>', 'only the loss of the partition in this leader epoch', option(integer(0, 2 ** 31 - 1)))
+    .option('--queue <name>', 'only the lost jobs of this queue')
     .option('--all', 'acknowledge the losses of all topics')
     .action(cli.action(acknowledge))
 }
@@ -58,13 +63,44 @@ export function addLoss(program: Command, cli: CommandLine): void {
 async function list(run: CommandRun, { topic, all }: ListOptions): Promise<void> {
   const { admin } = await run.connect()
   const { losses, total } = await admin.listDataLosses({ ...topic, includeAcknowledged: all })
-  await run.print({ losses, total }, () =>
-    total === 0 ? `no ${all === true ? '' : 'unacknowledged '}losses\n` : lossTable(losses)
-  )
+  const jobLosses =
+    (await admin.listJobLosses({ ...topic, includeAcknowledged: all }).catch(noteOlderNode(run)))?.losses ?? []
+  await run.print({ losses, total, ...(jobLosses.length > 0 && { jobLosses }) }, () => {
+    const tables = [
+      ...(total > 0 ? [lossTable(losses)] : []),
+      ...(jobLosses.length > 0 ? [jobLossTable(jobLosses)] : [])
+    ]
+    return tables.length === 0 ? `no ${all === true ? '' : 'unacknowledged '}losses\n` : tables.join('\n')
+  })
+  if (jobLosses.some(({ acknowledged }) => !acknowledged)) {
+    run.note('send lost jobs again if they are needed, then run `weir loss acknowledge TOPIC`')
+  }
   if (total > losses.length) run.note(`${total - losses.length} more losses are not listed; select them with --topic`)
   if (losses.some(({ acknowledged }) => !acknowledged)) {
     run.note('`weir explain TOPIC:PARTITION` says how to export the records and acknowledge the loss')
   }
+}
+
+/** Losses of records must remain manageable through a node of release 0.4. */
+function noteOlderNode(run: CommandRun): (error: unknown) => undefined {
+  return (error) => {
+    if (!(error instanceof WeirError) || error.code !== ErrorCode.UNSUPPORTED_VERSION) throw error
+    run.note('lost jobs were not checked, because a node runs release 0.4 or earlier')
+  }
+}
+
+function jobLossTable(losses: readonly JobLoss[]): string {
+  return table(
+    ['topic', 'partition', 'queue', 'lost jobs', 'cause', 'acknowledged'],
+    losses.map((loss) => [
+      loss.topic,
+      loss.partition,
+      loss.group,
+      offsetsText(loss),
+      loss.cause,
+      loss.acknowledged ? 'yes' : 'no'
+    ])
+  )
 }
 
 function lossTable(losses: readonly DataLoss[]): string {
@@ -122,14 +158,24 @@ function acceptedText(verb: string, name: string, loss: AcceptedLoss): string {
 async function acknowledge(
   run: CommandRun,
   target: TopicOrPartition | undefined,
-  { all = false, epoch }: AcknowledgeOptions
+  { all = false, epoch, queue }: AcknowledgeOptions
 ): Promise<void> {
-  if (all === (target !== undefined)) throw new UsageError('expected either TOPIC[:PARTITION] or --all')
+  if (queue !== undefined && (all || epoch !== undefined))
+    throw new UsageError('--queue cannot be combined with --all or --epoch')
+  if (queue === undefined && all === (target !== undefined))
+    throw new UsageError('expected either TOPIC[:PARTITION] or --all')
   if (epoch !== undefined && target?.partition === undefined) throw new UsageError('--epoch needs TOPIC:PARTITION')
   const { admin } = await run.connect()
-  const { acknowledged } = await admin.acknowledgeDataLosses(
-    target === undefined ? { all: true } : { ...target, leaderEpoch: epoch }
-  )
+  const selection = target ?? ({ all: true } as const)
+  const results = [
+    await (queue === undefined
+      ? admin.acknowledgeDataLosses({ ...selection, leaderEpoch: epoch })
+      : admin.acknowledgeJobLosses({ ...target, group: queue })),
+    queue === undefined && epoch === undefined
+      ? await admin.acknowledgeJobLosses(selection).catch(noteOlderNode(run))
+      : undefined
+  ]
+  const acknowledged = results.reduce((sum, result) => sum + (result?.acknowledged ?? 0), 0)
   await run.print({ acknowledged }, () =>
     acknowledged === 0
       ? 'no unacknowledged loss matches\n'

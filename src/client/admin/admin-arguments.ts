@@ -37,6 +37,7 @@ import type {
   DrainOptions,
   CreateTopicOptions,
   DataLossQuery,
+  JobLossQuery,
   ExplainOptions,
   FinalizeUpgradeOptions,
   GroupResetOptions,
@@ -270,6 +271,12 @@ const LOSS_SELECTION = shape<{ all?: boolean; topic?: string; partition?: number
   { all: BOOLEAN, topic: STRING, partition: INTEGER, leaderEpoch: INTEGER },
   { unknownKeys: 'reject', ignored: ['topicId', 'fromOffset', 'toOffset', 'brokerId', 'cause', 'acknowledged'] }
 )
+const JOB_LOSS_FILTER = { topic: STRING, partition: INTEGER, group: STRING }
+const JOB_LOSS_QUERY = shape<JobLossQuery>({ ...JOB_LOSS_FILTER, includeAcknowledged: BOOLEAN })
+const JOB_LOSS_SELECTION = shape<{ all?: boolean; topic?: string; partition?: number; group?: string }>(
+  { ...JOB_LOSS_FILTER, all: BOOLEAN },
+  { unknownKeys: 'reject', ignored: ['topicId', 'fromOffset', 'toOffset', 'cause', 'acknowledged'] }
+)
 
 const EXPLAIN_SUBJECT = shape<{
   topic?: string
@@ -344,6 +351,8 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['options', shape<{ readonly validateOnly?: boolean }>({ validateOnly: BOOLEAN }, { aliases: DRY_RUN })]
   ],
   acknowledgeDataLosses: [['selection', required(LOSS_SELECTION)]],
+  listJobLosses: [['query', JOB_LOSS_QUERY]],
+  acknowledgeJobLosses: [['selection', required(JOB_LOSS_SELECTION)]],
   explain: [
     ['subject', required(EXPLAIN_SUBJECT)],
     ['options', shape<ExplainOptions>({ watchMs: INTEGER })]

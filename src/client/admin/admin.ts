@@ -474,6 +474,14 @@ function clusterAdmin(cluster: ClusterClient) {
       }
     },
 
+    listJobLosses({ topic, partition, group, includeAcknowledged = false } = {}) {
+      return call(cluster, methods.admin.listJobLosses, { topic, partition, group, includeAcknowledged })
+    },
+
+    acknowledgeJobLosses(selection) {
+      return mutate(cluster, methods.admin.acknowledgeJobLosses, { all: false, ...selection })
+    },
+
     async describeUpgrade() {
       return observeUpgrade(cluster, await this.describeCluster())
     },

@@ -1,6 +1,6 @@
 // The public types of the SDK that describe brokers and controllers.
 
-import type { DataLossList, LogConflictList } from './loss-types.ts'
+import type { DataLossList, JobLossList, LogConflictList } from './loss-types.ts'
 import type { StalledMoves } from './move-types.ts'
 
 /** The release that a node runs. Both fields are absent if the node is down. */
@@ -91,6 +91,8 @@ export interface ClusterHealth {
   readonly imbalance?: string | undefined
   /** The unacknowledged losses, if any. Only the first 5 that the caller may describe are listed. */
   readonly dataLosses?: DataLossList | null | undefined
+  /** The unacknowledged losses of jobs, if any. Only the first 5 that the caller may describe are listed. */
+  readonly jobLosses?: JobLossList | null | undefined
   /** The log conflicts, if any. Only the first 5 that the caller may describe are listed. */
   readonly logConflicts?: LogConflictList | null | undefined
 }

@@ -1,6 +1,6 @@
 // Derives a health report from the cluster state that `health-observer.ts` collects. This module performs no I/O.
 
-import { conflictText, lossText } from '../../base/loss-text.ts'
+import { conflictText, jobLossText, lossText } from '../../base/loss-text.ts'
 import { command } from '../../base/shell-word.ts'
 import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../metadata/topic-name.ts'
 import type {
@@ -217,7 +217,7 @@ function disconnectedPairs(probes: readonly NodeProbe[]): HealthProblem[] {
 
 // ---- partitions ---------------------------------------------------------------------------------------------
 
-function lossProblems({ health: { dataLosses, logConflicts } }: ClusterDescription): HealthProblem[] {
+function lossProblems({ health: { dataLosses, jobLosses, logConflicts } }: ClusterDescription): HealthProblem[] {
   const problems: HealthProblem[] = []
   const add = (code: HealthProblemCode, texts: string[], total: number, one: string, many: string, remedy: string) => {
     if (total > texts.length) texts.push(`the cluster has ${pluralize(total, one, many)} in total`)
@@ -226,6 +226,10 @@ function lossProblems({ health: { dataLosses, logConflicts } }: ClusterDescripti
   if (dataLosses) {
     const { losses, total } = dataLosses
     add('data-loss', losses.map(lossText), total, 'unacknowledged loss', 'unacknowledged losses', '`weir loss list`')
+  }
+  if (jobLosses) {
+    const { losses, total } = jobLosses
+    add('job-loss', losses.map(jobLossText), total, 'loss of jobs', 'losses of jobs', '`weir loss list`')
   }
   if (logConflicts) {
     const { conflicts, total } = logConflicts

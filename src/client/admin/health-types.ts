@@ -104,6 +104,7 @@ export type HealthProblemCode =
   | 'replicas-failed'
   | 'records-corrupt'
   | 'data-loss'
+  | 'job-loss'
   | 'log-conflict'
   | 'leaderless'
   | 'under-min-isr'

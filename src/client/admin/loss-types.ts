@@ -42,6 +42,40 @@ export type DataLossSelection =
   | { readonly topic: string; readonly partition?: number | undefined; readonly leaderEpoch?: number | undefined }
 
 /**
+ * Jobs whose records were removed before their queue had finished them. The topic may have been deleted since. The name
+ * `*` stands for the losses that are too many to list individually.
+ */
+export interface JobLoss extends TopicPartition {
+  readonly topicId: string
+  /** The queue. Empty for delayed jobs that no queue has read. */
+  readonly group: string
+  /** The first lost offset. */
+  readonly fromOffset: number
+  /** The offset after the last lost one. The range can also include jobs that were not lost. */
+  readonly toOffset: number
+  /** `abandoned`, `deleted`, `compacted` or `letter-deleted`. */
+  readonly cause: string
+  readonly acknowledged: boolean
+}
+
+export interface JobLossList {
+  /** Ordered by topic and partition. */
+  readonly losses: readonly JobLoss[]
+  /** The number of losses, including those that are not listed. */
+  readonly total: number
+}
+
+export interface JobLossQuery extends DataLossQuery {
+  readonly group?: string | undefined
+}
+
+/** Selects all losses of jobs, or those of a queue, a topic or a partition. A `JobLoss` is a valid selection. */
+export type JobLossSelection =
+  | { readonly all: true }
+  | { readonly group: string }
+  | { readonly topic: string; readonly partition?: number | undefined; readonly group?: string | undefined }
+
+/**
  * Committed records that a follower has and its leader lacks. The follower keeps them, and does not replicate until an
  * unclean election chooses one of the two logs.
  */
@@ -100,4 +134,11 @@ export interface DataLossAdmin {
   listDataLosses(query?: DataLossQuery): Promise<DataLossList>
   /** Acknowledges losses, so that they no longer make the cluster unhealthy. Resolves with their number. */
   acknowledgeDataLosses(selection: DataLossSelection): Promise<{ readonly acknowledged: number }>
+  /**
+   * Lists the unacknowledged losses of jobs whose topic and queue the caller may describe. Rejects with
+   * UNSUPPORTED_VERSION if the request reaches a node of release 0.4 or earlier.
+   */
+  listJobLosses(query?: JobLossQuery): Promise<JobLossList>
+  /** Acknowledges losses of jobs, so that they no longer make the cluster unhealthy. Resolves with their number. */
+  acknowledgeJobLosses(selection: JobLossSelection): Promise<{ readonly acknowledged: number }>
 }

@@ -5,6 +5,8 @@ import type { AcceptLossRequest as _weir_v1_AcceptLossRequest, AcceptLossRequest
 import type { AcceptLossResponse as _weir_v1_AcceptLossResponse, AcceptLossResponse__Output as _weir_v1_AcceptLossResponse__Output } from './weir/v1/AcceptLossResponse.ts';
 import type { AcknowledgeDataLossesRequest as _weir_v1_AcknowledgeDataLossesRequest, AcknowledgeDataLossesRequest__Output as _weir_v1_AcknowledgeDataLossesRequest__Output } from './weir/v1/AcknowledgeDataLossesRequest.ts';
 import type { AcknowledgeDataLossesResponse as _weir_v1_AcknowledgeDataLossesResponse, AcknowledgeDataLossesResponse__Output as _weir_v1_AcknowledgeDataLossesResponse__Output } from './weir/v1/AcknowledgeDataLossesResponse.ts';
+import type { AcknowledgeJobLossesRequest as _weir_v1_AcknowledgeJobLossesRequest, AcknowledgeJobLossesRequest__Output as _weir_v1_AcknowledgeJobLossesRequest__Output } from './weir/v1/AcknowledgeJobLossesRequest.ts';
+import type { AcknowledgeJobLossesResponse as _weir_v1_AcknowledgeJobLossesResponse, AcknowledgeJobLossesResponse__Output as _weir_v1_AcknowledgeJobLossesResponse__Output } from './weir/v1/AcknowledgeJobLossesResponse.ts';
 import type { Acl as _weir_v1_Acl, Acl__Output as _weir_v1_Acl__Output } from './weir/v1/Acl.ts';
 import type { ActiveProducer as _weir_v1_ActiveProducer, ActiveProducer__Output as _weir_v1_ActiveProducer__Output } from './weir/v1/ActiveProducer.ts';
 import type { AddControllerRequest as _weir_v1_AddControllerRequest, AddControllerRequest__Output as _weir_v1_AddControllerRequest__Output } from './weir/v1/AddControllerRequest.ts';
@@ -110,6 +112,8 @@ import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Outp
 import type { HistoryEntry as _weir_v1_HistoryEntry, HistoryEntry__Output as _weir_v1_HistoryEntry__Output } from './weir/v1/HistoryEntry.ts';
 import type { HistoryPartition as _weir_v1_HistoryPartition, HistoryPartition__Output as _weir_v1_HistoryPartition__Output } from './weir/v1/HistoryPartition.ts';
 import type { HistorySetting as _weir_v1_HistorySetting, HistorySetting__Output as _weir_v1_HistorySetting__Output } from './weir/v1/HistorySetting.ts';
+import type { JobLoss as _weir_v1_JobLoss, JobLoss__Output as _weir_v1_JobLoss__Output } from './weir/v1/JobLoss.ts';
+import type { JobLossList as _weir_v1_JobLossList, JobLossList__Output as _weir_v1_JobLossList__Output } from './weir/v1/JobLossList.ts';
 import type { LagPartition as _weir_v1_LagPartition, LagPartition__Output as _weir_v1_LagPartition__Output } from './weir/v1/LagPartition.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
 import type { LeaderlessPartition as _weir_v1_LeaderlessPartition, LeaderlessPartition__Output as _weir_v1_LeaderlessPartition__Output } from './weir/v1/LeaderlessPartition.ts';
@@ -120,6 +124,7 @@ import type { ListDeletedTopicsRequest as _weir_v1_ListDeletedTopicsRequest, Lis
 import type { ListDeletedTopicsResponse as _weir_v1_ListDeletedTopicsResponse, ListDeletedTopicsResponse__Output as _weir_v1_ListDeletedTopicsResponse__Output } from './weir/v1/ListDeletedTopicsResponse.ts';
 import type { ListHistoryRequest as _weir_v1_ListHistoryRequest, ListHistoryRequest__Output as _weir_v1_ListHistoryRequest__Output } from './weir/v1/ListHistoryRequest.ts';
 import type { ListHistoryResponse as _weir_v1_ListHistoryResponse, ListHistoryResponse__Output as _weir_v1_ListHistoryResponse__Output } from './weir/v1/ListHistoryResponse.ts';
+import type { ListJobLossesRequest as _weir_v1_ListJobLossesRequest, ListJobLossesRequest__Output as _weir_v1_ListJobLossesRequest__Output } from './weir/v1/ListJobLossesRequest.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from './weir/v1/ListMovesRequest.ts';
 import type { ListMovesResponse as _weir_v1_ListMovesResponse, ListMovesResponse__Output as _weir_v1_ListMovesResponse__Output } from './weir/v1/ListMovesResponse.ts';
 import type { ListOffsetsPartition as _weir_v1_ListOffsetsPartition, ListOffsetsPartition__Output as _weir_v1_ListOffsetsPartition__Output } from './weir/v1/ListOffsetsPartition.ts';
@@ -213,6 +218,8 @@ export interface ProtoGrpcType {
       AcceptLossResponse: MessageTypeDefinition<_weir_v1_AcceptLossResponse, _weir_v1_AcceptLossResponse__Output>
       AcknowledgeDataLossesRequest: MessageTypeDefinition<_weir_v1_AcknowledgeDataLossesRequest, _weir_v1_AcknowledgeDataLossesRequest__Output>
       AcknowledgeDataLossesResponse: MessageTypeDefinition<_weir_v1_AcknowledgeDataLossesResponse, _weir_v1_AcknowledgeDataLossesResponse__Output>
+      AcknowledgeJobLossesRequest: MessageTypeDefinition<_weir_v1_AcknowledgeJobLossesRequest, _weir_v1_AcknowledgeJobLossesRequest__Output>
+      AcknowledgeJobLossesResponse: MessageTypeDefinition<_weir_v1_AcknowledgeJobLossesResponse, _weir_v1_AcknowledgeJobLossesResponse__Output>
       Acl: MessageTypeDefinition<_weir_v1_Acl, _weir_v1_Acl__Output>
       ActiveProducer: MessageTypeDefinition<_weir_v1_ActiveProducer, _weir_v1_ActiveProducer__Output>
       AddControllerRequest: MessageTypeDefinition<_weir_v1_AddControllerRequest, _weir_v1_AddControllerRequest__Output>
@@ -321,6 +328,8 @@ export interface ProtoGrpcType {
       HistoryPartition: MessageTypeDefinition<_weir_v1_HistoryPartition, _weir_v1_HistoryPartition__Output>
       HistorySetting: MessageTypeDefinition<_weir_v1_HistorySetting, _weir_v1_HistorySetting__Output>
       Isolation: EnumTypeDefinition
+      JobLoss: MessageTypeDefinition<_weir_v1_JobLoss, _weir_v1_JobLoss__Output>
+      JobLossList: MessageTypeDefinition<_weir_v1_JobLossList, _weir_v1_JobLossList__Output>
       LagPartition: MessageTypeDefinition<_weir_v1_LagPartition, _weir_v1_LagPartition__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
       LeaderlessPartition: MessageTypeDefinition<_weir_v1_LeaderlessPartition, _weir_v1_LeaderlessPartition__Output>
@@ -331,6 +340,7 @@ export interface ProtoGrpcType {
       ListDeletedTopicsResponse: MessageTypeDefinition<_weir_v1_ListDeletedTopicsResponse, _weir_v1_ListDeletedTopicsResponse__Output>
       ListHistoryRequest: MessageTypeDefinition<_weir_v1_ListHistoryRequest, _weir_v1_ListHistoryRequest__Output>
       ListHistoryResponse: MessageTypeDefinition<_weir_v1_ListHistoryResponse, _weir_v1_ListHistoryResponse__Output>
+      ListJobLossesRequest: MessageTypeDefinition<_weir_v1_ListJobLossesRequest, _weir_v1_ListJobLossesRequest__Output>
       ListMovesRequest: MessageTypeDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesRequest__Output>
       ListMovesResponse: MessageTypeDefinition<_weir_v1_ListMovesResponse, _weir_v1_ListMovesResponse__Output>
       ListOffsetsPartition: MessageTypeDefinition<_weir_v1_ListOffsetsPartition, _weir_v1_ListOffsetsPartition__Output>

@@ -5,6 +5,8 @@ import type { AcceptLossRequest as _weir_v1_AcceptLossRequest, AcceptLossRequest
 import type { AcceptLossResponse as _weir_v1_AcceptLossResponse, AcceptLossResponse__Output as _weir_v1_AcceptLossResponse__Output } from './weir/v1/AcceptLossResponse.ts';
 import type { AcknowledgeDataLossesRequest as _weir_v1_AcknowledgeDataLossesRequest, AcknowledgeDataLossesRequest__Output as _weir_v1_AcknowledgeDataLossesRequest__Output } from './weir/v1/AcknowledgeDataLossesRequest.ts';
 import type { AcknowledgeDataLossesResponse as _weir_v1_AcknowledgeDataLossesResponse, AcknowledgeDataLossesResponse__Output as _weir_v1_AcknowledgeDataLossesResponse__Output } from './weir/v1/AcknowledgeDataLossesResponse.ts';
+import type { AcknowledgeJobLossesRequest as _weir_v1_AcknowledgeJobLossesRequest, AcknowledgeJobLossesRequest__Output as _weir_v1_AcknowledgeJobLossesRequest__Output } from './weir/v1/AcknowledgeJobLossesRequest.ts';
+import type { AcknowledgeJobLossesResponse as _weir_v1_AcknowledgeJobLossesResponse, AcknowledgeJobLossesResponse__Output as _weir_v1_AcknowledgeJobLossesResponse__Output } from './weir/v1/AcknowledgeJobLossesResponse.ts';
 import type { Acl as _weir_v1_Acl, Acl__Output as _weir_v1_Acl__Output } from './weir/v1/Acl.ts';
 import type { ActiveProducer as _weir_v1_ActiveProducer, ActiveProducer__Output as _weir_v1_ActiveProducer__Output } from './weir/v1/ActiveProducer.ts';
 import type { AddControllerRequest as _weir_v1_AddControllerRequest, AddControllerRequest__Output as _weir_v1_AddControllerRequest__Output } from './weir/v1/AddControllerRequest.ts';
@@ -139,6 +141,8 @@ import type { HistoryEntry as _weir_v1_HistoryEntry, HistoryEntry__Output as _we
 import type { HistoryPartition as _weir_v1_HistoryPartition, HistoryPartition__Output as _weir_v1_HistoryPartition__Output } from './weir/v1/HistoryPartition.ts';
 import type { HistorySetting as _weir_v1_HistorySetting, HistorySetting__Output as _weir_v1_HistorySetting__Output } from './weir/v1/HistorySetting.ts';
 import type { IsrMember as _weir_v1_IsrMember, IsrMember__Output as _weir_v1_IsrMember__Output } from './weir/v1/IsrMember.ts';
+import type { JobLoss as _weir_v1_JobLoss, JobLoss__Output as _weir_v1_JobLoss__Output } from './weir/v1/JobLoss.ts';
+import type { JobLossList as _weir_v1_JobLossList, JobLossList__Output as _weir_v1_JobLossList__Output } from './weir/v1/JobLossList.ts';
 import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_JoinStatus__Output } from './weir/v1/JoinStatus.ts';
 import type { LagPartition as _weir_v1_LagPartition, LagPartition__Output as _weir_v1_LagPartition__Output } from './weir/v1/LagPartition.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
@@ -150,6 +154,7 @@ import type { ListDeletedTopicsRequest as _weir_v1_ListDeletedTopicsRequest, Lis
 import type { ListDeletedTopicsResponse as _weir_v1_ListDeletedTopicsResponse, ListDeletedTopicsResponse__Output as _weir_v1_ListDeletedTopicsResponse__Output } from './weir/v1/ListDeletedTopicsResponse.ts';
 import type { ListHistoryRequest as _weir_v1_ListHistoryRequest, ListHistoryRequest__Output as _weir_v1_ListHistoryRequest__Output } from './weir/v1/ListHistoryRequest.ts';
 import type { ListHistoryResponse as _weir_v1_ListHistoryResponse, ListHistoryResponse__Output as _weir_v1_ListHistoryResponse__Output } from './weir/v1/ListHistoryResponse.ts';
+import type { ListJobLossesRequest as _weir_v1_ListJobLossesRequest, ListJobLossesRequest__Output as _weir_v1_ListJobLossesRequest__Output } from './weir/v1/ListJobLossesRequest.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from './weir/v1/ListMovesRequest.ts';
 import type { ListMovesResponse as _weir_v1_ListMovesResponse, ListMovesResponse__Output as _weir_v1_ListMovesResponse__Output } from './weir/v1/ListMovesResponse.ts';
 import type { ListOffsetsPartition as _weir_v1_ListOffsetsPartition, ListOffsetsPartition__Output as _weir_v1_ListOffsetsPartition__Output } from './weir/v1/ListOffsetsPartition.ts';
@@ -210,6 +215,8 @@ import type { QuotaLimit as _weir_v1_QuotaLimit, QuotaLimit__Output as _weir_v1_
 import type { QuotaPart as _weir_v1_QuotaPart, QuotaPart__Output as _weir_v1_QuotaPart__Output } from './weir/v1/QuotaPart.ts';
 import type { Record as _weir_v1_Record, Record__Output as _weir_v1_Record__Output } from './weir/v1/Record.ts';
 import type { RecordError as _weir_v1_RecordError, RecordError__Output as _weir_v1_RecordError__Output } from './weir/v1/RecordError.ts';
+import type { RecordJobLossRequest as _weir_v1_RecordJobLossRequest, RecordJobLossRequest__Output as _weir_v1_RecordJobLossRequest__Output } from './weir/v1/RecordJobLossRequest.ts';
+import type { RecordJobLossResponse as _weir_v1_RecordJobLossResponse, RecordJobLossResponse__Output as _weir_v1_RecordJobLossResponse__Output } from './weir/v1/RecordJobLossResponse.ts';
 import type { RecordList as _weir_v1_RecordList, RecordList__Output as _weir_v1_RecordList__Output } from './weir/v1/RecordList.ts';
 import type { RegisterBrokerRequest as _weir_v1_RegisterBrokerRequest, RegisterBrokerRequest__Output as _weir_v1_RegisterBrokerRequest__Output } from './weir/v1/RegisterBrokerRequest.ts';
 import type { RegisterBrokerResponse as _weir_v1_RegisterBrokerResponse, RegisterBrokerResponse__Output as _weir_v1_RegisterBrokerResponse__Output } from './weir/v1/RegisterBrokerResponse.ts';
@@ -292,6 +299,8 @@ export interface ProtoGrpcType {
       AcceptLossResponse: MessageTypeDefinition<_weir_v1_AcceptLossResponse, _weir_v1_AcceptLossResponse__Output>
       AcknowledgeDataLossesRequest: MessageTypeDefinition<_weir_v1_AcknowledgeDataLossesRequest, _weir_v1_AcknowledgeDataLossesRequest__Output>
       AcknowledgeDataLossesResponse: MessageTypeDefinition<_weir_v1_AcknowledgeDataLossesResponse, _weir_v1_AcknowledgeDataLossesResponse__Output>
+      AcknowledgeJobLossesRequest: MessageTypeDefinition<_weir_v1_AcknowledgeJobLossesRequest, _weir_v1_AcknowledgeJobLossesRequest__Output>
+      AcknowledgeJobLossesResponse: MessageTypeDefinition<_weir_v1_AcknowledgeJobLossesResponse, _weir_v1_AcknowledgeJobLossesResponse__Output>
       Acl: MessageTypeDefinition<_weir_v1_Acl, _weir_v1_Acl__Output>
       ActiveProducer: MessageTypeDefinition<_weir_v1_ActiveProducer, _weir_v1_ActiveProducer__Output>
       AddControllerRequest: MessageTypeDefinition<_weir_v1_AddControllerRequest, _weir_v1_AddControllerRequest__Output>
@@ -429,6 +438,8 @@ export interface ProtoGrpcType {
       HistorySetting: MessageTypeDefinition<_weir_v1_HistorySetting, _weir_v1_HistorySetting__Output>
       Isolation: EnumTypeDefinition
       IsrMember: MessageTypeDefinition<_weir_v1_IsrMember, _weir_v1_IsrMember__Output>
+      JobLoss: MessageTypeDefinition<_weir_v1_JobLoss, _weir_v1_JobLoss__Output>
+      JobLossList: MessageTypeDefinition<_weir_v1_JobLossList, _weir_v1_JobLossList__Output>
       JoinStatus: MessageTypeDefinition<_weir_v1_JoinStatus, _weir_v1_JoinStatus__Output>
       LagPartition: MessageTypeDefinition<_weir_v1_LagPartition, _weir_v1_LagPartition__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
@@ -440,6 +451,7 @@ export interface ProtoGrpcType {
       ListDeletedTopicsResponse: MessageTypeDefinition<_weir_v1_ListDeletedTopicsResponse, _weir_v1_ListDeletedTopicsResponse__Output>
       ListHistoryRequest: MessageTypeDefinition<_weir_v1_ListHistoryRequest, _weir_v1_ListHistoryRequest__Output>
       ListHistoryResponse: MessageTypeDefinition<_weir_v1_ListHistoryResponse, _weir_v1_ListHistoryResponse__Output>
+      ListJobLossesRequest: MessageTypeDefinition<_weir_v1_ListJobLossesRequest, _weir_v1_ListJobLossesRequest__Output>
       ListMovesRequest: MessageTypeDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesRequest__Output>
       ListMovesResponse: MessageTypeDefinition<_weir_v1_ListMovesResponse, _weir_v1_ListMovesResponse__Output>
       ListOffsetsPartition: MessageTypeDefinition<_weir_v1_ListOffsetsPartition, _weir_v1_ListOffsetsPartition__Output>
@@ -500,6 +512,8 @@ export interface ProtoGrpcType {
       QuotaPart: MessageTypeDefinition<_weir_v1_QuotaPart, _weir_v1_QuotaPart__Output>
       Record: MessageTypeDefinition<_weir_v1_Record, _weir_v1_Record__Output>
       RecordError: MessageTypeDefinition<_weir_v1_RecordError, _weir_v1_RecordError__Output>
+      RecordJobLossRequest: MessageTypeDefinition<_weir_v1_RecordJobLossRequest, _weir_v1_RecordJobLossRequest__Output>
+      RecordJobLossResponse: MessageTypeDefinition<_weir_v1_RecordJobLossResponse, _weir_v1_RecordJobLossResponse__Output>
       RecordList: MessageTypeDefinition<_weir_v1_RecordList, _weir_v1_RecordList__Output>
       RegisterBrokerRequest: MessageTypeDefinition<_weir_v1_RegisterBrokerRequest, _weir_v1_RegisterBrokerRequest__Output>
       RegisterBrokerResponse: MessageTypeDefinition<_weir_v1_RegisterBrokerResponse, _weir_v1_RegisterBrokerResponse__Output>

@@ -306,6 +306,8 @@ const CLUSTER_STEPS: readonly Step[] = [
   ],
   ['Admin/AcknowledgeDataLosses', { all: true, ...id }],
   ['Admin/AcknowledgeDataLosses', { all: false, ...id }, 'failed AcknowledgeDataLosses CLUSTER INVALID_REQUEST'],
+  ['Admin/AcknowledgeJobLosses', { all: true, ...id }],
+  ['Admin/AcknowledgeJobLosses', { all: false, ...id }, 'failed AcknowledgeJobLosses CLUSTER INVALID_REQUEST'],
   ['Admin/ExecuteBalance', {}],
   [
     'Admin/AlterReplicationFactor',

@@ -6,6 +6,7 @@ import { BROKER_KEYS, CONTROLLER_KEYS, formatValue, lookup } from '../../../../s
 import { topicSettingLevel } from '../../../../src/config/level-one-settings.ts'
 import { decodeRecord, splitRecords } from '../../../../src/metadata/codec.ts'
 import { isLossRecord } from '../../../../src/metadata/data-loss.ts'
+import { isJobLossRecord } from '../../../../src/metadata/job-loss.ts'
 import { isConflictRecord } from '../../../../src/metadata/log-conflict.ts'
 import { recordsOf } from '../../../../src/metadata/image.ts'
 import type { MetadataRecord, RecordKind } from '../../../../src/metadata/records.ts'
@@ -76,7 +77,7 @@ export class FeatureLevels {
 /** Release 0.2 stores broker settings, but only with their built-in default. It keeps and ignores data losses. */
 function isLevelOne(record: MetadataRecord): boolean {
   if (record.kind !== 'config' || record.value === null) return LEVEL_ONE_KINDS.has(record.kind)
-  if (isLossRecord(record) || isConflictRecord(record)) return true
+  if (isLossRecord(record) || isJobLossRecord(record) || isConflictRecord(record)) return true
   if (record.scope === 'topic') return topicSettingLevel(record.key, record.value) === 1
   const key = lookup(BROKER_KEYS, record.key) ?? lookup(CONTROLLER_KEYS, record.key)
   return record.scope === 'broker' && key !== undefined && record.value === formatValue(key.default)

@@ -4,6 +4,8 @@ import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
 import type { AcknowledgeDataLossesRequest as _weir_v1_AcknowledgeDataLossesRequest, AcknowledgeDataLossesRequest__Output as _weir_v1_AcknowledgeDataLossesRequest__Output } from '../../weir/v1/AcknowledgeDataLossesRequest.ts';
 import type { AcknowledgeDataLossesResponse as _weir_v1_AcknowledgeDataLossesResponse, AcknowledgeDataLossesResponse__Output as _weir_v1_AcknowledgeDataLossesResponse__Output } from '../../weir/v1/AcknowledgeDataLossesResponse.ts';
+import type { AcknowledgeJobLossesRequest as _weir_v1_AcknowledgeJobLossesRequest, AcknowledgeJobLossesRequest__Output as _weir_v1_AcknowledgeJobLossesRequest__Output } from '../../weir/v1/AcknowledgeJobLossesRequest.ts';
+import type { AcknowledgeJobLossesResponse as _weir_v1_AcknowledgeJobLossesResponse, AcknowledgeJobLossesResponse__Output as _weir_v1_AcknowledgeJobLossesResponse__Output } from '../../weir/v1/AcknowledgeJobLossesResponse.ts';
 import type { AddControllerRequest as _weir_v1_AddControllerRequest, AddControllerRequest__Output as _weir_v1_AddControllerRequest__Output } from '../../weir/v1/AddControllerRequest.ts';
 import type { AddControllerResponse as _weir_v1_AddControllerResponse, AddControllerResponse__Output as _weir_v1_AddControllerResponse__Output } from '../../weir/v1/AddControllerResponse.ts';
 import type { AddPartitionsRequest as _weir_v1_AddPartitionsRequest, AddPartitionsRequest__Output as _weir_v1_AddPartitionsRequest__Output } from '../../weir/v1/AddPartitionsRequest.ts';
@@ -53,6 +55,7 @@ import type { ExplainAccessRequest as _weir_v1_ExplainAccessRequest, ExplainAcce
 import type { ExplainAccessResponse as _weir_v1_ExplainAccessResponse, ExplainAccessResponse__Output as _weir_v1_ExplainAccessResponse__Output } from '../../weir/v1/ExplainAccessResponse.ts';
 import type { FinalizeUpgradeRequest as _weir_v1_FinalizeUpgradeRequest, FinalizeUpgradeRequest__Output as _weir_v1_FinalizeUpgradeRequest__Output } from '../../weir/v1/FinalizeUpgradeRequest.ts';
 import type { FinalizeUpgradeResponse as _weir_v1_FinalizeUpgradeResponse, FinalizeUpgradeResponse__Output as _weir_v1_FinalizeUpgradeResponse__Output } from '../../weir/v1/FinalizeUpgradeResponse.ts';
+import type { JobLossList as _weir_v1_JobLossList, JobLossList__Output as _weir_v1_JobLossList__Output } from '../../weir/v1/JobLossList.ts';
 import type { ListConfigResourcesRequest as _weir_v1_ListConfigResourcesRequest, ListConfigResourcesRequest__Output as _weir_v1_ListConfigResourcesRequest__Output } from '../../weir/v1/ListConfigResourcesRequest.ts';
 import type { ListConfigResourcesResponse as _weir_v1_ListConfigResourcesResponse, ListConfigResourcesResponse__Output as _weir_v1_ListConfigResourcesResponse__Output } from '../../weir/v1/ListConfigResourcesResponse.ts';
 import type { ListDataLossesRequest as _weir_v1_ListDataLossesRequest, ListDataLossesRequest__Output as _weir_v1_ListDataLossesRequest__Output } from '../../weir/v1/ListDataLossesRequest.ts';
@@ -60,6 +63,7 @@ import type { ListDeletedTopicsRequest as _weir_v1_ListDeletedTopicsRequest, Lis
 import type { ListDeletedTopicsResponse as _weir_v1_ListDeletedTopicsResponse, ListDeletedTopicsResponse__Output as _weir_v1_ListDeletedTopicsResponse__Output } from '../../weir/v1/ListDeletedTopicsResponse.ts';
 import type { ListHistoryRequest as _weir_v1_ListHistoryRequest, ListHistoryRequest__Output as _weir_v1_ListHistoryRequest__Output } from '../../weir/v1/ListHistoryRequest.ts';
 import type { ListHistoryResponse as _weir_v1_ListHistoryResponse, ListHistoryResponse__Output as _weir_v1_ListHistoryResponse__Output } from '../../weir/v1/ListHistoryResponse.ts';
+import type { ListJobLossesRequest as _weir_v1_ListJobLossesRequest, ListJobLossesRequest__Output as _weir_v1_ListJobLossesRequest__Output } from '../../weir/v1/ListJobLossesRequest.ts';
 import type { ListMovesRequest as _weir_v1_ListMovesRequest, ListMovesRequest__Output as _weir_v1_ListMovesRequest__Output } from '../../weir/v1/ListMovesRequest.ts';
 import type { ListMovesResponse as _weir_v1_ListMovesResponse, ListMovesResponse__Output as _weir_v1_ListMovesResponse__Output } from '../../weir/v1/ListMovesResponse.ts';
 import type { ListPartitionsRequest as _weir_v1_ListPartitionsRequest, ListPartitionsRequest__Output as _weir_v1_ListPartitionsRequest__Output } from '../../weir/v1/ListPartitionsRequest.ts';
@@ -93,6 +97,15 @@ export interface AdminClient extends grpc.Client {
   acknowledgeDataLosses(argument: _weir_v1_AcknowledgeDataLossesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AcknowledgeDataLossesResponse__Output>): grpc.ClientUnaryCall;
   acknowledgeDataLosses(argument: _weir_v1_AcknowledgeDataLossesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcknowledgeDataLossesResponse__Output>): grpc.ClientUnaryCall;
   acknowledgeDataLosses(argument: _weir_v1_AcknowledgeDataLossesRequest, callback: grpc.requestCallback<_weir_v1_AcknowledgeDataLossesResponse__Output>): grpc.ClientUnaryCall;
+  
+  AcknowledgeJobLosses(argument: _weir_v1_AcknowledgeJobLossesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcknowledgeJobLossesResponse__Output>): grpc.ClientUnaryCall;
+  AcknowledgeJobLosses(argument: _weir_v1_AcknowledgeJobLossesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AcknowledgeJobLossesResponse__Output>): grpc.ClientUnaryCall;
+  AcknowledgeJobLosses(argument: _weir_v1_AcknowledgeJobLossesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcknowledgeJobLossesResponse__Output>): grpc.ClientUnaryCall;
+  AcknowledgeJobLosses(argument: _weir_v1_AcknowledgeJobLossesRequest, callback: grpc.requestCallback<_weir_v1_AcknowledgeJobLossesResponse__Output>): grpc.ClientUnaryCall;
+  acknowledgeJobLosses(argument: _weir_v1_AcknowledgeJobLossesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcknowledgeJobLossesResponse__Output>): grpc.ClientUnaryCall;
+  acknowledgeJobLosses(argument: _weir_v1_AcknowledgeJobLossesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AcknowledgeJobLossesResponse__Output>): grpc.ClientUnaryCall;
+  acknowledgeJobLosses(argument: _weir_v1_AcknowledgeJobLossesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AcknowledgeJobLossesResponse__Output>): grpc.ClientUnaryCall;
+  acknowledgeJobLosses(argument: _weir_v1_AcknowledgeJobLossesRequest, callback: grpc.requestCallback<_weir_v1_AcknowledgeJobLossesResponse__Output>): grpc.ClientUnaryCall;
   
   AddController(argument: _weir_v1_AddControllerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
   AddController(argument: _weir_v1_AddControllerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AddControllerResponse__Output>): grpc.ClientUnaryCall;
@@ -355,6 +368,15 @@ export interface AdminClient extends grpc.Client {
   listHistory(argument: _weir_v1_ListHistoryRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
   listHistory(argument: _weir_v1_ListHistoryRequest, callback: grpc.requestCallback<_weir_v1_ListHistoryResponse__Output>): grpc.ClientUnaryCall;
   
+  ListJobLosses(argument: _weir_v1_ListJobLossesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_JobLossList__Output>): grpc.ClientUnaryCall;
+  ListJobLosses(argument: _weir_v1_ListJobLossesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_JobLossList__Output>): grpc.ClientUnaryCall;
+  ListJobLosses(argument: _weir_v1_ListJobLossesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_JobLossList__Output>): grpc.ClientUnaryCall;
+  ListJobLosses(argument: _weir_v1_ListJobLossesRequest, callback: grpc.requestCallback<_weir_v1_JobLossList__Output>): grpc.ClientUnaryCall;
+  listJobLosses(argument: _weir_v1_ListJobLossesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_JobLossList__Output>): grpc.ClientUnaryCall;
+  listJobLosses(argument: _weir_v1_ListJobLossesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_JobLossList__Output>): grpc.ClientUnaryCall;
+  listJobLosses(argument: _weir_v1_ListJobLossesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_JobLossList__Output>): grpc.ClientUnaryCall;
+  listJobLosses(argument: _weir_v1_ListJobLossesRequest, callback: grpc.requestCallback<_weir_v1_JobLossList__Output>): grpc.ClientUnaryCall;
+  
   ListMoves(argument: _weir_v1_ListMovesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
   ListMoves(argument: _weir_v1_ListMovesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
   ListMoves(argument: _weir_v1_ListMovesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMovesResponse__Output>): grpc.ClientUnaryCall;
@@ -477,6 +499,8 @@ export interface AdminClient extends grpc.Client {
 export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   AcknowledgeDataLosses: grpc.handleUnaryCall<_weir_v1_AcknowledgeDataLossesRequest__Output, _weir_v1_AcknowledgeDataLossesResponse>;
   
+  AcknowledgeJobLosses: grpc.handleUnaryCall<_weir_v1_AcknowledgeJobLossesRequest__Output, _weir_v1_AcknowledgeJobLossesResponse>;
+  
   AddController: grpc.handleUnaryCall<_weir_v1_AddControllerRequest__Output, _weir_v1_AddControllerResponse>;
   
   AddPartitions: grpc.handleUnaryCall<_weir_v1_AddPartitionsRequest__Output, _weir_v1_AddPartitionsResponse>;
@@ -535,6 +559,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   
   ListHistory: grpc.handleUnaryCall<_weir_v1_ListHistoryRequest__Output, _weir_v1_ListHistoryResponse>;
   
+  ListJobLosses: grpc.handleUnaryCall<_weir_v1_ListJobLossesRequest__Output, _weir_v1_JobLossList>;
+  
   ListMoves: grpc.handleUnaryCall<_weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse>;
   
   ListPartitions: grpc.handleUnaryCall<_weir_v1_ListPartitionsRequest__Output, _weir_v1_ListPartitionsResponse>;
@@ -565,6 +591,7 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
 
 export interface AdminDefinition extends grpc.ServiceDefinition {
   AcknowledgeDataLosses: MethodDefinition<_weir_v1_AcknowledgeDataLossesRequest, _weir_v1_AcknowledgeDataLossesResponse, _weir_v1_AcknowledgeDataLossesRequest__Output, _weir_v1_AcknowledgeDataLossesResponse__Output>
+  AcknowledgeJobLosses: MethodDefinition<_weir_v1_AcknowledgeJobLossesRequest, _weir_v1_AcknowledgeJobLossesResponse, _weir_v1_AcknowledgeJobLossesRequest__Output, _weir_v1_AcknowledgeJobLossesResponse__Output>
   AddController: MethodDefinition<_weir_v1_AddControllerRequest, _weir_v1_AddControllerResponse, _weir_v1_AddControllerRequest__Output, _weir_v1_AddControllerResponse__Output>
   AddPartitions: MethodDefinition<_weir_v1_AddPartitionsRequest, _weir_v1_AddPartitionsResponse, _weir_v1_AddPartitionsRequest__Output, _weir_v1_AddPartitionsResponse__Output>
   AlterConfigs: MethodDefinition<_weir_v1_AlterConfigsRequest, _weir_v1_AlterConfigsResponse, _weir_v1_AlterConfigsRequest__Output, _weir_v1_AlterConfigsResponse__Output>
@@ -594,6 +621,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ListDataLosses: MethodDefinition<_weir_v1_ListDataLossesRequest, _weir_v1_DataLossList, _weir_v1_ListDataLossesRequest__Output, _weir_v1_DataLossList__Output>
   ListDeletedTopics: MethodDefinition<_weir_v1_ListDeletedTopicsRequest, _weir_v1_ListDeletedTopicsResponse, _weir_v1_ListDeletedTopicsRequest__Output, _weir_v1_ListDeletedTopicsResponse__Output>
   ListHistory: MethodDefinition<_weir_v1_ListHistoryRequest, _weir_v1_ListHistoryResponse, _weir_v1_ListHistoryRequest__Output, _weir_v1_ListHistoryResponse__Output>
+  ListJobLosses: MethodDefinition<_weir_v1_ListJobLossesRequest, _weir_v1_JobLossList, _weir_v1_ListJobLossesRequest__Output, _weir_v1_JobLossList__Output>
   ListMoves: MethodDefinition<_weir_v1_ListMovesRequest, _weir_v1_ListMovesResponse, _weir_v1_ListMovesRequest__Output, _weir_v1_ListMovesResponse__Output>
   ListPartitions: MethodDefinition<_weir_v1_ListPartitionsRequest, _weir_v1_ListPartitionsResponse, _weir_v1_ListPartitionsRequest__Output, _weir_v1_ListPartitionsResponse__Output>
   ListTopics: MethodDefinition<_weir_v1_ListTopicsRequest, _weir_v1_ListTopicsResponse, _weir_v1_ListTopicsRequest__Output, _weir_v1_ListTopicsResponse__Output>

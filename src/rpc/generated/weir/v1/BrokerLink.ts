@@ -20,6 +20,8 @@ import type { FailReplicasRequest as _weir_v1_FailReplicasRequest, FailReplicasR
 import type { FailReplicasResponse as _weir_v1_FailReplicasResponse, FailReplicasResponse__Output as _weir_v1_FailReplicasResponse__Output } from '../../weir/v1/FailReplicasResponse.ts';
 import type { MarkJobTopicRequest as _weir_v1_MarkJobTopicRequest, MarkJobTopicRequest__Output as _weir_v1_MarkJobTopicRequest__Output } from '../../weir/v1/MarkJobTopicRequest.ts';
 import type { MarkJobTopicResponse as _weir_v1_MarkJobTopicResponse, MarkJobTopicResponse__Output as _weir_v1_MarkJobTopicResponse__Output } from '../../weir/v1/MarkJobTopicResponse.ts';
+import type { RecordJobLossRequest as _weir_v1_RecordJobLossRequest, RecordJobLossRequest__Output as _weir_v1_RecordJobLossRequest__Output } from '../../weir/v1/RecordJobLossRequest.ts';
+import type { RecordJobLossResponse as _weir_v1_RecordJobLossResponse, RecordJobLossResponse__Output as _weir_v1_RecordJobLossResponse__Output } from '../../weir/v1/RecordJobLossResponse.ts';
 import type { RegisterBrokerRequest as _weir_v1_RegisterBrokerRequest, RegisterBrokerRequest__Output as _weir_v1_RegisterBrokerRequest__Output } from '../../weir/v1/RegisterBrokerRequest.ts';
 import type { RegisterBrokerResponse as _weir_v1_RegisterBrokerResponse, RegisterBrokerResponse__Output as _weir_v1_RegisterBrokerResponse__Output } from '../../weir/v1/RegisterBrokerResponse.ts';
 import type { ReportLoadRequest as _weir_v1_ReportLoadRequest, ReportLoadRequest__Output as _weir_v1_ReportLoadRequest__Output } from '../../weir/v1/ReportLoadRequest.ts';
@@ -117,6 +119,15 @@ export interface BrokerLinkClient extends grpc.Client {
   markJobTopic(argument: _weir_v1_MarkJobTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_MarkJobTopicResponse__Output>): grpc.ClientUnaryCall;
   markJobTopic(argument: _weir_v1_MarkJobTopicRequest, callback: grpc.requestCallback<_weir_v1_MarkJobTopicResponse__Output>): grpc.ClientUnaryCall;
   
+  RecordJobLoss(argument: _weir_v1_RecordJobLossRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RecordJobLossResponse__Output>): grpc.ClientUnaryCall;
+  RecordJobLoss(argument: _weir_v1_RecordJobLossRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RecordJobLossResponse__Output>): grpc.ClientUnaryCall;
+  RecordJobLoss(argument: _weir_v1_RecordJobLossRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RecordJobLossResponse__Output>): grpc.ClientUnaryCall;
+  RecordJobLoss(argument: _weir_v1_RecordJobLossRequest, callback: grpc.requestCallback<_weir_v1_RecordJobLossResponse__Output>): grpc.ClientUnaryCall;
+  recordJobLoss(argument: _weir_v1_RecordJobLossRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RecordJobLossResponse__Output>): grpc.ClientUnaryCall;
+  recordJobLoss(argument: _weir_v1_RecordJobLossRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RecordJobLossResponse__Output>): grpc.ClientUnaryCall;
+  recordJobLoss(argument: _weir_v1_RecordJobLossRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RecordJobLossResponse__Output>): grpc.ClientUnaryCall;
+  recordJobLoss(argument: _weir_v1_RecordJobLossRequest, callback: grpc.requestCallback<_weir_v1_RecordJobLossResponse__Output>): grpc.ClientUnaryCall;
+  
   Register(argument: _weir_v1_RegisterBrokerRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RegisterBrokerResponse__Output>): grpc.ClientUnaryCall;
   Register(argument: _weir_v1_RegisterBrokerRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RegisterBrokerResponse__Output>): grpc.ClientUnaryCall;
   Register(argument: _weir_v1_RegisterBrokerRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RegisterBrokerResponse__Output>): grpc.ClientUnaryCall;
@@ -197,6 +208,8 @@ export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
   
   MarkJobTopic: grpc.handleUnaryCall<_weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse>;
   
+  RecordJobLoss: grpc.handleUnaryCall<_weir_v1_RecordJobLossRequest__Output, _weir_v1_RecordJobLossResponse>;
+  
   Register: grpc.handleUnaryCall<_weir_v1_RegisterBrokerRequest__Output, _weir_v1_RegisterBrokerResponse>;
   
   ReportLoad: grpc.handleUnaryCall<_weir_v1_ReportLoadRequest__Output, _weir_v1_ReportLoadResponse>;
@@ -223,6 +236,7 @@ export interface BrokerLinkDefinition extends grpc.ServiceDefinition {
   DiscardDeletedTopics: MethodDefinition<_weir_v1_DiscardDeletedTopicsRequest, _weir_v1_DiscardDeletedTopicsResponse, _weir_v1_DiscardDeletedTopicsRequest__Output, _weir_v1_DiscardDeletedTopicsResponse__Output>
   FailReplicas: MethodDefinition<_weir_v1_FailReplicasRequest, _weir_v1_FailReplicasResponse, _weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse__Output>
   MarkJobTopic: MethodDefinition<_weir_v1_MarkJobTopicRequest, _weir_v1_MarkJobTopicResponse, _weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse__Output>
+  RecordJobLoss: MethodDefinition<_weir_v1_RecordJobLossRequest, _weir_v1_RecordJobLossResponse, _weir_v1_RecordJobLossRequest__Output, _weir_v1_RecordJobLossResponse__Output>
   Register: MethodDefinition<_weir_v1_RegisterBrokerRequest, _weir_v1_RegisterBrokerResponse, _weir_v1_RegisterBrokerRequest__Output, _weir_v1_RegisterBrokerResponse__Output>
   ReportLoad: MethodDefinition<_weir_v1_ReportLoadRequest, _weir_v1_ReportLoadResponse, _weir_v1_ReportLoadRequest__Output, _weir_v1_ReportLoadResponse__Output>
   ReportLogEnds: MethodDefinition<_weir_v1_ReportLogEndsRequest, _weir_v1_ReportLogEndsResponse, _weir_v1_ReportLogEndsRequest__Output, _weir_v1_ReportLogEndsResponse__Output>

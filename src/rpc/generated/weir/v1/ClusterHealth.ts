@@ -4,6 +4,7 @@ import type { DataLossList as _weir_v1_DataLossList, DataLossList__Output as _we
 import type { LogConflictList as _weir_v1_LogConflictList, LogConflictList__Output as _weir_v1_LogConflictList__Output } from '../../weir/v1/LogConflictList.ts';
 import type { StalledMoves as _weir_v1_StalledMoves, StalledMoves__Output as _weir_v1_StalledMoves__Output } from '../../weir/v1/StalledMoves.ts';
 import type { WarningList as _weir_v1_WarningList, WarningList__Output as _weir_v1_WarningList__Output } from '../../weir/v1/WarningList.ts';
+import type { JobLossList as _weir_v1_JobLossList, JobLossList__Output as _weir_v1_JobLossList__Output } from '../../weir/v1/JobLossList.ts';
 
 export interface ClusterHealth {
   'topics'?: (number);
@@ -22,11 +23,13 @@ export interface ClusterHealth {
   'cleanupPaused'?: (boolean);
   'retentionMismatches'?: (_weir_v1_WarningList | null);
   'stoppedMirrorTopics'?: (number);
+  'jobLosses'?: (_weir_v1_JobLossList | null);
   '_cleanupPaused'?: "cleanupPaused";
   '_retentionMismatches'?: "retentionMismatches";
   '_imbalance'?: "imbalance";
   '_dataLosses'?: "dataLosses";
   '_logConflicts'?: "logConflicts";
+  '_jobLosses'?: "jobLosses";
   '_colocated'?: "colocated";
   '_singleHostIsr'?: "singleHostIsr";
   '_stoppedMirrorTopics'?: "stoppedMirrorTopics";
@@ -49,11 +52,13 @@ export interface ClusterHealth__Output {
   'cleanupPaused'?: (boolean);
   'retentionMismatches'?: (_weir_v1_WarningList__Output | null);
   'stoppedMirrorTopics'?: (number);
+  'jobLosses'?: (_weir_v1_JobLossList__Output | null);
   '_cleanupPaused'?: "cleanupPaused";
   '_retentionMismatches'?: "retentionMismatches";
   '_imbalance'?: "imbalance";
   '_dataLosses'?: "dataLosses";
   '_logConflicts'?: "logConflicts";
+  '_jobLosses'?: "jobLosses";
   '_colocated'?: "colocated";
   '_singleHostIsr'?: "singleHostIsr";
   '_stoppedMirrorTopics'?: "stoppedMirrorTopics";

@@ -177,6 +177,7 @@ export class VirtualQueue implements AsyncDisposable {
       clock: { monotonicMs: () => this.time.monotonicMs(), wallMs: () => this.wallMs },
       replicas,
       image,
+      recordJobLoss: () => Promise.resolve(true),
       parkedMemory: this.memory,
       letters: this.letters,
       sendUpdate: (_group: string, update: ShareStateUpdate) => Promise.resolve(ok(this.#store(update))),
