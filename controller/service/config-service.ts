@@ -43,7 +43,7 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
         resources: await runAuthorized(resources, {
           authorize: (resource) => authorizeConfigs(access, principal, 'describe', adminResource(resource)),
           denied: (resource, error) => ({ resource, status: statusOf(error), values: [] }),
-          run: (allowed) => Promise.all(allowed.map((resource) => describeConfigs(deps, image, resource, wanted)))
+          run: (allowed) => describeConfigs(deps, image, allowed, wanted)
         })
       }
     }),

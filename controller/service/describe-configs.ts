@@ -1,19 +1,21 @@
 // Describes the configuration of a topic, group or broker, listing every key with its value and its source.
 
 import { err, ok, type Result } from '../../src/base/error-code.ts'
+import { getOrCreate } from '../../src/base/maps.ts'
 import type { StringSet } from '../../src/base/string-map.ts'
 import { ADMIN_KEYS, controllerValues, describeValues, type DescribedValue } from '../../src/config/admin-keys.ts'
 import { adminResource, type AdminResource } from '../../src/config/admin-resources.ts'
 import { valuesFromBrokers } from '../../src/config/deletion-settings.ts'
-import { describeBroker, describeTopic, findBroker } from '../../src/config/describe-resources.ts'
+import { describeBroker, describeGroup, describeTopic, findBroker } from '../../src/config/describe-resources.ts'
 import type { CONTROLLER_KEYS } from '../../src/config/keys.ts'
 import type { LiveConfig } from '../../src/config/live-config.ts'
-import { clusterLayers, groupLayers, publishedLayers } from '../../src/config/resolver.ts'
+import { clusterLayers, publishedLayers } from '../../src/config/resolver.ts'
+import { findWorkerQueues } from '../../src/rpc/worker-queue-lookup.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { type BrokerImage, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import { partitionOfId } from '../../src/metadata/partition-of-id.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
-import { NetworkError, type Network } from '../../src/ports.ts'
+import { NetworkError, type Network, type Peer } from '../../src/ports.ts'
 import type { ConfigDescription, ConfigResource } from '../../src/rpc/messages.ts'
 import { okStatus, statusOf } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -29,24 +31,42 @@ export interface ConfigDependencies {
 export async function describeConfigs(
   deps: ConfigDependencies,
   image: MetadataImage,
-  resource: ConfigResource,
+  resources: readonly ConfigResource[],
   keys: StringSet
-): Promise<ConfigDescription> {
-  const described = await valuesOf(deps, image, adminResource(resource))
-  return described.ok
-    ? { resource, status: okStatus, values: described.value.filter(({ key }) => keys.size === 0 || keys.has(key)) }
-    : { resource, status: statusOf(described.fault), values: [] }
+): Promise<ConfigDescription[]> {
+  const groups = resources.map(adminResource).flatMap(({ name, scope }) => (scope === 'group' ? [name] : []))
+  const isWorkerQueue = await askCoordinators(deps.network, image, groups)
+  return Promise.all(
+    resources.map(async (resource) => {
+      const described = await valuesOf(deps, image, adminResource(resource), isWorkerQueue)
+      return described.ok
+        ? { resource, status: okStatus, values: described.value.filter(({ key }) => keys.size === 0 || keys.has(key)) }
+        : { resource, status: statusOf(described.fault), values: [] }
+    })
+  )
+}
+
+async function askCoordinators(network: Network, image: MetadataImage, groups: readonly string[]) {
+  const peers = new Map<number, Peer>()
+  try {
+    return await findWorkerQueues(image, groups, (id, request, timeoutMs) => {
+      const peer = getOrCreate(peers, id, () => network.dial(image.brokers.get(id)?.address ?? ''))
+      return peer.call(methods.queues.describeQueue, request, timeoutMs)
+    })
+  } finally {
+    for (const peer of peers.values()) peer.close()
+  }
 }
 
 async function valuesOf(
   deps: ConfigDependencies,
   image: MetadataImage,
-  resource: AdminResource
+  resource: AdminResource,
+  isWorkerQueue: (group: string) => boolean | undefined
 ): Promise<Result<DescribedValue[]>> {
   if (resource.scope === 'group') {
-    if (resource.name === '') return err('INVALID_REQUEST', 'the group id is empty')
     const inherited = publishedLayers(image, coordinatorOf(image, resource.name))
-    return ok(describeValues(ADMIN_KEYS.group, groupLayers(image, resource.name, inherited)))
+    return describeGroup(image, resource.name, inherited, isWorkerQueue(resource.name))
   }
   if (resource.scope === 'topic') return describeTopic(image, resource.name)
   const common = controllerValues(deps.live.file)

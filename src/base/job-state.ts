@@ -31,11 +31,23 @@ type Counts = Readonly<
 
 export function countJobs(counts: Counts, state: JobState): number {
   if (state === 'dead') return counts.dead + counts.deadPending
-  return counts[state === 'running' ? 'inFlight' : state === 'retrying' ? 'waiting' : state]
+  return counts[countName(state)]
+}
+
+/** Returns the field that counts a state. Two fields are older than the names of the states. */
+export function countName(state: JobState): keyof Counts {
+  return state === 'running' ? 'inFlight' : state === 'retrying' ? 'waiting' : state
 }
 
 export function countUnfinished({ blocked, deadPending, inFlight, ready, scheduled, waiting }: Counts): number {
   return ready + inFlight + scheduled + waiting + blocked + deadPending
+}
+
+/** Says how many jobs a reset or a deletion repeats. Brokers before 0.5 report no count. */
+export function replayText(count: number | undefined): string {
+  if (count === undefined) return 'an unknown number of finished jobs will run again'
+  if (count === 0) return 'no finished job will run again'
+  return `up to ${count.toLocaleString('en-US')} finished or dead job${count === 1 ? '' : 's'} will run again`
 }
 
 /** Returns the name by which messages, the command line and the console identify a job. */

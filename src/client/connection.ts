@@ -5,6 +5,7 @@ import { checkConsumerOptions, checkProducerOptions, checkWorkerArguments } from
 import { WeirConsumer } from './consumer/consumer.ts'
 import { WeirGroupConsumer } from './group/group-consumer.ts'
 import { integerOption, TIMEOUT_MS } from './arguments/numeric-options.ts'
+import { warnOfExtraArgument } from './arguments/extra-argument.ts'
 import { WeirProducer } from './producer/producer.ts'
 import { adminOnDemand, searchOnDemand } from './on-demand.ts'
 import { ClusterClient } from './cluster/cluster-client.ts'
@@ -86,9 +87,10 @@ class WeirConnection implements Weir {
     )
   }
 
-  worker(options: WorkerOptions<ActiveJob>, handler: JobHandler<ActiveJob>): Worker {
+  worker(options: WorkerOptions<ActiveJob>, handler: JobHandler<ActiveJob>, extra?: unknown): Worker {
     this.#cluster.lifetime.throwIfEnded()
     checkWorkerArguments(options, handler)
+    warnOfExtraArgument('worker', extra)
     const worker = new WeirWorker(this.#cluster, options, handler)
     this.#workers.add(worker)
     worker.onEnd(() => {

@@ -1,4 +1,4 @@
-// Describes the settings of topics and brokers from a metadata image, in the same way on controllers and brokers.
+// Describes the settings of topics, groups and brokers from a metadata image, in the same way on controllers and brokers.
 
 import { err, ok, type Result } from '../base/error-code.ts'
 import { isInternalTopic } from '../metadata/coordinator-topic.ts'
@@ -10,7 +10,8 @@ import {
   kafkaBrokerValues,
   type DescribedValue
 } from './admin-keys.ts'
-import { brokerLayers, publishedLayers, topicLayers } from './resolver.ts'
+import { groupKeys } from './group-config.ts'
+import { brokerLayers, groupLayers, publishedLayers, topicLayers, type Layer } from './resolver.ts'
 
 export function describeTopic(image: MetadataImage, name: string): Result<DescribedValue[]> {
   const topic = topicByName(image, name)
@@ -21,6 +22,23 @@ export function describeTopic(image: MetadataImage, name: string): Result<Descri
   // Defaults can differ between brokers. Describe those of the preferred leader of the first partition.
   const inherited = publishedLayers(image, topic.partitions[0]?.replicas[0] ?? -1)
   return ok(describeValues(ADMIN_KEYS.topic, topicLayers(isInternalTopic(image, topic.name), set, inherited)))
+}
+
+/** `inherited` are the layers of a broker. If `isWorkerQueue` is unknown, the values that depend on it are omitted. */
+export function describeGroup(
+  image: MetadataImage,
+  name: string,
+  inherited: readonly Layer[],
+  isWorkerQueue: boolean | undefined
+): Result<DescribedValue[]> {
+  if (name === '') return err('INVALID_REQUEST', 'the group id is empty')
+  const layers = groupLayers(image, name, inherited)
+  const keys = groupKeys(layers, isWorkerQueue === true)
+  return ok(
+    describeValues(keys, layers).filter(
+      ({ key, source }) => isWorkerQueue !== undefined || source !== 'default' || keys[key]!.workerDefault === undefined
+    )
+  )
 }
 
 export function findBroker(image: MetadataImage, name: string): Result<BrokerImage> {

@@ -10,6 +10,7 @@ export const BY_DURATION =
   /^by_duration:[Pp](?=.)(?:(\d{1,9})[Dd])?(?:[Tt](?=.)(?:(\d{1,9})[Hh])?(?:(\d{1,9})[Mm])?(?:(\d{1,12}(?:\.\d{0,9})?)[Ss])?)?$/
 
 export const DEAD_LETTER_TOPIC_KEY = 'errors.deadletterqueue.topic.name'
+export const WORKER_OPTIONS_KEY = 'share.worker.options'
 
 export const GROUP_KEYS = {
   'consumer.heartbeat.interval.ms': {
@@ -125,7 +126,19 @@ export const GROUP_KEYS = {
   },
   'share.retry.backoff.max.ms': SHARE_KEYS['group.share.retry.backoff.max.ms'],
   'share.retry.backoff.ms': { ...SHARE_KEYS['group.share.retry.backoff.ms'], workerDefault: 1_000 },
-  'share.session.timeout.ms': SHARE_KEYS['group.share.session.timeout.ms']
+  'share.session.timeout.ms': SHARE_KEYS['group.share.session.timeout.ms'],
+  [WORKER_OPTIONS_KEY]: {
+    type: 'text',
+    default: '',
+    form: /^(?=.{0,2000}$)(?:[a-z.]+=[\w.-]*(?:,|$))*$/,
+    expected: 'comma-separated NAME=VALUE pairs of at most 2000 characters in total',
+    dynamic: true,
+    internal: true,
+    featureLevel: 4,
+    doc:
+      'The options with which workers last started. Brokers record them to distinguish a deploy from a restart, ' +
+      "which must not undo an operator's change"
+  }
 } as const satisfies KeyTable
 
 export type GroupKeyName = keyof typeof GROUP_KEYS

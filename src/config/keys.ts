@@ -8,6 +8,7 @@ export {
   DEAD_LETTER_TOPIC_KEY,
   GROUP_KEYS,
   GROUP_RANGES,
+  WORKER_OPTIONS_KEY,
   groupDefaultsOf,
   type GroupKeyName,
   type GroupLimits

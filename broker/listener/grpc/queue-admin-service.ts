@@ -14,7 +14,12 @@ import { methods } from '../../../src/rpc/protos.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { checkShareGroupsEnabled } from '../../group/share/share-checks.ts'
 import { CoordinatorRouting, type CoordinatorRoutingDependencies } from '../../cluster/coordinator-routing.ts'
-import { describeQueue, inspectQueues, type QueueDescriptionDependencies } from '../../share/queue/queue-description.ts'
+import {
+  describeKind,
+  describeQueue,
+  inspectQueues,
+  type QueueDescriptionDependencies
+} from '../../share/queue/queue-description.ts'
 import { alterJob, checkJobsEnabled, describeJob, listJobs } from '../../share/queue/queue-jobs.ts'
 import { resetQueue } from '../../share/queue/queue-reset.ts'
 import { Redrives } from '../../share/queue/redrive.ts'
@@ -44,7 +49,9 @@ export function queueAdminService(deps: QueueAdminDependencies): readonly Handle
   return [
     unary(methods.queues.listQueues, (_request, caller) => listQueues(deps, routing, caller)),
     unary(methods.queues.countUnfinishedJobs, (request, caller) => countJobs(deps, routing, request, caller)),
-    routed(methods.queues.describeQueue, ({ group }, caller) => describeQueue(deps, group, caller)),
+    routed(methods.queues.describeQueue, ({ group, kindOnly }, caller) =>
+      (kindOnly === true ? describeKind : describeQueue)(deps, group, caller)
+    ),
     routed(methods.queues.resetQueue, async (request, caller) => {
       checkPartitionCount(request.partitions)
       return resetQueue(deps, request, caller)

@@ -3,16 +3,19 @@
 
 import { err, errFrom, ErrorCode, ok, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
+import { StringSet } from '../../../src/base/string-map.ts'
 import { ADMIN_KEYS, describeValues, type DescribedValue } from '../../../src/config/admin-keys.ts'
 import { resourceNames, wireResource } from '../../../src/config/admin-resources.ts'
-import { describeBroker, describeTopic, findBroker } from '../../../src/config/describe-resources.ts'
+import { describeBroker, describeGroup, describeTopic, findBroker } from '../../../src/config/describe-resources.ts'
 import { defaultSynonymOf } from '../../../src/config/kafka-broker-keys.ts'
-import { brokerLayers, clusterLayers, groupLayers } from '../../../src/config/resolver.ts'
+import { brokerLayers, clusterLayers } from '../../../src/config/resolver.ts'
 import { describeConfigs, listConfigResources } from '../../../src/kafka/messages/config-messages.ts'
 import type { BrokerImage } from '../../../src/metadata/image.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
+import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
+import { fetchWorkerQueues } from '../../cluster/worker-queues.ts'
 import { adminCaller, errorFields } from './admin-requests.ts'
 import { ROOT_LOGGER } from './broker-loggers.ts'
 import {
@@ -30,6 +33,7 @@ import {
 import type { ApiHandler, ConnectionContext } from './dispatch.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
+type DescribeDependencies = ConfigDependencies & { readonly brokerCalls: BrokerCalls }
 type Description = Result<readonly DescribedValue[]>
 type ConfigEntry = ReturnType<typeof configEntries>[number]
 
@@ -74,7 +78,7 @@ const THROTTLES: ReadonlySet<string> = new Set([
   'replica.alter.log.dirs.io.max.bytes.per.second'
 ])
 
-export function describeConfigHandlers(deps: ConfigDependencies, barrier: MetadataBarrier): readonly ApiHandler[] {
+export function describeConfigHandlers(deps: DescribeDependencies, barrier: MetadataBarrier): readonly ApiHandler[] {
   return [
     pacedHandler(describeConfigs, async (request, { client }, mapPaced) => {
       const { resources, includeDocumentation: documentation, includeSynonyms: synonyms } = request
@@ -88,8 +92,11 @@ export function describeConfigHandlers(deps: ConfigDependencies, barrier: Metada
         },
         RESOURCE_WEIGHT
       )
+      const isWorkerQueue = await requestedWorkerQueues(deps, client.principal, resources, mapPaced)
       const toResult = (resource: (typeof resources)[number]) => {
-        const described = pool.isFull ? RESPONSE_FULL : describeResource(deps, client.principal, resource, brokers)
+        const described = pool.isFull
+          ? RESPONSE_FULL
+          : describeResource(deps, client.principal, resource, { brokers, isWorkerQueue })
         const values = requestedValues(resource, described.ok ? described.value : [])
         const entries = configEntries(values, { documentation, synonyms, resourceType: resource.resourceType })
         return {
@@ -159,14 +166,23 @@ function describeResource(
   deps: ConfigDependencies,
   principal: Principal,
   resource: KafkaConfigResource,
-  brokers: ReadonlyMap<number, Description>
+  {
+    brokers,
+    isWorkerQueue
+  }: {
+    readonly brokers: ReadonlyMap<number, Description>
+    readonly isWorkerQueue: (group: string) => boolean | undefined
+  }
 ): Description {
   const { resourceType, resourceName } = resource
   const invalidName = resourceType === ResourceType.topic ? topicNameFault(resourceName) : undefined
   const error = checkType(resource) ?? authorizeResource(deps, principal, 'describe', resource) ?? invalidName
   if (error !== undefined) return errFrom(error)
   if (resourceType === ResourceType.topic) return describeTopic(deps.image(), resourceName)
-  if (resourceType === ResourceType.group) return describeGroup(deps, resourceName)
+  if (resourceType === ResourceType.group) {
+    const inherited = brokerLayers(deps.image(), { id: deps.live.values['node.id'], file: deps.live.file })
+    return describeGroup(deps.image(), resourceName, inherited, isWorkerQueue(resourceName))
+  }
   if (resourceType === ResourceType.brokerLogger) return describeLoggers(deps, resourceName)
   if (resourceName === '') return ok(describeValues(ADMIN_KEYS.broker, clusterLayers(deps.image())))
   const broker = findBroker(deps.image(), resourceName)
@@ -174,10 +190,18 @@ function describeResource(
   return brokers.get(broker.value.id) ?? err('REQUEST_TIMED_OUT', 'the metadata changed during the request', 'retry')
 }
 
-function describeGroup({ image, live }: ConfigDependencies, group: string): Description {
-  if (group === '') return err('INVALID_REQUEST', 'the group id is empty')
-  const inherited = brokerLayers(image(), { id: live.values['node.id'], file: live.file })
-  return ok(describeValues(ADMIN_KEYS.group, groupLayers(image(), group, inherited)))
+async function requestedWorkerQueues(
+  deps: DescribeDependencies,
+  principal: Principal,
+  resources: readonly KafkaConfigResource[],
+  mapPaced: MapPaced
+) {
+  const groups = new StringSet()
+  await mapPaced(resources, ({ resourceType, resourceName }) => {
+    if (resourceType !== ResourceType.group) return
+    if (deps.access.isAuthorized(principal, 'describeGroupConfigs', resourceName)) groups.add(resourceName)
+  })
+  return fetchWorkerQueues(deps.brokerCalls, deps.image(), [...groups])
 }
 
 function describeLoggers({ loggers }: ConfigDependencies, broker: string): Description {

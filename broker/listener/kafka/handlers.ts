@@ -149,7 +149,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         ...aclHandlers(admin),
         ...quotaHandlers(admin),
         ...credentialHandlers(admin),
-        ...describeConfigHandlers(configs, barrier),
+        ...describeConfigHandlers({ ...configs, brokerCalls: deps.brokerCalls }, barrier),
         ...alterConfigHandlers(configs),
         ...partitionHandlers({ ...data, ...admin }),
         ...logHandlers({ ...lookup, disk: ports.disk, dir: config['data.dir'] }),

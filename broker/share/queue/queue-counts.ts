@@ -73,6 +73,21 @@ export function parkedCounts(state: DeliveryState | undefined) {
   return { scheduled, waiting, blocked, ready: (totals?.unfinished ?? 0) - scheduled - waiting - blocked }
 }
 
+/**
+ * Returns an upper bound for the finished and dead jobs from offset `from` on. The state does not tell them from skipped
+ * records or from offsets without a record, nor where the unfinished jobs in its pages are.
+ */
+export function countFinished(state: DeliveryState | undefined, from: number): number {
+  if (state === undefined) return 0
+  let count = state.endOffset - from
+  for (const { first, isDead, last } of state.unfinished) {
+    if (!isDead) count -= Math.max(last + 1 - Math.max(first, from), 0)
+  }
+  const parked = totalsOf(state, PageKind.parked)
+  if (parked !== undefined) count -= Math.max(parked.unfinished - Math.max(from - parked.firstOffset, 0), 0)
+  return Math.max(count, 0)
+}
+
 /** Adds up the counts, and keeps the largest age. */
 export function totalOf(all: readonly QueueCounts[]): QueueCounts {
   const total = { ...NO_COUNTS }

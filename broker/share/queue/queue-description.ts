@@ -21,7 +21,7 @@ import { startOffsetOf } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import type { SharePartitionState } from '../../group/share/share-requests.ts'
 import { countDeadJobs } from './index-redrive.ts'
-import { countsOf, parkedCounts, totalOf } from './queue-counts.ts'
+import { countFinished, countsOf, parkedCounts, totalOf } from './queue-counts.ts'
 import { isWorkerQueue, QUEUES_PER_TURN, readQueue, type ShareGroupReader, type StoredQueue } from './stored-queue.ts'
 
 export interface QueueDescriptionDependencies {
@@ -37,6 +37,24 @@ export interface QueueDescriptionDependencies {
 export interface InspectedQueue {
   readonly summary: QueueSummary
   readonly partitions: readonly QueuePartition[]
+  /** The most finished or dead jobs that are still in the log. */
+  readonly finished: number
+}
+
+/** Reports only whether the queue has the defaults of workers. Waits for a coordinator that is loading. */
+export async function describeKind(
+  { groups }: QueueDescriptionDependencies,
+  groupId: string,
+  { principal }: BrokerCaller
+): Promise<DescribeQueueResponse> {
+  const partitions = valueOf(await groups.readShareStates(groupId, principal))
+  const group = valueOf(groups.describeShareGroup(groupId, principal))
+  return { summary: null, workers: [], partitions: [], workerQueue: isUsedByWorkers({ ...group, partitions }) }
+}
+
+/** A worker whose topics do not exist yet has left no mark in any partition. */
+function isUsedByWorkers({ members, partitions }: StoredQueue): boolean {
+  return isWorkerQueue(partitions) || members.some(({ isWorker }) => isWorker)
 }
 
 /** Throws a WeirError if the queue does not exist on this broker. */
@@ -48,7 +66,8 @@ export async function describeQueue(
   const queue = valueOf(await readQueue(deps.groups, groupId, principal))
   const [inspected] = await inspectQueues(deps, [queue], timeoutMs)
   const seesSettings = deps.access.isAuthorized(principal, 'describeGroupConfigs', groupId)
-  const { deadLetterTopic, keepsDeadJobs } = deps.settingsOf(groupId, isWorkerQueue(queue.partitions))
+  const workerQueue = isUsedByWorkers(queue)
+  const { autoOffsetReset, deadLetterTopic, keepsDeadJobs } = deps.settingsOf(groupId, workerQueue)
   // The error names the dead-letter topic, which is one of the group's settings.
   const redacted = ({ deadLetterStatus, ...partition }: QueuePartition): QueuePartition => {
     const error = faultOf(deadLetterStatus)
@@ -61,6 +80,8 @@ export async function describeQueue(
   }
   return {
     summary: inspected!.summary,
+    workerQueue,
+    replayedIfDeleted: autoOffsetReset === 'latest' ? 0 : inspected!.finished,
     workers: queue.members.map(wireMember),
     partitions: seesSettings ? inspected!.partitions : inspected!.partitions.map(redacted),
     ...(seesSettings && { deadLetterTopic, keepsDeadJobs: keepsDeadJobs || deadLetterTopic !== '' })
@@ -95,8 +116,12 @@ export async function inspectQueues(
   let next = 0
   for (const [index, queue] of queues.entries()) {
     if (index > 0 && index % QUEUES_PER_TURN === 0) await yieldToEventLoop(deps.timers)
+    const finished = queue.partitions.reduce((sum, { state }, at) => {
+      const report = reports[next + at]!
+      return sum + countFinished(state, 'status' in report ? report.logStartOffset : 0)
+    }, 0)
     const partitions = queue.partitions.map((one) => describePartition(deps, queue, one, reports[next++]!))
-    inspected.push({ summary: summarize(deps, queue, partitions), partitions })
+    inspected.push({ summary: summarize(deps, queue, partitions), partitions, finished })
   }
   return inspected
 }

@@ -5,6 +5,7 @@ import { runAuthorized } from '../../../src/access/batch-authorization.ts'
 import { ErrorCode, fault, valueOf, WeirError } from '../../../src/base/error-code.ts'
 import { pacer } from '../../../src/base/pacer.ts'
 import { NODE } from '../../../src/base/principal.ts'
+import { partitionName } from '../../../src/base/topic-partition.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { Timers } from '../../../src/ports.ts'
 import { wireMember } from '../../../src/rpc/member-codec.ts'
@@ -15,6 +16,7 @@ import { offsetLister } from '../../cluster/offset-lister.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { planReset, selectPartitions, type PartitionReset } from '../../group/offsets/offset-reset.ts'
 import { startOffsetOf } from '../../group/share/delivery-state.ts'
+import { countFinished } from './queue-counts.ts'
 import { readQueue } from './stored-queue.ts'
 
 const RECREATED = fault('UNKNOWN_TOPIC_ID', 'the topic was deleted during the reset', 'reset the queue again')
@@ -65,8 +67,16 @@ export async function resetQueue(
   )
   const applied =
     request.execute && changes.length > 0 ? valueOf(await groups.resetShareStates(group, changes, principal)) : []
+  const states = new Map(stored.map((one) => [partitionName(one), one.state]))
+  let replayed = 0
+  for (const [index, change] of changes.entries()) {
+    if (applied[index]?.fault === undefined) replayed += countFinished(states.get(partitionName(change)), change.offset)
+    // A request may name a partition twice.
+    states.delete(partitionName(change))
+  }
   let next = 0
   return {
+    replayed,
     partitions: await pacer(deps.timers)(planned, ({ fault: error, ...reset }) => ({
       ...reset,
       status: statusOf(error ?? applied[next++]?.fault)

@@ -1,17 +1,25 @@
 // Applies the group settings that a starting worker asks for. It runs on the group's coordinator, which checks, alters
-// and joins for one worker at a time, so that two workers that start together cannot overwrite each other's values.
+// and joins for one worker at a time, so that two workers that start together each see the other's values.
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { SerialQueue } from '../../../src/base/async.ts'
 import { ErrorCode, fault, throwIf, valueOf, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
-import { NODE, type Principal } from '../../../src/base/principal.ts'
+import { NODE } from '../../../src/base/principal.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import { wireResource } from '../../../src/config/admin-resources.ts'
-import { DEAD_LETTER_TOPIC_KEY, GROUP_KEYS, lookup, parseValue, type GroupKeyName } from '../../../src/config/keys.ts'
-import { groupLayers, publishedLayers, resolve } from '../../../src/config/resolver.ts'
+import { groupConfig } from '../../../src/config/group-config.ts'
+import {
+  DEAD_LETTER_TOPIC_KEY,
+  GROUP_KEYS,
+  lookup,
+  parseValue,
+  WORKER_OPTIONS_KEY,
+  type GroupKeyName
+} from '../../../src/config/keys.ts'
+import { groupLayers, publishedLayers } from '../../../src/config/resolver.ts'
 import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { NO_CONFIGS, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { Clock, Random, Timers } from '../../../src/ports.ts'
 import type {
   ConfigEntry,
@@ -27,6 +35,7 @@ import { LEAVE_EPOCH } from '../../group/consumer/consumer-checks.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import { principalOf } from './job-source.ts'
+import { planOptions } from './option-plan.ts'
 
 const NAMES: readonly string[] = [
   'share.delivery.count.limit',
@@ -37,6 +46,7 @@ const NAMES: readonly string[] = [
   'share.rate.limit.max',
   'share.rate.limit.duration.ms'
 ] satisfies GroupKeyName[]
+const NO_CONTROLLER = 'no active controller responds'
 const ALTER_TIMEOUT_MS = 5_000
 /** A worker's broker has given up on a request that has waited for this long. */
 const WAIT_MS_MAX = 2_000
@@ -105,45 +115,57 @@ export class WorkerSettings {
     }
   }
 
-  /** Resolves with a warning if it has replaced stored values, which an operator may have set. */
-  async #apply(worker: RelayedWorker, entries: readonly ConfigEntry[]): Promise<Fault | undefined> {
-    const { access, calls, random } = this.#deps
-    const [{ group }, principal] = [worker, principalOf(worker)]
-    // A value that equals the default is stored too if possible, so that a later worker's different value is a conflict.
-    const mayAlter = access.isAuthorized(principal, 'alterGroupConfigs', group)
-    const isMissing = (entry: ConfigEntry) =>
-      !this.#isInForce(group, entry) || (mayAlter && this.#stored(group, entry) === undefined)
-    if (!entries.some(isMissing)) return undefined
-    await this.#catchUp()
-    const set = entries.filter(isMissing)
-    if (set.length === 0) return undefined
-    const replacing = set.filter((entry) => this.#stored(group, entry) !== undefined)
-    const current = this.#describeStored(group, principal, replacing)
-    if (this.#hasOtherMembers(worker) && replacing.length > 0) throw conflict(group, replacing, current)
-    const resources = [{ resource: wireResource({ scope: 'group', name: group }), set, unset: [] }]
+  /** Resolves with a warning if an option has replaced a stored value, or has yielded to one. */
+  async #apply(worker: RelayedWorker, options: readonly ConfigEntry[]): Promise<Fault | undefined> {
+    let plan = this.#plan(worker, options)
+    if (plan.set.length + plan.overruled.length === 0 && plan.record === undefined) return undefined
+    if (!(await this.#barrier.catchUp(NODE))) {
+      if (plan.set.length > 0) throw notApplied(NO_CONTROLLER)
+      // The record can wait for the next worker, so that this one starts without a controller.
+      return plan.warning
+    }
+    plan = this.#plan(worker, options)
+    const { record, set, warning } = plan
+    if (set.length === 0 && record === undefined) return warning
+    const { calls, random } = this.#deps
+    const resource = wireResource({ scope: 'group', name: worker.group })
+    const resources = [{ resource, set: record === undefined ? set : [...set, record], unset: [] }]
     const request = { resources, validateOnly: false, requestId: random.id() }
-    const response = await calls.alterConfigs(request, { principal, timeoutMs: ALTER_TIMEOUT_MS })
-    const error = faultOf(response.resources[0]!.status)
-    throwIf(error && { ...error, message: `the worker's options need ${textOf(set, ', ')}: ${error.message}` })
-    await this.#catchUp()
+    throwIf(plan.conflict)
+    const response = await calls.alterConfigs(request, { principal: principalOf(worker), timeoutMs: ALTER_TIMEOUT_MS })
+    const error = set.length > 0 ? faultOf(response.resources[0]!.status) : undefined
+    throwIf(error && { ...error, message: `the worker's options need ${textOf(set)}: ${error.message}` })
+    if (!(await this.#barrier.catchUp(NODE))) throw notApplied(NO_CONTROLLER)
     this.#changedOffset = this.#deps.image().offset
-    if (replacing.length === 0) return undefined
-    const message = `the worker's options set ${textOf(replacing, ', ')}, but queue ${group} had ${current}`
-    return fault('INVALID_CONFIG', message, 'omit an option to manage its setting with `weir config alter group`')
+    return warning
   }
 
-  async #catchUp(): Promise<void> {
-    if (!(await this.#barrier.catchUp(NODE))) throw notApplied('no active controller responds')
-  }
-
-  #stored(group: string, { key }: ConfigEntry): string | undefined {
-    return this.#deps.image().configs.groups.get(group)?.get(key)
-  }
-
-  #isInForce(group: string, { key, value }: ConfigEntry): boolean {
-    const [image, row] = [this.#deps.image(), lookup(GROUP_KEYS, key)!]
-    const layers = groupLayers(image, group, publishedLayers(image, this.#deps.brokerId))
-    return resolve(key, row, layers) === valueOf(parseValue(key, row, value))
+  #plan(worker: RelayedWorker, options: readonly ConfigEntry[]) {
+    const { access, brokerId } = this.#deps
+    const { group } = worker
+    const principal = principalOf(worker)
+    const image = this.#deps.image()
+    const stored = image.configs.groups.get(group) ?? NO_CONFIGS
+    const values = groupConfig(groupLayers(image, group, publishedLayers(image, brokerId)), true)
+    const hasOtherMembers = this.#hasOtherMembers(worker)
+    const plan = planOptions(options, {
+      stored,
+      hasOtherMembers,
+      mayAlter: access.isAuthorized(principal, 'alterGroupConfigs', group),
+      canRecord: image.featureLevel >= GROUP_KEYS[WORKER_OPTIONS_KEY].featureLevel,
+      isInForce: ({ key, value }) =>
+        values[key as GroupKeyName] === valueOf(parseValue(key, lookup(GROUP_KEYS, key)!, value))
+    })
+    const current: CurrentText = (entries) =>
+      access.isAuthorized(principal, 'describeGroupConfigs', group)
+        ? entries.map(({ key }) => `${key}=${values[key as GroupKeyName]}`).join(', ')
+        : 'different values'
+    const replacing = plan.set.filter(({ key }) => stored.has(key))
+    return {
+      ...plan,
+      warning: warningOf(group, replacing, plan.overruled, current),
+      conflict: hasOtherMembers ? orderingConflict(group, replacing, current) : undefined
+    }
   }
 
   /** Throws if this broker is not the coordinator. */
@@ -152,25 +174,41 @@ export class WorkerSettings {
     if (!found.ok && found.fault.code === ErrorCode.GROUP_ID_NOT_FOUND) return false
     return valueOf(found).members.some((member) => member.memberId !== memberId)
   }
-
-  #describeStored(group: string, principal: Principal, wanted: readonly ConfigEntry[]): string {
-    return this.#deps.access.isAuthorized(principal, 'describeGroupConfigs', group)
-      ? wanted.map((entry) => `${entry.key}=${this.#stored(group, entry)}`).join(', ')
-      : 'different values'
-  }
 }
 
-function conflict(group: string, wanted: readonly ConfigEntry[], current: string): Error {
-  return weirError(
+/** Formats the values that the queue has for these settings. */
+type CurrentText = (entries: readonly ConfigEntry[]) => string
+
+function warningOf(
+  group: string,
+  replacing: readonly ConfigEntry[],
+  overruled: readonly ConfigEntry[],
+  current: CurrentText
+): Fault | undefined {
+  const replaced = `the worker's options set ${textOf(replacing)}, but queue ${group} had ${current(replacing)}`
+  if (overruled.length === 0) {
+    if (replacing.length === 0) return undefined
+    return fault('INVALID_CONFIG', replaced, 'omit an option to manage its setting with `weir config alter group`')
+  }
+  const kept = `the worker's options ask for ${textOf(overruled)}, but queue ${group} keeps ${current(overruled)}`
+  return fault(
     'INVALID_CONFIG',
-    `the worker's options need ${textOf(wanted, ', ')}, but the active workers of queue ${group} run with ${current}`,
-    wanted.some(({ key }) => key === 'share.ordering')
-      ? 'use the same options, or stop all workers before changing the ordering'
-      : `use the same options, or run \`weir config alter group ${group} --set ${textOf(wanted, ' --set ')}\` before a rolling deploy`
+    replacing.length === 0 ? kept : `${kept}; ${replaced}`,
+    `change the options, or run \`weir config alter group ${group} --set ${textOf(overruled, ' --set ')}\``
   )
 }
 
-function textOf(entries: readonly ConfigEntry[], separator: string): string {
+function orderingConflict(group: string, replacing: readonly ConfigEntry[], current: CurrentText): Fault | undefined {
+  const ordering = replacing.filter(({ key }) => key === 'share.ordering')
+  if (ordering.length === 0) return undefined
+  return fault(
+    'INVALID_CONFIG',
+    `the worker's options need ${textOf(ordering)}, but the active workers of queue ${group} run with ${current(ordering)}`,
+    'use the same options, or stop all workers before changing the ordering'
+  )
+}
+
+function textOf(entries: readonly ConfigEntry[], separator = ', '): string {
   return entries.map(({ key, value }) => `${key}=${value}`).join(separator)
 }
 

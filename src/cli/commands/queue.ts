@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 
-import { countUnfinished } from '../../base/job-state.ts'
+import { countUnfinished, replayText } from '../../base/job-state.ts'
 import { command, count } from '../../client/diagnosis/wording.ts'
 import {
   errorDocument,
@@ -108,11 +108,12 @@ async function reset(
   const { admin } = await run.connect()
   const selection = { partitions: (topic ?? []).map(parseTopicOrPartition) }
   const done = await resetIfValid(run, execute, (step) => admin.resetQueue(name, to, { ...step, ...selection }))
-  const { members: workers, partitions } = done
-  const document = { group: name, execute: done.execute, workers, partitions: partitions.map(withError) }
+  const { members: workers, partitions, replayed } = done
+  const document = { group: name, execute: done.execute, workers, replayed, partitions: partitions.map(withError) }
   const failure = partitions.find(({ error }) => error !== undefined)?.error
   if (failure !== undefined) return failWith(run, failure, document, resetText(done))
   await run.print(document, () => resetText(done))
+  run.note(`after this reset, ${replayText(replayed)}`)
   if (execute) return
   run.note('dry run, no offsets were changed; add --execute to apply them')
   if (workers.length > 0) run.note('the queue must have no workers for a reset; `weir queue describe` lists them')
@@ -159,9 +160,11 @@ async function remove(run: CommandRun, name: string, { yes }: Confirmable): Prom
   const queue = await admin.describeQueue(name)
   const unfinished = countUnfinished(queue)
   const records = `${count(unfinished, 'unfinished record')} and ${count(queue.dead, 'dead job')}`
-  if (!(await run.confirm(`this deletes queue ${name}, which has ${records}`, yes))) return
+  const replay = `if its workers restart, ${replayText(queue.replayedIfDeleted)}`
+  if (!(await run.confirm(`this deletes queue ${name}, which has ${records}; ${replay}`, yes))) return
   await admin.deleteQueue(name)
-  await run.print({ group: name, unfinished }, () => `deleted queue ${name}\n`)
+  await run.print({ group: name, unfinished, replayed: queue.replayedIfDeleted }, () => `deleted queue ${name}\n`)
+  run.note(replay)
   if (!queue.paused) return
   const unset = command('config alter group', name, '--unset share.paused')
   run.note(`its settings remain, so a new queue with this name is paused until you run ${unset}`)

@@ -92,6 +92,7 @@ async function reset(
     partitions: (partitions ?? []).map(({ partition, topic }) => ({ topic, partition: partition ?? ALL }))
   })
   return {
+    ...(typeof response.replayed === 'number' && { replayed: response.replayed }),
     members: response.members,
     partitions: response.partitions.map(({ status, ...moved }) => ({ ...moved, error: errorOf(status) }))
   }

@@ -29,7 +29,7 @@ export async function listQueues(cluster: ClusterClient): Promise<readonly Queue
 }
 
 export async function describeQueue(cluster: ClusterClient, group: string): Promise<QueueDescription> {
-  const { deadLetterTopic, keepsDeadJobs, partitions, summary, workers } = await callBroker(
+  const { deadLetterTopic, keepsDeadJobs, partitions, replayedIfDeleted, summary, workers } = await callBroker(
     cluster,
     methods.queues.describeQueue,
     {
@@ -40,6 +40,7 @@ export async function describeQueue(cluster: ClusterClient, group: string): Prom
     ...toSummary(summary!),
     deadLetterTopic: deadLetterTopic ?? undefined,
     ...(typeof keepsDeadJobs === 'boolean' && { keepsDeadJobs }),
+    ...(typeof replayedIfDeleted === 'number' && { replayedIfDeleted }),
     workers,
     partitions: partitions.map(({ counts, deadLetterStatus, status, ...partition }) => ({
       ...partition,

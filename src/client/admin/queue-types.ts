@@ -29,7 +29,10 @@ export interface QueueAdmin {
    * no duplicates. Check the `error` of the result, which is set if the redrive stopped early.
    */
   redriveQueue(group: string, options?: RedriveOptions): Promise<RedriveResult>
-  /** Deletes a queue that has no workers. Its settings, its topics and its dead-letter topic are not changed. */
+  /**
+   * Deletes a queue that has no workers. Its settings, its topics and its dead-letter topic are not changed, so later
+   * workers run its finished jobs again. `describeQueue` reports their number as `replayedIfDeleted`.
+   */
   deleteQueue(group: string): Promise<void>
 }
 
@@ -100,6 +103,11 @@ export interface QueueDescription extends QueueSummary {
   readonly deadLetterTopic: string | undefined
   /** False if the queue discards its dead jobs. Absent without that permission, and with brokers before 0.4. */
   readonly keepsDeadJobs?: boolean
+  /**
+   * An upper bound for the finished or dead jobs that would run again if the queue were deleted and its workers
+   * restarted. Absent with brokers before 0.5.
+   */
+  readonly replayedIfDeleted?: number
   readonly workers: readonly GroupMember[]
   readonly partitions: readonly QueuePartition[]
 }

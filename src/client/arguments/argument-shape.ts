@@ -40,6 +40,8 @@ export interface ShapeOptions<T> {
    * such as `comment` beside a valid key, and about any unknown key of a complete object. Default: 'warn'.
    */
   readonly unknownKeys?: 'ignore' | 'warn' | 'reject'
+  /** The keys whose aliases and misspellings cause a warning even with `unknownKeys: 'ignore'`. */
+  readonly neverSilent?: readonly (keyof T & string)[]
   /** The sets of keys that make the object complete. Default: all valid keys. */
   readonly completeWith?: readonly (readonly (keyof T & string)[])[]
   /** Matches values that belong under a valid key. For an unknown key with such a value, `completeWith` is ignored. */
@@ -74,6 +76,7 @@ export function shape<T>(
 class UnknownKeys {
   readonly #rules: ReadonlyMap<string, ArgumentRule>
   readonly #policy: 'ignore' | 'warn' | 'reject'
+  readonly #neverSilent: readonly string[]
   readonly #content: readonly string[] | undefined
   readonly #completeWith: readonly (readonly string[])[]
   readonly #meaningfulValue: RegExp | undefined
@@ -85,6 +88,7 @@ class UnknownKeys {
   constructor(rules: ReadonlyMap<string, ArgumentRule>, options: ShapeOptions<Record<string, unknown>>) {
     const { aliases = {}, content, unknownKeys } = options
     this.#rules = rules
+    this.#neverSilent = options.neverSilent ?? []
     this.#content = content
     this.#completeWith = options.completeWith ?? [[...rules.keys()]]
     this.#meaningfulValue = options.meaningfulValue
@@ -110,7 +114,7 @@ class UnknownKeys {
     }
     if (!isNew || this.#seen.size >= UNKNOWN_KEYS_MAX) return
     this.#seen.set(key, alias)
-    if (this.#policy === 'ignore') return
+    if (this.#policy === 'ignore' && !this.#neverSilent.includes(alias?.key ?? '')) return
     emitWarning(
       'WEIR_UNKNOWN_KEY',
       `${call}: unknown key ${path}.${key} is ignored${alias?.key === undefined ? '' : `; did you mean ${alias.key}?`}`

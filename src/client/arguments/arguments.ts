@@ -182,7 +182,7 @@ const RECORD = shape<OutgoingRecord>(RECORD_FIELDS, {
 /** Allows unknown keys, because a custom partitioner may read application-defined keys such as `partitionId`. */
 const RECORD_FOR_PARTITIONER = shape<OutgoingRecord>(
   { ...RECORD_FIELDS, partition: TUNING },
-  { ...RECORD_OPTIONS, unknownKeys: 'ignore' }
+  { ...RECORD_OPTIONS, unknownKeys: 'ignore', neverSilent: ['delayMs', 'deliverAt'] }
 )
 
 export function checkRecord(record: OutgoingRecord, hasPartitioner: boolean): void {

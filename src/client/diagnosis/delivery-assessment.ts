@@ -10,7 +10,7 @@ const LONG_RUNNING_MS = 60_000
 export function assessDelivery(queue: QueueDescription): Finding[] {
   const { blocked, group, inFlight, partitions, paused, ready, workerCount } = queue
   if (paused) {
-    const message = `The queue is paused, so it does not deliver its ${count(ready, 'ready record')}.`
+    const message = `The queue is paused, so it does not deliver its ${count(ready, 'ready job')}.`
     return [{ code: 'queue-paused', severity: 'info', message, nextStep: `Run ${command('queue resume', group)}.` }]
   }
   if (workerCount === 0) return []
@@ -24,7 +24,7 @@ export function assessDelivery(queue: QueueDescription): Finding[] {
     findings.push({
       code: 'rate-limited',
       severity: 'info',
-      message: `The rate limit of the queue is holding back ${count(ready, 'ready record')}.`,
+      message: `The rate limit of the queue is holding back ${count(ready, 'ready job')}.`,
       nextStep: `To raise it, run ${command('config alter group', group, '--set share.rate.limit.max=N')}.`
     })
   } else if (hasWork && quietMs < Infinity && quietMs >= (ready > 0 ? STALLED_MS : LONG_RUNNING_MS)) {

@@ -1,6 +1,7 @@
 // Tells why a queue makes no progress or may lose records, from what `queue-observer.ts` collects. It performs no I/O.
 
 import { ErrorCode, WeirError } from '../../base/error-code.ts'
+import { countJobs } from '../../base/job-state.ts'
 import { partitionName } from '../../base/topic-partition.ts'
 import type { Diagnosis, Finding, QueueDescription, QueuePartition } from '../types.ts'
 import { assessDelivery } from './delivery-assessment.ts'
@@ -38,13 +39,13 @@ export function assessQueue(observation: QueueObservation): Diagnosis {
 }
 
 function summaryOf(queue: QueueDescription): string {
-  const { blocked, dead, inFlight, oldestMs, ready, scheduled, waiting, workerCount } = queue
+  const { blocked, inFlight, oldestMs, ready, scheduled, waiting, workerCount } = queue
   return (
-    `The queue has ${count(workerCount, 'worker')}, ${count(ready, 'ready record')}, ${inFlight} in flight, ` +
+    `The queue has ${count(workerCount, 'worker')}, ${count(ready, 'ready job')}, ${inFlight} running, ` +
     (scheduled > 0 ? `${scheduled} scheduled, ` : '') +
     (blocked > 0 ? `${blocked} blocked, ` : '') +
-    `${waiting} waiting and ${count(dead, 'dead letter')}.` +
-    (oldestMs > 0 ? ` Its oldest unfinished record is ${durationText(oldestMs)} old.` : '')
+    `${waiting} retrying and ${countJobs(queue, 'dead')} dead.` +
+    (oldestMs > 0 ? ` Its oldest unfinished job is ${durationText(oldestMs)} old.` : '')
   )
 }
 
@@ -55,7 +56,7 @@ function assessWorkers({ inFlight, paused, ready, waiting, workerCount }: QueueD
       {
         code: 'no-workers',
         severity: hasWork ? 'error' : 'info',
-        message: `The queue has no workers${hasWork ? ` to process its ${count(ready + waiting, 'record')}` : ''}.`,
+        message: `The queue has no workers${hasWork ? ` to process its ${count(ready + waiting, 'job')}` : ''}.`,
         ...(hasWork && { nextStep: 'Start a worker, or check the logs of the workers that should be running.' })
       }
     ]
@@ -65,7 +66,7 @@ function assessWorkers({ inFlight, paused, ready, waiting, workerCount }: QueueD
     {
       code: 'all-records-waiting',
       severity: 'warning',
-      message: `The workers are idle, because every unfinished record (${waiting}) is waiting to be retried.`,
+      message: `The workers are idle, because every unfinished job (${waiting}) is retrying after a backoff.`,
       nextStep: "Check the workers' logs for the errors. `share.retry.backoff.max.ms` limits the backoff."
     }
   ]
@@ -91,7 +92,7 @@ function assessPartition({ group, workerCount }: QueueDescription, partition: Qu
       severity: waiting + deadPending > inFlight ? 'warning' : 'info',
       message:
         `No new record of ${name} is delivered, because it has reached the limit on unfinished records: ` +
-        `${inFlight} in flight, ${waiting} waiting and ${count(deadPending, 'pending dead letter')}.`,
+        `${inFlight} running, ${waiting} retrying and ${deadPending} dead but not yet written.`,
       nextStep: `Fix the cause of any failures, add partitions, or raise the limit with ${raise}.`
     })
   }
@@ -132,7 +133,7 @@ function assessDeadLetters(queue: QueueDescription, isTopicMissing: boolean): Fi
     const message = 'The queue has no dead-letter topic, so records that are rejected or keep failing are discarded.'
     return [{ code: 'no-dead-letter-topic', severity: 'info', message, nextStep: `To keep them, run ${configure}.` }]
   }
-  const held = `The queue holds ${count(deadPending, 'failed record')} until the topic accepts them.`
+  const held = `The queue holds ${count(deadPending, 'dead job')} until the topic accepts them.`
   if (deadLetterTopic !== undefined && isTopicMissing) {
     const create = command('topic create', deadLetterTopic)
     return [
@@ -160,7 +161,7 @@ function assessDeadLetters(queue: QueueDescription, isTopicMissing: boolean): Fi
     {
       code: 'dead-letters',
       severity: 'info',
-      message: `The queue has ${count(dead, 'dead letter')}.`,
+      message: `The queue has ${count(dead, 'dead job')}.`,
       nextStep: `After fixing the cause, run ${command('queue redrive', group)}.`
     }
   ]

@@ -113,6 +113,11 @@ export interface GroupResetOptions {
 }
 
 export interface GroupReset {
+  /**
+   * For a queue, how many finished or dead jobs run again. It is an upper bound, which includes skipped records and
+   * offsets without a record. Absent with brokers before 0.5.
+   */
+  readonly replayed?: number
   readonly partitions: readonly (TopicPartition & {
     /** The previously committed offset, or -1 if there was none. */
     readonly oldOffset: number

@@ -14,6 +14,7 @@ import { Lifetime } from '../lifetime.ts'
 import { producerSettings, type ProducerSettings } from './producer-settings.ts'
 import { PartitionQueue } from './partition-queue.ts'
 import { partitionForKey } from '../../records/key-partition.ts'
+import { warnOfExtraArgument } from '../arguments/extra-argument.ts'
 import { StickyPartition, type PartitionChooser } from './partitioner.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { copyRecord, toRecord, withHeaders } from './to-record.ts'
@@ -105,7 +106,8 @@ export class WeirProducer implements Producer {
     return { ...this.#counts }
   }
 
-  send(outgoing: OutgoingRecord): Promise<Delivery> {
+  send(outgoing: OutgoingRecord, extra?: unknown): Promise<Delivery> {
+    if (extra !== undefined) warnOfExtraArgument('send', extra)
     // Subscribers can rely on having a record.
     if (!sendChannel.hasSubscribers || !outgoing) return this.#send(outgoing, undefined)
     const trace: SendTrace = { record: outgoing, headers: {} }

@@ -90,10 +90,10 @@ class OpenTransaction implements Transaction {
     this.#producer = producer
   }
 
-  send(record: OutgoingRecord): Promise<Delivery> {
+  send(record: OutgoingRecord, extra?: unknown): Promise<Delivery> {
     if (this.#hasEnded) return Promise.reject(transactionEndedError())
     this.hasSent = true
-    const delivery = this.#producer.send(record)
+    const delivery = this.#producer.send(record, extra)
     delivery.catch((error: unknown) => {
       this.fail(error)
     })

@@ -5,8 +5,8 @@ import type { ConsumedRecord, ReadableRecord } from '../consumer/consumer-types.
 
 /**
  * The options that apply to the whole queue. A worker stores them as group settings before its first job, which needs
- * feature level 3, and permission to alter those that differ. An omitted option leaves its setting unchanged. A worker
- * that replaces a value gets a warning, or fails with INVALID_CONFIG if the queue has other members.
+ * feature level 3, and permission to alter those that differ. An omitted option leaves its setting unchanged. An
+ * operator's later change stays until the option itself changes. A worker gets a warning whenever the two differ.
  */
 export interface QueueOptions {
   /** How often a job is tried before it is dead. Range: 1 to 1000. Sets `share.delivery.count.limit`. */

@@ -22,6 +22,7 @@ export interface QueueOverview extends QueueRow {
   readonly partitionCount: number
   /** Empty if the queue has none. Absent if the user may not describe the group's settings. */
   readonly deadLetterTopic?: string | undefined
+  readonly replayedIfDeleted?: number | undefined
   readonly keepsDeadJobs?: boolean | undefined
 }
 

@@ -11,7 +11,8 @@ const ATTEMPTS = 'share.delivery.count.limit'
 
 async function settingsOf({ admin }: Weir): Promise<Record<string, string>> {
   const values = await admin.describeConfigs({ scope: 'group', name: 'q' })
-  return Object.fromEntries(values.filter(({ source }) => source === 'group').map(({ key, value }) => [key, value]))
+  const set = values.filter(({ key, source }) => source === 'group' && key !== 'share.worker.options')
+  return Object.fromEntries(set.map(({ key, value }) => [key, value]))
 }
 
 async function errorText(promise: Promise<unknown>): Promise<string> {
@@ -49,13 +50,57 @@ describe('the queue options of a worker @slow', () => {
       expect(await errorText(work({ deadLetterTopic: 'a b' }).closed)).to.include('a valid topic name')
     }))
 
-  it('stop one of two workers that start at once with different values', () =>
-    jobScenario(1, async ({ weir, work }) => {
-      const workers = [work({ attempts: 5 }), work({ attempts: 3 })]
-      const loser = await Promise.race(workers.map(({ closed }, index) => closed.catch(() => index)))
-      expect(await errorText(workers[loser!]!.closed)).to.match(/^INVALID_CONFIG: .*weir config alter group/)
-      expect(await settingsOf(weir)).to.deep.equal({ [ATTEMPTS]: loser === 0 ? '3' : '5' })
-      expect((await weir.admin.describeQueue('q')).workerCount).to.equal(1)
+  it("keep an operator's change, beside other workers and alone, until a deploy changes that option", () =>
+    jobScenario(1, async ({ alter, weir, work, world }) => {
+      const warnings: string[] = []
+      const start = async (attempts: number, deadLetterTopic = 't') => {
+        const worker = work({ attempts, deadLetterTopic, onWarning: ({ message }) => void warnings.push(message) })
+        await Promise.race([world.sleep(2_000), worker.closed])
+        return worker
+      }
+      const first = await start(3)
+      await alter({ [ATTEMPTS]: '7' })
+      await (await start(3)).close()
+      await first.close()
+      await start(3)
+      const kept = `the worker's options ask for ${ATTEMPTS}=3, but queue q keeps ${ATTEMPTS}=7`
+      expect(warnings).to.deep.equal([kept, kept])
+      await start(3, '')
+      expect(await settingsOf(weir)).to.deep.equal({ [ATTEMPTS]: '7', 'errors.deadletterqueue.topic.name': '' })
+      await start(4, '')
+      expect(await settingsOf(weir)).to.include({ [ATTEMPTS]: '4' })
+      expect(warnings.at(-1)).to.equal(`the worker's options set ${ATTEMPTS}=4, but queue q had ${ATTEMPTS}=7`)
+      await weir.admin.alterConfigs({ scope: 'group', name: 'q' }, { unset: [ATTEMPTS] })
+      await start(4, '')
+      expect(await settingsOf(weir)).not.to.have.property(ATTEMPTS)
+    }))
+
+  it("keep an operator's change beside other workers at feature level 3", () =>
+    jobScenario(
+      1,
+      async ({ alter, weir, work, world }) => {
+        work({ attempts: 3 })
+        await world.sleep(2_000)
+        await alter({ [ATTEMPTS]: '7' })
+        work({ attempts: 3 })
+        await world.sleep(500)
+        expect(await weir.admin.describeQueue('q')).to.include({ workerCount: 2 })
+        expect(await settingsOf(weir)).to.deep.equal({ [ATTEMPTS]: '7' })
+      },
+      3
+    ))
+
+  it('need no controller if they are in force', () =>
+    jobScenario(1, async ({ alter, cluster, send, untilStarted, work }) => {
+      await alter({ [ATTEMPTS]: '3' })
+      const first = work()
+      await send(1)
+      await untilStarted(1)
+      await first.close()
+      await send(1)
+      for (const controller of cluster.controllers) controller.kill()
+      work({ attempts: 3 })
+      await untilStarted(2)
     }))
 
   it('change when no other worker is active, and can be added beside others', () =>
@@ -70,7 +115,7 @@ describe('the queue options of a worker @slow', () => {
       expect(await settingsOf(weir)).to.deep.equal({ [ATTEMPTS]: '4', 'errors.deadletterqueue.topic.name': 't' })
     }))
 
-  it("warn when they replace an operator's value", () =>
+  it('warn when a new option replaces a stored value', () =>
     jobScenario(1, async ({ alter, work, world }) => {
       const warnings: string[] = []
       await alter({ [ATTEMPTS]: '7' })

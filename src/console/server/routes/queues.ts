@@ -20,7 +20,7 @@ const COUNT_SORTS = {
   waiting: ({ waiting }: QueueCounts) => waiting,
   scheduled: ({ scheduled }: QueueCounts) => scheduled,
   blocked: ({ blocked }: QueueCounts) => blocked,
-  dead: ({ dead }: QueueCounts) => dead,
+  dead: ({ dead, deadPending }: QueueCounts) => dead + deadPending,
   oldest: ({ oldestMs }: QueueCounts) => oldestMs
 }
 

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact'
 
-export type Tone = 'neutral' | 'ok' | 'info' | 'warn' | 'danger'
+export type Tone = 'neutral' | 'ok' | 'info' | 'planned' | 'warn' | 'danger'
 
 interface Props {
   readonly tone?: Tone | undefined

@@ -102,7 +102,7 @@ export function Stats({ children }: { readonly children: ComponentChildren }) {
 }
 
 export function Stat(props: {
-  readonly label: string
+  readonly label: ComponentChildren
   readonly value: ComponentChildren
   readonly detail?: ComponentChildren
   readonly tone?: Tone | undefined

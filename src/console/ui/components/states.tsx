@@ -66,7 +66,7 @@ export function Failure({ error, onRetry }: { readonly error: ApiError; readonly
 
 /** A message within a page or dialog. */
 export function Notice(props: {
-  readonly tone?: Exclude<Tone, 'neutral'>
+  readonly tone?: Exclude<Tone, 'neutral' | 'planned'>
   readonly title?: string | undefined
   readonly action?: ComponentChildren
   readonly children?: ComponentChildren

@@ -8,6 +8,7 @@ import UPlot from 'uplot'
 import { useStore } from '../data/store.ts'
 import { formatCompact, formatTime } from '../format.ts'
 import { colorScheme } from '../layout/theme.ts'
+import type { Tone } from './badge.tsx'
 
 const MIN_SPAN_S = 60
 /** Samples that are further apart, for example because the tab was hidden, are not connected. */
@@ -17,6 +18,8 @@ const BINARY_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
 export interface Series {
   readonly label: string
+  /** For a series that has a color elsewhere on the page. Default: a color by position. */
+  readonly tone?: Tone
   /** One value for each entry of `timesMs`. Null leaves a gap. */
   readonly values: readonly (number | null)[]
 }
@@ -33,9 +36,18 @@ export interface TimeChartProps {
 }
 
 /** Resolves a color token for the canvas, which does not understand CSS variables. */
-function resolveColor(host: HTMLElement, token: string): string {
-  host.style.color = `var(${token})`
-  return getComputedStyle(host).color
+function resolveColor(host: HTMLElement, token: string, className = ''): string {
+  const probe = document.createElement('span')
+  probe.className = className
+  probe.style.color = `var(${token})`
+  host.append(probe)
+  const { color } = getComputedStyle(probe)
+  probe.remove()
+  return color
+}
+
+function seriesClass(tone: Tone | undefined, position: number): string {
+  return tone === undefined ? `series-${position % COLORS}` : `series-toned tone-${tone}`
 }
 
 function toData({ timesMs, series }: TimeChartProps): UPlot.AlignedData {
@@ -88,8 +100,8 @@ function chartOptions(host: HTMLElement, props: TimeChartProps, onCursor: (index
     ],
     series: [
       {},
-      ...props.series.map((_, index) => {
-        const stroke = resolveColor(host, `--series-${index % COLORS}`)
+      ...props.series.map(({ tone }, index) => {
+        const stroke = resolveColor(host, '--series', seriesClass(tone, index))
         const fill = stroke.replace('rgb(', 'rgba(').replace(')', ', 0.08)')
         return { stroke, width: 1.5, points: { show: false }, ...(props.series.length <= 2 ? { fill } : {}) }
       })
@@ -121,10 +133,10 @@ export function TimeChart(props: TimeChartProps) {
   return (
     <figure class="chart" aria-label={label}>
       <figcaption class="chart-legend">
-        {series.map(({ label: name, values }, position) => {
+        {series.map(({ label: name, tone, values }, position) => {
           const value = values[index] ?? undefined
           return (
-            <span key={name} class={`series-${position % COLORS}`}>
+            <span key={name} class={seriesClass(tone, position)}>
               {name} <strong>{value === undefined ? '–' : format(value)}</strong>
             </span>
           )

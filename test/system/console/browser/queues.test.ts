@@ -47,18 +47,21 @@ describe('console in a browser: queues', () => {
 
   it('lists the queues with their counts, and sorts them', async () => {
     const page = await browser.open(`${fixture.url}queues`)
-    expect((await cellsOf(rowOf(page, 'mail').last())).slice(0, 7)).to.deep.equal([
+    expect((await cellsOf(rowOf(page, 'mail').last())).slice(0, 9)).to.deep.equal([
       'mail',
       'mail-jobs',
       '1',
-      '0',
       '2',
+      '0',
+      '0',
       '6',
+      '0',
       '4'
     ])
-    expect((await cellsOf(rowOf(page, 'images'))).slice(0, 4)).to.deep.equal([
+    expect((await cellsOf(rowOf(page, 'images'))).slice(0, 5)).to.deep.equal([
       'images 1,200 expiring',
       'images-jobs',
+      '0',
       '0',
       '1,200'
     ])
@@ -70,16 +73,24 @@ describe('console in a browser: queues', () => {
 
   it('shows the partitions, workers and settings of a queue', async () => {
     const page = await browser.open(`${fixture.url}queues/mail/partitions`)
-    expect((await cellsOf(rowOf(page, 'mail-jobs:1'))).slice(0, 7)).to.deep.equal([
+    expect((await cellsOf(rowOf(page, 'mail-jobs:1'))).slice(0, 9)).to.deep.equal([
       'mail-jobs:1',
       '0',
       '20',
-      '0',
       '1',
+      '0',
+      '0',
       '3',
+      '0',
       '2'
     ])
-    await page.getByText('The queue has 1 worker, 0 ready records, 2 in flight').waitFor()
+    await page.getByText('The queue has 1 worker, 0 ready jobs, 2 running, 6 retrying and 4 dead').waitFor()
+    const marksOf = (selector: string) =>
+      page.evaluate<string[][]>(`[...document.querySelectorAll('${selector}')].map((one) =>
+        [one.firstChild.textContent.trim(), getComputedStyle(one, '::before').backgroundColor])`)
+    const marks = await marksOf('.chart-legend > span')
+    expect(await marksOf('.stat .status')).to.deep.equal(marks)
+    expect(new Set(marks.map(([, color]) => color)).size).to.equal(6)
     await audit(page, 'queue')
     await page.getByRole('link', { name: /^Workers/ }).click()
     await rowOf(page, MARKUP).waitFor()
@@ -87,7 +98,9 @@ describe('console in a browser: queues', () => {
     await audit(page, 'queue-workers')
     await page.getByRole('link', { name: 'Settings' }).click()
     await rowOf(page, 'dlq.mail').waitFor()
+    await rowOf(page, 'share.auto.offset.reset').getByText('earliest', { exact: true }).first().waitFor()
     await click(page, 'Delete')
+    await page.getByText('up to 32 finished or dead jobs will run again').waitFor()
     expect(await page.getByRole('button', { name: 'Delete queue' }).isDisabled()).to.equal(true)
   })
 
@@ -96,14 +109,14 @@ describe('console in a browser: queues', () => {
     await page.getByText('will soon delete 1,200 unfinished records').waitFor()
     await audit(page, 'queue-expiring')
     await click(page, 'Redrive')
-    await page.getByLabel('Maximum number of records').fill('2')
+    await page.getByLabel('Maximum number of jobs').fill('2')
     await audit(page, 'queue-redrive')
     await click(page, 'Send back')
-    await page.getByText('Sent back 2 records').waitFor()
+    await page.getByText('Sent back 2 jobs').waitFor()
     await images.reaches({ ready: 1_202, dead: 3 })
     await click(page, 'Redrive')
     await click(page, 'Send back')
-    await page.getByText('Sent back 3 records').waitFor()
+    await page.getByText('Sent back 3 jobs').waitFor()
     await images.reaches({ ready: 1_205, dead: 0 })
   })
 

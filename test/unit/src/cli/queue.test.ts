@@ -61,7 +61,9 @@ describe('weir queue', () => {
   })
 
   it('names the dead jobs that a deletion would forget', async () => {
-    expect((await weir('queue', 'delete', 'mail')).err).to.contain('2 unfinished records and 3 dead jobs')
+    expect((await weir('queue', 'delete', 'mail')).err)
+      .to.contain('2 unfinished records and 3 dead jobs')
+      .and.to.contain('up to 5 finished or dead jobs will run again')
   })
 
   it('redrives only after a confirmation', async () => {
@@ -97,7 +99,9 @@ describe('weir queue', () => {
   it('resets only with --execute, and deletes only after a confirmation', async () => {
     const ready = async () => (await fixture.weir.admin.describeQueue('mail')).ready
     const before = await ready()
-    expect((await weir('queue', 'reset', 'mail', '--to', 'start')).err).to.contain('dry run')
+    expect((await weir('queue', 'reset', 'mail', '--to', 'start')).err)
+      .to.contain('dry run')
+      .and.to.contain(`up to ${7 - before} finished`)
     expect(await ready()).to.equal(before)
     expect((await weir('queue', 'reset', 'mail', '--to', 'start', '--execute')).code).to.equal(0)
     expect(await ready()).to.equal(7)

@@ -21,7 +21,7 @@ const TIMES: Readonly<Record<JobState, readonly [string, TimeOf]>> = {
   scheduled: ['Due', ({ dueAt }) => dueAt],
   retrying: ['Next attempt', ({ dueAt }) => dueAt],
   blocked: ['Added', addedAt],
-  dead: ['Failed', ({ since }) => since]
+  dead: ['Dead since', ({ since }) => since]
 }
 
 export function positionOf({ offset, partition, topic }: JobPosition) {
@@ -107,7 +107,7 @@ export function JobDetail({ id, job }: { readonly id: string; readonly job: JobR
           facts={[
             ['Added', time(addedAt(job))],
             ['Due', time(job.dueAt)],
-            [job.state === 'dead' ? 'Failed' : 'Started', time(job.since)],
+            [job.state === 'dead' ? 'Dead since' : 'Started', time(job.since)],
             ['Attempts', job.attempts],
             ['Worker', workerOf(job)],
             ['Member id', job.memberId && printable(job.memberId)]

@@ -14,7 +14,6 @@ import {
   type JobState
 } from '../../../../base/job-state.ts'
 import type { JobPosition, JobRow, JobRows, QueueOverview } from '../../../api/queues.ts'
-import type { Tone } from '../../components/badge.tsx'
 import { Button } from '../../components/button.tsx'
 import { ConfirmDialog } from '../../components/dialog.tsx'
 import { SearchBox } from '../../components/form.tsx'
@@ -29,20 +28,9 @@ import { useUrlState } from '../../data/use-url-state.ts'
 import { formatCount } from '../../format.ts'
 import { paths, withQuery } from '../../paths.ts'
 import { jobColumns, JobDetail, positionOf } from './job-parts.tsx'
+import { STATES } from './job-states.ts'
 
 const POLL_MS = 3000
-const STATES: Readonly<Record<JobState, { readonly label: string; readonly tone?: Tone; readonly meaning: string }>> = {
-  running: { label: 'Running', tone: 'ok', meaning: 'A job is running while a worker holds it.' },
-  ready: { label: 'Ready', tone: 'info', meaning: 'A ready job waits for a worker.' },
-  scheduled: { label: 'Scheduled', meaning: 'A scheduled job was sent with a delay, or deferred by its handler.' },
-  retrying: { label: 'Retrying', tone: 'warn', meaning: 'A retrying job has failed, and waits for its next attempt.' },
-  blocked: { label: 'Blocked', meaning: 'A blocked job waits for an earlier job with the same key.' },
-  dead: {
-    label: 'Dead',
-    tone: 'danger',
-    meaning: 'A dead job was rejected, or has no attempts left. Those from before release 0.4 can only be redriven.'
-  }
-}
 
 export function JobsTab({ queue }: { readonly queue: QueueOverview }) {
   const [{ state: chosen = '' }] = useUrlState()

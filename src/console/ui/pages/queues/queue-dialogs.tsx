@@ -3,7 +3,7 @@
 import { useLocation } from 'preact-iso/router'
 import { useState } from 'preact/hooks'
 
-import { countUnfinished } from '../../../../base/job-state.ts'
+import { countUnfinished, replayText } from '../../../../base/job-state.ts'
 import type { QueueOverview, RedriveOutcome } from '../../../api/queues.ts'
 import { ConfirmDialog, FormDialog } from '../../components/dialog.tsx'
 import { TextField } from '../../components/form.tsx'
@@ -19,8 +19,8 @@ interface Props {
 }
 
 function outcomeText({ redriven, skipped }: RedriveOutcome): string {
-  const lost = skipped > 0 ? `, and skipped ${formatCount(skipped, 'dead letter')} without a source record` : ''
-  return `Sent back ${formatCount(redriven, 'record')}${lost}`
+  const lost = skipped > 0 ? `, and skipped ${formatCount(skipped, 'dead job')} without a source record` : ''
+  return `Sent back ${formatCount(redriven, 'job')}${lost}`
 }
 
 export function RedriveDialog({ queue: { dead, group: id }, onClose }: Props) {
@@ -34,13 +34,13 @@ export function RedriveDialog({ queue: { dead, group: id }, onClose }: Props) {
     return isDone
   }
   return (
-    <FormDialog title="Redrive dead letters" submitLabel="Send back" onSubmit={redrive} onClose={onClose}>
+    <FormDialog title="Redrive dead jobs" submitLabel="Send back" onSubmit={redrive} onClose={onClose}>
       <p>
-        The workers of <strong>{id}</strong> receive its {formatCount(dead, 'dead letter')} again, starting at the first
+        The workers of <strong>{id}</strong> receive its {formatCount(dead, 'dead job')} again, starting at the first
         attempt. Other readers of the topic see no duplicates.
       </p>
       <TextField
-        label="Maximum number of records"
+        label="Maximum number of jobs"
         type="number"
         min={1}
         placeholder="All"
@@ -75,9 +75,12 @@ export function DeleteDialog({ queue, onClose }: Props) {
     >
       <p>
         This permanently deletes <strong>{id}</strong>, which has{' '}
-        {formatCount(countUnfinished(queue), 'unfinished record')} and {formatCount(queue.dead, 'dead job')}. Its topics
-        and settings are not changed. Workers that use this name later will not resume where the queue stopped.
+        {formatCount(countUnfinished(queue), 'unfinished job')} and {formatCount(queue.dead, 'dead job')}. Its topics
+        and settings are not changed.
       </p>
+      <Notice tone={queue.replayedIfDeleted === 0 ? 'info' : 'warn'}>
+        If its workers restart, {replayText(queue.replayedIfDeleted)}.
+      </Notice>
       {workerCount > 0 && (
         <Notice tone="warn">The queue has {formatCount(workerCount, 'worker')}. Stop all workers first.</Notice>
       )}

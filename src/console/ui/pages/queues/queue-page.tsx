@@ -2,8 +2,9 @@
 
 import { useState } from 'preact/hooks'
 
+import { countJobs, JOB_STATES } from '../../../../base/job-state.ts'
 import type { QueueOverview } from '../../../api/queues.ts'
-import { Badge } from '../../components/badge.tsx'
+import { Badge, Status } from '../../components/badge.tsx'
 import { Button } from '../../components/button.tsx'
 import { Explanation } from '../../components/explanation.tsx'
 import { Card, Page, Stat, Stats, Tabs } from '../../components/page.tsx'
@@ -16,20 +17,13 @@ import { useQuery, type QueryState } from '../../data/use-query.ts'
 import { useSamples } from '../../data/use-samples.ts'
 import { formatCount, formatNumber } from '../../format.ts'
 import { paths } from '../../paths.ts'
+import { STATES } from './job-states.ts'
 import { JobsTab } from './jobs-tab.tsx'
 import { DeleteDialog, RedriveDialog } from './queue-dialogs.tsx'
 import { formatAge } from './queue-parts.tsx'
 import { PartitionsTab, WorkersTab } from './queue-tabs.tsx'
 
 const POLL_MS = 3000
-const SERIES = [
-  ['ready', 'Ready'],
-  ['inFlight', 'Running'],
-  ['waiting', 'Retrying'],
-  ['dead', 'Dead'],
-  ['scheduled', 'Scheduled'],
-  ['blocked', 'Blocked']
-] as const
 
 export function QueuePage({ id, tab = '' }: { readonly id: string; readonly tab?: string }) {
   const query = useQuery<QueueOverview>('/queue', { id }, { intervalMs: POLL_MS })
@@ -109,30 +103,37 @@ function revisionOf({ dead, deadLetterTopic, expiring, paused, ready, workerCoun
 }
 
 function Figures({ queue }: { readonly queue: QueueOverview }) {
-  const { dead, deadLetterTopic, expiring, inFlight, ready, unavailablePartitions, waiting, workerCount } = queue
+  const { deadLetterTopic, expiring, unavailablePartitions, workerCount } = queue
   const isIncomplete = unavailablePartitions > 0
   const deadDetail = deadLetterTopic ? (
     <a href={paths.topic(deadLetterTopic, 'records')}>{deadLetterTopic}</a>
   ) : (
     deadLetterTopic === '' && (queue.keepsDeadJobs ? 'kept for a retry' : 'no dead-letter topic')
   )
+  const details = {
+    running: formatCount(workerCount, 'worker'),
+    ready: isIncomplete ? `unknown for ${formatCount(unavailablePartitions, 'partition')}` : 'for a worker',
+    scheduled: 'not due yet',
+    retrying: 'in backoff',
+    blocked: 'by their key',
+    dead: deadDetail
+  }
   return (
     <Stats>
-      <Stat
-        label="Ready"
-        value={formatNumber(ready)}
-        tone={isIncomplete ? 'warn' : undefined}
-        detail={isIncomplete ? `unknown for ${formatCount(unavailablePartitions, 'partition')}` : 'records'}
-      />
-      <Stat label="Running" value={formatNumber(inFlight)} detail={formatCount(workerCount, 'worker')} />
-      <Stat label="Scheduled" value={formatNumber(queue.scheduled)} detail="not due yet" />
-      <Stat label="Retrying" value={formatNumber(waiting)} detail="in backoff" />
-      <Stat label="Dead" value={formatNumber(dead)} detail={deadDetail} />
+      {JOB_STATES.map((state) => (
+        <Stat
+          key={state}
+          label={<Status tone={STATES[state].tone}>{STATES[state].label}</Status>}
+          value={formatNumber(countJobs(queue, state))}
+          tone={state === 'ready' && isIncomplete ? 'warn' : undefined}
+          detail={details[state]}
+        />
+      ))}
       <Stat
         label="Oldest"
         value={formatAge(queue)}
         tone={expiring > 0 ? 'warn' : undefined}
-        detail={expiring > 0 ? `${formatNumber(expiring)} close to retention` : 'unfinished record'}
+        detail={expiring > 0 ? `${formatNumber(expiring)} close to retention` : 'unfinished job'}
       />
     </Stats>
   )
@@ -140,16 +141,16 @@ function Figures({ queue }: { readonly queue: QueueOverview }) {
 
 function CountChart({ id, query }: { readonly id: string; readonly query: QueryState<QueueOverview> }) {
   // Incomplete counts are a gap in the chart, because they would look like progress.
-  const samples = useSamples(
-    `queue:${id}`,
-    query,
-    ({ blocked, dead, inFlight, ready, scheduled, unavailablePartitions, waiting }) =>
-      unavailablePartitions > 0 ? undefined : { ready, inFlight, waiting, dead, scheduled, blocked }
+  const samples = useSamples(`queue:${id}`, query, (queue) =>
+    queue.unavailablePartitions > 0 ? undefined : JOB_STATES.map((state) => countJobs(queue, state))
   )
-  const series = SERIES.map(([key, label]) => ({ label, values: samples.map(({ value }) => value?.[key] ?? null) }))
+  const series = JOB_STATES.map((state, index) => ({
+    ...STATES[state],
+    values: samples.map(({ value }) => value?.[index] ?? null)
+  }))
   return (
-    <Card title="Records over time" description="Sampled while this page is open.">
-      <TimeChart label="Records over time" timesMs={samples.map(({ timeMs }) => timeMs)} series={series} height={120} />
+    <Card title="Jobs over time" description="Sampled while this page is open.">
+      <TimeChart label="Jobs over time" timesMs={samples.map(({ timeMs }) => timeMs)} series={series} height={120} />
     </Card>
   )
 }

@@ -1,9 +1,11 @@
 // The columns and badges that the tables of queues and of their partitions share.
 
+import { countJobs, countName, JOB_STATES } from '../../../../base/job-state.ts'
 import type { QueueCounts } from '../../../api/queues.ts'
 import { Badge } from '../../components/badge.tsx'
 import type { Column } from '../../components/table.tsx'
 import { formatDuration, formatNumber, NO_VALUE } from '../../format.ts'
+import { STATES } from './job-states.ts'
 
 function Count({ value }: { readonly value: number }) {
   return <span class={value === 0 ? 'muted' : undefined}>{formatNumber(value)}</span>
@@ -14,24 +16,13 @@ export function formatAge({ oldestMs }: QueueCounts): string {
 }
 
 export const COUNT_COLUMNS: readonly Column<QueueCounts>[] = [
-  { header: 'Ready', sort: 'ready', numeric: true, cell: ({ ready }) => <Count value={ready} /> },
-  {
-    header: 'Running',
-    sort: 'inFlight',
+  ...JOB_STATES.map((state) => ({
+    header: STATES[state].label,
+    sort: countName(state),
     numeric: true,
-    secondary: true,
-    cell: (row) => <Count value={row.inFlight} />
-  },
-  { header: 'Retrying', sort: 'waiting', numeric: true, secondary: true, cell: (row) => <Count value={row.waiting} /> },
-  { header: 'Dead', sort: 'dead', numeric: true, cell: ({ dead }) => <Count value={dead} /> },
-  {
-    header: 'Scheduled',
-    sort: 'scheduled',
-    numeric: true,
-    secondary: true,
-    cell: (row) => <Count value={row.scheduled} />
-  },
-  { header: 'Blocked', sort: 'blocked', numeric: true, secondary: true, cell: (row) => <Count value={row.blocked} /> },
+    secondary: state !== 'ready' && state !== 'dead',
+    cell: (row: QueueCounts) => <Count value={countJobs(row, state)} />
+  })),
   { header: 'Oldest', sort: 'oldest', numeric: true, secondary: true, cell: formatAge }
 ]
 

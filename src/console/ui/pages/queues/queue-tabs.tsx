@@ -35,7 +35,7 @@ function PartitionProblem({ row: { atLimit, deadLetterError, error } }: { readon
   if (error !== undefined || deadLetterError !== undefined) {
     return (
       <Badge tone="danger" title={error ?? deadLetterError}>
-        {error === undefined ? 'dead letters blocked' : 'unavailable'}
+        {error === undefined ? 'dead-letter topic failing' : 'unavailable'}
       </Badge>
     )
   }
@@ -89,7 +89,7 @@ export function WorkersTab({ id }: { readonly id: string }) {
         rowKey={({ memberId }) => memberId}
         empty={
           <Empty icon="queue" title="No workers">
-            The next worker continues with the records that are not finished.
+            The next worker continues with the jobs that are not finished.
           </Empty>
         }
       />

@@ -3,8 +3,12 @@
 
 export interface DescribeQueueRequest {
   'group'?: (string);
+  'kindOnly'?: (boolean);
+  '_kindOnly'?: "kindOnly";
 }
 
 export interface DescribeQueueRequest__Output {
   'group': (string);
+  'kindOnly'?: (boolean);
+  '_kindOnly'?: "kindOnly";
 }

@@ -3,6 +3,7 @@
 import type { QueueSummary as _weir_v1_QueueSummary, QueueSummary__Output as _weir_v1_QueueSummary__Output } from '../../weir/v1/QueueSummary.ts';
 import type { GroupMember as _weir_v1_GroupMember, GroupMember__Output as _weir_v1_GroupMember__Output } from '../../weir/v1/GroupMember.ts';
 import type { QueuePartition as _weir_v1_QueuePartition, QueuePartition__Output as _weir_v1_QueuePartition__Output } from '../../weir/v1/QueuePartition.ts';
+import type { Long } from '@grpc/proto-loader';
 
 export interface DescribeQueueResponse {
   'summary'?: (_weir_v1_QueueSummary | null);
@@ -10,8 +11,12 @@ export interface DescribeQueueResponse {
   'partitions'?: (_weir_v1_QueuePartition)[];
   'deadLetterTopic'?: (string);
   'keepsDeadJobs'?: (boolean);
+  'workerQueue'?: (boolean);
+  'replayedIfDeleted'?: (number | string | Long);
   '_deadLetterTopic'?: "deadLetterTopic";
   '_keepsDeadJobs'?: "keepsDeadJobs";
+  '_workerQueue'?: "workerQueue";
+  '_replayedIfDeleted'?: "replayedIfDeleted";
 }
 
 export interface DescribeQueueResponse__Output {
@@ -20,6 +25,10 @@ export interface DescribeQueueResponse__Output {
   'partitions': (_weir_v1_QueuePartition__Output)[];
   'deadLetterTopic'?: (string);
   'keepsDeadJobs'?: (boolean);
+  'workerQueue'?: (boolean);
+  'replayedIfDeleted'?: (number);
   '_deadLetterTopic'?: "deadLetterTopic";
   '_keepsDeadJobs'?: "keepsDeadJobs";
+  '_workerQueue'?: "workerQueue";
+  '_replayedIfDeleted'?: "replayedIfDeleted";
 }

@@ -98,6 +98,15 @@ describe('configuration resources', () => {
     expect((await config('describe group other')).out).to.match(/interval.ms +2000 +this broker \(group.consumer/)
     expect((await config('describe group')).out).to.match(/^.*\nfast +consumer.heartbeat.interval.ms +1000\n$/)
   })
+
+  it('describes a queue of workers with their defaults', async () => {
+    const worker = weir.worker({ group: 'mail', topics: ['t'] }, () => undefined)
+    await until(async () => ((await weir.admin.listQueues()).length > 0 ? undefined : 'no queue'), 60_000)
+    expect((await described(GROUP, 'mail', 'share.isolation.level'))[0]).to.match(/^5:read_committed /)
+    expect((await described(GROUP, 'fast', 'share.isolation.level'))[0]).to.match(/^5:read_uncommitted /)
+    expect((await config('describe group mail')).out).to.match(/share.delay.enable +true/)
+    await worker.close()
+  })
 })
 
 describe('the root logger', () => {
