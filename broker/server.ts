@@ -202,7 +202,7 @@ async function createComponents(
   const archives = new Archives(ports, config, membership.image)
   const replication = createReplication(config, ports, membership, logs, options)
   const { replicas } = replication
-  const coordinators = createCoordinators(config, ports, membership, replicas, security.access)
+  const coordinators = await createCoordinators(config, ports, membership, replicas, security.access)
   const logEndReports = new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch })
   const loadReporter = createLoadReporter(config, ports, membership, logs, replicas)
   const { groups, shares } = coordinators
@@ -216,7 +216,7 @@ async function createComponents(
     memory,
     replicas
   })
-  logs.guardCleanup(() => coordinators.jobGuard.startCheck())
+  logs.addHoldSource(coordinators.queueHolds)
   const queues = createQueueMetrics(config, ports, membership, security.access, groups)
   const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls, queues })
   sampleBrokerMetrics(config, ports, replicas, coordinators)
@@ -315,6 +315,7 @@ function shutdownOrder(components: BrokerComponents): readonly Closeable[] {
     groupLag,
     logEndReports,
     components.loadReporter,
+    coordinators.queueMarks,
     coordinators.shares,
     ...coordinators.runtimes,
     coordinators.schemas,

@@ -47,7 +47,7 @@ import type {
   ShareTopicResult,
   VisibleShareGroup
 } from './share/share-requests.ts'
-import { decodePartition } from './share/stored-states.ts'
+import { decodePartition, type StoredTopic } from './share/stored-states.ts'
 import { visibleDescription, visibleShareGroup, type VisibleDescription } from './visible-description.ts'
 import type { UndeleteBarrier } from './offsets/undelete-barrier.ts'
 
@@ -90,6 +90,8 @@ export interface GroupAdmission {
 }
 
 export class GroupCoordinator {
+  /** A reset of a share group responds only after this has resolved. */
+  onShareReset: ((topics: readonly StoredTopic[]) => Promise<void>) | undefined
   readonly #runtime: CoordinatorRuntime<GroupRecord, GroupShard>
   readonly #access: Access
   readonly #timers: Timers
@@ -281,6 +283,17 @@ export class GroupCoordinator {
     return this.#listVisible(principal, ({ shares }) => shares.list())
   }
 
+  /** Returns the states of all share groups in the selected topics. They may not be committed yet. */
+  listShareTopics(isSelected: (topicId: string) => boolean): Result<readonly StoredTopic[]> {
+    return this.#runtime.listAll(({ shares }) => shares.topics(isSelected))
+  }
+
+  /** Succeeds once the result of a `listShareTopics` in the same tick is known to be committed and current. */
+  async confirmShareTopics(): Promise<Result<undefined>> {
+    const pending = this.#runtime.listAll(({ shares }) => [shares.confirm()])
+    return pending.ok ? ((await Promise.all(pending.value)).find((one) => !one.ok) ?? ok(undefined)) : pending
+  }
+
   describeShareGroup(groupId: string, principal: Principal): Result<VisibleShareGroup> {
     return callShard(
       this.#authorizeAndFindShard(principal, 'describeGroup', groupId),
@@ -320,6 +333,14 @@ export class GroupCoordinator {
     const faults = positions.map(({ topic }) => this.#access.authorize(principal, 'fetch', topic))
     const allowed = positions.filter((_position, index) => faults[index] === undefined)
     const reset = await callShardAsync(found, ({ shares }) => shares.reset(groupId, allowed), errFrom)
+    if (reset.ok)
+      await this.onShareReset?.(
+        callShard(
+          found,
+          ({ shares }) => shares.topicsOf(groupId),
+          () => []
+        )
+      )
     await this.#auditEach(principal, 'ResetOffsets', groupId, allowed, reset)
     return reset.ok ? ok(mergeDenials(positions, faults, reset.value, partitionError)) : reset
   }

@@ -1,13 +1,16 @@
-// The limit on delays that a broker announces to producers.
+// The limit on delays that a broker announces to producers, and applies to jobs.
 
 import type { Access } from '../../src/access/authorizer.ts'
-import { DELAY_MS_MAX, maxDelayMs } from '../../src/base/due-time.ts'
+import { DELAY_MS_MAX, maxDelayMs, type DelayLimits } from '../../src/base/due-time.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import { TOPIC_KEYS } from '../../src/config/keys.ts'
-import { mayBeCompacted, publishedLayers, resolve, topicLayers } from '../../src/config/resolver.ts'
+import { mayBeCompacted, publishedLayers, resolve, topicLayers, topicSetting } from '../../src/config/resolver.ts'
 import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
+import { QUEUE_HOLD_LEVEL } from '../../src/metadata/feature-level.ts'
 import { NO_CONFIGS, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { JOB_QUEUE_LEVEL } from '../group/share/delivery-state.ts'
+import type { ShareGroupSettings } from '../group/share/share-settings.ts'
+import type { Partition } from '../replica/partition.ts'
 
 /** Returns undefined if the cluster cannot delay jobs. */
 export function topicMaxDelayMs(
@@ -25,5 +28,23 @@ export function topicMaxDelayMs(
     publishedLayers(image, brokerId)
   )
   const retentionMs = Number(resolve('retention.ms', TOPIC_KEYS['retention.ms'], layers))
-  return maxDelayMs({ retentionMs, isCompacted: mayBeCompacted(layers) })
+  return maxDelayMs({
+    retentionMs,
+    isCompacted: mayBeCompacted(layers),
+    isHeld: isHeld(image, topicSetting(image, id, 'queue.hold.enable'))
+  })
+}
+
+export function delayLimitsOf(
+  image: MetadataImage,
+  { config, log }: Partition,
+  settings: ShareGroupSettings
+): DelayLimits {
+  const { isCompacted, retentionMs } = log.retention
+  return { isCompacted, retentionMs, isHeld: settings.isHoldEnabled && isHeld(image, config['queue.hold.enable']) }
+}
+
+/** Below the level, a broker of an older release could become the leader, and delete the job. */
+function isHeld({ featureLevel }: MetadataImage, isEnabled: boolean): boolean {
+  return isEnabled && featureLevel >= QUEUE_HOLD_LEVEL
 }

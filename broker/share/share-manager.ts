@@ -15,6 +15,7 @@ import { authorizeAndFindLeader } from '../replica/lookup.ts'
 import type { Partition } from '../replica/partition.ts'
 import { BatchCache } from './batch-reader.ts'
 import { DeliveryGate, type DeliveryGateDependencies } from './delivery-gate.ts'
+import { LoadedHolds } from './hold/loaded-holds.ts'
 import type { Holder } from './partition-locks.ts'
 import { cancelShareJob, retryShareJob } from './jobs/job-changes.ts'
 import type { JobView, JobViews } from './jobs/job-view.ts'
@@ -30,7 +31,10 @@ import type {
   Shares
 } from './share-types.ts'
 
-export type ShareManagerDependencies = Omit<SharePartitionDependencies, 'batchCache' | 'nextTick' | 'mayWarn'> &
+export type ShareManagerDependencies = Omit<
+  SharePartitionDependencies,
+  'batchCache' | 'loadedHolds' | 'nextTick' | 'mayWarn'
+> &
   Pick<DeliveryGateDependencies, 'requestPermits'>
 
 const SWEEP_MS = 10_000
@@ -53,6 +57,7 @@ const SETTINGS_PENDING = fault(
 const UNLOADED = fault('COORDINATOR_NOT_AVAILABLE', 'the delivery state was unloaded', 'retry')
 
 export class ShareManager implements Shares, JobViews {
+  readonly loadedHolds = new LoadedHolds()
   readonly #deps: SharePartitionDependencies & DeliveryGateDependencies
   readonly #boundary: ErrorBoundary
   /** Includes closed share partitions until they are replaced or swept. */
@@ -70,6 +75,7 @@ export class ShareManager implements Shares, JobViews {
     this.#deps = {
       ...deps,
       batchCache: new BatchCache(),
+      loadedHolds: this.loadedHolds,
       mayWarn: (kind) => warnings.allows(kind, deps.clock.monotonicMs()),
       nextTick: () =>
         (this.#tick ??= yieldToEventLoop(deps.timers).then(() => {

@@ -17,6 +17,8 @@ import { DeadRecords } from './dead/dead-records.ts'
 import type { DeadLetterDependencies } from './dead/letter-writer.ts'
 import { restoreRead } from './dead/restored-read.ts'
 import type { DecodeDependencies } from './decoded-batch.ts'
+import { delayLimitsOf } from './delay-limit.ts'
+import type { LoadedHolds } from './hold/loaded-holds.ts'
 import { restoreStates } from './initial-state.ts'
 import type { RecordJobLoss } from './job-loss-recorder.ts'
 import type { JobView } from './jobs/job-view.ts'
@@ -47,6 +49,7 @@ export interface SharePartitionDependencies
   readonly sendUpdate: SendUpdate
   readonly recordJobLoss: RecordJobLoss
   readonly batchCache: BatchCache
+  readonly loadedHolds: LoadedHolds
   settingsOf(groupId: string, isWorkerQueue?: boolean): ShareGroupSettings
   nextTick(): Promise<void>
   /** Returns true if a warning of this kind may be logged now. */
@@ -163,6 +166,7 @@ export class SharePartition {
       reader: this.#reader,
       settings: () => this.#settings,
       readableEnd: () => this.#readableEnd(),
+      delayLimits: () => delayLimitsOf(deps.image(), partition, this.#settings),
       isRevived: (offset) => this.#dead.jobs.redriven.has(offset),
       hasRedriven: () => this.#dead.jobs.redriven.size > 0,
       exclusively: (task) => this.#acquisitions.run(task),
@@ -262,7 +266,6 @@ export class SharePartition {
     this.#schedule.start(states.value)
     this.#dead.start(states.value)
     this.#locks.restore()
-    this.#markTopic()
     this.#afterChange(true)
     this.#endLoading()
   }
@@ -289,6 +292,7 @@ export class SharePartition {
   close(reason: Fault): void {
     if (this.isClosed) return
     this.#closedBy = reason
+    this.#deps.loadedHolds.set(this.#partition, this.#groupId, Infinity)
     this.#closedAtMs = this.#deps.clock.monotonicMs()
     this.#partition.watchers.remove(this.#watcher)
     if (this.#deadline !== undefined) this.#boundary.cancel(this.#deadline.timer)
@@ -315,14 +319,6 @@ export class SharePartition {
     this.#afterChange(false)
     this.#reader.evictIdle()
     this.#dead.sweep()
-    this.#markTopic()
-  }
-
-  /** Deferred and retrying jobs need the mark even if no record has a due time. */
-  #markTopic(): void {
-    const [{ jobTopics }, { topicId }] = [this.#deps.replicas, this.id]
-    if (jobTopics?.needsMark(topicId) !== true) return
-    if (this.#states?.isWorkerQueue === true || this.#settings.isDelayEnabled) jobTopics.mark(topicId)
   }
 
   // ---- consumers --------------------------------------------------------------------------------------------
@@ -490,8 +486,18 @@ export class SharePartition {
       this.#schedule.settle()
     }
     this.#reader.evictBefore(states.startOffset)
+    this.#updateHold()
     this.#scheduleDeadline(states)
     this.#notify()
+  }
+
+  #updateHold(): void {
+    const offset = this.#settings.isHoldEnabled ? this.#schedule.firstInLog : Infinity
+    if (!this.#deps.loadedHolds.set(this.#partition, this.#groupId, offset)) return
+    this.#deps.replicas.jobTopics?.markEventually(this.id.topicId)
+    // The hold is too late for this swap, so a job that started now could lose its record.
+    const swap = this.#partition.log.cleanup.swapInProgress
+    if (swap !== undefined) this.#boundary.spawn(this.#acquisitions.run(() => swap))
   }
 
   #deleteBeforeLogStart(states: RecordStates<Holder>): void {

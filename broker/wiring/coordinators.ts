@@ -16,14 +16,17 @@ import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import type { Shard } from '../coordinator/shard.ts'
 import { GroupCoordinator, type GroupAdmission } from '../group/group-coordinator.ts'
+import { openPendingMarks } from '../replica/produce/pending-marks.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { AddOrVerifyPartition } from '../replica/produce/transaction-admission.ts'
 import { toOffsetCommitFault, createPartitionVerifier } from '../transaction/partition-verification.ts'
-import { JobGuard } from '../share/schedule/job-guard.ts'
+import type { QueueHolds } from '../share/hold/queue-holds.ts'
+import type { QueueMarks } from '../share/hold/queue-marks.ts'
 import type { ShareManager } from '../share/share-manager.ts'
 import { TransactionCoordinator } from '../transaction/transaction-coordinator.ts'
 import { createEpochFetcher, createCoordinatorLog } from './coordinator-partition.ts'
 import { createGroupRuntime, offsetsTopic } from './create-group-coordinator.ts'
+import { createQueueHolds } from './create-queue-holds.ts'
 import { createSchemaRegistry, schemasTopic, type SchemaRegistryParts } from './create-schema-registry.ts'
 import { createShares, deadJobsTopic } from './create-shares.ts'
 import { createTransactionRuntime, transactionsTopic } from './create-transaction-coordinator.ts'
@@ -46,7 +49,8 @@ export interface Coordinators {
   readonly runtimes: readonly AnyCoordinatorRuntime[]
   readonly groups: GroupCoordinator
   readonly shares: ShareManager
-  readonly jobGuard: JobGuard
+  readonly queueHolds: QueueHolds
+  readonly queueMarks: QueueMarks
   readonly schemas: SchemaRegistryParts
   readonly transactions: TransactionCoordinator
   readonly addOrVerifyPartition: AddOrVerifyPartition
@@ -54,13 +58,14 @@ export interface Coordinators {
   readonly internalTopics: InternalTopics
 }
 
-export function createCoordinators(
+export async function createCoordinators(
   config: BrokerConfig,
   ports: Ports,
   membership: ClusterMembership,
   replicas: ReplicaManager,
   access: Access
-): Coordinators {
+): Promise<Coordinators> {
+  const pendingMarks = await openPendingMarks(ports, config['data.dir'])
   const { clock, logger, onInternalError, timers } = ports
   const { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link } = membership
   const producerIds = new ProducerIdManager({ access, brokerId, clock, timers, link, brokerEpoch })
@@ -100,13 +105,13 @@ export function createCoordinators(
     { brokerId, clock, timers, logger, onInternalError, calls: adminCalls, image },
     [...hosted.map(({ topic }) => topic), ...DEAD_JOBS_NAMES.map((name) => deadJobsTopic(name, config))]
   )
-  const shares = createShares(config, ports, membership, { access, groups, internalTopics, replicas })
+  const shares = createShares(config, ports, membership, { access, groups, internalTopics, pendingMarks, replicas })
   return {
     runtimes: hosted.map(({ runtime }) => runtime),
     groups,
     shares,
     schemas,
-    jobGuard: new JobGuard(replicas),
+    ...createQueueHolds(config, ports, membership, { groups, replicas, shares }),
     transactions: new TransactionCoordinator(transactionShards, access, image),
     addOrVerifyPartition,
     producerIds,

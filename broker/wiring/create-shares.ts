@@ -11,8 +11,10 @@ import type { MissingTopic } from '../cluster/topic-creation.ts'
 import type { GroupCoordinator } from '../group/group-coordinator.ts'
 import { syncShareStates } from '../listener/grpc/share-state-sync.ts'
 import { JobTopicMarker } from '../replica/produce/job-topic-marker.ts'
+import type { PendingMarks } from '../replica/produce/pending-marks.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { createJobLossRecorder } from '../share/job-loss-recorder.ts'
+import { announceJobs } from '../share/hold/queue-marks.ts'
 import { createPermitClient } from '../share/permit-client.ts'
 import { LetterTopics } from '../share/dead/letter-topics.ts'
 import { ShareManager } from '../share/share-manager.ts'
@@ -31,11 +33,13 @@ export function createShares(
     access,
     groups,
     internalTopics,
+    pendingMarks,
     replicas
   }: {
     readonly access: Access
     readonly groups: GroupCoordinator
     readonly internalTopics: InternalTopics
+    readonly pendingMarks: PendingMarks
     readonly replicas: ReplicaManager
   }
 ): ShareManager {
@@ -43,6 +47,8 @@ export function createShares(
     image,
     timers,
     onInternalError,
+    pending: pendingMarks,
+    announce: (topicId) => announceJobs({ brokerCalls, image }, topicId),
     send: (topicId) => {
       const request = { brokerId, brokerEpoch: brokerEpoch(), topicId }
       return link.call(methods.brokerLink.markJobTopic, request, MARK_TIMEOUT_MS, { isIdempotent: true })

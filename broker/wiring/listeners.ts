@@ -16,7 +16,7 @@ import { logService } from '../listener/grpc/log-service.ts'
 import { nodeService } from '../listener/grpc/node-service.ts'
 import { queueAdminService } from '../listener/grpc/queue-admin-service.ts'
 import { shareLinks } from '../share/queue/share-links.ts'
-import { listDelayingQueues } from '../share/schedule/delaying-queues.ts'
+import { listQueues } from '../share/hold/queue-listing.ts'
 import { replicaService } from '../listener/grpc/replica-service.ts'
 import { copyGroups } from '../listener/grpc/group-copy.ts'
 import { syncShareStates } from '../listener/grpc/share-state-sync.ts'
@@ -330,7 +330,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
   const { replicas } = backends
   const { access } = backends.security
   const { brokerId, image, lifecycle, peers } = backends.membership
-  const { groups, jobGuard, shares, transactions } = backends.coordinators
+  const { groups, queueHolds, shares, transactions } = backends.coordinators
   const replication = replicaService({
     brokerId,
     timers,
@@ -358,11 +358,15 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
         valueOf(await groups.requestPermits(request.group, request))
       ),
       unary(methods.replica.listDelayingQueues, (request) =>
-        listDelayingQueues({ groups, image, replicas, settingsOf: createShareSettings(config, image), timers }, request)
+        listQueues({ groups, image, replicas, settingsOf: createShareSettings(config, image), timers }, request)
       ),
       unary(methods.replica.allowCompaction, (request) =>
-        Promise.resolve({ endOffset: jobGuard.allowCompaction(request) })
+        Promise.resolve({ endOffset: queueHolds.allowCompaction(request) })
       ),
+      unary(methods.replica.announceJobs, ({ topicId }) => {
+        queueHolds.onAnnounced(topicId)
+        return Promise.resolve({})
+      }),
       ...shareLinks({ access, clock, image, onInternalError, replicas, shares, timers }),
       ...transactionLinks({ access, clock, image, replicas, timers, transactions })
     ])

@@ -64,6 +64,7 @@ function toSettings(values: GroupConfig, isWorkerQueue: boolean, membersMax: num
     copiesDeadLetters: values['errors.deadletterqueue.copy.record.enable'],
     keepsDeadJobs: values['share.dead.jobs.keep'],
     isDelayEnabled: values['share.delay.enable'],
+    isHoldEnabled: values['share.hold.enable'],
     ordering: values['share.ordering'],
     maxWaitingRecords: values['share.partition.max.waiting.records'],
     isPaused: values['share.paused'],

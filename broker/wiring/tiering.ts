@@ -31,7 +31,7 @@ interface TieringBackends {
 export function createTiering(
   ports: Ports,
   { brokerEpoch, brokerId, image, link, live: { values: config }, metadata }: ClusterMembership,
-  { archives, coordinators, loadNode, replicas }: TieringBackends
+  { archives, loadNode, replicas }: TieringBackends
 ): Tiering {
   const points = new PointHeads(archives, ports.timers)
   const context = { ...ports, archives, brokerEpoch, brokerId, config, image, link, loadNode, points }
@@ -48,7 +48,7 @@ export function createTiering(
       remote.archives.size > 0 ||
       [...delta.changedTopicConfigs].some((id) => isTieringEnabled(configs.topics.get(id)))
     ) {
-      manager ??= new TierManager(context, replicas, () => coordinators.jobGuard.startCheck())
+      manager ??= new TierManager(context, replicas, () => () => Promise.resolve(Infinity))
     }
     keeper?.refresh()
     manager?.refresh()

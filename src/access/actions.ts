@@ -241,6 +241,7 @@ export const ACTIONS = {
     'Replica/InspectCopies',
     'Replica/ListDelayingQueues',
     'Replica/AllowCompaction',
+    'Replica/AnnounceJobs',
     'Replica/RequeueShares',
     'Replica/ListShareJobs',
     'Replica/AlterShareJob',

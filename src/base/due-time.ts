@@ -7,6 +7,7 @@ export const DUE_TIME_HEADER = 'weir.deliver.at'
 /** Ten years. A longer delay is most likely a time in the wrong unit. */
 export const DELAY_MS_MAX = 3_650 * 86_400_000
 
+const OR_HOLD = 'or use queue.hold.enable=true at feature level 4'
 const DIGITS_MAX = 16
 const ZERO = 0x30
 
@@ -32,8 +33,17 @@ export function parseDueTime(value: Uint8Array | null | undefined): number | und
   return Number.isSafeInteger(dueMs) ? dueMs : undefined
 }
 
-/** Returns the limit on delays in a topic, which is 0 only if it is compacted. `retentionMs` is -1 if unlimited. */
-export function maxDelayMs(topic: { readonly retentionMs: number; readonly isCompacted: boolean }): number {
+export interface DelayLimits {
+  /** True if every broker keeps the topic's jobs until they are finished. */
+  readonly isHeld: boolean
+  /** -1 if unlimited. */
+  readonly retentionMs: number
+  readonly isCompacted: boolean
+}
+
+/** Returns the limit on delays in a topic, which is 0 only if it is compacted. */
+export function maxDelayMs(topic: DelayLimits): number {
+  if (topic.isHeld) return DELAY_MS_MAX
   if (topic.isCompacted) return 0
   return topic.retentionMs < 0 ? DELAY_MS_MAX : Math.min(Math.max(topic.retentionMs, 1), DELAY_MS_MAX)
 }
@@ -54,7 +64,7 @@ export function checkDelay(topic: string, delayMs: number, maxMs: number | undef
     return fault(
       'INVALID_REQUEST',
       `topic ${topic} is compacted, so a delayed job could be deleted before it is due`,
-      'use a topic with cleanup.policy=delete'
+      `use a topic with cleanup.policy=delete, ${OR_HOLD}`
     )
   }
   if (delayMs < maxMs) return undefined
@@ -64,6 +74,6 @@ export function checkDelay(topic: string, delayMs: number, maxMs: number | undef
     : fault(
         'INVALID_REQUEST',
         `${due}, but topic ${topic} has retention.ms=${maxMs}`,
-        'shorten the delay or increase retention.ms'
+        `shorten the delay or increase retention.ms, ${OR_HOLD}`
       )
 }

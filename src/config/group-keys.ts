@@ -68,6 +68,15 @@ export const GROUP_KEYS = {
   },
   'share.delivery.count.limit': SHARE_KEYS['group.share.delivery.count.limit'],
   'share.heartbeat.interval.ms': SHARE_KEYS['group.share.heartbeat.interval.ms'],
+  'share.hold.enable': {
+    type: 'bool',
+    default: false,
+    workerDefault: true,
+    defaultFrom: 'share.delay.enable',
+    dynamic: true,
+    featureLevel: 4,
+    doc: "Whether retention and compaction wait for the group's unfinished records"
+  },
   'share.isolation.level': {
     type: 'enum',
     values: ['read_committed', 'read_uncommitted'],

@@ -52,9 +52,7 @@ export const SHARE_KEYS = {
     default: 2 ** 30,
     dynamic: true,
     featureLevel: 3,
-    doc:
-      'How much of a partition retention and compaction may spare, for up to 30 days, to keep delayed jobs that no ' +
-      'queue has read, and started jobs in compacted topics. Only whole segments are kept.'
+    doc: 'Has no effect since release 0.5, which keeps unfinished jobs whatever their size'
   },
   'group.share.waiting.max.bytes': {
     type: 'int',

@@ -4,7 +4,7 @@ import { lookup, type Key, type KeyTable } from './key.ts'
 import type { TIER_KEYS } from './tier-keys.ts'
 import { TOPIC_KEYS, type TopicConfig } from './topic-keys.ts'
 
-const NAMES: Readonly<Record<Exclude<keyof TopicConfig, keyof typeof TIER_KEYS>, string>> = {
+const NAMES: Readonly<Record<Exclude<keyof TopicConfig, keyof typeof TIER_KEYS | 'queue.hold.enable'>, string>> = {
   'cleanup.policy': 'log.cleanup.policy',
   'compression.gzip.level': 'compression.gzip.level',
   'compression.type': 'compression.type',

@@ -1,4 +1,4 @@
-// The topic settings. They have Kafka's names and defaults, except for `flush.mode`, which is specific to Weir.
+// The topic settings. They have Kafka's names and defaults, except for Weir's `flush.mode` and `queue.hold.enable`.
 
 import { DAY_MS, FOREVER, MIB, type ConfigOf, type KeyTable } from './key.ts'
 import { TIER_KEYS } from './tier-keys.ts'
@@ -201,6 +201,14 @@ export const TOPIC_KEYS = {
     doc:
       'The minimum number of in-sync replicas (ISR) required to accept writes with acks=all and to advance the ' +
       'high watermark. It is capped at the replication factor'
+  },
+  'queue.hold.enable': {
+    type: 'bool',
+    default: true,
+    dynamic: true,
+    doc:
+      'Whether retention and compaction wait for unfinished jobs. Turn it off where retention is a legal limit: ' +
+      'jobs are then deleted like any other record'
   },
   ...TIER_KEYS,
   'retention.bytes': {

@@ -21,6 +21,9 @@ export const DISK_FAULT_LEVEL = 3
 /** The level that adds `TopicImage.hasJobs`. */
 export const JOB_TOPIC_LEVEL = 3
 
+/** The level at which every broker keeps unfinished jobs in the log. */
+export const QUEUE_HOLD_LEVEL = 4
+
 /** The level that adds ACLs on schema registry subjects. */
 export const SUBJECT_ACL_LEVEL = 3
 

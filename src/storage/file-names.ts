@@ -21,6 +21,8 @@ export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 export const LOG_SUMMARIES_FILE = 'log-summaries'
 /** Lists the voters of the controller quorum that a broker has learned, if the quorum's membership has changed. */
 export const VOTERS_FILE = 'quorum-voters'
+/** The topics with jobs that a broker has yet to mark in the metadata. */
+export const PENDING_MARKS_FILE = 'unmarked-job-topics'
 /** The two files of the write-ahead journal, and the file that lists its live entries. A clean shutdown deletes them. */
 export const JOURNAL_FILES: readonly string[] = ['journal.0', 'journal.1']
 export const JOURNAL_STATE_FILE = 'journal.state'

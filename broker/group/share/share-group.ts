@@ -77,6 +77,11 @@ export class ShareGroup {
     }
   }
 
+  get hasWorkers(): boolean {
+    for (const { areWorkers } of this.#subscriptions.values()) if (areWorkers) return true
+    return false
+  }
+
   /** May contain duplicates. */
   get subscribedTopics(): readonly string[] {
     return [...this.#subscriptions.values()].flatMap(({ topicNames }) => topicNames)

@@ -26,7 +26,7 @@ import {
   type ShareStateUpdate,
   type ShareTopicResult
 } from './share-requests.ts'
-import { afterUpdate, type StoredPartition } from './stored-states.ts'
+import { afterUpdate, type StoredPartition, type StoredTopic } from './stored-states.ts'
 
 /** Every record contains the group id, so a small request with a long id could write hundreds of MiB. */
 const RESET_ID_BYTES_MAX = 8 * 1024 * 1024
@@ -57,6 +57,19 @@ export class ShareGroups {
   }
   list(): readonly GroupListing[] {
     return Array.from(this.#groups.values(), ({ listing }) => listing)
+  }
+
+  topics(isSelected: (topicId: string) => boolean): readonly StoredTopic[] {
+    return [...this.#groups.values()].flatMap(({ states }) => states.topics(this.#context.image(), isSelected))
+  }
+
+  topicsOf(groupId: string): readonly StoredTopic[] {
+    return this.#groups.get(groupId)?.states.topics(this.#context.image(), () => true) ?? []
+  }
+
+  /** Succeeds if the current states are committed, and no other coordinator has taken over. */
+  confirm(): Promise<Result<undefined>> {
+    return this.#context.readBarrier()
   }
 
   find(groupId: string): Result<ShareGroup> {
@@ -198,7 +211,9 @@ export class ShareGroups {
       // A leader also opens states to describe a queue or to clean its log, which does not move the queue.
       const topic = topics.get(topicId)!
       const hasMoved = isMirrored(topic) && found.value.subscribedTopics.includes(topic.name)
-      const value = hasMoved ? { ...after.value, hasMoved } : after.value
+      let value = hasMoved ? { ...after.value, hasMoved } : after.value
+      const { hasWorkers, isEmpty } = found.value
+      if (!isEmpty && hasWorkers !== (value.isForWorkers ?? false)) value = { ...value, isForWorkers: hasWorkers }
       changed.set(key, { kind: 'shareState', group: groupId, topicId, partition, value })
       const records = sequence === 0 ? [] : found.value.states.pages.recordsOf(update, before?.generation ?? 0)
       if (update.isStaged) for (const record of records) staged.push([record])

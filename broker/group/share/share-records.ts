@@ -30,6 +30,8 @@ export interface ShareStateRecord {
   readonly generation?: number
   /** True if the state was used or reset here while the topic was mirrored, so the mirror no longer overwrites it. */
   readonly hasMoved?: boolean
+  /** True if the queue is meant for workers. `state` cannot say so while it is empty or in format 0. */
+  readonly isForWorkers?: boolean
 }
 
 /** One copy of a page of a delivery state. See `StoredPages`. */
@@ -93,7 +95,8 @@ export const SHARE_RECORD_FORMATS = [
       sequence: int64,
       state: bytes,
       generation: int64.tagged(0),
-      hasMoved: bool.tagged(1)
+      hasMoved: bool.tagged(1),
+      isForWorkers: bool.tagged(2)
     }
   },
   {

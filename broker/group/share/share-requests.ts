@@ -79,6 +79,8 @@ export const NOT_OPENED: OpenedState = { state: NO_STATE, pages: [], hasMorePage
 export interface SharePosition extends TopicPartition {
   /** The first offset to deliver, or -1 to start again as `share.auto.offset.reset` specifies. */
   readonly offset: number
+  /** Set if the reset creates a queue for workers, whose jobs are held before the first one starts. */
+  readonly isForWorkers?: true
 }
 
 export interface ShareTopicResult {

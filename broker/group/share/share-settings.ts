@@ -36,6 +36,8 @@ export interface ShareGroupSettings {
   readonly keepsDeadJobs: boolean
   /** share.delay.enable */
   readonly isDelayEnabled: boolean
+  /** share.hold.enable */
+  readonly isHoldEnabled: boolean
   /** share.ordering */
   readonly ordering: 'none' | 'key'
   /** share.partition.max.waiting.records */

@@ -37,6 +37,13 @@ export interface StoredPartition extends Pick<SharePartitionState, 'topic' | 'to
   readonly record: ShareStateRecord | undefined
 }
 
+/** The states of one group in one topic, by partition. */
+export interface StoredTopic {
+  readonly group: string
+  readonly topicId: string
+  readonly records: readonly (ShareStateRecord | undefined)[]
+}
+
 export class StoredStates {
   readonly pages: StoredPages
   readonly #groupId: string
@@ -63,6 +70,15 @@ export class StoredStates {
   positionOf(topicId: string, partition: number): number | undefined {
     const state = stateOf(this.get(topicId, partition))
     return state && startOffsetOf(state)
+  }
+
+  topics({ topics }: MetadataImage, isSelected: (topicId: string) => boolean): readonly StoredTopic[] {
+    return this.topicIds.filter(isSelected).map((topicId) => {
+      // The states decide the length too, because this broker may not know yet that the topic was undeleted.
+      let length = topics.get(topicId)?.partitions.length ?? 0
+      for (const partition of this.#byTopic.get(topicId)!.keys()) length = Math.max(length, partition + 1)
+      return { group: this.#groupId, topicId, records: Array.from({ length }, (_, at) => this.get(topicId, at)) }
+    })
   }
 
   hasMoved(topicId: string): boolean {
@@ -104,9 +120,9 @@ export class StoredStates {
         if (this.get(id, partition) === undefined) yield this.record(id, partition, value)
       }
     }
-    for (const { offset, partition, topic } of positions) {
+    for (const { isForWorkers, offset, partition, topic } of positions) {
       const topicId = image.topicIdByName.get(topic)!
-      const value = afterReset(this.get(topicId, partition), offset)
+      const value = { ...afterReset(this.get(topicId, partition), offset), ...(isForWorkers && { isForWorkers }) }
       const hasMoved = !isCopy && isMirrored(image.topics.get(topicId))
       yield this.record(topicId, partition, hasMoved ? { ...value, hasMoved } : value)
     }
@@ -188,14 +204,15 @@ function afterReset(stored: ShareStateRecord | undefined, offset: number): Share
   const format = pages === undefined ? 0 : 1
   const state =
     offset < 0 ? NO_STATE : encodeDeliveryState({ ...stateStartingAt(offset, deadLetters), ...kept }, format)
-  return { ...ownedBy(stored ?? UNOPENED, NO_OWNER), state }
+  return { ...ownedBy(stored ?? UNOPENED, NO_OWNER), state, ...(isWorkerQueue && { isForWorkers: true }) }
 }
 
 export function decodePartition({ record, ...partition }: StoredPartition): SharePartitionState {
   return { ...partition, leaderEpoch: record?.leaderEpoch ?? 0, state: stateOf(record) }
 }
 
-function stateOf(stored: ShareStateRecord | undefined): DeliveryState | undefined {
+/** Returns undefined if there is no state, or if it cannot be decoded. */
+export function stateOf(stored: ShareStateRecord | undefined): DeliveryState | undefined {
   if (stored === undefined || stored.state.length === 0) return undefined
   const decoded = decodeDeliveryState(stored.state)
   return decoded.ok ? decoded.value : undefined

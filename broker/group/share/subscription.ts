@@ -15,7 +15,7 @@ interface SubscribedTopic {
 export class Subscription<Member> {
   readonly key: string
   readonly topicNames: readonly string[]
-  readonly #areWorkers: boolean
+  readonly areWorkers: boolean
   /** The numbers of each member's partitions, in ascending order. Not used for workers, who get all. */
   readonly #members = new Map<Member, readonly number[]>()
   #topics: readonly SubscribedTopic[] = []
@@ -29,14 +29,14 @@ export class Subscription<Member> {
   constructor(key: string, topicNames: readonly string[], areWorkers: boolean) {
     this.key = key
     this.topicNames = topicNames
-    this.#areWorkers = areWorkers
+    this.areWorkers = areWorkers
   }
 
   get size(): number {
     return this.#members.size
   }
   get isBalanced(): boolean {
-    return this.#isBalanced || this.#areWorkers
+    return this.#isBalanced || this.areWorkers
   }
 
   /** Until the next rebalance, the new member shares one partition with its current readers. */
@@ -99,7 +99,7 @@ export class Subscription<Member> {
   }
 
   assignmentOf(member: Member): Partitions {
-    if (!this.#areWorkers) return this.#partitionsOf(this.#members.get(member)!)
+    if (!this.areWorkers) return this.#partitionsOf(this.#members.get(member)!)
     return (this.#all ??= this.#partitionsOf(Array.from({ length: this.#partitionCount }, (_, number) => number)))
   }
 

@@ -1,5 +1,6 @@
 // Validates the messages that a client sends on a `Queues.Work` stream.
 
+import { DELAY_MS_MAX } from '../../../src/base/due-time.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { Settlement, WorkOpen, WorkRequest } from '../../../src/rpc/messages.ts'
@@ -63,11 +64,14 @@ function checkClaims({ claims, memberId, streamNumber, topics }: WorkOpen): Faul
   )
 }
 
-function checkSettlement({ delayMs, id, outcome }: Settlement): Fault | undefined {
+function checkSettlement({ delayMs, id, longDelayMs, outcome }: Settlement): Fault | undefined {
   if (outcome < JobOutcome.ACCEPT || outcome > JobOutcome.RETURN) {
     return invalid(`job ${id} has the outcome ${outcome}: expected ACCEPT, RETRY, REJECT or RETURN`)
   }
-  return checkRange('delay_ms', delayMs ?? 0, 0, 2 ** 31 - 1)
+  return (
+    checkRange('delay_ms', delayMs ?? 0, 0, 2 ** 31 - 1) ??
+    checkRange('long_delay_ms', longDelayMs ?? 0, 0, DELAY_MS_MAX)
+  )
 }
 
 function checkRange(name: string, value: number, min: number, max: number): Fault | undefined {

@@ -44,8 +44,3 @@ export function unknownOutcomesFault({ index, log, topic }: Partition): Fault | 
     'retry after they have been repaired; see `weir cluster health`'
   )
 }
-
-/** Returns the offset at which reading can resume, or undefined if `error` does not report corruption. */
-export function offsetAfterCorruption(error: unknown): number | undefined {
-  return error instanceof CorruptRangeError ? error.range.to.offset : undefined
-}

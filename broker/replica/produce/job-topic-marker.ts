@@ -1,4 +1,4 @@
-// Records in the metadata that a topic may have scheduled jobs. Only then do its replicas check for such jobs before they
+// Records in the metadata that a topic may have jobs. Only then do its replicas check for unfinished ones before they
 // remove records, so the first delayed job of a topic is not appended until the mark is committed.
 
 import { fault, WeirError, type Fault } from '../../../src/base/error-code.ts'
@@ -7,11 +7,15 @@ import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { JOB_TOPIC_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { NetworkError, type Timer } from '../../../src/ports.ts'
+import type { PendingMarks } from './pending-marks.ts'
 
 export interface JobTopicMarkerDependencies extends BoundaryDependencies {
   image(): MetadataImage
   /** Sends the request to the active controller. It must have a timeout. */
   send(topicId: string): Promise<unknown>
+  /** Notifies the topic's replicas, and resolves with true if all have responded. It must have a timeout. */
+  announce(topicId: string): Promise<boolean>
+  readonly pending: PendingMarks
 }
 
 type Waiter = (error: Fault | undefined) => void
@@ -28,13 +32,19 @@ export class JobTopicMarker {
   readonly #boundary: ErrorBoundary
   /** Has an entry for each topic id with a request in flight. */
   readonly #waiters = new Map<string, Waiter[]>()
-  /** The topics that have a delayed job in a log of this broker, and may lack the mark. */
-  readonly #overdue = new Set<string>()
+  /** The topics that have jobs, and may lack the mark. */
+  readonly #overdue: Set<string>
+  /** The overdue topics whose replicas have been notified, or are being notified. */
+  readonly #announced = new Set<string>()
+  /** The overdue topics that are stored, because marking them has failed. */
+  readonly #stored: Set<string>
   #retry: Timer | undefined
   #isClosed = false
 
   constructor(deps: JobTopicMarkerDependencies) {
     this.#deps = deps
+    this.#overdue = new Set(deps.pending.loaded)
+    this.#stored = new Set(deps.pending.loaded)
     this.#boundary = new ErrorBoundary(deps, { task: 'marking a topic with jobs' })
   }
 
@@ -68,13 +78,28 @@ export class JobTopicMarker {
     if (this.#isClosed || this.#deps.image().featureLevel < JOB_TOPIC_LEVEL) return
     for (const topicId of this.#overdue) {
       if (this.needsMark(topicId)) this.mark(topicId)
-      else this.#overdue.delete(topicId)
+      else this.#forget(topicId)
     }
     if (this.#overdue.size === 0) return
     this.#retry ??= this.#boundary.after(RETRY_MS, () => {
       this.#retry = undefined
       this.markOverdue()
     })
+  }
+
+  #forget(topicId: string): void {
+    this.#overdue.delete(topicId)
+    this.#announced.delete(topicId)
+    if (this.#stored.delete(topicId)) this.#boundary.spawn(this.#deps.pending.save([...this.#stored]))
+  }
+
+  /** Lets the mark survive a restart or the loss of this broker. */
+  #preserve(topicId: string): Promise<void> {
+    if (!this.#announced.has(topicId)) {
+      this.#announced.add(topicId)
+      this.#boundary.spawn(this.#deps.announce(topicId).then((isDone) => isDone || this.#announced.delete(topicId)))
+    }
+    return this.#deps.pending.save([...this.#stored.add(topicId)])
   }
 
   close(): void {
@@ -103,6 +128,7 @@ export class JobTopicMarker {
         return NOT_MARKED
       }
     )
+    if (error !== undefined && this.#overdue.has(topicId) && !this.#isClosed) await this.#preserve(topicId)
     // A response can let the next request in at once. Its batches join this list, so that they overtake none.
     for (const waiter of this.#waiters.get(topicId)!) waiter(error)
     this.#waiters.delete(topicId)

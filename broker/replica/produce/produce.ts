@@ -241,8 +241,8 @@ function markJobTopic(append: Append): StageResult {
   const { deps, limits, partition, request } = append
   const { jobTopics } = deps.replicas
   if (jobTopics === undefined) return 'next'
-  // A dead letter keeps the header of its job, and a compacted topic cannot delay jobs.
-  const isJob = limits!.foundDueTime === true && request.origin !== 'broker' && !partition.needsKeys
+  // A dead letter keeps the header of its job.
+  const isJob = limits!.foundDueTime === true && request.origin !== 'broker'
   const needsMark = isJob && jobTopics.needsMark(partition.topicId)
   if (isJob && (!needsMark || request.acks === 0)) jobTopics.markEventually(partition.topicId)
   if (!needsMark && !jobTopics.hasWaiters(partition.topicId)) return 'next'

@@ -63,7 +63,7 @@ export async function resetQueue(
       : { ...one, fault: RECREATED }
   )
   const changes = planned.flatMap(({ fault: error, newOffset: offset, partition, topic }) =>
-    error === undefined ? [{ topic, partition, offset }] : []
+    error === undefined ? [{ topic, partition, offset, ...(!found.ok && { isForWorkers: true as const }) }] : []
   )
   const applied =
     request.execute && changes.length > 0 ? valueOf(await groups.resetShareStates(group, changes, principal)) : []

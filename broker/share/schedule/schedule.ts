@@ -2,7 +2,7 @@
 // and the stored pages, and scans the log in the background, so that jobs are counted even if no consumer asks for any.
 
 import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { maxDelayMs } from '../../../src/base/due-time.ts'
+import { maxDelayMs, type DelayLimits } from '../../../src/base/due-time.ts'
 import { ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Clock, LogFields, Timer } from '../../../src/ports.ts'
@@ -38,6 +38,7 @@ export interface ScheduledPartition {
   settings(): ShareGroupSettings
   /** The high watermark, or the last stable offset. */
   readableEnd(): number
+  delayLimits(): DelayLimits
   isRevived(offset: number): boolean
   hasRedriven(): boolean
   /** Runs `task` while no acquisition is in progress. */
@@ -118,6 +119,15 @@ export class Schedule<Holder> {
   /** Valid for the current tick. */
   get jobs(): JobSet {
     return new UnfinishedJobs(this.#parking, this.#now())
+  }
+
+  /** The first unfinished offset that the log still has. Earlier jobs are read from their dead letters, or are lost. */
+  get firstInLog(): number {
+    const { endOffset, runs, startOffset } = this.#parking.states
+    const from = this.#owner.partition.log.logStartOffset
+    if (startOffset >= from) return startOffset
+    const active = runs.find(({ last }) => last >= from)?.first ?? endOffset
+    return Math.max(from, Math.min(active, this.#parked.select(from, 1)[0]?.offset ?? endOffset))
   }
 
   get counts(): ShareCounts {
@@ -297,8 +307,8 @@ export class Schedule<Holder> {
     const { states } = parking
     if (parking.isOrdered !== this.#isOrdered(owner.settings())) owner.onChanged(false)
     const [from, readsKeys] = [states.endOffset, parking.isOrdered]
-    const { log, topic } = owner.partition
-    const delay = { topic, maxMs: maxDelayMs(log.retention), nowMs: this.#deps.clock.wallMs() }
+    const { topic } = owner.partition
+    const delay = { topic, maxMs: maxDelayMs(owner.delayLimits()), nowMs: this.#deps.clock.wallMs() }
     const rules = { readsKeys, defersDownload: true, delay: owner.settings().isDelayEnabled ? delay : undefined }
     const { fault: error, finished, nextOffset, records } = await scan(owner.reader, from, Infinity, rules)
     if (this.#isClosed || !this.#checkRead(error)) return false
@@ -351,7 +361,7 @@ export class Schedule<Holder> {
 
   #rejectLongDeferrals(): void {
     const { states } = this.#parking
-    const maxMs = maxDelayMs({ retentionMs: this.#owner.partition.log.retention.retentionMs, isCompacted: false })
+    const maxMs = maxDelayMs({ ...this.#owner.delayLimits(), isCompacted: false })
     const limitMs = this.#deps.clock.monotonicMs() + maxMs
     const runs = states.runs.filter(({ isScheduled, notBeforeMs }) => isScheduled && notBeforeMs > limitMs)
     if (runs.length === 0) return

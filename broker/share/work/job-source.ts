@@ -199,7 +199,8 @@ export class JobSource {
 
   #settle(settlements: readonly Settlement[]): void {
     const byList = new Map<HeldJobs, HeldJob[]>()
-    for (const { delayMs, id, outcome, reason } of settlements) {
+    for (const { delayMs: shortDelayMs, id, longDelayMs, outcome, reason } of settlements) {
+      const delayMs = longDelayMs ?? shortDelayMs
       const job = this.#held.get(id)
       const type = ACKNOWLEDGE_TYPES[outcome]
       if (job === undefined || type === undefined) {

@@ -19,6 +19,7 @@ interface OpenResponse extends WorkResponse {
   readonly warnings: Status[]
   memberId: string
   settingsApplied?: boolean
+  acceptsLongDelays?: boolean
 }
 
 export function emptyResponse(): OpenResponse {
@@ -53,10 +54,11 @@ export class WorkResponses {
     this.#withRoomFor(0)
   }
 
-  join(memberId: string, settingsApplied: boolean): void {
+  join(memberId: string, settingsApplied: boolean, acceptsLongDelays: boolean): void {
     const response = this.#withRoomFor(ID_BYTES + Buffer.byteLength(memberId))
     response.memberId = memberId
     if (settingsApplied) response.settingsApplied = true
+    if (acceptsLongDelays) response.acceptsLongDelays = true
   }
 
   deliver(job: Job): void {

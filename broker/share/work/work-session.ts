@@ -8,6 +8,7 @@ import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { AUTHENTICATION_ENDED, hostOf } from '../../../src/base/principal.ts'
 import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/keys.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { Caller, MessageStream, Timer } from '../../../src/ports.ts'
 import type {
@@ -275,7 +276,11 @@ export class WorkSession implements LinkOwner {
     if (this.#state !== 'joining') return
     this.#state = 'working'
     this.open = { ...this.open, settingsOffset }
-    this.responses.join(this.open.memberId, settingsOffset !== undefined)
+    this.responses.join(
+      this.open.memberId,
+      settingsOffset !== undefined,
+      this.#deps.image().featureLevel >= QUEUE_HOLD_LEVEL
+    )
     if (replaced) this.responses.warn(replaced)
     this.metadataChanged()
     this.changed()

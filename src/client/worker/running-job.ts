@@ -1,5 +1,6 @@
 // One job on its way through a worker: its signal, and the outcome that the handler chooses.
 
+import { DELAY_MS_MAX } from '../../base/due-time.ts'
 import { weirError, type WeirError } from '../../base/error-code.ts'
 import { countUncaughtExceptions } from '../../os/uncaught-exceptions.ts'
 import type { Job as WireJob, Settlement } from '../../rpc/messages.ts'
@@ -9,7 +10,7 @@ import { describeThrown } from './failure-printer.ts'
 import { HandlerJob, type JobChoice, type JobControl } from './handler-job.ts'
 import type { ActiveJob, JobHandler, JobSettlement } from './worker-types.ts'
 
-const DELAY_MS_MAX = 2 ** 31 - 1
+const SHORT_DELAY_MS_MAX = 2 ** 31 - 1
 const WIRE_OUTCOMES = {
   accept: JobOutcome.ACCEPT,
   retry: JobOutcome.RETRY,
@@ -40,8 +41,10 @@ export class RunningJob implements JobControl {
   #reason = ''
   #isFinished = false
   readonly #earlierExceptions = countUncaughtExceptions()
+  readonly #acceptsLongDelays: boolean
 
-  constructor(wire: WireJob, receivedMs: number) {
+  constructor(wire: WireJob, receivedMs: number, acceptsLongDelays = false) {
+    this.#acceptsLongDelays = acceptsLongDelays
     this.id = wire.id
     this.isOrdered = wire.ordered === true
     this.receivedMs = receivedMs
@@ -124,7 +127,9 @@ export class RunningJob implements JobControl {
       return { id: this.id, outcome: JobOutcome.RETURN, reason: truncateReason(this.#interruptedBy.message) }
     }
     const settlement = { id: this.id, outcome: WIRE_OUTCOMES[this.#outcome], reason: truncateReason(this.#reason) }
-    return this.#delayMs === undefined ? settlement : { ...settlement, delayMs: this.#delayMs }
+    const delayMs = this.#delayMs
+    if (delayMs === undefined) return settlement
+    return delayMs > SHORT_DELAY_MS_MAX ? { ...settlement, longDelayMs: delayMs } : { ...settlement, delayMs }
   }
 
   toSettlement(error: WeirError | undefined): JobSettlement<ActiveJob> {
@@ -139,11 +144,14 @@ export class RunningJob implements JobControl {
   }
 
   choose(call: JobChoice, reason: string | undefined, delayMs: number): void {
-    if (!Number.isFinite(delayMs) || delayMs < 0 || delayMs > DELAY_MS_MAX) {
+    const maxMs = this.#acceptsLongDelays ? DELAY_MS_MAX : SHORT_DELAY_MS_MAX
+    if (!Number.isFinite(delayMs) || delayMs < 0 || delayMs > maxMs) {
       throw weirError(
         'INVALID_REQUEST',
-        `${call}: delayMs=${delayMs}: expected a number from 0 to ${DELAY_MS_MAX}`,
-        delayMs > DELAY_MS_MAX ? 'for a longer delay, send a new job with `delayMs`' : undefined
+        `${call}: delayMs=${delayMs}: expected a number from 0 to ${maxMs}`,
+        delayMs > maxMs && !this.#acceptsLongDelays
+          ? 'run `weir cluster upgrade finalize`, then restart the worker'
+          : undefined
       )
     }
     if (this.#isFinished) {

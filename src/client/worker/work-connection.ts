@@ -28,7 +28,7 @@ type WorkStream = MessageStream<WorkRequest, WorkResponse>
 export interface WorkEvents extends JobEvents {
   /** Returns the limit on unsettled jobs. */
   concurrency(): number
-  joined(areSettingsApplied: boolean): void
+  joined(areSettingsApplied: boolean, acceptsLongDelays: boolean): void
   warning(error: WeirError): void
   failed(error: unknown): void
 }
@@ -199,7 +199,7 @@ export class WorkConnection {
       this.#hasWarnedOfRefusal = false
       this.#cancelOutageWarning?.()
       this.#cancelOutageWarning = undefined
-      this.#events.joined(response.settingsApplied === true)
+      this.#events.joined(response.settingsApplied === true, response.acceptsLongDelays === true)
     }
     if (isEmpty(response) && --this.#pendingHeartbeats === 0) this.#onCaughtUp()
     this.#jobs.receive(response)

@@ -69,7 +69,7 @@ export interface Job extends ConsumedRecord {
   readonly signal: AbortSignal
   /**
    * Retries the job `delayMs` after the handler has finished, instead of accepting it. The attempt counts toward the
-   * group's delivery limit. Range: 0 to 2147483647.
+   * group's delivery limit. The delay can be up to ten years, or 24.8 days below feature level 4.
    */
   retryAfter(delayMs: number, reason?: string): void
   /** Makes the job dead when the handler has finished, instead of accepting it. */
@@ -78,7 +78,7 @@ export interface Job extends ConsumedRecord {
 
 /** The job that a handler receives. */
 export interface ActiveJob extends Job, ReadableRecord {
-  /** Like `retryAfter`, but the attempt does not count. Range: 0 to 2147483647. */
+  /** Like `retryAfter`, but the attempt does not count. */
   defer(delayMs: number): void
 }
 

@@ -34,6 +34,7 @@ export class WeirWorker implements Worker {
   /** True until a broker has confirmed the options that apply to the whole queue. */
   #awaitsSettings: boolean
   #closing: Promise<void> | undefined
+  #acceptsLongDelays = false
 
   constructor(cluster: ClusterClient, options: WorkerOptions<ActiveJob>, handler: JobHandler<ActiveJob>) {
     const { clientId, closeTimeoutMs, concurrency, group, signal } = options
@@ -76,7 +77,7 @@ export class WeirWorker implements Worker {
       { group, topics, settings, clientId: clientId ?? 'weir' },
       {
         concurrency: () => this.#limit,
-        joined: (areSettingsApplied) => this.#onJoined(areSettingsApplied),
+        joined: (areSettingsApplied, acceptsLongDelays) => this.#onJoined(areSettingsApplied, acceptsLongDelays),
         received: (jobs) => this.#receive(jobs),
         settled: (id, error) => this.#onSettled(id, error),
         lost: (id, error) => this.#running.get(id)?.lose(error),
@@ -180,7 +181,8 @@ export class WeirWorker implements Worker {
 
   // ---- jobs -------------------------------------------------------------------------------------------------
 
-  #onJoined(areSettingsApplied: boolean): void {
+  #onJoined(areSettingsApplied: boolean, acceptsLongDelays: boolean): void {
+    this.#acceptsLongDelays = acceptsLongDelays
     if (!this.#awaitsSettings) return
     if (!areSettingsApplied) return this.#fail(new WeirError(SETTINGS_IGNORED))
     this.#awaitsSettings = false
@@ -194,7 +196,7 @@ export class WeirWorker implements Worker {
       return
     }
     const nowMs = this.#lifetime.clock.monotonicMs()
-    const jobs = wires.map((wire) => new RunningJob(wire, nowMs))
+    const jobs = wires.map((wire) => new RunningJob(wire, nowMs, this.#acceptsLongDelays))
     for (const job of jobs) this.#running.set(job.id, job)
     this.#runner.add(jobs)
   }

@@ -5,6 +5,8 @@ import type { AllowCompactionRequest as _weir_v1_AllowCompactionRequest, AllowCo
 import type { AllowCompactionResponse as _weir_v1_AllowCompactionResponse, AllowCompactionResponse__Output as _weir_v1_AllowCompactionResponse__Output } from './weir/v1/AllowCompactionResponse.ts';
 import type { AlterJobResponse as _weir_v1_AlterJobResponse, AlterJobResponse__Output as _weir_v1_AlterJobResponse__Output } from './weir/v1/AlterJobResponse.ts';
 import type { AlterShareJobRequest as _weir_v1_AlterShareJobRequest, AlterShareJobRequest__Output as _weir_v1_AlterShareJobRequest__Output } from './weir/v1/AlterShareJobRequest.ts';
+import type { AnnounceJobsRequest as _weir_v1_AnnounceJobsRequest, AnnounceJobsRequest__Output as _weir_v1_AnnounceJobsRequest__Output } from './weir/v1/AnnounceJobsRequest.ts';
+import type { AnnounceJobsResponse as _weir_v1_AnnounceJobsResponse, AnnounceJobsResponse__Output as _weir_v1_AnnounceJobsResponse__Output } from './weir/v1/AnnounceJobsResponse.ts';
 import type { AppendPublishedRequest as _weir_v1_AppendPublishedRequest, AppendPublishedRequest__Output as _weir_v1_AppendPublishedRequest__Output } from './weir/v1/AppendPublishedRequest.ts';
 import type { AppendPublishedResponse as _weir_v1_AppendPublishedResponse, AppendPublishedResponse__Output as _weir_v1_AppendPublishedResponse__Output } from './weir/v1/AppendPublishedResponse.ts';
 import type { AssignedPartition as _weir_v1_AssignedPartition, AssignedPartition__Output as _weir_v1_AssignedPartition__Output } from './weir/v1/AssignedPartition.ts';
@@ -16,6 +18,7 @@ import type { CommitOffsetsRequest as _weir_v1_CommitOffsetsRequest, CommitOffse
 import type { CommitOffsetsResponse as _weir_v1_CommitOffsetsResponse, CommitOffsetsResponse__Output as _weir_v1_CommitOffsetsResponse__Output } from './weir/v1/CommitOffsetsResponse.ts';
 import type { CommittedOffset as _weir_v1_CommittedOffset, CommittedOffset__Output as _weir_v1_CommittedOffset__Output } from './weir/v1/CommittedOffset.ts';
 import type { CommittedPartition as _weir_v1_CommittedPartition, CommittedPartition__Output as _weir_v1_CommittedPartition__Output } from './weir/v1/CommittedPartition.ts';
+import type { CommittedPosition as _weir_v1_CommittedPosition, CommittedPosition__Output as _weir_v1_CommittedPosition__Output } from './weir/v1/CommittedPosition.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
 import type { CopiedMarker as _weir_v1_CopiedMarker, CopiedMarker__Output as _weir_v1_CopiedMarker__Output } from './weir/v1/CopiedMarker.ts';
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from './weir/v1/CopyGroupsRequest.ts';
@@ -187,6 +190,8 @@ export interface ProtoGrpcType {
       AllowCompactionResponse: MessageTypeDefinition<_weir_v1_AllowCompactionResponse, _weir_v1_AllowCompactionResponse__Output>
       AlterJobResponse: MessageTypeDefinition<_weir_v1_AlterJobResponse, _weir_v1_AlterJobResponse__Output>
       AlterShareJobRequest: MessageTypeDefinition<_weir_v1_AlterShareJobRequest, _weir_v1_AlterShareJobRequest__Output>
+      AnnounceJobsRequest: MessageTypeDefinition<_weir_v1_AnnounceJobsRequest, _weir_v1_AnnounceJobsRequest__Output>
+      AnnounceJobsResponse: MessageTypeDefinition<_weir_v1_AnnounceJobsResponse, _weir_v1_AnnounceJobsResponse__Output>
       AppendPublishedRequest: MessageTypeDefinition<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedRequest__Output>
       AppendPublishedResponse: MessageTypeDefinition<_weir_v1_AppendPublishedResponse, _weir_v1_AppendPublishedResponse__Output>
       AssignedPartition: MessageTypeDefinition<_weir_v1_AssignedPartition, _weir_v1_AssignedPartition__Output>
@@ -198,6 +203,7 @@ export interface ProtoGrpcType {
       CommitOffsetsResponse: MessageTypeDefinition<_weir_v1_CommitOffsetsResponse, _weir_v1_CommitOffsetsResponse__Output>
       CommittedOffset: MessageTypeDefinition<_weir_v1_CommittedOffset, _weir_v1_CommittedOffset__Output>
       CommittedPartition: MessageTypeDefinition<_weir_v1_CommittedPartition, _weir_v1_CommittedPartition__Output>
+      CommittedPosition: MessageTypeDefinition<_weir_v1_CommittedPosition, _weir_v1_CommittedPosition__Output>
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
       CopiedMarker: MessageTypeDefinition<_weir_v1_CopiedMarker, _weir_v1_CopiedMarker__Output>
       CopyGroupsRequest: MessageTypeDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsRequest__Output>

@@ -1,14 +1,15 @@
-// Tests that every replica keeps a scheduled job until its dead letter has a copy, in a simulated cluster.
+// Tests that every replica keeps a job until it is finished, in a simulated cluster.
 
 import { expect } from 'chai'
 
-import { deferred } from '../../../src/base/async.ts'
 import { dueTimeHeader } from '../../../src/base/due-time.ts'
+import { NODE } from '../../../src/base/principal.ts'
 import { topicByName } from '../../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import { jobScenario, type JobScenario } from './job-scenario.ts'
+import { hang, jobScenario, type JobScenario } from './job-scenario.ts'
 
 const HOUR_MS = 3_600_000
+const DAY_MS = 24 * HOUR_MS
 const JOBS = { topic: 'jobs', partition: 0 }
 
 /** Returns the operations on the topic. No broker checks retention or compacts until it is told to. */
@@ -19,12 +20,21 @@ async function withTopic({ cluster, weir, world }: JobScenario) {
     const set = { 'log.retention.check.interval.ms': String(ms), 'log.cleaner.backoff.ms': String(ms) }
     return admin.alterConfigs({ scope: 'broker', name }, { set })
   }
+  const leader = () => topicByName(cluster.image!, 'jobs')!.partitions[0]!.leader
   await checkEvery(HOUR_MS)
   await configure({ 'segment.ms': '100', 'min.cleanable.dirty.ratio': '0' })
   return {
     checkEvery,
     configure,
-    leader: () => topicByName(cluster.image!, 'jobs')!.partitions[0]!.leader,
+    leader,
+    /** Gives both leaders time to clean their logs. */
+    changeLeader: async () => {
+      await world.sleep(500)
+      const previous = leader()
+      await admin.drainBroker(previous)
+      await admin.resumeBroker(previous)
+      await world.sleep(1_000)
+    },
     schedule: (values: string[], delayMs = HOUR_MS) =>
       Promise.all(values.map((value) => producer.send({ ...JOBS, value, delayMs }))),
     expire: () => configure({ 'retention.bytes': '0' }),
@@ -47,185 +57,310 @@ async function withTopic({ cluster, weir, world }: JobScenario) {
 
 /** Adds a queue that has run one job, and has no worker. */
 async function withIdleQueue(scenario: JobScenario, settings: Record<string, string> = {}) {
-  const { alter, send, starts, untilStarted, weir, work, world } = scenario
-  const [{ admin }, topic] = [weir, await withTopic(scenario)]
+  const { alter, send, untilStarted, work } = scenario
+  const topic = await withTopic(scenario)
   await alter({ 'share.delivery.count.limit': '3', ...settings })
   const worker = work()
   await send(1)
   await untilStarted(1)
   await worker.close()
-  return {
-    ...topic,
-    /** Lets retention empty the log, and then resolves with the values that a redrive delivers. */
-    redriveAfterRetention: async () => {
-      await topic.checkEvery(100)
-      await world.sleep(3_000)
-      const { endOffset } = (await admin.describeQueue('q')).partitions[0]!
-      expect((await admin.trimPartition(JOBS, 0)).logStartOffset).to.equal(endOffset)
-      await admin.redriveQueue('q')
-      await admin.resumeQueue('q')
-      work()
-      await world.sleep(2_000)
-      return starts.slice(1).map(({ value }) => value)
-    }
-  }
+  return topic
 }
 
-describe('retention of scheduled jobs', () => {
-  it('waits for a new leader to load and scan a queue without workers', () =>
+async function loseCoordinator({ cluster, weir, world }: JobScenario, sparedBroker: number): Promise<void> {
+  const other = cluster.brokers.find(({ id }) => id !== sparedBroker)!
+  await weir.admin.movePartitions([{ topic: OFFSETS_TOPIC, partition: 0, replicas: [other.id] }])
+  const shard = () => topicByName(cluster.image!, OFFSETS_TOPIC)!.partitions[0]!
+  expect(await world.until(() => shard().replicas.length === 1, 10_000), 'moved').to.equal(true)
+  other.kill()
+  expect(await world.until(() => shard().leader < 0, 10_000), 'offline').to.equal(true)
+}
+
+function jumpClocks({ cluster }: JobScenario, ms: number): void {
+  for (const { clock } of cluster.brokers) clock.jumpWall(ms)
+}
+
+/** Starts a worker, and resolves with the values of the jobs that start from now on. */
+async function runJobs({ starts, work, world }: JobScenario): Promise<readonly string[]> {
+  const before = starts.length
+  work()
+  await world.sleep(2_000)
+  return starts.slice(before).map(({ value }) => value)
+}
+
+describe('retention of unfinished jobs', () => {
+  it('spares month-old events that are forwarded to a live worker', () =>
     jobScenario(1, async (scenario) => {
-      const queue = await withIdleQueue(scenario)
-      await queue.schedule(['scanned'])
-      await scenario.weir.admin.drainBroker(queue.leader())
-      await queue.schedule(['unscanned'])
-      await queue.expire()
-      expect(await queue.redriveAfterRetention()).to.deep.equal(['scanned', 'unscanned'])
+      const { cluster, starts, untilStarted, weir, work, world } = scenario
+      const topic = await withTopic(scenario)
+      work({ concurrency: 1 }, () => world.sleep(100))
+      await world.sleep(1_000)
+      await topic.checkEvery(100)
+      const producer = weir.producer()
+      const timestamp = Math.floor(cluster.brokers[0]!.clock.wallMs) - 30 * DAY_MS
+      await Promise.all(Array.from({ length: 30 }, (_, at) => producer.send({ ...JOBS, value: String(at), timestamp })))
+      await untilStarted(30)
+      expect(new Set(starts.map(({ value }) => value)).size).to.equal(30)
+      expect(await topic.remaining()).to.deep.equal([])
     }))
 
-  it('leaves the deletion to the leader', () =>
-    jobScenario(1, async (scenario) => {
-      const queue = await withIdleQueue(scenario)
-      await queue.schedule(['a'])
-      await queue.expire()
-      for (const { id } of scenario.cluster.brokers) if (id !== queue.leader()) await queue.checkEvery(100, String(id))
-      await scenario.world.sleep(1_000)
-      await scenario.weir.admin.drainBroker(queue.leader())
-      expect(await queue.redriveAfterRetention()).to.deep.equal(['a'])
-    }))
-
-  it('finds the jobs beyond the limit on waiting jobs', () =>
-    jobScenario(1, async (scenario) => {
-      const settings = { 'share.partition.max.waiting.records': '2', 'share.ordering': 'key' }
-      const queue = await withIdleQueue(scenario, settings)
-      await scenario.send(9, 'key')
-      await queue.schedule(['a', 'b', 'c'])
-      await queue.expire()
-      expect(await queue.redriveAfterRetention()).to.deep.equal(['a', 'b', 'c'])
-    }))
-
-  it('copies a job that became due while its queue was paused', () =>
-    jobScenario(1, async (scenario) => {
-      const queue = await withIdleQueue(scenario)
-      await scenario.weir.admin.pauseQueue('q')
-      scenario.work()
-      await queue.schedule(['a'], 100)
-      await scenario.world.sleep(3_000)
-      await queue.expire()
-      expect(await queue.redriveAfterRetention()).to.deep.equal(['a'])
-    }))
-
-  it("loses no job when the leader's clock steps beyond retention", () =>
-    jobScenario(1, async (scenario) => {
-      const queue = await withIdleQueue(scenario)
-      await queue.schedule(['a'])
-      await scenario.weir.admin.drainBroker(queue.leader())
-      scenario.cluster.node(`b${queue.leader()}`).clock.jumpWall(200 * HOUR_MS)
-      expect(await queue.redriveAfterRetention()).to.deep.equal(['a'])
-    }))
-})
-
-describe('compaction of scheduled jobs', () => {
-  async function expectCopied(queue: Awaited<ReturnType<typeof withIdleQueue>>, values: string[]) {
-    expect(await queue.remaining()).to.deep.equal(['last'])
-    await queue.expire()
-    expect(await queue.redriveAfterRetention()).to.deep.equal(values)
+  const QUEUES: Record<string, (scenario: JobScenario) => Promise<unknown>> = {
+    'was paused before its only worker joined': async ({ alter, work, world }) => {
+      await alter({ 'share.paused': 'true' })
+      const worker = work()
+      await world.sleep(1_000)
+      await worker.close()
+    },
+    'has no worker': withIdleQueue,
+    'was created by a reset': ({ weir }) => weir.admin.resetQueue('q', 'start', { partitions: [JOBS], execute: true })
   }
-
-  it('waits for a new leader to load, scan and copy them', () =>
-    jobScenario(1, async (scenario) => {
-      const queue = await withIdleQueue(scenario, { 'share.partition.max.waiting.records': '2' })
-      await queue.schedule(['due'], 100)
-      await queue.schedule(['a', 'b', 'c'])
-      await scenario.weir.admin.drainBroker(queue.leader())
-      await queue.checkEvery(100)
-      await queue.compact()
-      await expectCopied(queue, ['due', 'a', 'b', 'c'])
-    }))
-
-  it('waits on a follower until its leader has copied them', () =>
-    jobScenario(1, async (scenario) => {
-      const { cluster, weir, world } = scenario
-      const queue = await withIdleQueue(scenario)
-      const first = queue.leader()
-      await weir.admin.drainBroker(first)
-      await weir.admin.resumeBroker(first)
-      await queue.schedule(['a'])
-      await queue.compact()
-      for (const { id } of cluster.brokers) if (id !== queue.leader()) await queue.checkEvery(100, String(id))
-      await world.sleep(2_000)
-      for (const { id } of cluster.brokers) await queue.checkEvery(HOUR_MS, String(id))
-      await weir.admin.drainBroker(queue.leader())
-      expect(await queue.remaining()).to.include('a')
-      await queue.checkEvery(100, String(queue.leader()))
-      await expectCopied(queue, ['a'])
-    }))
-
-  it('spares a job behind a backlog that the queue has no room to scan', () =>
-    jobScenario(1, async (scenario) => {
-      const settings = { 'share.partition.max.waiting.records': '2', 'share.ordering': 'key' }
-      const queue = await withIdleQueue(scenario, settings)
-      await scenario.send(9, 'key')
-      await scenario.world.sleep(200)
-      await queue.schedule(['a'])
-      await queue.checkEvery(100)
-      await queue.compact()
-      expect(await queue.remaining()).to.deep.equal(['9', 'a', 'last'])
-    }))
-})
-
-describe('compaction of started jobs', () => {
-  for (const [wait, delays] of [
-    ['defer', 'true'],
-    ['retryAfter', 'false']
-  ] as const) {
-    it(`waits on every replica for a job that runs and calls ${wait}, with share.delay.enable=${delays}`, () =>
+  for (const [name, create] of Object.entries(QUEUES)) {
+    it(`waits on every replica, and in added partitions, for a queue that ${name}`, () =>
       jobScenario(1, async (scenario) => {
-        const { alter, send, starts, untilStarted, weir, work, world } = scenario
+        const { admin } = scenario.weir
         const topic = await withTopic(scenario)
-        await alter({ 'share.delay.enable': delays })
-        work({}, async (job) => {
-          if (starts.length > 1) return
-          await world.sleep(1_000)
-          job[wait](6_000)
-        })
-        await send(1)
-        await untilStarted(1)
+        await create(scenario)
+        await admin.addPartitions('jobs', 2, { force: true })
+        await admin.waitForTopic('jobs', 10_000)
+        for (const partition of [0, 1])
+          await scenario.weir.producer().send({ ...JOBS, partition, value: `p${partition}` })
+        await topic.expire()
         await topic.checkEvery(100)
-        await topic.compact()
-        await world.sleep(2_000)
-        await weir.admin.drainBroker(topic.leader())
-        expect(await topic.remaining()).to.deep.equal(['0', 'last'])
-        await untilStarted(3)
-        expect(starts.map(({ value }) => value)).to.deep.equal(['0', 'last', '0'])
-        expect(await topic.remaining()).to.deep.equal(['last'])
+        await topic.changeLeader()
+        expect(await topic.remaining()).to.include.members(['p0', 'p1'])
+        await admin.resumeQueue('q')
+        expect(await runJobs(scenario)).to.have.members(['p0', 'p1'])
+        expect(await topic.remaining()).to.deep.equal([])
       }))
   }
 
-  it('keeps the content of a job that starts during a pass, for its retry and its dead letter', () =>
+  it('spares an old job that a closing worker gives back', () =>
+    jobScenario(1, async (scenario) => {
+      const topic = await withTopic(scenario)
+      const worker = scenario.work({ closeTimeoutMs: 1_000 }, hang)
+      await scenario.send(1)
+      await scenario.untilStarted(1)
+      await topic.expire()
+      await topic.checkEvery(100)
+      await worker.close()
+      expect(await runJobs(scenario)).to.deep.equal(['0'])
+    }))
+
+  it('spares a dead job while its dead-letter topic is missing', () =>
+    jobScenario(1, async (scenario) => {
+      const { alter, send, untilStarted, weir, work, world } = scenario
+      const topic = await withTopic(scenario)
+      await alter({ 'errors.deadletterqueue.topic.name': 'dlq.q', 'errors.deadletterqueue.copy.record.enable': 'true' })
+      const worker = work({}, (job) => job.reject('bad'))
+      await send(1)
+      await untilStarted(1)
+      await worker.close()
+      await topic.expire()
+      await topic.checkEvery(100)
+      await world.sleep(1_000)
+      await weir.admin.createTopic({ name: 'dlq.q', partitions: 1 })
+      expect(await topic.remaining()).to.deep.equal([])
+      await weir.admin.redriveQueue('q')
+      expect(await runJobs(scenario)).to.deep.equal(['0'])
+    }))
+
+  it('does not wait for a redriven job whose record is gone', () =>
     jobScenario(1, async (scenario) => {
       const { send, starts, untilStarted, weir, work, world } = scenario
       const topic = await withTopic(scenario)
+      work({}, (job) => {
+        if (starts.length === 1) job.reject('bad')
+        else if (job.offset !== 1) job.defer(HOUR_MS)
+      })
+      await send(1)
+      await untilStarted(1)
+      await topic.expire()
+      await topic.checkEvery(100)
+      expect(await topic.remaining()).to.deep.equal([])
+      await weir.admin.redriveQueue('q')
+      await send(1)
+      await world.sleep(200)
+      await send(1)
+      expect(await topic.remaining()).to.deep.equal(['2'])
+    }))
+
+  it('waits while a coordinator is unavailable', () =>
+    jobScenario(1, async (scenario) => {
+      const topic = await withIdleQueue(scenario)
+      await loseCoordinator(scenario, topic.leader())
+      await topic.expire()
+      await topic.checkEvery(100)
+      expect(await topic.remaining()).to.deep.equal(['0'])
+    }))
+
+  for (const setting of ['queue.hold.enable', 'share.hold.enable']) {
+    it(`deletes them without a copy with ${setting}=false`, () =>
+      jobScenario(1, async (scenario) => {
+        const isOfTopic = setting === 'queue.hold.enable'
+        const topic = await withIdleQueue(scenario, isOfTopic ? {} : { [setting]: 'false' })
+        if (isOfTopic) await topic.configure({ [setting]: 'false' })
+        await scenario.send(1)
+        await topic.schedule(['a'])
+        await topic.expire()
+        await topic.checkEvery(100)
+        expect(await topic.remaining()).to.deep.equal([])
+        await scenario.weir.admin.redriveQueue('q')
+        jumpClocks(scenario, 2 * HOUR_MS)
+        expect(await runJobs(scenario)).to.deep.equal([])
+      }))
+  }
+})
+
+describe('retention in the topic of a Kafka share group', () => {
+  for (const [setting, isMarked] of [
+    ['share.renew.acknowledge.enable', true],
+    ['share.hold.enable', false],
+    ['share.delay.enable', false]
+  ] as const) {
+    it(isMarked ? 'does not wait, even beside a worker queue' : `waits for an idle group with ${setting}=true`, () =>
+      jobScenario(1, async (scenario) => {
+        const { alter, cluster, send, work, world } = scenario
+        const topic = await withTopic(scenario)
+        work({ group: 'other', topics: [isMarked ? 'jobs' : 't'] })
+        await world.sleep(1_000)
+        const resets = await Promise.all(
+          cluster.brokers.map(({ broker }) => broker!.groups.resetShareStates('q', [{ ...JOBS, offset: 0 }], NODE))
+        )
+        expect(resets.filter(({ ok }) => ok)).to.have.length(1)
+        await alter({ [setting]: 'true' })
+        await send(1)
+        await topic.expire()
+        await topic.checkEvery(100)
+        expect(await topic.remaining()).to.deep.equal(isMarked ? [] : ['0'])
+      })
+    )
+  }
+})
+
+describe('a delay beyond retention.ms', () => {
+  for (const [days, policy] of [
+    [30, 'delete'],
+    [365, 'delete'],
+    [365, 'compact']
+  ] as const) {
+    it(`ends after ${days} days with cleanup.policy=${policy}`, () =>
+      jobScenario(1, async (scenario) => {
+        const { starts, weir, work, world } = scenario
+        const topic = await withTopic(scenario)
+        await topic.configure({ 'cleanup.policy': policy })
+        await topic.checkEvery(100)
+        work()
+        const producer = weir.producer()
+        for (const delayMs of [days * DAY_MS, 1, 1]) {
+          await producer.send({ ...JOBS, key: 'k', value: delayMs > 1 ? 'late' : 'now', delayMs })
+          await world.sleep(200)
+        }
+        jumpClocks(scenario, (days - 1) * DAY_MS)
+        await topic.changeLeader()
+        expect(starts.map(({ value }) => value)).to.deep.equal(['now', 'now'])
+        jumpClocks(scenario, 2 * DAY_MS)
+        expect(await topic.remaining()).not.to.include('late')
+        expect(starts.map(({ value }) => value)).to.deep.equal(['now', 'now', 'late'])
+      }))
+  }
+
+  it('can be a deferral of a year', () =>
+    jobScenario(1, async (scenario) => {
+      const { send, starts, untilStarted, work, world } = scenario
+      const topic = await withTopic(scenario)
+      work({}, (job) => job.defer(365 * DAY_MS))
+      await send(1)
+      await untilStarted(1)
+      await world.sleep(200)
+      await topic.checkEvery(100)
+      // A deferral follows the wall clock only when a new leader loads it.
+      for (const [days, runs] of [
+        [364, 1],
+        [2, 2]
+      ] as const) {
+        jumpClocks(scenario, days * DAY_MS)
+        await topic.changeLeader()
+        expect(starts).to.have.length(runs)
+      }
+    }))
+
+  it('is rejected while a broker without holds could lead', () =>
+    jobScenario(
+      1,
+      async (scenario) => {
+        const topic = await withTopic(scenario)
+        expect(await topic.schedule(['a'], 30 * DAY_MS).catch(String)).to.include('retention.ms=604800000')
+      },
+      3
+    ))
+})
+
+describe('compaction of unfinished jobs', () => {
+  it('spares four waiting jobs of one key', () =>
+    jobScenario(1, async (scenario) => {
+      const topic = await withIdleQueue(scenario)
+      await scenario.send(4, 'key')
+      await topic.compact()
+      await topic.checkEvery(100)
+      await topic.changeLeader()
+      expect(await runJobs(scenario)).to.deep.equal(['1', '2', '3', '4', 'last'])
+      expect(await topic.remaining()).to.deep.equal(['4', 'last'])
+    }))
+
+  it('spares a retry across two leader changes', () =>
+    jobScenario(1, async (scenario) => {
+      const { send, starts, work, world } = scenario
+      const topic = await withIdleQueue(scenario)
+      const first = topic.leader()
+      await send(2, 'key')
+      await topic.compact()
+      await topic.checkEvery(100, String(first))
+      await topic.changeLeader()
+      work({}, (job) => {
+        if (job.offset === 1 && job.attempt === 1) job.retryAfter(3_000)
+      })
+      await topic.changeLeader()
+      expect(topic.leader()).to.equal(first)
+      await world.sleep(3_000)
+      expect(starts.filter(({ value }) => value === '1')).to.have.length(2)
+    }))
+
+  for (const copies of ['true', 'false']) {
+    it(`spares a job whose worker has crashed, with copy.record.enable=${copies}`, () =>
+      jobScenario(1, async (scenario) => {
+        const { alter, send, untilStarted, work } = scenario
+        const topic = await withTopic(scenario)
+        await alter({ 'errors.deadletterqueue.copy.record.enable': copies })
+        const crash = new AbortController()
+        work({ signal: crash.signal }, hang)
+        await send(1)
+        await untilStarted(1)
+        await topic.compact()
+        await topic.checkEvery(100)
+        crash.abort()
+        await scenario.world.sleep(5_000)
+        expect(await topic.remaining()).to.include('0')
+        expect(await runJobs(scenario)).to.include('0')
+      }))
+  }
+
+  it('abandons a pass during which a new queue has started', () =>
+    jobScenario(1, async (scenario) => {
+      const { send, untilStarted, weir, work, world } = scenario
+      const topic = await withIdleQueue(scenario)
+      const worker = work()
       const set = { 'log.cleaner.io.max.bytes.per.second': '1024' }
       await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { set })
       await send(1)
       await weir.producer({ compression: 'none' }).send({ ...JOBS, value: 'x'.repeat(3_000) })
       await topic.compact()
+      await untilStarted(4)
+      await worker.close()
       await topic.checkEvery(100)
       await world.sleep(500)
-      const compacted = deferred<void>()
-      work({ attempts: 2 }, async (job) => {
-        await compacted.promise
-        if (job.offset === 0) job.retryAfter(0)
-      })
-      await untilStarted(1)
+      work({ group: 'new' }, hang)
       await world.sleep(6_000)
-      await weir.admin.drainBroker(topic.leader())
-      expect(await topic.remaining()).to.deep.equal(['last'])
-      compacted.resolve()
-      await world.sleep(2_000)
-      await weir.admin.redriveQueue('q')
-      await world.sleep(2_000)
-      expect(starts.filter(({ value }) => value === '0')).to.have.length(4)
+      expect(await topic.remaining()).to.include.members(['0', '1'])
     }))
 
   it('keeps a record on the followers while the leader can deliver it', () =>
@@ -259,25 +394,6 @@ describe('compaction of started jobs', () => {
 })
 
 describe('a delayed job in a topic whose queue has never run', () => {
-  it('is reported by every replica that deletes it on a full disk', () =>
-    jobScenario(1, async (scenario) => {
-      const { cluster } = scenario
-      const topic = await withTopic(scenario)
-      await topic.schedule(['a'])
-      await topic.expire()
-      await topic.checkEvery(100)
-      const leader = cluster.node(`b${topic.leader()}`)
-      for (const node of [cluster.brokers.find((one) => one !== leader)!, leader]) {
-        expect(await topic.remaining()).to.deep.equal(['a'])
-        node.disk.fill(100_000)
-        await scenario.world.sleep(2_000)
-        expect(node.loggedProblems).to.include(
-          'low disk space, deleting expired records that may include scheduled jobs'
-        )
-      }
-      expect(leader.loggedProblems).to.include('no longer keeping delayed jobs that no queue has read')
-    }))
-
   for (const cleanup of ['expire', 'compact'] as const) {
     it(`waits for the first worker on every replica, while earlier records ${cleanup}`, () =>
       jobScenario(1, async (scenario) => {
@@ -295,8 +411,6 @@ describe('a delayed job in a topic whose queue has never run', () => {
           .and.not.include('0')
         work()
         expect(await topic.remaining()).not.to.include('a')
-        await weir.admin.redriveQueue('q')
-        await world.sleep(1_000)
         expect(starts.filter(({ value }) => value === 'a')).to.have.length(1)
       }))
   }
@@ -315,19 +429,19 @@ describe('a delayed job in a topic whose queue has never run', () => {
       expect(await topic.remaining()).to.deep.equal(['before', 'a', 'after'])
     }))
 
-  it('is kept only within the limits on size and age', () =>
+  it('is kept whatever its size and age', () =>
     jobScenario(1, async (scenario) => {
-      const { cluster, weir, world } = scenario
+      const { weir, world } = scenario
       const topic = await withTopic(scenario)
       const set = { 'group.share.delayed.retention.bytes': '250' }
       await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { set })
       for (const value of ['a', 'b', 'c']) await topic.schedule([value]).then(() => world.sleep(200))
       await topic.checkEvery(100)
-      const { clock } = cluster.node(`b${topic.leader()}`)
-      clock.jumpWall(36 * 24 * HOUR_MS)
-      expect(await topic.remaining()).to.deep.equal(['b', 'c'])
-      clock.jumpWall(2 * 24 * HOUR_MS)
-      expect(await topic.remaining()).to.deep.equal([])
+      for (const days of [8, 40]) {
+        jumpClocks(scenario, days * DAY_MS)
+        expect(await topic.remaining()).to.deep.equal(['a', 'b', 'c'])
+      }
+      expect(await runJobs(scenario)).to.deep.equal(['a', 'b', 'c'])
     }))
 })
 
@@ -380,37 +494,57 @@ describe('a delayed job that was appended to an unmarked topic', () => {
       2
     ))
 
-  it('stays if it was sent with acks=0 while no controller ran', () =>
-    jobScenario(1, async (scenario) => {
-      const { cluster, weir, world } = scenario
-      const [topic, producer] = [await withTopic(scenario), weir.producer({ acks: 0 })]
-      await producer.send({ ...JOBS, value: 'before' })
-      for (const node of cluster.controllers) node.kill()
-      await producer.send(JOB)
-      await world.sleep(4_000)
-      for (const node of cluster.controllers) node.start()
-      await world.sleep(5_000)
-      await weir.admin.drainBroker(topic.leader())
-      await topic.expire()
-      await topic.checkEvery(100)
-      expect(await topic.remaining()).to.include('a')
-    }))
+  it('stays below feature level 3, also far behind old records', () =>
+    jobScenario(
+      1,
+      async (scenario) => {
+        const topic = await withTopic(scenario)
+        const producer = scenario.weir.producer({ compression: 'none' })
+        for (let left = 3; left > 0; left--) await producer.send({ ...JOBS, value: 'x'.repeat(300_000) })
+        await scenario.world.sleep(200)
+        await producer.send(JOB)
+        jumpClocks(scenario, 60 * DAY_MS)
+        await topic.checkEvery(100)
+        expect(await topic.remaining()).to.deep.equal(['a'])
+      },
+      2
+    ))
+
+  for (const event of ['nothing else happens', 'all brokers restart', 'its leader is lost']) {
+    it(`stays if it was sent with acks=0 while no controller ran, and ${event}`, () =>
+      jobScenario(1, async (scenario) => {
+        const { cluster, weir, world } = scenario
+        const topic = await withTopic(scenario)
+        const producer = weir.producer({ acks: 0 })
+        const leader = cluster.node(`b${topic.leader()}`)
+        await producer.send({ ...JOBS, value: 'before' })
+        await topic.expire()
+        await topic.checkEvery(100)
+        for (const node of cluster.controllers) node.kill()
+        await producer.send(JOB)
+        await world.sleep(4_000)
+        if (event === 'its leader is lost') leader.kill()
+        for (const node of event === 'all brokers restart' ? cluster.brokers : []) {
+          node.kill()
+          node.start()
+        }
+        for (const node of cluster.controllers) node.start()
+        await world.sleep(5_000)
+        if (event === 'nothing else happens') await topic.changeLeader()
+        expect(await topic.remaining()).to.include('a')
+      }))
+  }
 })
 
 describe('retention of a topic without jobs', () => {
   it('does not wait for an unavailable coordinator', () =>
     jobScenario(1, async (scenario) => {
-      const { cluster, send, weir, work, world } = scenario
+      const { send, work, world } = scenario
       const topic = await withTopic(scenario)
       work({ topics: ['t'] })
       await send(1)
       await world.sleep(1_000)
-      const other = cluster.brokers.find(({ id }) => id !== topic.leader())!
-      await weir.admin.movePartitions([{ topic: OFFSETS_TOPIC, partition: 0, replicas: [other.id] }])
-      const shard = () => topicByName(cluster.image!, OFFSETS_TOPIC)!.partitions[0]!
-      expect(await world.until(() => shard().replicas.length === 1, 10_000), 'moved').to.equal(true)
-      other.kill()
-      expect(await world.until(() => shard().leader < 0, 10_000), 'offline').to.equal(true)
+      await loseCoordinator(scenario, topic.leader())
       await topic.expire()
       await topic.checkEvery(100)
       expect(await topic.remaining()).to.deep.equal([])

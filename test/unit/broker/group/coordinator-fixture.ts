@@ -54,6 +54,7 @@ export const SHARE_SETTINGS: ShareMembershipSettings = {
   copiesDeadLetters: true,
   keepsDeadJobs: false,
   isDelayEnabled: false,
+  isHoldEnabled: false,
   ordering: 'none',
   maxWaitingRecords: 2_000_000,
   isPaused: false,

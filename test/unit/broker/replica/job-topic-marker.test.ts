@@ -33,6 +33,8 @@ describe('the first delayed job of a topic', () => {
     broker.replicas.jobTopics = new JobTopicMarker({
       ...broker.ports,
       image: broker.image,
+      announce: () => Promise.resolve(true),
+      pending: { loaded: [], save: () => Promise.resolve() },
       send: () => marking.promise
     })
   })

@@ -298,6 +298,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Replica/InspectCopies',
   'Replica/ListDelayingQueues',
   'Replica/AllowCompaction',
+  'Replica/AnnounceJobs',
   'Replica/RequeueShares',
   'Replica/ListShareJobs',
   'Replica/AlterShareJob',

@@ -3,8 +3,10 @@
 
 export interface ListDelayingQueuesRequest {
   'offsetsPartitions'?: (number)[];
+  'topicIds'?: (string)[];
 }
 
 export interface ListDelayingQueuesRequest__Output {
   'offsetsPartitions': (number)[];
+  'topicIds': (string)[];
 }

@@ -4,8 +4,10 @@ import type { DelayingQueue as _weir_v1_DelayingQueue, DelayingQueue__Output as 
 
 export interface ListDelayingQueuesResponse {
   'queues'?: (_weir_v1_DelayingQueue)[];
+  'hasPositions'?: (boolean);
 }
 
 export interface ListDelayingQueuesResponse__Output {
   'queues': (_weir_v1_DelayingQueue__Output)[];
+  'hasPositions': (boolean);
 }

@@ -6,6 +6,8 @@ import type { AllowCompactionRequest as _weir_v1_AllowCompactionRequest, AllowCo
 import type { AllowCompactionResponse as _weir_v1_AllowCompactionResponse, AllowCompactionResponse__Output as _weir_v1_AllowCompactionResponse__Output } from '../../weir/v1/AllowCompactionResponse.ts';
 import type { AlterJobResponse as _weir_v1_AlterJobResponse, AlterJobResponse__Output as _weir_v1_AlterJobResponse__Output } from '../../weir/v1/AlterJobResponse.ts';
 import type { AlterShareJobRequest as _weir_v1_AlterShareJobRequest, AlterShareJobRequest__Output as _weir_v1_AlterShareJobRequest__Output } from '../../weir/v1/AlterShareJobRequest.ts';
+import type { AnnounceJobsRequest as _weir_v1_AnnounceJobsRequest, AnnounceJobsRequest__Output as _weir_v1_AnnounceJobsRequest__Output } from '../../weir/v1/AnnounceJobsRequest.ts';
+import type { AnnounceJobsResponse as _weir_v1_AnnounceJobsResponse, AnnounceJobsResponse__Output as _weir_v1_AnnounceJobsResponse__Output } from '../../weir/v1/AnnounceJobsResponse.ts';
 import type { AppendPublishedRequest as _weir_v1_AppendPublishedRequest, AppendPublishedRequest__Output as _weir_v1_AppendPublishedRequest__Output } from '../../weir/v1/AppendPublishedRequest.ts';
 import type { AppendPublishedResponse as _weir_v1_AppendPublishedResponse, AppendPublishedResponse__Output as _weir_v1_AppendPublishedResponse__Output } from '../../weir/v1/AppendPublishedResponse.ts';
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from '../../weir/v1/CopyGroupsRequest.ts';
@@ -71,6 +73,15 @@ export interface ReplicaClient extends grpc.Client {
   alterShareJob(argument: _weir_v1_AlterShareJobRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
   alterShareJob(argument: _weir_v1_AlterShareJobRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
   alterShareJob(argument: _weir_v1_AlterShareJobRequest, callback: grpc.requestCallback<_weir_v1_AlterJobResponse__Output>): grpc.ClientUnaryCall;
+  
+  AnnounceJobs(argument: _weir_v1_AnnounceJobsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AnnounceJobsResponse__Output>): grpc.ClientUnaryCall;
+  AnnounceJobs(argument: _weir_v1_AnnounceJobsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AnnounceJobsResponse__Output>): grpc.ClientUnaryCall;
+  AnnounceJobs(argument: _weir_v1_AnnounceJobsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AnnounceJobsResponse__Output>): grpc.ClientUnaryCall;
+  AnnounceJobs(argument: _weir_v1_AnnounceJobsRequest, callback: grpc.requestCallback<_weir_v1_AnnounceJobsResponse__Output>): grpc.ClientUnaryCall;
+  announceJobs(argument: _weir_v1_AnnounceJobsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AnnounceJobsResponse__Output>): grpc.ClientUnaryCall;
+  announceJobs(argument: _weir_v1_AnnounceJobsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AnnounceJobsResponse__Output>): grpc.ClientUnaryCall;
+  announceJobs(argument: _weir_v1_AnnounceJobsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AnnounceJobsResponse__Output>): grpc.ClientUnaryCall;
+  announceJobs(argument: _weir_v1_AnnounceJobsRequest, callback: grpc.requestCallback<_weir_v1_AnnounceJobsResponse__Output>): grpc.ClientUnaryCall;
   
   AppendPublished(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedResponse__Output>;
   AppendPublished(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedResponse__Output>;
@@ -270,6 +281,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   AlterShareJob: grpc.handleUnaryCall<_weir_v1_AlterShareJobRequest__Output, _weir_v1_AlterJobResponse>;
   
+  AnnounceJobs: grpc.handleUnaryCall<_weir_v1_AnnounceJobsRequest__Output, _weir_v1_AnnounceJobsResponse>;
+  
   AppendPublished: grpc.handleBidiStreamingCall<_weir_v1_AppendPublishedRequest__Output, _weir_v1_AppendPublishedResponse>;
   
   CopyGroups: grpc.handleUnaryCall<_weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse>;
@@ -321,6 +334,7 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
 export interface ReplicaDefinition extends grpc.ServiceDefinition {
   AllowCompaction: MethodDefinition<_weir_v1_AllowCompactionRequest, _weir_v1_AllowCompactionResponse, _weir_v1_AllowCompactionRequest__Output, _weir_v1_AllowCompactionResponse__Output>
   AlterShareJob: MethodDefinition<_weir_v1_AlterShareJobRequest, _weir_v1_AlterJobResponse, _weir_v1_AlterShareJobRequest__Output, _weir_v1_AlterJobResponse__Output>
+  AnnounceJobs: MethodDefinition<_weir_v1_AnnounceJobsRequest, _weir_v1_AnnounceJobsResponse, _weir_v1_AnnounceJobsRequest__Output, _weir_v1_AnnounceJobsResponse__Output>
   AppendPublished: MethodDefinition<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedResponse, _weir_v1_AppendPublishedRequest__Output, _weir_v1_AppendPublishedResponse__Output>
   CopyGroups: MethodDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse__Output>
   CutBackup: MethodDefinition<_weir_v1_CutBackupRequest, _weir_v1_CutBackupResponse, _weir_v1_CutBackupRequest__Output, _weir_v1_CutBackupResponse__Output>

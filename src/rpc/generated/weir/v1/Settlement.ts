@@ -8,7 +8,9 @@ export interface Settlement {
   'outcome'?: (_weir_v1_JobOutcome);
   'delayMs'?: (number);
   'reason'?: (string);
+  'longDelayMs'?: (number | string | Long);
   '_delayMs'?: "delayMs";
+  '_longDelayMs'?: "longDelayMs";
 }
 
 export interface Settlement__Output {
@@ -16,5 +18,7 @@ export interface Settlement__Output {
   'outcome': (_weir_v1_JobOutcome__Output);
   'delayMs'?: (number);
   'reason': (string);
+  'longDelayMs'?: (number);
   '_delayMs'?: "delayMs";
+  '_longDelayMs'?: "longDelayMs";
 }

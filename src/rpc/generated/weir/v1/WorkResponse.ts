@@ -17,7 +17,9 @@ export interface WorkResponse {
   'renewed'?: (_weir_v1_RenewedLock)[];
   'canceled'?: (number | string | Long)[];
   'settingsApplied'?: (boolean);
+  'acceptsLongDelays'?: (boolean);
   '_settingsApplied'?: "settingsApplied";
+  '_acceptsLongDelays'?: "acceptsLongDelays";
 }
 
 export interface WorkResponse__Output {
@@ -31,5 +33,7 @@ export interface WorkResponse__Output {
   'renewed': (_weir_v1_RenewedLock__Output)[];
   'canceled': (number)[];
   'settingsApplied'?: (boolean);
+  'acceptsLongDelays'?: (boolean);
   '_settingsApplied'?: "settingsApplied";
+  '_acceptsLongDelays'?: "acceptsLongDelays";
 }

@@ -1,0 +1,40 @@
+// Decides which logs may have jobs. The cleanup of all other logs depends on neither their leader nor a coordinator.
+
+import { topicSetting } from '../../../src/config/resolver.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
+import { JOB_TOPIC_LEVEL } from '../../../src/metadata/feature-level.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { firstLocalEpoch } from '../../../src/metadata/mirror.ts'
+import type { HostedLog } from '../../log/hosted-log.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
+
+export interface JobLogDependencies {
+  readonly replicas: Pick<ReplicaManager, 'jobTopics'>
+  image(): MetadataImage
+  /** False while a mark may have been committed without reaching this broker. */
+  isMetadataCurrent(): boolean
+}
+
+export function mayHaveJobs(deps: JobLogDependencies, hosted: HostedLog): boolean {
+  return jobsEnd(deps, hosted) > firstRemovable(hosted)
+}
+
+/** Returns the offset from which the log is known to have no jobs that need a hold. */
+export function jobsEnd(deps: JobLogDependencies, { log, partition, topicId }: HostedLog): number {
+  const image = deps.image()
+  const topic = image.topics.get(topicId)
+  if (topic === undefined) return Infinity
+  if (isInternalTopic(image, topic.name) || !topicSetting(image, topicId, 'queue.hold.enable')) return 0
+  const isMarkKnown = image.featureLevel >= JOB_TOPIC_LEVEL && deps.isMetadataCurrent()
+  if (!isMarkKnown || deps.replicas.jobTopics!.hasJobs(topicId)) return Infinity
+  // Records from a mirror, or from before an upgrade or a recovery of the metadata, may not have marked their topic. The
+  // current leader has checked what was produced to it, even before the upgrade was finalized.
+  const produced = Math.min(topic.firstCheckedEpochs?.[partition] ?? 0, topic.partitions[partition]?.leaderEpoch ?? 0)
+  const first = Math.max(produced, firstLocalEpoch(topic, partition))
+  return first === 0 ? 0 : (log.epochs.entries.find(({ epoch }) => epoch >= first)?.startOffset ?? log.logEndOffset)
+}
+
+/** Returns the first offset that no cleanup has passed, and so checked for jobs. */
+export function firstRemovable({ log }: HostedLog): number {
+  return log.cleanup.startOf('compaction')
+}

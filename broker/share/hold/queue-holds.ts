@@ -1,0 +1,193 @@
+// Keeps every unfinished job in the log, on every replica. A leader holds from the committed first unfinished offset of
+// each queue, and a follower removes only what its leader has removed. Whatever is unknown is held.
+
+import { Semaphore } from '../../../src/base/async.ts'
+import { throwIf } from '../../../src/base/error-code.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
+import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/group-keys.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
+import type { AllowCompactionRequest, DelayingQueue } from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import { RECORD_REMOVAL, type Cleanup, type Hold } from '../../log/cleanup/hold.ts'
+import { firstHeld } from '../../log/cleanup/plan.ts'
+import type { HoldSource, HostedLog } from '../../log/hosted-log.ts'
+import type { PartitionLeader } from '../../replica/partition-leader.ts'
+import type { Partition } from '../../replica/partition.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import type { ShareManager } from '../share-manager.ts'
+import { DelayedSearch } from './delayed-search.ts'
+import { jobsEnd, mayHaveJobs, type JobLogDependencies } from './job-logs.ts'
+import { CALLER, ignoreFault, QueueTable, type QueueTableDependencies } from './queue-table.ts'
+
+export interface QueueHoldsDependencies extends BoundaryDependencies, JobLogDependencies, QueueTableDependencies {
+  readonly replicas: Pick<ReplicaManager, 'jobTopics' | 'partition' | 'recompress'>
+  readonly shares: Pick<ShareManager, 'loadedHolds' | 'openView'>
+}
+
+/** What a leader has learned about the queues of its partition. */
+interface Report {
+  /** See `LoadedHolds.versionOf`. */
+  readonly version: number
+  readonly holds: readonly Hold[]
+  readonly needsSearch: boolean
+}
+
+interface LedLog {
+  report: Report | undefined
+  /** The highest offset up to which all queues have finished their jobs. */
+  finishedEnd: number
+  readonly search: DelayedSearch
+}
+
+const UNKNOWN: Hold = { kind: 'unknown-queues', name: '', offset: 0, blocks: RECORD_REMOVAL }
+/** A follower adopts its leader's log start offset through replication. */
+const AWAITS_LEADER: Hold = { kind: 'leader', name: '', offset: 0, blocks: ['logStart'] }
+const SEARCH_READS = 4
+
+export class QueueHolds implements HoldSource {
+  readonly #deps: QueueHoldsDependencies
+  readonly #boundary: ErrorBoundary
+  readonly #table: QueueTable
+  readonly #reads = new Semaphore(SEARCH_READS)
+  readonly #led = new WeakMap<PartitionLeader, LedLog>()
+  /** How far the leader of each followed partition has compacted. */
+  readonly #followed = new WeakMap<Partition, { readonly leaderEpoch: number; readonly offset: number }>()
+
+  constructor(deps: QueueHoldsDependencies) {
+    this.#deps = deps
+    this.#boundary = new ErrorBoundary(deps, { task: 'checking the holds of queues' })
+    this.#table = new QueueTable(deps)
+  }
+
+  holds(hosted: HostedLog): readonly Hold[] {
+    if (!mayHaveJobs(this.#deps, hosted)) return []
+    const replica = this.#deps.replicas.partition(hosted.topicId, hosted.partition)
+    if (replica?.leader === undefined) {
+      const cleaned = replica && this.#followed.get(replica)
+      const offset = cleaned?.leaderEpoch === replica?.leaderEpoch ? (cleaned?.offset ?? 0) : 0
+      return [AWAITS_LEADER, { ...AWAITS_LEADER, offset, blocks: ['compaction'] }]
+    }
+    const led = this.#led.get(replica.leader)
+    if (led?.report === undefined) return [UNKNOWN]
+    const { holds, needsSearch, version } = led.report
+    if (version !== this.#deps.shares.loadedHolds.versionOf(replica)) return [...holds, UNKNOWN]
+    return needsSearch ? led.search.holds(jobsEnd(this.#deps, hosted)) : holds
+  }
+
+  async refresh(hosted: HostedLog, cleanup: Cleanup, end: number): Promise<void> {
+    const replica = this.#deps.replicas.partition(hosted.topicId, hosted.partition)
+    if (replica === undefined) return
+    // An earlier report must not be used if the topic is marked before the deletion.
+    if (!mayHaveJobs(this.#deps, hosted)) return this.#deps.shares.loadedHolds.invalidate(replica)
+    try {
+      if (replica.leader !== undefined) await this.#refreshLeader(hosted, replica, end)
+      else if (cleanup === 'compaction') await this.#askLeader(replica)
+    } catch (error) {
+      this.#deps.shares.loadedHolds.invalidate(replica)
+      this.#boundary.fail(error)
+    }
+  }
+
+  /** A follower only repeats its leader's compaction, so it keeps every record that the leader can still deliver. */
+  allowCompaction({ endOffset, partition, topicId }: AllowCompactionRequest): number {
+    const replica = this.#deps.replicas.partition(topicId, partition)
+    if (replica?.leader === undefined || !replica.log.retention.isCompacted) return 0
+    return Math.min(endOffset, replica.log.compaction.cleanedOffset)
+  }
+
+  /** Handles another broker's notice that the topic has jobs that this broker may not know of. */
+  onAnnounced(topicId: string): void {
+    const { replicas, shares } = this.#deps
+    const topic = this.#deps.image().topics.get(topicId)
+    if (topic === undefined) return
+    replicas.jobTopics!.markEventually(topicId)
+    for (const index of topic.partitions.keys()) {
+      const replica = replicas.partition(topicId, index)
+      if (replica !== undefined) shares.loadedHolds.invalidate(replica)
+    }
+  }
+
+  async #askLeader(replica: Partition): Promise<void> {
+    const { index: partition, leaderEpoch, log, topic, topicId } = replica
+    const request = { topic, topicId, partition, endOffset: log.logEndOffset }
+    const response = await this.#deps.brokerCalls
+      .callLeader(methods.replica.allowCompaction, request, CALLER)
+      .catch(ignoreFault)
+    if (response !== undefined) this.#followed.set(replica, { leaderEpoch, offset: response.endOffset })
+  }
+
+  async #refreshLeader(hosted: HostedLog, replica: Partition, end: number): Promise<void> {
+    const led = getOrCreate(this.#led, replica.leader!, () => this.#lead(hosted, replica))
+    let report = await this.#fetchReport(replica)
+    const isOutdated = report !== undefined && report.version !== this.#deps.shares.loadedHolds.versionOf(replica)
+    if (isOutdated) report = await this.#fetchReport(replica)
+    led.report = report
+    if (report === undefined) return
+    if (report.needsSearch) await led.search.advance(led.finishedEnd, Math.min(end, jobsEnd(this.#deps, hosted)))
+    else if (report.holds.length > 0) led.finishedEnd = firstHeld(report.holds, 'logStart')
+  }
+
+  #lead(hosted: HostedLog, replica: Partition): LedLog {
+    const { clock, replicas } = this.#deps
+    const { leader } = replica
+    const search = new DelayedSearch(
+      {
+        clock,
+        boundary: this.#boundary,
+        reads: this.#reads,
+        recompress: replicas.recompress,
+        isActive: () => replica.leader === leader,
+        onFound: () => replicas.jobTopics!.markEventually(hosted.topicId)
+      },
+      hosted
+    )
+    return { report: undefined, finishedEnd: 0, search }
+  }
+
+  async #fetchReport(replica: Partition): Promise<Report | undefined> {
+    const { loadedHolds } = this.#deps.shares
+    const version = loadedHolds.versionOf(replica)
+    // These are read first, because a loaded queue may advance before its coordinator has committed that.
+    const offsets = new StringMap<number>()
+    for (const [group, offset] of loadedHolds.offsetsIn(replica)) offsets.set(group, offset)
+    const queues = await this.#table.queuesOf(replica.topicId)
+    if (queues === undefined) return undefined
+    const lower = async (queue: DelayingQueue) => {
+      const committed = await this.#committedOffset(replica, queue)
+      offsets.set(queue.group, Math.min(committed, offsets.get(queue.group) ?? Infinity))
+    }
+    await Promise.all(queues.filter(({ isHoldEnabled }) => isHoldEnabled).map(lower))
+    const holds = Array.from(
+      offsets,
+      ([name, offset]): Hold => ({ kind: 'queue', name, offset, blocks: RECORD_REMOVAL })
+    )
+    return { version, holds, needsSearch: queues.length + holds.length === 0 && !this.#hasOnlyLetters(replica) }
+  }
+
+  async #committedOffset({ index, log, topicId }: Partition, { group, positions }: DelayingQueue): Promise<number> {
+    const { endOffset = 0, firstOffset = 0, leaderEpoch = -1 } = positions[index] ?? {}
+    if (firstOffset >= log.logStartOffset || endOffset <= log.logStartOffset) {
+      // After an unclean election, new jobs may have taken the offsets of finished ones.
+      return Math.min(firstOffset, log.epochs.endOffsetFor(leaderEpoch)?.endOffset ?? log.logEndOffset)
+    }
+    // The first job was trimmed, or was redriven from its dead letter. Only the pages show which one is next.
+    try {
+      const { schedule, writer } = await this.#deps.shares.openView(group, { topicId, partition: index })
+      const offset = schedule.firstInLog
+      throwIf(await writer.confirm())
+      return offset
+    } catch (error) {
+      ignoreFault(error)
+      return firstOffset
+    }
+  }
+
+  /** A dead letter keeps the due time of its job, but is not a job. */
+  #hasOnlyLetters({ topic, topicId }: Partition): boolean {
+    if (this.#deps.replicas.jobTopics!.hasJobs(topicId)) return false
+    return [...this.#deps.image().configs.groups.values()].some(
+      (entries) => entries.get(DEAD_LETTER_TOPIC_KEY) === topic
+    )
+  }
+}

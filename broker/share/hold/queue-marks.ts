@@ -1,0 +1,89 @@
+// Marks the topics of the holding queues that this broker coordinates. A leader does so only for a queue that it has
+// loaded, which an idle queue may never be.
+
+import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
+import type { Timer } from '../../../src/ports.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import type { StoredTopic } from '../../group/share/stored-states.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { describeQueues, type ListingDependencies } from './queue-listing.ts'
+import { CALLER, ignoreFault, type QueueTableDependencies } from './queue-table.ts'
+
+export interface QueueMarksDependencies extends BoundaryDependencies, ListingDependencies, QueueTableDependencies {
+  readonly replicas: Pick<ReplicaManager, 'jobTopics' | 'partition'>
+}
+
+const CHECK_MS = 10_000
+
+export class QueueMarks {
+  readonly #deps: QueueMarksDependencies
+  readonly #boundary: ErrorBoundary
+  #isChecking = false
+  #timer: Timer | undefined
+  #nextDelayMs = CHECK_MS
+  #isClosed = false
+
+  constructor(deps: QueueMarksDependencies) {
+    this.#deps = deps
+    this.#boundary = new ErrorBoundary(deps, { task: 'marking the topics of queues' })
+  }
+
+  /** Call this when the feature level or the settings of a group have changed. The first call starts the checks. */
+  checkSoon(): void {
+    this.#nextDelayMs = 0
+    if (!this.#isChecking) this.#schedule()
+  }
+
+  /** A reset can create a hold or lower one, which the replicas must know before their next deletion. */
+  async onReset(topics: readonly StoredTopic[]): Promise<void> {
+    await Promise.all((await this.#heldTopics(topics)).map((topicId) => announceJobs(this.#deps, topicId)))
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#schedule()
+  }
+
+  #schedule(): void {
+    this.#isChecking = false
+    if (this.#timer !== undefined) this.#boundary.cancel(this.#timer)
+    this.#timer = undefined
+    if (this.#isClosed) return
+    this.#timer = this.#boundary.after(this.#nextDelayMs, () => {
+      this.#timer = undefined
+      this.#isChecking = true
+      this.#nextDelayMs = CHECK_MS
+      this.#boundary.spawn(this.#check().finally(() => this.#schedule()))
+    })
+  }
+
+  async #check(): Promise<void> {
+    const jobTopics = this.#deps.replicas.jobTopics!
+    const unmarked = this.#deps.groups.listShareTopics((topicId) => jobTopics.needsMark(topicId))
+    if (unmarked.ok) for (const topicId of await this.#heldTopics(unmarked.value)) jobTopics.markEventually(topicId)
+  }
+
+  async #heldTopics(topics: readonly StoredTopic[]): Promise<readonly string[]> {
+    const queues = await describeQueues(this.#deps, topics)
+    return queues.filter(({ isHoldEnabled }) => isHoldEnabled).map(({ topicId }) => topicId)
+  }
+}
+
+/** Notifies the brokers that have a replica of the topic. Resolves with true if all of them have responded. */
+export async function announceJobs(
+  deps: Pick<QueueTableDependencies, 'brokerCalls' | 'image'>,
+  topicId: string
+): Promise<boolean> {
+  const brokers = new Set(
+    deps
+      .image()
+      .topics.get(topicId)
+      ?.partitions.flatMap(({ replicas }) => replicas)
+  )
+  const responses = await Promise.all(
+    Array.from(brokers, (id) =>
+      deps.brokerCalls.call(id, methods.replica.announceJobs, { topicId }, CALLER).catch(ignoreFault)
+    )
+  )
+  return !responses.includes(undefined)
+}

@@ -1,0 +1,71 @@
+// Asks every coordinator which queues read a topic. The logs of one cleanup check share the requests.
+
+import { SerialQueue, yieldToEventLoop } from '../../../src/base/async.ts'
+import { WeirError } from '../../../src/base/error-code.ts'
+import { groupByKey } from '../../../src/base/maps.ts'
+import { NODE } from '../../../src/base/principal.ts'
+import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import type { Ports } from '../../../src/ports.ts'
+import type { DelayingQueue } from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import type { BrokerCalls } from '../../cluster/broker-calls.ts'
+
+export interface QueueTableDependencies extends Pick<Ports, 'clock' | 'timers'> {
+  readonly brokerCalls: BrokerCalls
+  image(): MetadataImage
+}
+
+type QueuesByTopic = ReadonlyMap<string, readonly DelayingQueue[]>
+
+export const CALLER = { principal: NODE, timeoutMs: 2_000 }
+
+export class QueueTable {
+  readonly #deps: QueueTableDependencies
+  readonly #rounds = new SerialQueue()
+  /** The round that has not sent its requests yet. */
+  #next: { readonly topicIds: Set<string>; readonly result: Promise<QueuesByTopic | undefined> } | undefined
+  #retryAtMs = -Infinity
+
+  constructor(deps: QueueTableDependencies) {
+    this.#deps = deps
+  }
+
+  /** Resolves with the queues as of a time after this call, or with undefined if some may be missing. */
+  async queuesOf(topicId: string): Promise<readonly DelayingQueue[] | undefined> {
+    this.#next ??= { topicIds: new Set(), result: this.#rounds.run(() => this.#fetch()) }
+    this.#next.topicIds.add(topicId)
+    const byTopic = await this.#next.result
+    return byTopic && (byTopic.get(topicId) ?? [])
+  }
+
+  async #fetch(): Promise<QueuesByTopic | undefined> {
+    const { brokerCalls, clock, timers } = this.#deps
+    await yieldToEventLoop(timers)
+    const topicIds = [...this.#next!.topicIds]
+    this.#next = undefined
+    const startMs = clock.monotonicMs()
+    if (startMs < this.#retryAtMs) return undefined
+    const shards = coordinatorTopic(this.#deps.image(), OFFSETS_TOPIC)?.partitions ?? []
+    const byLeader = groupByKey([...shards.keys()], (index) => shards[index]!.leader)
+    const responses = await Promise.all(
+      Array.from(byLeader, ([leader, offsetsPartitions]) =>
+        brokerCalls.call(leader, methods.replica.listDelayingQueues, { offsetsPartitions, topicIds }, CALLER)
+      )
+    ).catch(ignoreFault)
+    if (responses?.every(({ hasPositions }) => hasPositions) === true) {
+      return groupByKey(
+        responses.flatMap(({ queues }) => queues),
+        ({ topicId }) => topicId
+      )
+    }
+    // Pause for as long as the failure took, so that logs that ask in turn do not each wait for a timeout.
+    this.#retryAtMs = 2 * clock.monotonicMs() - startMs
+    return undefined
+  }
+}
+
+export function ignoreFault(error: unknown): undefined {
+  if (!(error instanceof WeirError)) throw error
+}

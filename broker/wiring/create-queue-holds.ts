@@ -1,0 +1,28 @@
+// Creates the components that keep unfinished jobs in their logs.
+
+import type { BrokerConfig } from '../../src/config/keys.ts'
+import type { Ports } from '../../src/ports.ts'
+import type { GroupCoordinator } from '../group/group-coordinator.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import { QueueHolds } from '../share/hold/queue-holds.ts'
+import { QueueMarks } from '../share/hold/queue-marks.ts'
+import type { ShareManager } from '../share/share-manager.ts'
+import type { ClusterMembership } from './membership.ts'
+import { createShareSettings } from './share-settings.ts'
+
+export function createQueueHolds(
+  config: BrokerConfig,
+  ports: Ports,
+  { brokerCalls, image, lifecycle, metadata }: ClusterMembership,
+  parts: { readonly groups: GroupCoordinator; readonly replicas: ReplicaManager; readonly shares: ShareManager }
+): { readonly queueHolds: QueueHolds; readonly queueMarks: QueueMarks } {
+  const deps = { ...ports, ...parts, brokerCalls, image }
+  const queueMarks = new QueueMarks({ ...deps, settingsOf: createShareSettings(config, image) })
+  parts.groups.onShareReset = (topics) => queueMarks.onReset(topics)
+  metadata.subscribe((_delta, previous, next) => {
+    if (previous.featureLevel !== next.featureLevel || previous.configs.groups !== next.configs.groups)
+      queueMarks.checkSoon()
+    return Promise.resolve()
+  })
+  return { queueMarks, queueHolds: new QueueHolds({ ...deps, isMetadataCurrent: () => lifecycle.isConnected }) }
+}
