@@ -13,7 +13,7 @@ import {
 } from './batch-reader.ts'
 import { DecodedBatch } from './decoded-batch.ts'
 import { sizeOf, type Lock } from './record-runs.ts'
-import type { AvailableRange, Eligibility, RecordStates } from './record-states.ts'
+import type { Eligibility, Finder, RecordStates } from './record-states.ts'
 import type { AcquiredRange, AcquireLimits, OffsetRange } from './share-types.ts'
 
 export interface AcquisitionSource<Holder> {
@@ -31,10 +31,11 @@ const READ_BYTES_MIN = 4 * 1024
 const READ_BYTES_MAX = 1024 * 1024
 /** Limits the work of an acquisition that finds scattered retries, or passes a long series of aborted transactions. */
 const READS_MAX = 64
+/** The number of further downloads that start while an acquisition waits for its first batch. */
+const PREFETCHES_MAX = 15
 const DECODED_BYTES_MAX = 4 * 1024 * 1024
 
 type Extensible<Range extends OffsetRange> = Omit<Range, 'last'> & { last: number }
-type Finder = (from: number) => AvailableRange | undefined
 
 export class AcquisitionBuilder<Holder> {
   readonly parts: Uint8Array[] = []
@@ -67,23 +68,38 @@ export class AcquisitionBuilder<Holder> {
   }
 
   async run(): Promise<void> {
-    const { extractsRecords, reader, states } = this.#source
+    const { reader } = this.#source
     const decodedBytesMax = reader.decodedBytes + DECODED_BYTES_MAX
     for (let reads = 0; !this.hasMore && this.#source.isActive(); reads++) {
       const next = this.#finder()(this.#position)
       if (next === undefined) return
       this.hasMore = reads === READS_MAX || this.count >= this.#limits.maxRecords
       if (this.hasMore) return
-      // Under ordering, consecutive records are separate ranges.
-      const isAlone = sizeOf(next) === 1 && states.runAt(next.last + 1) === undefined
-      const wanted =
-        (isAlone ? 1 : Math.min(this.#limits.maxRecords - this.count, this.#rules.unfinishedMax)) * reader.recordBytes
-      const maxBytes = Math.min(Math.ceil(wanted) + READ_BYTES_MIN, READ_BYTES_MAX)
-      const read = await reader.read(next.first, maxBytes, extractsRecords, true)
+      const read = await this.#read(next)
+      if (read.isDeferred === true) return this.#prefetchAfter(next)
       this.fault = read.fault
       if (read.nextOffset === next.first || !this.#source.isActive()) return
       this.#position = next.first
       await this.#addRead(read, decodedBytesMax)
+    }
+  }
+
+  #read(range: OffsetRange): Promise<BatchRead> {
+    const { extractsRecords, reader, states } = this.#source
+    // Under ordering, consecutive records are separate ranges.
+    const size = states.runAt(range.last + 1) === undefined ? sizeOf(range) : this.#rules.unfinishedMax
+    // The first batch is read whatever its size.
+    const wanted = size === 1 ? 0 : Math.min(size, this.#limits.maxRecords - this.count) * reader.recordBytes
+    return reader.read(range.first, Math.min(Math.ceil(wanted) + READ_BYTES_MIN, READ_BYTES_MAX), extractsRecords, true)
+  }
+
+  /** Without this, scattered jobs would come from the bucket at one per round trip. */
+  async #prefetchAfter(range: OffsetRange): Promise<void> {
+    let from = range.last + 1
+    for (let left = Math.min(this.#limits.maxRecords - this.count - sizeOf(range), PREFETCHES_MAX); left > 0; left--) {
+      const next = this.#finder()(from)
+      if (next === undefined || (next.first > from && (await this.#read(next)).isDeferred !== true)) return
+      from = next.last + 1
     }
   }
 

@@ -27,6 +27,8 @@ export interface BatchRead {
   /** The requested offset if nothing could be read. */
   readonly nextOffset: number
   readonly fault?: Fault | undefined
+  /** True if the batch is being downloaded, or if the share partition is closed. */
+  readonly isDeferred?: boolean
 }
 
 const CACHE_BYTES = 24 * 1024 * 1024
@@ -87,7 +89,8 @@ export class BatchReader {
     const cached = usesCache ? this.#find(offset) : undefined
     if (cached !== undefined) return { batches: [cached], nextOffset: cached.last + 1 }
     const outcome = await this.#source.read(offset, maxBytes, defersDownload)
-    if (outcome === undefined || outcome.bytes === 0) return { batches: [], nextOffset: offset, fault: outcome?.fault }
+    if (outcome === undefined) return { batches: [], nextOffset: offset, isDeferred: true }
+    if (outcome.bytes === 0) return { batches: [], nextOffset: offset, fault: outcome.fault }
     const { aborted, bytes, nextOffset, parts } = outcome
     this.recordBytes = bytes / (nextOffset - baseOffset(parts[0]!))
     const batches: Uint8Array[] = []

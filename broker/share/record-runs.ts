@@ -48,6 +48,8 @@ export interface Run<Holder> {
   keyHash: number | undefined
   /** True if the records have been deferred or have waited for a due time, and have not failed since. */
   isScheduled: boolean
+  /** True if the scan has passed the records because they were unreadable, so that their due times are unknown. */
+  isUnscanned: boolean
   /** True if the run is finished as soon as its lock ends, whatever the outcome. */
   isCanceled: boolean
   /** Marks the run for removal by `RecordStates.commit`. */
@@ -98,13 +100,14 @@ export function newRun<Holder>(first: number, last: number): Run<Holder> {
     suspicion: 0,
     keyHash: undefined,
     isScheduled: false,
+    isUnscanned: false,
     isCanceled: false,
     isFinished: false
   }
 }
 
-export function isAvailable({ isDead, lock, notBeforeMs }: Run<unknown>): boolean {
-  return lock === undefined && notBeforeMs === 0 && !isDead
+export function isAvailable({ isDead, isUnscanned, lock, notBeforeMs }: Run<unknown>): boolean {
+  return lock === undefined && notBeforeMs === 0 && !isDead && !isUnscanned
 }
 
 export function fail(run: Run<unknown>, deliveryCountLimit: number, reason: string): void {
@@ -124,6 +127,7 @@ export function isKnownJob(reason: string): boolean {
 /** Makes records that are not locked dead, without counting an attempt. */
 export function kill(run: Run<unknown>, reason: string): void {
   run.isDead = true
+  run.isUnscanned = false
   run.notBeforeMs = 0
   run.reason = reason
 }
@@ -149,6 +153,7 @@ function hasSameStateButKey(a: Run<unknown>, b: Run<unknown>): boolean {
     a.isCanceled === b.isCanceled &&
     a.isDead === b.isDead &&
     a.isScheduled === b.isScheduled &&
+    a.isUnscanned === b.isUnscanned &&
     a.suspicion === b.suspicion &&
     a.worker === b.worker &&
     a.reason === b.reason
@@ -213,6 +218,7 @@ function restoreRun<Holder>(range: UnfinishedRange, wallToMonotonicMs: number): 
     worker: range.worker ?? '',
     keyHash: range.keyHashes?.[0],
     isScheduled: range.isScheduled === true,
+    isUnscanned: range.isUnscanned === true,
     isCanceled: range.isCanceled === true
   }
 }
@@ -235,6 +241,7 @@ function storeRun(
     worker: run.worker,
     keyHashes,
     isScheduled: run.isScheduled || undefined,
+    isUnscanned: run.isUnscanned || undefined,
     isCanceled: run.isCanceled || undefined
   }
 }

@@ -19,12 +19,14 @@ import {
   sizeOf,
   stateOf,
   storeRuns,
+  totalSize,
   workerName,
   type Lock,
   type LockedRange,
   type Run
 } from './record-runs.ts'
 import { NO_KEY } from './schedule/parked-page.ts'
+import { SetAside } from './set-aside.ts'
 import type { Acknowledgement, AcquiredRange, OffsetRange, ShareCounts } from './share-types.ts'
 
 export interface RetryRules {
@@ -51,6 +53,8 @@ export interface AvailableRange extends OffsetRange {
   readonly isIsolated: boolean
 }
 
+export type Finder = (from: number) => AvailableRange | undefined
+
 export interface DeadRange extends AcquiredRange {
   readonly reason: string
   /** The member that made the last attempt. It is empty or undefined if there was none. */
@@ -68,6 +72,8 @@ export class RecordStates<Holder> {
   #started = 0
   #nextDeadlineMs = Infinity
   #hasDead = false
+  #unscanned: Run<Holder>[] = []
+  setAside = SetAside.NONE
   deadLetters: number
   isWorkerQueue: boolean
   losses: readonly PendingLoss[]
@@ -104,6 +110,15 @@ export class RecordStates<Holder> {
   /** The time at which the next backoff ends. */
   get nextDeadlineMs(): number {
     return this.#nextDeadlineMs
+  }
+  /** In offset order. */
+  get unscanned(): readonly OffsetRange[] {
+    return this.#unscanned
+  }
+  /** The part of `started` that is set aside, and must not take the room of other records. */
+  get startedAside(): number {
+    if (this.setAside.ranges.length === 0) return 0
+    return totalSize(this.#runs.filter((run) => run.failures > 0 && isAvailable(run) && this.setAside.has(run.first)))
   }
   get hasDead(): boolean {
     return this.#hasDead
@@ -144,7 +159,8 @@ export class RecordStates<Holder> {
    * Returns a function that finds the first available records at or after an offset. The range of the records that have
    * never been delivered ends where the limit on unfinished records is reached, which may be beyond the log.
    */
-  finder(rules: Eligibility<Holder>): (from: number) => AvailableRange | undefined {
+  finder(rules: Eligibility<Holder>): Finder {
+    const { setAside } = this
     const mustIsolate = (run: Run<Holder>) => needsIsolation(run, rules.deliveryCountLimit, rules.isolatesReleased)
     const holdsIsolated = this.#runs.some((run) => run.lock?.holder === rules.holder && mustIsolate(run))
     return (from) => {
@@ -152,14 +168,21 @@ export class RecordStates<Holder> {
       for (let index = this.#indexOf(from); index < this.#runs.length; index++) {
         const run = this.#runs[index]!
         if (run.isFinished || !isAvailable(run) || (run.failures === 0 && room <= 0)) continue
-        const [first, isIsolated] = [Math.max(run.first, from), mustIsolate(run)]
-        if (isIsolated && holdsIsolated) continue
+        const first = setAside.skip(Math.max(run.first, from))
+        const isIsolated = mustIsolate(run)
+        if (first > run.last || (isIsolated && holdsIsolated)) continue
         const size = isIsolated ? 1 : run.failures === 0 ? room : Infinity
-        return { first, last: Math.min(run.last, first + size - 1), isIsolated }
+        return { first, last: Math.min(run.last, first + size - 1, setAside.lastReadable(first)), isIsolated }
       }
       const first = this.#endOffset
-      return room > 0 && first >= from ? { first, last: first + room - 1, isIsolated: false } : undefined
+      if (room <= 0 || first < from || setAside.has(first)) return undefined
+      return { first, last: first + room - 1, isIsolated: false }
     }
+  }
+
+  /** Counts the records before `end` that a consumer could acquire, and stops at `limit`. */
+  available(rules: Eligibility<Holder>, end: number, limit: number): number {
+    return countFound(this.finder(rules), 0, end, limit)
   }
 
   /** Locks records that the finder has just returned, and returns their delivery count. Call `commit` afterward. */
@@ -188,6 +211,12 @@ export class RecordStates<Holder> {
   /** Adds a run that overlaps no other. Call `commit` afterward. */
   insert(run: Run<Holder>): void {
     this.#runs.splice(this.#indexOf(run.first), 0, run)
+  }
+
+  /** Adds offsets that are in no run, and have yet to be scanned. Call `commit` afterward. */
+  insertUnscanned({ first, last }: OffsetRange): void {
+    if (first <= last) this.insert({ ...newRun<Holder>(first, last), isUnscanned: true })
+    this.advanceTo(last + 1)
   }
 
   /** Completes a series of changes. */
@@ -270,7 +299,7 @@ export class RecordStates<Holder> {
         run.isFinished = type === 'accept'
         if (type === 'gap') this.#finishGap(run)
         if (type === 'accept') outcome.accepted += sizeOf(run)
-        if (type === 'return' && delayMs !== undefined && delayMs > 0) {
+        if (type === 'return' && delayMs !== undefined) {
           run.notBeforeMs = nowMs + delayMs
           run.isScheduled = true
         }
@@ -424,9 +453,11 @@ export class RecordStates<Holder> {
     this.#started = 0
     this.#nextDeadlineMs = Infinity
     this.#hasDead = false
+    let hasUnscanned = false
     for (const run of this.#runs) {
       if (run.isFinished || (run.isCanceled && run.lock === undefined)) continue
-      if (run.failures > 0 || !isAvailable(run)) this.#started += sizeOf(run)
+      if (run.isUnscanned) hasUnscanned = true
+      else if (run.failures > 0 || !isAvailable(run)) this.#started += sizeOf(run)
       this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, run.notBeforeMs || Infinity)
       this.#hasDead ||= run.isDead
       const previous = runs.at(-1)
@@ -434,7 +465,20 @@ export class RecordStates<Holder> {
       else runs.push(run)
     }
     this.#runs = runs
+    if (hasUnscanned || this.#unscanned.length > 0) this.#unscanned = runs.filter(({ isUnscanned }) => isUnscanned)
   }
+}
+
+/** Counts the records that `find` returns in the offsets [from, end), and stops at `limit`. */
+export function countFound(find: Finder, from: number, end: number, limit: number): number {
+  let count = 0
+  for (let offset = from; offset < end && count < limit; ) {
+    const next = find(offset)
+    if (next === undefined || next.first >= end) break
+    offset = Math.min(next.last + 1, end)
+    count += offset - next.first
+  }
+  return count
 }
 
 /** A stored lock never gets less than its first duration, on which its worker relies. */

@@ -6,6 +6,7 @@ import { errFrom, errorName, fault, ok, throwIf, type Fault, type Result } from 
 import { NODE } from '../../src/base/principal.ts'
 import { ErrorBoundary, INTERNAL_ERROR } from '../../src/error-boundary.ts'
 import type { LogFields, Logger, Ports, Timer } from '../../src/ports.ts'
+import { UNSCANNED_RANGE_LEVEL } from '../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../group/share/share-settings.ts'
 import { readPartition, type FetchOutcome, type ReadDependencies } from '../replica/fetch/partition-read.ts'
 import type { Partition } from '../replica/partition.ts'
@@ -39,6 +40,7 @@ import type {
 } from './share-types.ts'
 import type { SendUpdate } from './state-client.ts'
 import { StateWriter } from './state-writer.ts'
+import { UnreadableJobs } from './unreadable-jobs.ts'
 
 export interface SharePartitionDependencies
   extends ReadDependencies,
@@ -82,6 +84,7 @@ export class SharePartition {
   readonly #losses: LossReporter
   readonly #reader: BatchReader
   readonly #schedule: Schedule<Holder>
+  readonly #unreadable: UnreadableJobs
   readonly #watcher: Watcher
   readonly #acquisitions = new SerialQueue()
   readonly #holders = new Set<Holder>()
@@ -95,8 +98,6 @@ export class SharePartition {
   #deadline: { readonly timer: Timer; readonly atMs: number } | undefined
   #closedBy: Fault | undefined
   #closedAtMs = Infinity
-  /** The latest download from the bucket that a read has not waited for. */
-  #download: Promise<void> | undefined
 
   /** This broker must lead `partition`. `protocol` selects where a group without a stored position starts. */
   constructor(deps: SharePartitionDependencies, groupId: string, partition: Partition, protocol: Holder['protocol']) {
@@ -169,12 +170,25 @@ export class SharePartition {
       delayLimits: () => delayLimitsOf(deps.image(), partition, this.#settings),
       isRevived: (offset) => this.#dead.jobs.redriven.has(offset),
       hasRedriven: () => this.#dead.jobs.redriven.size > 0,
+      canStoreUnscanned: () => deps.image().featureLevel >= UNSCANNED_RANGE_LEVEL,
       exclusively: (task) => this.#acquisitions.run(task),
       onChanged: (mustStore) => this.#afterChange(mustStore),
       onDeleted: (records) => this.#reportDeleted(records),
       warn: (message, fields) => this.#warn(message, fields)
     }
     this.#schedule = new Schedule(deps, scheduled)
+    this.#unreadable = new UnreadableJobs({
+      partition,
+      boundary: this.#boundary,
+      maySetAside: () => this.#states!.isWorkerQueue || this.#settings.isDelayEnabled,
+      isUnfinished: (offset) => offset >= this.#states!.endOffset || this.#schedule.jobs.find(offset) !== undefined,
+      probe: (offset) => this.#read(offset, 1, 'uncommitted'),
+      onChanged: (offsets) => this.#schedule.setAside(offsets),
+      resume: () => {
+        this.#afterChange(false)
+        this.#boundary.spawn(this.#schedule.resume())
+      }
+    })
     this.#watcher = {
       highWatermarkMoved: () => {
         if (this.#loaded !== undefined) this.#schedule.wake()
@@ -208,7 +222,13 @@ export class SharePartition {
     if (states === undefined) return undefined
     const deadLetterFault = states.hasDead ? this.#dead.fault : undefined
     const { counts, limitFault } = this.#schedule
-    return { ...counts, startOffset: states.startOffset, deadLetterFault, limitFault }
+    return {
+      ...counts,
+      startOffset: states.startOffset,
+      deadLetterFault,
+      limitFault,
+      unreadable: this.#unreadable.description
+    }
   }
 
   get view(): Result<JobView> {
@@ -301,6 +321,7 @@ export class SharePartition {
     this.#dead.jobs.close()
     this.#schedule.close()
     this.#reader.close()
+    this.#unreadable.close()
     this.#writer.close(reason)
     this.#endLoading()
     for (const holder of this.#holders) holder.onClosed(this.id)
@@ -382,10 +403,10 @@ export class SharePartition {
       deliverableEnd: () => this.#schedule.deliverableEnd,
       isActive: () => this.#holders.has(holder)
     }
-    const rules = { holder, unfinishedMax: maxRecordLocks + this.#dead.held, deliveryCountLimit, isolatesReleased }
+    const unfinishedMax = maxRecordLocks + this.#dead.held + states.startedAside
+    const rules = { holder, unfinishedMax, deliveryCountLimit, isolatesReleased }
     this.#deleteBeforeLogStart(states)
-    // Even an acquisition of no records reports whether there are any.
-    await this.#schedule.prepare(rules, Math.max(limits.maxRecords, 1))
+    await this.#schedule.prepare(rules, limits.maxRecords)
     const builder = new AcquisitionBuilder(source, rules, lock, limits)
     await builder.run()
     const { bytes, count, hasSkipped, parts, ranges } = builder
@@ -396,7 +417,10 @@ export class SharePartition {
     this.#schedule.wake()
     // The log start offset has moved during the read, and the notification about it will follow.
     const isDeleted = error !== undefined && errorName(error.code) === 'OFFSET_OUT_OF_RANGE'
-    if (count === 0) return error === undefined || isDeleted ? ok({ ...NOTHING, hasMore }) : errFrom(error)
+    if (count === 0) {
+      const reported = hasMore || isDeleted ? undefined : (error ?? this.#unreadable.warningFor(holder))
+      return reported === undefined ? ok({ ...NOTHING, hasMore }) : errFrom(reported)
+    }
     if (hasMore) this.#waiting.delete(holder)
     this.#partition.fetchedBytes += bytes
     if (lock.stored !== undefined) this.#writer.markChanged()
@@ -515,6 +539,8 @@ export class SharePartition {
 
   #scheduleDeadline({ nextDeadlineMs: atMs }: RecordStates<Holder>): void {
     if (atMs >= (this.#deadline?.atMs ?? Infinity)) return
+    // The consumers have been notified, and an acquisition ends the wait when it is the job's turn.
+    if (atMs <= this.#deps.clock.monotonicMs() && this.#writer.pages.isEnabled) return
     if (this.#deadline !== undefined) this.#boundary.cancel(this.#deadline.timer)
     const delayMs = Math.min(Math.max(atMs - this.#deps.clock.monotonicMs(), 1), TIMER_MS_MAX)
     this.#deadline = { atMs, timer: this.#boundary.after(delayMs, () => this.#onDeadline()) }
@@ -523,7 +549,7 @@ export class SharePartition {
   #onDeadline(): void {
     const nowMs = this.#deps.clock.monotonicMs()
     this.#deadline = undefined
-    this.#loaded?.endBackoffs(nowMs)
+    if (!this.#writer.pages.isEnabled) this.#loaded?.endBackoffs(nowMs)
     this.#afterChange(false)
   }
 
@@ -547,23 +573,12 @@ export class SharePartition {
       { reader: NODE, scope: 'leader', isolation, maxBytes, atLeastOneBatch: true, borrows: false, defersDownload }
     )
     if (outcome.download !== undefined) {
-      this.#resumeAfter(outcome.download)
+      this.#unreadable.noteDownload(offset, outcome.download)
       return undefined
     }
     if (jobs.redriven.size > 0) outcome = await restoreRead(this.#deps.letters, jobs, offset, outcome)
+    if (defersDownload) this.#unreadable.noteFailure(offset, outcome)
     return this.isClosed ? undefined : outcome
-  }
-
-  #resumeAfter(download: Promise<void>): void {
-    if (download === this.#download) return
-    this.#download = download
-    this.#boundary.spawn(
-      download.then(async () => {
-        if (this.isClosed) return
-        this.#notify()
-        await this.#schedule.resume()
-      })
-    )
   }
 
   #warn(message: string, fields: LogFields): void {

@@ -184,6 +184,8 @@ export interface SharePartitionStatus extends ShareCounts {
   readonly deadLetterFault: Fault | undefined
   /** Set while new records are not delivered, because too many records are waiting. */
   readonly limitFault?: Fault | undefined
+  /** Set while jobs wait because their records cannot be read. */
+  readonly unreadable?: string | undefined
 }
 
 /** `QueuePartition` in queues.proto describes the fields. */

@@ -31,6 +31,8 @@ export interface UnfinishedRange {
   readonly wasAbandoned?: boolean | undefined
   /** True if the records have been deferred, or have waited for a due time. */
   readonly isScheduled?: boolean | undefined
+  /** True if the due times of the records have not been read. It needs `UNSCANNED_RANGE_LEVEL`. */
+  readonly isUnscanned?: boolean | undefined
   /** The hash of each record's key, or one hash for all of them. Undefined if the keys have not been read. */
   readonly keyHashes?: readonly number[] | undefined
 }
@@ -69,6 +71,7 @@ export interface DeliveryState {
 
 /** The feature level that adds format 1 and pages. */
 export const JOB_QUEUE_LEVEL = 3
+export const UNSCANNED_RANGE_LEVEL = 4
 
 /** The optional fields of a range. A stored bit mask says which are present, so new ones go at the end. */
 const OPTIONAL_FIELDS = [
@@ -77,7 +80,8 @@ const OPTIONAL_FIELDS = [
   ['reason', 'text'],
   ['suspicion', 'number'],
   ['wasAbandoned', 'boolean'],
-  ['isScheduled', 'boolean']
+  ['isScheduled', 'boolean'],
+  ['isUnscanned', 'boolean']
 ] as const satisfies readonly (readonly [keyof UnfinishedRange, string])[]
 /** The total length of the stored reasons, which keeps the state within one record batch. */
 const REASON_CHARACTERS_MAX = 32 * 1024

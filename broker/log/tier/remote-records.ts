@@ -1,5 +1,6 @@
 // What a partition log needs in order to read the records that are only in the bucket.
 
+import { ObjectStoreError } from '../../../src/ports.ts'
 import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 import type { TierRoot } from '../../../src/storage/tier-state.ts'
 import type { TimestampOffset } from '../segment/index-file.ts'
@@ -29,6 +30,17 @@ export interface RemoteRecords {
 
 /** Opens the tier whose current root is `root()`. */
 export type OpenRemoteRecords = (root: () => TierRoot | undefined) => RemoteRecords
+
+/** An object is missing or corrupt. */
+export class UnreadableObjectError extends ObjectStoreError {
+  /** The offset after the affected records. Undefined for the root of the manifest. */
+  readonly endOffset: number | undefined
+
+  constructor(code: 'corrupt' | 'missing', message: string, endOffset: number | undefined) {
+    super(code, message)
+    this.endOffset = endOffset
+  }
+}
 
 /** Records in the bucket cannot be read at the moment. The log stays online, and the reader must retry. */
 export class RemoteReadError extends Error {

@@ -9,6 +9,7 @@ import { ObjectStoreError, type Ports } from '../../../src/ports.ts'
 import type { TimestampOffset } from '../../log/segment/index-file.ts'
 import type { SegmentReadRequest } from '../../log/segment/segment-reader.ts'
 import type { SearchBatches } from '../../log/segment/timestamp-search.ts'
+import { UnreadableObjectError } from '../../log/tier/remote-records.ts'
 import { trimAdvice } from '../trim-advice.ts'
 import type { ChunkCache } from './chunk-cache.ts'
 import { Chunk, emptyRead, type IndexedSegment, type RemoteRead } from './chunk.ts'
@@ -23,6 +24,13 @@ const WINDOW_GROWTH = 4
 const CHUNK_BYTES_MAX = 4 * MIB
 const WINDOW_CHUNKS_MIN = 4
 const WINDOW_CHUNKS_MAX = 16
+/**
+ * A smaller read may be for one of many scattered jobs. It starts read-ahead only after `STREAK_CHUNKS` consecutive
+ * chunks have been read, whereas a larger one starts it after the first.
+ */
+const STREAMING_BYTES_MIN = 256 * 1024
+const STREAK_CHUNKS = 3
+const STREAKS_MAX = 16
 const LOADS_MAX = 16
 /** How long reads get the error of a failed download before it is repeated. */
 const RETRY_MS = 500
@@ -52,6 +60,8 @@ export class RemoteLog {
   /** Both maps are keyed by the requested offset. */
   readonly #loads = new Map<number, Promise<void>>()
   readonly #failures = new Map<number, { readonly error: unknown; readonly untilMs: number }>()
+  /** The number of consecutive chunks that were read up to each offset, for the latest readers. */
+  readonly #streaks = new Map<number, number>()
   /** Infinity while read-ahead is starting downloads. */
   #readAheadAfterMs = -Infinity
 
@@ -66,13 +76,17 @@ export class RemoteLog {
    */
   read(request: SegmentReadRequest): RemoteRead | Promise<void> {
     if (request.offset >= request.endOffset) return emptyRead(request.offset)
-    const slot = this.#use(request.offset)
+    const slot = this.#use(request.offset, Math.min(request.maxBytes, MIB))
     if (slot instanceof Promise) return slot
     const read = slot.chunk.read(request)
     const isLookup = request.maxBytes <= 1
     const hasRest = read.nextOffset < Math.min(slot.chunk.endOffset, request.endOffset)
     this.#deps.chunks.markUsed(slot.chunk, hasRest && !isLookup)
-    const isSequential = slot.windowBytes > WINDOW_BYTES_MIN || read.nextOffset === slot.chunk.endOffset
+    const isFinished = read.nextOffset === slot.chunk.endOffset
+    const isSequential =
+      request.maxBytes >= STREAMING_BYTES_MIN
+        ? isFinished || slot.windowBytes > WINDOW_BYTES_MIN
+        : isFinished && this.#extendStreak(slot.chunk) >= STREAK_CHUNKS
     if (isSequential) this.#readAhead(slot, request.endOffset).catch((error: unknown) => this.#pauseReadAhead(error))
     return read
   }
@@ -130,12 +144,20 @@ export class RemoteLog {
     }
   }
 
+  #extendStreak({ endOffset, startOffset }: Chunk): number {
+    const streak = (this.#streaks.get(startOffset) ?? 0) + 1
+    this.#streaks.set(endOffset, streak)
+    if (this.#streaks.size > STREAKS_MAX) this.#streaks.delete(this.#streaks.keys().next().value!)
+    return streak
+  }
+
   #slotAt(offset: number): Slot | undefined {
     for (const slot of this.#slots) if (slot.chunk.startOffset <= offset && offset < slot.chunk.endOffset) return slot
     return undefined
   }
 
-  #use(offset: number): Slot | Promise<void> {
+  /** A miss downloads the block that has `offset`, and further blocks within `maxBytes`. */
+  #use(offset: number, maxBytes = 0): Slot | Promise<void> {
     const { chunks, clock } = this.#deps
     if (this.#deps.isClosed()) throw new ObjectStoreError('unavailable', 'the broker is shutting down')
     const slot = this.#slotAt(offset)
@@ -147,26 +169,33 @@ export class RemoteLog {
     const running = this.#loads.get(offset)
     if (running !== undefined) return running
     if (this.#loads.size >= LOADS_MAX || !chunks.hasRoom('read')) return chunks.awaitChange()
-    const load = this.#load(offset).finally(() => this.#loads.delete(offset))
+    const load = this.#load(offset, maxBytes).finally(() => this.#loads.delete(offset))
     this.#loads.set(offset, load)
     return load
   }
 
-  async #load(offset: number): Promise<void> {
+  async #load(offset: number, maxBytes: number): Promise<void> {
     const root = this.#root()
-    // After a failed read-ahead, the next read downloads a single block, because the corrupt block may be a later one.
+    // After a failed read-ahead, the next read starts its own download, because the corrupt block may be a later one.
     const started = this.#slotAt(offset)
     if (started !== undefined) return started.download.catch(noop)
     let objectEnd: number | undefined
+    let blockEnd = Infinity
+    let chunkEnd = 0
     try {
       const segment = await this.#segmentAt(offset, (end) => (objectEnd = end))
       if (segment === undefined) throw new ObjectStoreError('unavailable', `offset ${offset} is not in the bucket`)
       if (this.#slotAt(offset) !== undefined || !this.#deps.chunks.hasRoom('read')) return
-      const { part } = segment.blocks.find(({ endOffset }) => endOffset > offset)!
+      const { endOffset, part } = segment.blocks.find((block) => block.endOffset > offset)!
       objectEnd = segment.blocks.findLast((block) => block.part === part)!.endOffset
-      await this.#download(segment, offset, 0, WINDOW_BYTES_MIN).download
+      const { chunk, download } = this.#download(segment, offset, maxBytes, WINDOW_BYTES_MIN)
+      blockEnd = endOffset
+      chunkEnd = chunk.endOffset
+      await download
     } catch (cause) {
-      const error = withAdvice(cause, root, objectEnd)
+      const isCorrupt = cause instanceof ObjectStoreError && cause.code === 'corrupt'
+      if (isCorrupt && chunkEnd > blockEnd) return this.#load(offset, 0)
+      const error = withAdvice(cause, root, objectEnd, isCorrupt ? blockEnd : Infinity)
       // The objects of an outdated manifest may have been swept.
       if (error instanceof ObjectStoreError && error.code === 'missing' && this.#root()?.key !== root?.key) return
       this.#failures.set(offset, { error, untilMs: this.#deps.clock.monotonicMs() + RETRY_MS })
@@ -245,11 +274,17 @@ export class RemoteLog {
 }
 
 /** Adds the way past a missing or corrupt object. Without `objectEnd`, that object is the root. */
-function withAdvice(error: unknown, root: ObjectRef | undefined, objectEnd: number | undefined): unknown {
+function withAdvice(
+  error: unknown,
+  root: ObjectRef | undefined,
+  objectEnd: number | undefined,
+  blockEnd: number
+): unknown {
   const key = root && parseTierKey(root.key)
   if (!key || !(error instanceof ObjectStoreError) || (error.code !== 'missing' && error.code !== 'corrupt'))
     return error
   const advice =
     objectEnd === undefined ? 'turn tiering off, which keeps only the local records' : trimAdvice(key, objectEnd)
-  return new ObjectStoreError(error.code, `${error.message}; if the object cannot be put back, ${advice}`)
+  const message = `${error.message}; if the object cannot be put back, ${advice}`
+  return new UnreadableObjectError(error.code, message, objectEnd && Math.min(objectEnd, blockEnd))
 }

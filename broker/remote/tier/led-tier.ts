@@ -210,6 +210,7 @@ export class LedTier {
         sink,
         target,
         startOffset: entries.at(-1)?.endOffset ?? from,
+        hasJobs: this.#deps.image().topics.get(this.partition.topicId)?.hasJobs === true,
         isLeader: () => this.isLeader
       }
       try {

@@ -14,9 +14,13 @@ import type { DueSegment } from './upload-plan.ts'
 const READ_BYTES = 1024 * 1024
 const RETRY_PAUSE_MS = 500
 const RETRIES_MAX = 8
+/** Jobs are read one at a time, and each costs a whole block. In a large segment, blocks grow to keep its index small. */
+const JOB_BLOCK_BYTES = 16 * 1024
+const JOB_BLOCKS_PER_SEGMENT = 8_192
 
 export interface SegmentUpload extends Pick<SegmentWriterOptions, 'sink' | 'startOffset' | 'target'>, DueSegment {
   readonly log: PartitionLog
+  readonly hasJobs: boolean
   isLeader(): boolean
 }
 
@@ -34,7 +38,8 @@ export async function uploadSegment(
     random,
     target,
     startOffset,
-    release: releaseBuffer
+    release: releaseBuffer,
+    ...(upload.hasJobs && { blockBytesMax: Math.max(JOB_BLOCK_BYTES, upload.sizeBytes / JOB_BLOCKS_PER_SEGMENT) })
   })
   const canContinue = () => upload.isLeader() && writer.endOffset >= log.localLogStartOffset
   if (!canContinue()) return undefined

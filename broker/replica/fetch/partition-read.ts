@@ -9,7 +9,7 @@ import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 import type { LogRead } from '../../log/partition-log.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import { RemoteReadError } from '../../log/tier/remote-records.ts'
-import { readFault, unknownOutcomesFault } from './read-fault.ts'
+import { readFault, unknownOutcomesFault, unreadableEndOf } from './read-fault.ts'
 import {
   authorizeAndFindReadable,
   type LookupDependencies,
@@ -59,6 +59,8 @@ export interface FetchOutcome {
   /** The replica that was read. Undefined after an error. */
   readonly source?: Pick<Partition, 'fetchedBytes'>
   readonly fault: Fault | undefined
+  /** Set if `fault` concerns only the records before this offset, or only those in the bucket. */
+  readonly unreadableEnd?: number | 'tier' | undefined
   readonly highWatermark: number
   readonly lastStableOffset: number
   readonly logStartOffset: number
@@ -116,7 +118,7 @@ export function readPartition(
 
 function failedOutcome(deps: ReadDependencies, from: ReadPosition, error: unknown): FetchOutcome {
   const expected = readFault(from.topic, from.partition, error)
-  if (expected !== undefined) return errorOutcome(from, expected)
+  if (expected !== undefined) return { ...errorOutcome(from, expected), unreadableEnd: unreadableEndOf(error) }
   deps.onInternalError(error, { request: 'fetch', topic: from.topic, partition: from.partition, offset: from.offset })
   return errorOutcome(
     from,

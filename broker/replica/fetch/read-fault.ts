@@ -2,7 +2,7 @@
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
-import { RemoteReadError } from '../../log/tier/remote-records.ts'
+import { RemoteReadError, UnreadableObjectError } from '../../log/tier/remote-records.ts'
 import type { Partition } from '../partition.ts'
 
 /** Returns the error for a rejected read of a log, or undefined if the rejection is unexpected. */
@@ -43,4 +43,11 @@ export function unknownOutcomesFault({ index, log, topic }: Partition): Fault | 
     `${topic}-${index}: corrupt records hide the outcome of transactions from offset ${log.lastStableOffset} on`,
     'retry after they have been repaired; see `weir cluster health`'
   )
+}
+
+/** See `FetchOutcome.unreadableEnd`. */
+export function unreadableEndOf(error: unknown): number | 'tier' | undefined {
+  if (error instanceof CorruptRangeError) return error.range.to.offset
+  if (!(error instanceof RemoteReadError)) return undefined
+  return (error.cause instanceof UnreadableObjectError ? error.cause.endOffset : undefined) ?? 'tier'
 }

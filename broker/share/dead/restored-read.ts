@@ -38,7 +38,7 @@ export async function restoreRead(
     return withBatches(read, [await firstRecord(letters, jobs, offset, Buffer.from(batches[0]!))])
   } catch (error) {
     if (!(error instanceof WeirError)) throw error
-    return { ...read, fault: UNAVAILABLE, parts: [], bytes: 0, nextOffset: offset }
+    return { ...read, fault: UNAVAILABLE, unreadableEnd: offset + 1, parts: [], bytes: 0, nextOffset: offset }
   }
 }
 

@@ -1,6 +1,7 @@
 // Measures the backlog of a share partition that may have delayed jobs. They are no backlog until they are due.
 
 import { WeirError } from '../../../src/base/error-code.ts'
+import { unlessBucketFails } from '../../replica/status/optional-read.ts'
 import type { JobEntry } from '../job-types.ts'
 import { isAvailable, stateOf } from '../record-runs.ts'
 import { readDueTime } from '../schedule/scanner.ts'
@@ -13,17 +14,20 @@ interface Forecast {
 }
 
 /** Returns undefined if the start offset and the stored main state are enough to compute these values. */
-export async function measureBacklog(view: JobView, forecast: Forecast | undefined) {
+export async function measureBacklog(view: JobView, forecast: Forecast | undefined, bucketWaitMs: () => number) {
   const { dead, schedule, settings } = view
   if (!settings.isDelayEnabled && schedule.isIdle && dead.redriven.size === 0) return undefined
-  return { expiring: forecast === undefined ? 0 : countExpiring(view, forecast), oldestMs: await measureAge(view) }
+  return {
+    expiring: forecast === undefined ? 0 : countExpiring(view, forecast),
+    oldestMs: await measureAge(view, bucketWaitMs)
+  }
 }
 
 /**
  * Returns `QueueCounts.oldest_ms`. Only the first job of each state is read. Blocked jobs do not count, because each
  * waits for an earlier job, which may not be due.
  */
-async function measureAge(view: JobView): Promise<number> {
+async function measureAge(view: JobView, bucketWaitMs: () => number): Promise<number> {
   const { schedule, states } = view
   // Jobs that have just become due can precede others that have waited for longer.
   const undelayed = states.runs.find((run) => isAvailable(run) && !run.isScheduled)?.first ?? states.endOffset
@@ -32,8 +36,12 @@ async function measureAge(view: JobView): Promise<number> {
     findEntry(view, undelayed)
   ]
   const ages: number[] = []
-  for (const entry of new Map(entries.map((one) => [one?.offset, one])).values())
-    if (entry !== undefined) ages.push(await ageOf(view, entry).catch(unknownAge))
+  for (const entry of new Map(entries.map((one) => [one?.offset, one])).values()) {
+    if (entry === undefined) continue
+    const read = () => ageOf(view, entry).catch(unknownAge)
+    const isLocal = entry.offset >= view.partition.log.localLogStartOffset
+    ages.push((await (isLocal ? read() : unlessBucketFails(view.timers, read, bucketWaitMs()))) ?? -1)
+  }
   return Math.max(0, ...ages) || Math.min(0, ...ages)
 }
 

@@ -174,6 +174,7 @@ function describePartition(
     endOffset: inspection?.highWatermark ?? -1,
     counts,
     atLimit: inFlight + waiting + lockedDead >= maxRecordLocks,
+    unreadable: current?.loaded?.unreadable,
     waitingLimit: current?.loaded?.waitingLimit,
     behindTransaction: current?.loaded?.behindTransaction,
     rateLimited: current?.loaded?.rateLimited,

@@ -128,16 +128,26 @@ async function inspect(
     view && typeof share.countBefore === 'number'
       ? countUnfinished(view, Math.min(share.countBefore, highWatermark))
       : undefined
-  const backlog = view && (await measureBacklog(view, forecast))
+  const backlog = view && (await measureBacklog(view, forecast, bucketWaitMs))
   const { startOffset } = share
+  // A corrupt job has no timestamp, and must not hide the counts of its partition.
+  const isCorrupt = partition.log.corruptRanges.some(
+    ({ from, to }) => from.offset <= startOffset && startOffset < to.offset
+  )
   const lag = valueOf(
-    await computeLag(deps.timers, partition, startOffset < 0 ? Infinity : startOffset, signal, bucketWaitMs())
+    await computeLag(
+      deps.timers,
+      partition,
+      startOffset < 0 || isCorrupt ? Infinity : startOffset,
+      signal,
+      bucketWaitMs()
+    )
   )
   return {
     status: okStatus,
     logStartOffset: lag.logStartOffset,
     highWatermark: lag.highWatermark,
-    ...(lag.records > 0 && { oldestTimestamp: lag.timestamp }),
+    ...((lag.records > 0 || isCorrupt) && { oldestTimestamp: lag.timestamp }),
     expiringOffset: forecast?.offset ?? -1,
     expiringSetting: forecast?.setting ?? '',
     loaded:

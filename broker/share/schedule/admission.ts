@@ -2,6 +2,7 @@
 // changed by something else. It performs no I/O.
 
 import { isAvailable, kill, sizeOf, type Run } from '../record-runs.ts'
+import type { Arrivals } from './arrivals.ts'
 import { NO_HISTORY, NO_KEY, Wait, type Instant } from './parked-page.ts'
 import { SPARE_RUNS, type Parking } from './parking.ts'
 
@@ -19,6 +20,7 @@ export interface AdmissionLimits {
   /** The number of records that a consumer is asking for. */
   readonly demand: number
   readonly unfinishedMax: number
+  readonly arrivals: Arrivals
   /** Returns the used fraction of the room for parked records. */
   fullness(): number
 }
@@ -45,7 +47,8 @@ export class Admission<Holder> {
   #availableRuns = 0
   #available = 0
   #deadRoom: number
-  #hasParkedReady: boolean
+  /** Timed jobs do not count. They can be ready all the time, and would keep the scan from reaching older jobs. */
+  #hasParkedBacklog: boolean
   /** The last run, if a record without a key or a due time can extend it. */
   #tail: Run<Holder> | undefined
 
@@ -53,10 +56,12 @@ export class Admission<Holder> {
     this.#parking = parking
     this.#limits = limits
     this.#now = now
-    this.#hasParkedReady = parking.parked.untilReadyMs(now) === 0
+    this.#hasParkedBacklog =
+      parking.parked.hasBacklog(now) && parking.parked.nextBacklog(now, 1)[0]!.offset < parking.indexedEnd
     this.#deadRoom = deadRoomOf(parking.states.runs, limits.unfinishedMax)
     for (const run of parking.states.runs) {
       if (!isAvailable(run) || run.failures > 0 || run.wasAbandoned || run.suspicion > 0) continue
+      if (run.first >= parking.indexedEnd || parking.states.setAside.has(run.first)) continue
       this.#availableRuns++
       this.#available += sizeOf(run)
       this.#tail = run
@@ -70,9 +75,9 @@ export class Admission<Holder> {
       // A parked record's due time is checked again at delivery, when the clock may have been set back.
       const mayBypass = record.dueMs === 0 || this.#limits.fullness() >= 1
       if (mayBypass && this.#extendsTail(record)) return 'states'
-      const isWanted = !this.#hasParkedReady && this.#availableRuns < Math.max(this.#limits.demand, SPARE_RUNS)
+      const isWanted = !this.#hasParkedBacklog && this.#availableRuns < Math.max(this.#limits.demand, SPARE_RUNS)
       if (mayBypass && isWanted && !this.#parking.isKeyBusy(record.keyHash)) return 'states'
-      const hasWork = this.#hasParkedReady || this.#available >= Math.max(this.#limits.demand, 1)
+      const hasWork = this.#hasParkedBacklog || this.#available >= Math.max(this.#limits.demand, 1)
       if (hasWork && this.#limits.fullness() >= BACKLOG_FULLNESS_MAX) return 'later'
     }
     return this.#limits.fullness() < 1 ? 'page' : 'full'
@@ -90,14 +95,24 @@ export class Admission<Holder> {
       this.#deadRoom--
     } else if (destination === 'page') {
       const isReady = dueMs <= this.#now.wallMs && !parking.isKeyBusy(keyHash)
-      this.hasUrgent ||= isReady && !this.#hasParkedReady
-      this.#hasParkedReady ||= isReady
+      this.hasUrgent ||= isReady && !this.#hasParkedBacklog
+      const joinsBacklog = this.#joinsBacklog(record)
+      this.#hasParkedBacklog ||= isReady && joinsBacklog
       if (isReady) this.ready++
-      parking.park({ offset, wait: dueMs === 0 ? Wait.none : Wait.header, dueMs, keyHash, history: NO_HISTORY })
+      const wait = dueMs === 0 ? Wait.none : Wait.header
+      parking.park({ offset, wait, dueMs, keyHash, history: NO_HISTORY, joinsBacklog })
     } else {
       this.#addAvailable(record)
     }
     return true
+  }
+
+  /** A due time before the arrival gives no priority. Overdue jobs must not take the room for delays either. */
+  #joinsBacklog({ dueMs, offset }: ScannedRecord): boolean {
+    const { monotonicMs, wallMs } = this.#now
+    if (dueMs === 0 || dueMs > wallMs) return dueMs === 0
+    const limits = this.#limits
+    return offset >= limits.arrivals.endAt(dueMs - wallMs + monotonicMs) || limits.fullness() >= BACKLOG_FULLNESS_MAX
   }
 
   #addAvailable(record: ScannedRecord): void {

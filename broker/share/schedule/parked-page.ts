@@ -30,6 +30,8 @@ export interface ParkedRecord {
   /** Undefined if the key has not been read. */
   readonly keyHash: number | undefined
   readonly history: History
+  /** True if the record is ordered by its arrival although it has a due time. See `ready-order.ts`. It is not stored. */
+  readonly joinsBacklog?: boolean
 }
 
 export interface Instant {
@@ -51,8 +53,10 @@ const HISTORY_OVERHEAD = 32
 const PAGE_OVERHEAD_BYTES = 512
 const FORMAT_VERSION = 0
 
-// A record takes four numbers. The last one packs its wait (2 bits), its turn (2 bits) and the index of its history.
+// A record takes four numbers. The last one packs its wait (2 bits), its turn (2 bits), whether it is backlog (1 bit)
+// and the index of its history.
 const [DUE, KEY, FLAGS, STRIDE] = [1, 2, 3, 4]
+const BACKLOG_BIT = 16
 const HAS_KEY_BIT = 4
 
 export class ParkedPage {
@@ -61,6 +65,8 @@ export class ParkedPage {
   lastOffset = -1
   /** The approximate size of the distinct histories in characters, including those that are no longer used. */
   historySize = 0
+  /** The number of records that are backlog. */
+  backlogSize = 0
   #cells = new Float64Array(8 * STRIDE)
   readonly #histories = [NO_HISTORY]
   /** Valid until a record changes or becomes due, or the wall clock is set back. */
@@ -83,6 +89,9 @@ export class ParkedPage {
   turnAt(index: number): Turn {
     return ((this.#cells[index * STRIDE + FLAGS]! >> 2) & 3) as Turn
   }
+  isBacklogAt(index: number): boolean {
+    return (this.#cells[index * STRIDE + FLAGS]! & BACKLOG_BIT) !== 0
+  }
 
   recordAt(index: number): ParkedRecord {
     const cells = this.#cells
@@ -92,7 +101,7 @@ export class ParkedPage {
       wait: this.waitAt(index),
       dueMs: cells[at + DUE]!,
       keyHash: cells[at + KEY]! < 0 ? undefined : cells[at + KEY]!,
-      history: this.#histories[cells[at + FLAGS]! >> 4]!
+      history: this.#histories[cells[at + FLAGS]! >> 5]!
     }
   }
 
@@ -115,7 +124,8 @@ export class ParkedPage {
     return low
   }
 
-  insert({ dueMs, history, keyHash = -1, offset, wait }: ParkedRecord, turn: Turn): void {
+  insert(record: ParkedRecord, turn: Turn, isBacklog = record.joinsBacklog === true || record.dueMs === 0): void {
+    const { dueMs, history, keyHash = -1, offset, wait } = record
     const end = this.size * STRIDE
     if (end === this.#cells.length) this.#resize(2 * end)
     const at = offset > this.lastOffset ? end : this.indexOf(offset) * STRIDE
@@ -124,12 +134,14 @@ export class ParkedPage {
     cells[at] = offset
     cells[at + DUE] = dueMs
     cells[at + KEY] = keyHash
-    cells[at + FLAGS] = wait | (turn << 2) | (this.#intern(history) << 4)
+    cells[at + FLAGS] = wait | (turn << 2) | (isBacklog ? BACKLOG_BIT : 0) | (this.#intern(history) << 5)
+    if (isBacklog) this.backlogSize++
     this.lastOffset = this.offsetAt(this.size++)
     this.#counted = undefined
   }
 
   removeAt(index: number): void {
+    if (this.isBacklogAt(index)) this.backlogSize--
     this.#cells.copyWithin(index * STRIDE, (index + 1) * STRIDE, this.size-- * STRIDE)
     this.lastOffset = this.size === 0 ? -1 : this.offsetAt(this.size - 1)
     this.#counted = undefined

@@ -2,6 +2,7 @@
 // memory follows the number of records however far apart they are, and one change rewrites one page. It performs no I/O.
 
 import type { Fault } from '../../../src/base/error-code.ts'
+import { SetAside } from '../set-aside.ts'
 import { MinTree } from './min-tree.ts'
 import {
   PAGE_HISTORY_MAX,
@@ -19,10 +20,15 @@ const REASON_LENGTH_MAX = 256
 /** Once the histories of a partition have this many characters, further records are parked without their last error. */
 const HISTORY_SIZE_MAX = 4 * 1024 * 1024
 
+/** The earliest due times of the timed records on each clock, and of the backlog on the wall clock. */
+type Earliest<Value> = Readonly<Record<'backlog' | 'monotonic' | 'wall', Value>>
+
+const NEVER: Instant = { wallMs: Infinity, monotonicMs: Infinity }
+
 interface Slot {
   readonly page: ParkedPage
-  /** The earliest due times of the records that are not blocked. Undefined after a change. */
-  earliest: Instant | undefined
+  /** Covers the records that are neither blocked nor set aside. Undefined after a change. */
+  earliest: Earliest<number> | undefined
 }
 
 export class ParkedRecords {
@@ -36,7 +42,8 @@ export class ParkedRecords {
   readonly #byNumber: (ParkedPage | undefined)[] = []
   #historySize = 0
   /** Indexes `Slot.earliest`. Undefined after a page has been added or removed. */
-  #trees: { readonly wall: MinTree; readonly monotonic: MinTree } | undefined
+  #trees: Earliest<MinTree> | undefined
+  #setAside = SetAside.NONE
   /** The positions of the slots that have changed since the trees were updated. */
   #outdated: number[] = []
 
@@ -139,24 +146,60 @@ export class ParkedRecords {
     }
   }
 
+  /** These offsets are still counted and listed, but no other query finds them ready. */
+  setAside(offsets: SetAside): void {
+    for (const { first, last } of [...this.#setAside.ranges, ...offsets.ranges]) {
+      const end = Math.min(this.#positionOf(last) + 1, this.#slots.length)
+      for (let position = this.#positionOf(first); position < end; position++) this.#invalidate(position)
+    }
+    this.#setAside = offsets
+  }
+
   // ---- queries ----------------------------------------------------------------------------------------------
 
   /** Returns how long it takes until a record that is not blocked is due: 0 if one is, and Infinity if there is none. */
   untilReadyMs(now: Instant): number {
     if (this.size === 0) return Infinity
-    const { monotonic, wall } = this.#updateTrees()
-    return Math.max(Math.min(wall.min - now.wallMs, monotonic.min - now.monotonicMs), 0)
+    return Math.max(Math.min(this.#updateTrees().backlog.min - now.wallMs, -this.overdueMs(now)), 0)
   }
 
-  /** Returns up to `limit` of the lowest ready records. They are all from one page, so there may be more. */
-  nextReady(now: Instant, limit: number): readonly ParkedRecord[] {
+  /** Returns how long the oldest timed record has been ready. It is negative if none is. */
+  overdueMs(now: Instant): number {
+    if (this.size === 0) return -Infinity
     const { monotonic, wall } = this.#updateTrees()
-    const page = this.#slots[Math.min(wall.firstAtMost(now.wallMs), monotonic.firstAtMost(now.monotonicMs))]?.page
+    return Math.max(now.wallMs - wall.min, now.monotonicMs - monotonic.min)
+  }
+
+  hasBacklog(now: Instant): boolean {
+    return this.size > 0 && this.#updateTrees().backlog.min <= now.wallMs
+  }
+
+  /** Returns up to `limit` of the lowest ready records of the backlog. They are from one page, so there may be more. */
+  nextBacklog(now: Instant, limit: number): readonly ParkedRecord[] {
+    return this.#readyIn(this.#updateTrees().backlog.firstAtMost(now.wallMs), true, now, limit)
+  }
+
+  /** The same for the timed records that were due at `dueBy`. */
+  nextTimed(dueBy: Instant, limit: number): readonly ParkedRecord[] {
+    const { monotonic, wall } = this.#updateTrees()
+    const position = Math.min(wall.firstAtMost(dueBy.wallMs), monotonic.firstAtMost(dueBy.monotonicMs))
+    return this.#readyIn(position, false, dueBy, limit)
+  }
+
+  #readyIn(position: number, isBacklog: boolean, at: Instant, limit: number): readonly ParkedRecord[] {
+    const page = this.#slots[position]?.page
     const ready: ParkedRecord[] = []
-    for (let index = 0; index < (page?.size ?? 0) && ready.length < limit; index++) {
-      if (page!.stateAt(index, now) === 'ready') ready.push(page!.recordAt(index))
+    if (page === undefined) return ready
+    for (let index = 0; index < page.size && ready.length < limit; index++) {
+      if (page.stateAt(index, at) === 'ready' && this.#isCandidate(page, index, isBacklog))
+        ready.push(page.recordAt(index))
     }
     return ready
+  }
+
+  #isCandidate(page: ParkedPage, index: number, isBacklog: boolean): boolean {
+    if (page.turnAt(index) === Turn.blocked || page.isBacklogAt(index) !== isBacklog) return false
+    return !this.#setAside.has(page.offsetAt(index))
   }
 
   has(offset: number): boolean {
@@ -265,7 +308,10 @@ export class ParkedRecords {
       this.#onChanged(page.number)
     }
     const records = old.flatMap((page) =>
-      Array.from({ length: page.size }, (_, index) => [page.recordAt(index), page.turnAt(index)] as const)
+      Array.from(
+        { length: page.size },
+        (_, index) => [page.recordAt(index), page.turnAt(index), page.isBacklogAt(index)] as const
+      )
     )
     for (let position = from, next = 0; next < records.length; position++) {
       const page = this.#newPage()
@@ -282,24 +328,32 @@ export class ParkedRecords {
     slot.earliest = undefined
   }
 
-  #updateTrees(): { readonly wall: MinTree; readonly monotonic: MinTree } {
+  #updateTrees(): Earliest<MinTree> {
     if (this.#trees === undefined) {
       this.#outdated = []
       this.#trees = {
-        wall: new MinTree(this.#slots.map((slot) => earliestOf(slot).wallMs)),
-        monotonic: new MinTree(this.#slots.map((slot) => earliestOf(slot).monotonicMs))
+        backlog: new MinTree(this.#slots.map((slot) => this.#earliestOf(slot).backlog)),
+        wall: new MinTree(this.#slots.map((slot) => this.#earliestOf(slot).wall)),
+        monotonic: new MinTree(this.#slots.map((slot) => this.#earliestOf(slot).monotonic))
       }
     }
     while (this.#outdated.length > 0) {
       const position = this.#outdated.pop()!
-      const { monotonicMs, wallMs } = earliestOf(this.#slots[position]!)
-      this.#trees.wall.set(position, wallMs)
-      this.#trees.monotonic.set(position, monotonicMs)
+      const { backlog, monotonic, wall } = this.#earliestOf(this.#slots[position]!)
+      this.#trees.backlog.set(position, backlog)
+      this.#trees.wall.set(position, wall)
+      this.#trees.monotonic.set(position, monotonic)
     }
     return this.#trees
   }
-}
 
-function earliestOf(slot: Slot): Instant {
-  return (slot.earliest ??= slot.page.earliest((index) => slot.page.turnAt(index) !== Turn.blocked))
+  #earliestOf(slot: Slot): Earliest<number> {
+    if (slot.earliest !== undefined) return slot.earliest
+    const { page } = slot
+    const timed = page.backlogSize === page.size ? NEVER : page.earliest((at) => this.#isCandidate(page, at, false))
+    const rest = page.backlogSize === 0 ? NEVER : page.earliest((at) => this.#isCandidate(page, at, true))
+    // A deferral or backoff in the backlog has ended, and the monotonic clock is never set back.
+    const backlog = rest.monotonicMs < Infinity ? 0 : rest.wallMs
+    return (slot.earliest = { backlog, monotonic: timed.monotonicMs, wall: timed.wallMs })
+  }
 }

@@ -4,7 +4,7 @@
 // a record in the record states. Its parked records are then all blocked; otherwise, all but the first one are.
 
 import { hasSameState, isAvailable, newRun, sizeOf, type Run } from '../record-runs.ts'
-import type { Eligibility, RecordStates } from '../record-states.ts'
+import type { RecordStates } from '../record-states.ts'
 import { ActiveKeys, isKey } from './active-keys.ts'
 import { KeyIndex } from './key-index.ts'
 import { NO_HISTORY, NO_KEY, timeOf, Turn, Wait, type Instant, type ParkedRecord } from './parked-page.ts'
@@ -39,7 +39,9 @@ export class Parking<Holder> {
   }
   /** The order is known only before this offset, so no later record may be delivered. See `indexKeys`. */
   get indexedEnd(): number {
-    return !this.isIndexing ? Infinity : this.#hasUnkeyedRuns ? 0 : this.#unindexedFrom
+    if (!this.isOrdered) return Infinity
+    const end = !this.isIndexing ? Infinity : this.#hasUnkeyedRuns ? 0 : this.#unindexedFrom
+    return Math.min(end, this.states.unscanned[0]?.first ?? Infinity)
   }
   get isIndexing(): boolean {
     return this.isOrdered && (this.#unindexed > 0 || this.#hasUnkeyedRuns)
@@ -72,38 +74,6 @@ export class Parking<Holder> {
       states.commit()
     }
     if (this.#keys !== undefined) this.#enforceOrder(this.#keys)
-  }
-
-  /** Moves ready records to the record states, until the lowest `demand` ready records of the partition are there. */
-  promote(rules: Eligibility<Holder>, demand: number, now: Instant): boolean {
-    const { parked, states } = this
-    const sizeBefore = parked.size
-    while (parked.untilReadyMs(now) === 0) {
-      const lowest = parked.nextReady(now, 1)[0]!.offset
-      const spare = states.runs.filter(isAvailable).length
-      const room = Math.min(rules.unfinishedMax - states.started, rules.unfinishedMax + SPARE_RUNS - spare)
-      const missing = demand - this.available(rules, lowest, demand)
-      if (room <= 0 || missing <= 0 || lowest >= this.indexedEnd) break
-      const count = Math.min(Math.max(missing, SPARE_RUNS - spare), room)
-      for (const [index, record] of parked.nextReady(now, count).entries()) {
-        if (record.offset >= this.indexedEnd) break
-        // The wall clock could be set back before a spare record is delivered.
-        if (index >= missing && record.wait === Wait.header) break
-        this.restore(record)
-      }
-      states.commit()
-    }
-    return parked.size < sizeBefore
-  }
-
-  /** Counts the records before `end` that a consumer could acquire, and stops at `limit`. */
-  available(rules: Eligibility<Holder>, end: number, limit: number): number {
-    const find = this.states.finder(rules)
-    let count = 0
-    for (let next = find(0); next !== undefined && next.first < end && count < limit; next = find(next.last + 1)) {
-      count += sizeOf(next)
-    }
-    return count
   }
 
   /** Returns true if a record at the end offset would have to wait for an earlier one. */
@@ -145,7 +115,7 @@ export class Parking<Holder> {
 
   makeDue(record: ParkedRecord, now: Instant): void {
     this.remove(record)
-    this.park({ ...record, dueMs: Math.min(record.dueMs, timeOf(record.wait, now)) })
+    this.park({ ...record, dueMs: Math.min(record.dueMs, timeOf(record.wait, now)), joinsBacklog: true })
   }
 
   #addRun(offset: number, keyHash: number | undefined): Run<Holder> {
@@ -192,7 +162,7 @@ export class Parking<Holder> {
       }
     }
     for (const run of this.states.runs) {
-      if (run.keyHash !== undefined || run.isDead || isAvailable(run)) continue
+      if (run.keyHash !== undefined || run.isDead || run.isUnscanned || isAvailable(run)) continue
       for (let offset = run.first; offset <= run.last; offset++) unkeyed.push(offset)
     }
     return unkeyed.sort((a, b) => a - b)
@@ -214,7 +184,7 @@ export class Parking<Holder> {
       const { keyHash } = run
       if (keyHash === undefined) {
         while (isAvailable(run) && !run.isFinished && parked.size - sizeBefore < STEP_RECORDS) this.#parkFirst(run)
-        this.#hasUnkeyedRuns ||= !run.isFinished && !run.isDead
+        this.#hasUnkeyedRuns ||= !run.isFinished && !run.isUnscanned && !run.isDead
       } else if (keyHash !== NO_KEY && isAvailable(run)) {
         if (this.#active.countOf(keyHash) === 1 && keys.firstOf(keyHash) > run.first) continue
         while (!run.isFinished) this.#parkFirst(run)

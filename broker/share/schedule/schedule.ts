@@ -13,14 +13,17 @@ import type { BatchReader } from '../batch-reader.ts'
 import type { JobSet } from '../job-types.ts'
 import { kill, newRun } from '../record-runs.ts'
 import type { Eligibility, RecordStates } from '../record-states.ts'
-import type { ShareCounts } from '../share-types.ts'
+import type { SetAside } from '../set-aside.ts'
+import type { OffsetRange, ShareCounts } from '../share-types.ts'
 import type { StateWriter } from '../state-writer.ts'
 import { Admission, type Destination, type ScannedRecord } from './admission.ts'
+import { Arrivals } from './arrivals.ts'
 import { ClockSteps } from './clock-steps.ts'
 import { Expiry } from './expiry.ts'
 import { NO_KEY, type Instant } from './parked-page.ts'
 import { ParkedRecords } from './parked-records.ts'
 import { Parking } from './parking.ts'
+import { ReadyOrder } from './ready-order.ts'
 import { scan } from './scanner.ts'
 import { UnfinishedJobs } from './unfinished-jobs.ts'
 
@@ -41,6 +44,7 @@ export interface ScheduledPartition {
   delayLimits(): DelayLimits
   isRevived(offset: number): boolean
   hasRedriven(): boolean
+  canStoreUnscanned(): boolean
   /** Runs `task` while no acquisition is in progress. */
   exclusively<T>(task: () => Promise<T>): Promise<T>
   /** It must call `settle`, and notify the consumers. */
@@ -61,9 +65,11 @@ export class Schedule<Holder> {
   readonly #owner: ScheduledPartition
   readonly #parked: ParkedRecords
   readonly #clockSteps: ClockSteps
-  /** Both are set by `start`, before which only `close` and `isIdle` may be used. */
+  /** These are set by `start`, before which only `close` and `isIdle` may be used. */
   #parking!: Parking<Holder>
   #expiry!: Expiry<Holder>
+  #arrivals!: Arrivals
+  #order!: ReadyOrder<Holder>
   /** The record at which the last scan stopped. */
   #stoppedAt: ScannedRecord | undefined
   /** This partition's part of `parkedMemory.usedBytes`. */
@@ -98,6 +104,8 @@ export class Schedule<Holder> {
   start(states: RecordStates<Holder>): void {
     const { log } = this.#owner.partition
     this.#parking = new Parking(states, this.#parked)
+    this.#arrivals = new Arrivals(this.#owner.readableEnd(), this.#deps.clock.monotonicMs())
+    this.#order = new ReadyOrder(this.#parking, this.#arrivals)
     this.#hasBeenUsed = states.isWorkerQueue || states.startOffset < states.endOffset
     this.#expiry = new Expiry(this.#parking, {
       startOffset: () => log.logStartOffset,
@@ -157,7 +165,7 @@ export class Schedule<Holder> {
     return fault(
       'POLICY_VIOLATION',
       `${this.#parked.size} jobs are scheduled, retrying or blocked, which reaches ${limit}; the jobs from offset ` +
-        `${this.#parking.states.endOffset} on wait in the log`,
+        `${this.#toScan.first} on wait in the log`,
       'raise the limit, or cancel waiting jobs'
     )
   }
@@ -176,7 +184,14 @@ export class Schedule<Holder> {
 
   /** True if `prepare` may find more records than those in the record states. */
   get hasMore(): boolean {
-    return this.#parked.untilReadyMs(this.#now()) === 0
+    const now = this.#now()
+    return this.#parked.untilReadyMs(now) === 0 || this.#parking.states.nextDeadlineMs <= now.monotonicMs
+  }
+
+  /** Call `settle` afterward. */
+  setAside(offsets: SetAside): void {
+    this.#parking.states.setAside = offsets
+    this.#parked.setAside(offsets)
   }
 
   /** Must follow each change to the record states. */
@@ -185,23 +200,32 @@ export class Schedule<Holder> {
     if (!this.#owner.writer.pages.isEnabled) return
     if (this.#parking.states.nextDeadlineMs < Infinity) this.#rejectLongDeferrals()
     this.#parking.setOrdered(this.#isOrdered(settings), this.#owner.hasRedriven())
+    this.#passUnreadable()
     this.#parking.settle(() => this.#fullness(settings) < 1)
     this.wake()
   }
 
-  /** Makes up to `demand` records available for an acquisition. It must run `exclusively`. */
-  async prepare(rules: Eligibility<Holder>, demand: number): Promise<void> {
+  /** Makes up to `maxRecords` records available for an acquisition. It must run `exclusively`. */
+  async prepare(rules: Eligibility<Holder>, maxRecords: number): Promise<void> {
+    // Even an acquisition of no records reports whether there are any.
+    const demand = Math.max(maxRecords, 1)
     const [settings, parking] = [this.#owner.settings(), this.#parking]
     const { states } = parking
     this.#hasBeenUsed = true
     if (parking.isOrdered !== this.#isOrdered(settings)) this.settle()
     if (this.#work === undefined && this.#canScan(settings, demand)) {
-      const isShort = !this.hasMore && parking.available(rules, states.endOffset, demand) < demand
+      const isShort =
+        !this.#parked.hasBacklog(this.#now()) && states.available(rules, this.#toScan.first, demand) < demand
       if (isShort) await this.#scan(demand)
       if (this.#isClosed) return
     }
     const now = this.#now()
-    const hasPromoted = parking.promote(rules, demand, now)
+    const { size } = this.#parked
+    const { nextDeadlineMs } = states
+    if (size > 0 || nextDeadlineMs < Infinity) this.#order.promote(rules, maxRecords, this.deliverableEnd, now)
+    // A job whose wait has ended in the record states may not be the next of its key.
+    if (states.nextDeadlineMs !== nextDeadlineMs) this.#owner.onChanged(false)
+    const hasPromoted = this.#parked.size < size
     if (hasPromoted && states.startOffset < this.#owner.partition.log.logStartOffset) this.#owner.onChanged(true)
     this.wake(now)
   }
@@ -236,6 +260,7 @@ export class Schedule<Holder> {
   wake(now = this.#now()): void {
     const { boundary } = this.#owner
     if (this.#isClosed) return
+    this.#arrivals.note(this.#owner.readableEnd(), now.monotonicMs)
     this.#reportMemory()
     const atMs = this.#alarm?.atMs ?? Infinity
     if (atMs <= now.monotonicMs + WORK_DELAY_MS) return
@@ -306,23 +331,44 @@ export class Schedule<Holder> {
     const [owner, parking] = [this.#owner, this.#parking]
     const { states } = parking
     if (parking.isOrdered !== this.#isOrdered(owner.settings())) owner.onChanged(false)
-    const [from, readsKeys] = [states.endOffset, parking.isOrdered]
+    const { first: from, last } = this.#toScan
+    const readsKeys = parking.isOrdered
     const { topic } = owner.partition
     const delay = { topic, maxMs: maxDelayMs(owner.delayLimits()), nowMs: this.#deps.clock.wallMs() }
     const rules = { readsKeys, defersDownload: true, delay: owner.settings().isDelayEnabled ? delay : undefined }
-    const { fault: error, finished, nextOffset, records } = await scan(owner.reader, from, Infinity, rules)
+    const { fault: error, finished, nextOffset, records } = await scan(owner.reader, from, last, rules)
     if (this.#isClosed || !this.#checkRead(error)) return false
-    if (states.endOffset !== from || parking.isOrdered !== readsKeys || parking.isIndexing) return true
+    const current = this.#toScan
+    if (current.first !== from || current.last !== last || parking.isOrdered !== readsKeys || parking.isIndexing)
+      return true
+    // The first worker may have enabled delays during the read.
+    if (owner.settings().isDelayEnabled && rules.delay === undefined) return true
+    const isRescan = last < Infinity
+    if (isRescan) {
+      for (const run of states.within(current)) run.isFinished = true
+      states.commit()
+    }
     const [admission, now] = [this.#admission(owner.settings(), demand), this.#now()]
     this.#stoppedAt = records.find((record) => !admission.add(record))
-    states.advanceTo(this.#stoppedAt?.offset ?? nextOffset)
+    const end = this.#stoppedAt?.offset ?? nextOffset
+    if (isRescan) states.insertUnscanned({ first: end, last })
+    else states.advanceTo(end)
     states.commit()
     if (!admission.hasUrgent && this.#stoppedAt === undefined) for (const batch of finished) owner.reader.evict(batch)
     this.wake(now)
     // Ready records need no write, because a new leader can scan them again.
-    const mustStore = states.endOffset - from > admission.ready
+    const mustStore = end - from > admission.ready
     if (mustStore || demand === 0 || admission.ready > demand) owner.onChanged(mustStore)
     return nextOffset > from
+  }
+
+  /** Lets the scan continue after unreadable records. Under ordering it cannot, because they may have any key. */
+  #passUnreadable(): void {
+    const { isOrdered, states } = this.#parking
+    if (!states.setAside.has(states.endOffset) || isOrdered || !this.#owner.canStoreUnscanned()) return
+    const end = Math.min(states.setAside.skip(states.endOffset), this.#owner.readableEnd())
+    states.insertUnscanned({ first: states.endOffset, last: end - 1 })
+    states.commit()
   }
 
   async #readKeys(): Promise<boolean> {
@@ -380,9 +426,19 @@ export class Schedule<Holder> {
     return (settings.isDelayEnabled || settings.ordering === 'key') && this.#owner.writer.pages.isEnabled
   }
 
+  /** The first offsets that the scan has passed and can read now, or else the rest of the log. */
+  get #toScan(): OffsetRange {
+    const { endOffset, setAside, unscanned } = this.#parking.states
+    for (const { first, last } of unscanned)
+      if (setAside.skip(first) <= last) return { first: setAside.skip(first), last }
+    return { first: endOffset, last: Infinity }
+  }
+
   #canScan(settings: ShareGroupSettings, demand: number): boolean {
     const { isIndexing, states } = this.#parking
-    if (!this.#scans(settings) || isIndexing || states.endOffset >= this.#owner.readableEnd()) return false
+    const { first } = this.#toScan
+    if (!this.#scans(settings) && first === states.endOffset) return false
+    if (isIndexing || first >= this.#owner.readableEnd() || states.setAside.has(first)) return false
     if (!settings.isDelayEnabled && !this.#hasBeenUsed) return false
     const destination = this.#nextDestination(settings, demand)
     return destination !== 'full' && destination !== 'later'
@@ -391,7 +447,8 @@ export class Schedule<Holder> {
   /** Undefined unless the next record has been read before. */
   #nextDestination(settings: ShareGroupSettings, demand: number): Destination | undefined {
     const record = this.#stoppedAt
-    if (record?.offset !== this.#parking.states.endOffset || !this.#scans(settings)) return undefined
+    if (record?.offset !== this.#toScan.first) return undefined
+    if (!this.#scans(settings) && record.offset === this.#parking.states.endOffset) return undefined
     const isCurrent = (record.keyHash !== undefined) === this.#parking.isOrdered
     if (!isCurrent || (record.dueMs > 0 && !settings.isDelayEnabled)) return undefined
     return this.#admission(settings, demand).destinationOf(record)
@@ -402,6 +459,7 @@ export class Schedule<Holder> {
     const limits = {
       demand: Math.min(demand, unfinishedMax),
       unfinishedMax,
+      arrivals: this.#arrivals,
       fullness: () => this.#fullness(settings)
     }
     return new Admission(this.#parking, limits, this.#now())

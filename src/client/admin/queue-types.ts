@@ -84,6 +84,8 @@ export interface QueuePartition extends TopicPartition, QueueCounts {
   readonly atLimit: boolean
   /** Set if no new record is read, because too many records are scheduled, retrying or blocked. It names the limit. */
   readonly waitingLimit?: string | undefined
+  /** Set while jobs wait because their records cannot be read. It names the first such offsets, and the cause. */
+  readonly unreadable?: string | undefined
   /** The number of offsets that an open transaction holds back, if any. They are in no other count. */
   readonly behindTransaction?: number | undefined
   /** True if the queue's rate limit is holding back records. */

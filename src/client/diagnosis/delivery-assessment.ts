@@ -17,9 +17,10 @@ export function assessDelivery(queue: QueueDescription): Finding[] {
   const findings: Finding[] = []
   const isLimited = ready > 0 && partitions.some(({ rateLimited }) => rateLimited === true)
   const quietMs = partitions.reduce((least, one) => Math.min(least, one.sinceDeliveryMs ?? Infinity), Infinity)
-  // Workers cannot take the records of a partition that is at a limit, which has its own finding.
+  // Workers cannot take the records of a partition that is at a limit or unreadable, which has its own finding.
   const hasWork =
-    inFlight > 0 || partitions.some((one) => one.ready > 0 && !one.atLimit && one.waitingLimit === undefined)
+    inFlight > 0 ||
+    partitions.some((one) => one.ready > 0 && !one.atLimit && (one.waitingLimit ?? one.unreadable) === undefined)
   if (isLimited) {
     findings.push({
       code: 'rate-limited',

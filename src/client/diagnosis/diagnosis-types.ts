@@ -97,6 +97,7 @@ export type FindingCode =
   | 'workers-stalled'
   | 'keys-blocked'
   | 'waiting-limit-reached'
+  | 'jobs-unreadable'
   | 'console-exposed'
   | 'listener-missing'
   | 'connection-limit'

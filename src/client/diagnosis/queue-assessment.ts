@@ -96,6 +96,16 @@ function assessPartition({ group, workerCount }: QueueDescription, partition: Qu
       nextStep: `Fix the cause of any failures, add partitions, or raise the limit with ${raise}.`
     })
   }
+  if (partition.unreadable !== undefined) {
+    findings.push({
+      code: 'jobs-unreadable',
+      severity: 'error',
+      message: sentence(
+        `jobs of ${name} wait, without using attempts, because they are unreadable at ${partition.unreadable}`
+      ),
+      nextStep: 'They start once they are readable. Run `weir doctor` for the cause and its remedy.'
+    })
+  }
   if (partition.waitingLimit !== undefined) {
     const raise = partition.waitingLimit.includes('group.share.waiting.max.bytes')
       ? '`weir config alter broker --set group.share.waiting.max.bytes=N`'

@@ -47,6 +47,7 @@ export class SimObjectStore {
   readonly counts = { put: 0, get: 0, list: 0, delete: 0 }
   /** Called just before an object is stored or deleted. */
   readonly onChange = new Set<(change: StoreRequest) => void>()
+  downloadedBytes = 0
   latencyMs = 10
   pageSize = 50
   readonly #world: World
@@ -145,6 +146,7 @@ export class SimObjectStore {
     const object = this.objects.get(url)
     if (object === undefined) throw new ObjectStoreError('missing', '404 NoSuchKey')
     const bytes = new Uint8Array(object.subarray(range?.position, range && range.position + range.length))
+    this.downloadedBytes += bytes.length
     if (fault === 'corrupt') bytes[this.#random.below(bytes.length)]! ^= 1 << this.#random.below(8)
     return fault === 'short' ? bytes.slice(0, this.#random.below(bytes.length)) : bytes
   }

@@ -252,7 +252,8 @@ describe('reads of a tiered topic', function () {
         expect(warnings[0]).to.include('from the bucket').and.not.include('s3://')
         heal()
         expect(await drain(consumer)).to.deep.equal(VALUES)
-        expect(jobs.slice(4)).to.deep.equal(VALUES)
+        await until(() => jobs.length >= VALUES.length + 4)
+        expect(jobs).to.have.members([...VALUES, ...numbered('hot', 4)])
       })
     )
   }

@@ -128,6 +128,21 @@ export const STORAGE_REMEDIES: readonly SimulatedRemedy[] = [
     values: { VALUE: '1000' }
   },
   {
+    state: 'jobs in an unavailable bucket',
+    cluster: BUCKET,
+    stage: async (sim) => {
+      await sim.create([1], TIERED, 10)
+      expect(await sim.world.until(() => localStart(sim, 't') > 0, 60_000)).to.equal(true)
+      sim.cluster.network.objectStore.inject({ kind: 'unavailable' })
+      sim.weir.worker({ group: 'q', topics: ['t'], onWarning: noop }, noop)
+      await sim.world.sleep(5_000)
+    },
+    ask: 'explain queue q',
+    code: 'jobs-unreadable',
+    inspect: ['queue: doctor'],
+    finish: (_sim, output) => expect(output).to.include('bucket')
+  },
+  {
     state: 'a missing object',
     cluster: BUCKET,
     stage: async (sim) => {

@@ -19,9 +19,11 @@ export interface LoadedShare {
   'waitingLimit'?: (string);
   'behindTransaction'?: (number | string | Long);
   'unfinishedBefore'?: (number | string | Long);
+  'unreadable'?: (string);
   '_sinceDeliveryMs'?: "sinceDeliveryMs";
   '_rateLimited'?: "rateLimited";
   '_waitingLimit'?: "waitingLimit";
+  '_unreadable'?: "unreadable";
   '_behindTransaction'?: "behindTransaction";
   '_oldestMs'?: "oldestMs";
   '_expiring'?: "expiring";
@@ -44,9 +46,11 @@ export interface LoadedShare__Output {
   'waitingLimit'?: (string);
   'behindTransaction'?: (number);
   'unfinishedBefore'?: (number);
+  'unreadable'?: (string);
   '_sinceDeliveryMs'?: "sinceDeliveryMs";
   '_rateLimited'?: "rateLimited";
   '_waitingLimit'?: "waitingLimit";
+  '_unreadable'?: "unreadable";
   '_behindTransaction'?: "behindTransaction";
   '_oldestMs'?: "oldestMs";
   '_expiring'?: "expiring";

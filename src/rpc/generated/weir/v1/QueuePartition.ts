@@ -18,7 +18,9 @@ export interface QueuePartition {
   'rateLimited'?: (boolean);
   'sinceDeliveryMs'?: (number | string | Long);
   'behindTransaction'?: (number | string | Long);
+  'unreadable'?: (string);
   '_waitingLimit'?: "waitingLimit";
+  '_unreadable'?: "unreadable";
   '_rateLimited'?: "rateLimited";
   '_sinceDeliveryMs'?: "sinceDeliveryMs";
   '_behindTransaction'?: "behindTransaction";
@@ -38,7 +40,9 @@ export interface QueuePartition__Output {
   'rateLimited'?: (boolean);
   'sinceDeliveryMs'?: (number);
   'behindTransaction'?: (number);
+  'unreadable'?: (string);
   '_waitingLimit'?: "waitingLimit";
+  '_unreadable'?: "unreadable";
   '_rateLimited'?: "rateLimited";
   '_sinceDeliveryMs'?: "sinceDeliveryMs";
   '_behindTransaction'?: "behindTransaction";

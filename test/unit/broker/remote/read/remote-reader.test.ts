@@ -115,6 +115,15 @@ describe('remote reader', () => {
     })
   }
 
+  it('reads ahead of small reads only if they are consecutive', async () => {
+    const { log, partGets, tier, time } = setUp()
+    await tier.addSegment(singles(0, 100, 5_000), { blockBytesMax: 1 })
+    for (const offset of [90, 70, 80]) await time.result(read(log, offset, { maxBytes: 4_096 }))
+    expect(partGets().map(({ range }) => range!.length)).to.deep.equal(Array(3).fill(tier.root!.bytes / 100))
+    for (let offset = 0; offset < 60; offset++) await time.result(read(log, offset, { maxBytes: 4_096 }))
+    expect(partGets().length).to.be.below(15)
+  })
+
   it('finishes a download that outlasts its fetches, and keeps it when the manifest changes', async () => {
     const { log, partGets, tier, time } = setUp()
     await tier.addSegment(singles(0, 2))
@@ -142,7 +151,7 @@ describe('remote reader', () => {
       expect(reader.cachedBytes).to.be.at.most(MIB)
     }
     expect(positions.filter(({ offset }) => offset < 5)).to.have.length(0)
-    expect(partGets()).to.have.length(200)
+    expect(partGets().reduce((sum, { range }) => sum + range!.length, 0)).to.equal(40 * tier.root!.bytes)
   })
 
   it('downloads a block once for a reader that needs many reads for it, while others compete for the cache', async () => {

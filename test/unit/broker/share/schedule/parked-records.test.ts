@@ -48,7 +48,9 @@ describe('ParkedRecords', () => {
         if (random.below(round < 8 ? 9 : 2) === 0 && model.delete(offset)) parked.remove(offset)
       const expected = [...model.values()].sort((a, b) => a.offset - b.offset)
       const ready = expected.filter(({ dueMs, wait }) => dueMs <= timeOf(wait, NOW))
-      expect([parked.nextReady(NOW, 1)[0], parked.counts(NOW).ready]).to.deep.equal([ready[0], ready.length])
+      expect(parked.counts(NOW).ready).to.equal(ready.length)
+      expect(parked.nextBacklog(NOW, 1)[0]).to.deep.equal(ready.find(({ wait }) => wait === Wait.none))
+      expect(parked.nextTimed(NOW, 1)[0]).to.deep.equal(ready.find(({ wait }) => wait !== Wait.none))
       for (const page of changed) {
         const bytes = parked.encodePage(page, NOW)
         expect(bytes?.length ?? 0).to.be.below(PAGE_BYTES_MAX)

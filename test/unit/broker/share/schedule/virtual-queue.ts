@@ -51,6 +51,8 @@ export class VirtualQueue implements AsyncDisposable {
   /** How far the leader's wall clock has been stepped. */
   clockStepMs = 0
   writtenBytes = 0
+  /** The size limit of an acquisition. */
+  maxBytes = 2 ** 20
   /** A change takes effect with the next failover. */
   letters = { indexMemory: { bytes: 0 } }
   protocol: 'grpc' | 'kafka' = 'grpc'
@@ -121,16 +123,19 @@ export class VirtualQueue implements AsyncDisposable {
   /** Acquires up to `count` jobs, and returns their offsets. Like a real consumer, it asks only when notified. */
   async take(count: number): Promise<number[]> {
     const offsets: number[] = []
-    while (this.isNotified && offsets.length < count) {
-      this.isNotified = false
-      const limits = { maxRecords: count - offsets.length, isStrict: true, maxBytes: 2 ** 20, atLeastOneBatch: true }
-      const { hasMore, parts, ranges } = valueOf(await this.time.result(this.#consumer.acquire(NODE, ID, limits)))
-      this.isNotified ||= hasMore
-      for (const { offset } of parts.flatMap((part) => [...recordsIn(part)])) {
-        if (ranges.some(({ first, last }) => first <= offset && offset <= last)) offsets.push(offset)
-      }
-    }
+    while (this.isNotified && offsets.length < count) offsets.push(...(await this.acquire(count - offsets.length)))
     return offsets
+  }
+
+  /** Performs a single acquisition. */
+  async acquire(maxRecords: number): Promise<number[]> {
+    this.isNotified = false
+    const limits = { maxRecords, isStrict: true, maxBytes: this.maxBytes, atLeastOneBatch: true }
+    const { hasMore, parts, ranges } = valueOf(await this.time.result(this.#consumer.acquire(NODE, ID, limits)))
+    this.isNotified ||= hasMore
+    return parts
+      .flatMap((part) => [...recordsIn(part)].map(({ offset }) => offset))
+      .filter((offset) => ranges.some(({ first, last }) => first <= offset && offset <= last))
   }
 
   async settle(offsets: readonly number[], type: AcknowledgeType, delayMs?: number, reason?: string): Promise<void> {

@@ -1,0 +1,109 @@
+// Tests that a share partition delivers jobs in the order in which they became ready, so that none starves.
+
+import { expect } from 'chai'
+
+import { HOUR_MS, repeat, VirtualQueue } from './virtual-queue.ts'
+
+/** Runs one job at a time, for 100 ms each. The jobs before offset `deferring` never finish. */
+async function work(queue: VirtualQueue, runs: number, deferring = 0, deferMs = 1_000): Promise<number[]> {
+  const started: number[] = []
+  for (let run = 0; run < runs; run++) {
+    const taken = await queue.take(1)
+    started.push(...taken)
+    await queue.time.advance(100)
+    await queue.settle(taken, taken[0]! < deferring ? 'return' : 'accept', deferMs)
+  }
+  return started
+}
+
+const keyed = (count: number) => Array.from({ length: count }, (_, index) => ({ key: `k${index}` }))
+
+describe('the order of ready jobs', () => {
+  for (const ordering of ['none', 'key'] as const) {
+    for (const [name, deferMs, maxWaitingRecords] of [
+      ['for a second', 1_000, 1_000],
+      ['without a delay', 0, 1_000],
+      ['without room to park them', 1_000, 4]
+    ] as const) {
+      it(`reaches a job after 30 that defer ${name} (ordering: ${ordering})`, async () => {
+        await using queue = await VirtualQueue.start({ ordering, maxWaitingRecords })
+        await queue.add(keyed(31))
+        const started = await work(queue, 95, 30, deferMs)
+        expect(started.indexOf(30)).to.equal(30)
+        expect(new Set(started.slice(31)).size).to.equal(30)
+      })
+    }
+
+    it(`serves both a backlog and due jobs while leaders keep changing (ordering: ${ordering})`, async () => {
+      await using queue = await VirtualQueue.start({ ordering })
+      await queue.add(keyed(500))
+      await work(queue, 10, 10, 200)
+      const started: number[] = []
+      for (let term = 0; term < 10; term++) {
+        await queue.failOver()
+        await queue.time.advance(50)
+        started.push(...(await work(queue, 4, 10, 200)))
+      }
+      expect(started).to.include.members(Array.from({ length: 25 }, (_, offset) => offset))
+    })
+  }
+
+  it('merges due times, the ends of backoffs and arrivals', async () => {
+    await using queue = await VirtualQueue.start()
+    await queue.add([{}, { delayMs: 3_000 }, { delayMs: 1_000 }, { delayMs: 2_000 }, {}])
+    await queue.settle(await queue.take(1), 'release', 2_500)
+    for (const waitMs of [1_500, 2_000]) {
+      await queue.time.advance(waitMs)
+      await queue.add([{}])
+    }
+    expect(await work(queue, 7)).to.deep.equal([4, 2, 5, 3, 0, 1, 6])
+  })
+
+  it('gives no priority to a due time in the past', async () => {
+    await using queue = await VirtualQueue.start()
+    await queue.add([{ delayMs: 100 }, {}])
+    await queue.time.advance(200)
+    await queue.add([{ delayMs: -HOUR_MS }, { delayMs: -2 * HOUR_MS }])
+    await queue.time.advance(200)
+    expect(await work(queue, 4)).to.deep.equal([1, 0, 2, 3])
+  })
+
+  it('starts a job before the backlog if an operator runs it now', async () => {
+    await using queue = await VirtualQueue.start()
+    await queue.add([{ delayMs: HOUR_MS }, {}, {}])
+    await queue.time.advance(100)
+    const { schedule } = await queue.view()
+    schedule.jobs.retry(0)
+    expect(await work(queue, 3)).to.deep.equal([0, 1, 2])
+  })
+
+  it('drains a large overdue backlog in a few passes over the log', async () => {
+    await using queue = await VirtualQueue.start()
+    await queue.add(Array.from({ length: 6_000 }, (_, index) => ({ delayMs: 100 + ((index * 7_919) % 1_000) })))
+    await queue.time.advance(5_000)
+    expect(await queue.take(100)).to.deep.equal(Array.from({ length: 100 }, (_, offset) => offset))
+  })
+
+  it('reaches every job if the size limit ends each acquisition early', async () => {
+    await using queue = await VirtualQueue.start()
+    for (const job of repeat(6, { delayMs: 50 })) await queue.add([job])
+    queue.maxBytes = 1
+    const started = new Set<number>()
+    for (let run = 0; run < 6; run++) {
+      await queue.time.advance(100)
+      const taken = await queue.acquire(6)
+      started.add(taken[0]!)
+      await queue.settle(taken, 'return', 10)
+    }
+    expect(started.size).to.equal(6)
+  })
+
+  it("redelivers a released record first with Kafka's defaults", async () => {
+    await using queue = await VirtualQueue.start({ isDelayEnabled: false, retryBackoffMs: -1 })
+    queue.protocol = 'kafka'
+    await queue.failOver()
+    await queue.add(repeat(3, {}))
+    await queue.settle(await queue.take(1), 'release')
+    expect(await work(queue, 3)).to.deep.equal([0, 1, 2])
+  })
+})
