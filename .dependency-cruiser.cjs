@@ -4,7 +4,7 @@ const production = '^(src/(?!tools/)|controller/|broker/)'
 const ports = 'src/(ports|error-boundary)[.]ts$'
 /** The tables of configuration keys and their resolver. They do no I/O. */
 const keys =
-  'src/config/(keys|admin-keys|(admin|describe)-resources|resolver|(group|live)-config|broker-files|(level-one|deletion|mirrored)-settings)[.]ts$'
+  'src/config/(keys|admin-keys|(admin|describe)-resources|resolver|(group|live)-config|worker-queue-lookup|broker-files|(level-one|deletion|mirrored)-settings)[.]ts$'
 /** The modules needed to open plain and TLS sockets. */
 const sockets = 'src/os/(sockets|socket-(guard|reads|writes)|certificates|certificate-identity|tls-server)[.]ts$'
 /** The layers of the SDK above the data client. They load on demand. */

@@ -10,7 +10,7 @@ import { describeBroker, describeGroup, describeTopic, findBroker } from '../../
 import type { CONTROLLER_KEYS } from '../../src/config/keys.ts'
 import type { LiveConfig } from '../../src/config/live-config.ts'
 import { clusterLayers, publishedLayers } from '../../src/config/resolver.ts'
-import { findWorkerQueues } from '../../src/rpc/worker-queue-lookup.ts'
+import { findWorkerQueues } from '../../src/config/worker-queue-lookup.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { type BrokerImage, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import { partitionOfId } from '../../src/metadata/partition-of-id.ts'

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { valueOf, weirError } from '../../../src/base/error-code.ts'
 import type { Weir } from '../../../src/client/types.ts'
 import { describeGroup } from '../../../src/config/describe-resources.ts'
-import { findWorkerQueues } from '../../../src/rpc/worker-queue-lookup.ts'
+import { findWorkerQueues } from '../../../src/config/worker-queue-lookup.ts'
 import { jobScenario } from './job-scenario.ts'
 
 async function valuesOf({ admin }: Weir, name: string): Promise<Record<string, string>> {
