@@ -3,7 +3,7 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { CleanupHolds } from './cleanup-holds.ts'
-import type { CleanupStep, Hold } from './cleanup/hold.ts'
+import type { CleanupStep } from './cleanup/hold.ts'
 import type { LogCleanup } from './cleanup/log-cleanup.ts'
 import { firstHeld, type CleanupPlan } from './cleanup/plan.ts'
 import { NOT_SEARCHED, type SearchableTier } from './cleanup/tier-expiry.ts'
@@ -41,7 +41,7 @@ export class LogRetention {
 
   /** The offset up to which `apply` could delete once the holds have been checked, or undefined if nothing is due. */
   get expiredOffset(): number | undefined {
-    const end = Math.min(this.#plan().unheld.localStartOffset, this.isTiered ? this.#tier.uploadedEnd : Infinity)
+    const end = Math.min(this.#unheldStart, this.isTiered ? this.#tier.uploadedEnd : Infinity)
     return end > this.#core.localStartOffset && end >= this.#endOf(1) ? end : undefined
   }
 
@@ -121,7 +121,7 @@ export class LogRetention {
   get expiryMs(): number {
     const core = this.#core
     // A hold can end without a change to the log.
-    const isHeld = !core.segments.isEmpty && this.#plan().unheld.localStartOffset >= this.#endOf(1)
+    const isHeld = !core.segments.isEmpty && this.#unheldStart >= this.#endOf(1)
     if (core.segments.hasRetired || isHeld) return 0
     const { localRetention, producerIdExpirationMs } = core.config
     const { retentionMs } = localRetention ?? core.config
@@ -158,11 +158,13 @@ export class LogRetention {
     })
   }
 
-  /** Records that have expired since the holds were checked must wait for the next check. */
-  #plan(checkedEnd = 0): CleanupPlan {
-    const unchecked: Hold = { kind: 'paused', name: '', offset: checkedEnd, blocks: ['logStart', 'localStart'] }
-    const holds = [...(this.#core.config.holds ?? []), unchecked]
-    return this.#cleanup.planWith(this.isTiered ? NOT_SEARCHED : undefined, { holds })
+  #plan(checkedEnd: number): CleanupPlan {
+    return this.#cleanup.planWith({ tier: this.isTiered ? NOT_SEARCHED : undefined, checkedEnd })
+  }
+
+  /** The local start that `apply` would reach without holds. */
+  get #unheldStart(): number {
+    return this.#cleanup.planWith({ tier: this.isTiered ? NOT_SEARCHED : undefined }, {}, []).unheld.localStartOffset
   }
 
   /** Only sealed segments are uploaded, so an idle log would otherwise keep records past its local retention. */
@@ -170,7 +172,7 @@ export class LogRetention {
     const core = this.#core
     const { config, segments, state } = core
     if (config.localRetention === undefined || segments.all.length > 1 || segments.isEmpty || !state.isOpen) return
-    if (this.#plan().unheld.localStartOffset === core.logEndOffset) core.roll()
+    if (this.#unheldStart === core.logEndOffset) core.roll()
   }
 
   #moveStart(start: number, plan: CleanupPlan): void {

@@ -150,7 +150,8 @@ function storedNumber(layers: readonly Layer[], name: string): number | undefine
 /**
  * Returns the records that delete the stored node settings when the feature level rises to `level`. Until then, they
  * can only repeat a built-in default. If they were kept, a forgotten log.retention.hours=168 would begin to override a
- * longer retention in the brokers' files. Settings that exist only for compatibility with Kafka are kept.
+ * longer retention in the brokers' files. Settings that exist only for compatibility with Kafka are kept, and so is
+ * the pause that a quorum recovery has set.
  */
 export function dropIneffectiveSettings(image: MetadataImage, level: number): readonly ConfigRecord[] {
   if (image.featureLevel >= LIVE_CONFIG_LEVEL || level < LIVE_CONFIG_LEVEL) return []
@@ -158,4 +159,5 @@ export function dropIneffectiveSettings(image: MetadataImage, level: number): re
   return [['', cluster] as const, ...brokers]
     .flatMap(([id, entries]) => [...configDifference('broker', String(id), entries, undefined)])
     .filter(({ key }) => lookup(BROKER_KEYS, key) !== undefined)
+    .filter(({ key }) => key !== 'log.cleanup.paused' || cluster.get(key) !== 'true')
 }

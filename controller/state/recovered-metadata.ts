@@ -60,7 +60,12 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
   return withPausedMirrors({
     ...image,
     offset: epoch,
-    configs: { ...image.configs, topics: new Map(topicSettings.filter(([, { size }]) => size > 0)) },
+    configs: {
+      ...image.configs,
+      // Retention may have been extended after this image, or compaction disabled.
+      cluster: new Map(image.configs.cluster).set('log.cleanup.paused', 'true'),
+      topics: new Map(topicSettings.filter(([, { size }]) => size > 0))
+    },
     remote: rolledBackRemote(image, epoch),
     ...(image.restore && { restore: { ...image.restore, epochBase: 0 } }),
     nextProducerId: epoch * PRODUCER_ID_BLOCK,

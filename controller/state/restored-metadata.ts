@@ -93,8 +93,6 @@ export function restoredMetadata(backup: MetadataImage, survey: BrokerSurvey | u
   // The level may have been finalized after the backup, and it must never decrease.
   for (const record of dropIneffectiveSettings(backup, NEWEST_FEATURE_LEVEL)) delta.replay(record)
   delta.replay({ kind: 'featureLevel', level: NEWEST_FEATURE_LEVEL })
-  // Retention may have been extended after the backup, or compaction disabled.
-  delta.replay({ kind: 'config', scope: 'broker', name: '', key: 'log.cleanup.paused', value: 'true' })
   if (survey !== undefined) for (const record of surveyRecords(backup, survey, differences)) delta.replay(record)
   const image = delta.apply(backup.offset)
   // Any replica may have caught up since the backup. With a full ISR, even a partition that needed an unclean election

@@ -22,7 +22,7 @@ import { keyValueTable } from './output/table.ts'
 const TOPICS_SHOWN = 20
 const MAY_BE_LOST = [
   'new topics, new partitions and reassignments (if these are lost, brokers keep the affected partition directories and add -stray to the directory names)',
-  'changed settings (if these are lost, the old retention and cleanup settings may delete records)',
+  'changed settings (if these are lost, the old retention and cleanup settings may delete records once you resume the cleanup)',
   'changes to users, passwords, ACLs and quotas (if these are lost, users may regain access that was revoked)',
   'topic deletions (if these are lost, the deleted topics reappear, empty if they were purged)'
 ]
@@ -30,6 +30,9 @@ export const BOOTSTRAP_STEP = 'start this controller, then start the other contr
 export const JOIN_STEP =
   'start this controller, which is now the only voter; then start each other controller with an empty data.dir and ' +
   'quorum.join=true, and run `weir quorum add` for it'
+export const RESUME_STEP =
+  'check the settings of every topic, then resume retention and compaction:\n' +
+  '     weir config alter broker --unset log.cleanup.paused'
 
 export interface RecoverOptions {
   readonly config?: string
@@ -73,6 +76,7 @@ created a new quorum from the data of controller ${nodeId}; its Raft log starts 
   2. ${result.soleVoter === undefined ? BOOTSTRAP_STEP : JOIN_STEP}
   3. reapply any lost configuration and ACL changes, with --bootstrap set to a controller
   4. start all brokers
+  5. ${RESUME_STEP}
 `
   )
 }

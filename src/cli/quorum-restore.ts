@@ -17,7 +17,14 @@ import type { CommandRun } from './command-run.ts'
 import { parseInventory } from './log/log-inventory.ts'
 import { keyValueTable, table } from './output/table.ts'
 import { fileError, UsageError } from './parse.ts'
-import { BOOTSTRAP_STEP, JOIN_STEP, readConfig, storeOptions, type RecoverOptions } from './quorum-recover.ts'
+import {
+  BOOTSTRAP_STEP,
+  JOIN_STEP,
+  readConfig,
+  RESUME_STEP,
+  storeOptions,
+  type RecoverOptions
+} from './quorum-recover.ts'
 
 const STDIN = '-'
 const DIFFERENCES_SHOWN = 50
@@ -79,8 +86,7 @@ created a new quorum from ${nameOf(from)}; its Raft log starts at index ${recove
   2. ${config['quorum.join'] ? JOIN_STEP : BOOTSTRAP_STEP}
   3. reapply any later changes to users, ACLs and quotas, with --bootstrap set to a controller
   4. start all brokers
-  5. check the settings of every topic, then resume retention and compaction:
-     weir config alter broker --unset log.cleanup.paused
+  5. ${RESUME_STEP}
 `
   )
 }

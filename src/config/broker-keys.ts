@@ -430,7 +430,7 @@ export const BROKER_KEYS = {
     default: false,
     dynamic: true,
     clusterWide: true,
-    doc: 'Suspend retention and compaction in all topics except the internal ones. Restoring a backup sets it to true'
+    doc: 'Suspend retention and compaction in all topics except the internal ones. A restore or a quorum recovery sets it to true'
   },
   'log.scrub.bytes.per.second': {
     type: 'int',

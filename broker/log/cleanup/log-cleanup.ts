@@ -32,7 +32,7 @@ export class LogCleanup {
 
   /** The plan according to the last refresh of the holds and the last search of the tier. It needs no I/O. */
   get plan(): CleanupPlan {
-    return this.planWith(this.#isLocal ? undefined : this.#lastExpiry)
+    return this.planWith({ tier: this.#isLocal ? undefined : this.#lastExpiry })
   }
 
   /** Set while compaction swaps segments. A hold that appears meanwhile may be too late for those segments. */
@@ -47,17 +47,17 @@ export class LogCleanup {
 
   /** Searches the tier, refreshes the holds, and plans as if the log had `settings`. Rejects with RemoteReadError. */
   async preview(settings: CleanupSettings = {}): Promise<CleanupPlan> {
-    const expiry = await this.#searchOwnTier(settings)
-    const { compactionEnd, logStartOffset } = this.planWith(expiry, settings).unheld
+    const tier = await this.#searchOwnTier(settings)
+    const { compactionEnd, logStartOffset } = this.planWith({ tier }, settings).unheld
     const { holdSources } = this.#core.deps
     await holdSources?.refresh('retention', logStartOffset)
     if (compactionEnd > this.startOf('compaction')) await holdSources?.refresh('compaction', compactionEnd)
-    return this.planWith(expiry, settings)
+    return this.planWith({ tier }, settings)
   }
 
   /** Like `preview`, but ignores the hold sources, so it asks no other broker. */
   async forecast(settings: CleanupSettings): Promise<CleanupPlan> {
-    return this.planWith(await this.#searchOwnTier(settings), settings, [])
+    return this.planWith({ tier: await this.#searchOwnTier(settings) }, settings, [])
   }
 
   /** Refreshes the holds before `cleanup` removes records up to `end`. Resolves with the offset that was checked. */
@@ -72,11 +72,11 @@ export class LogCleanup {
   async search(tier: SearchableTier): Promise<() => CleanupPlan> {
     const { config } = this.#core
     this.#lastSearch = { config, expiry: await findTierExpiry(tier, { ...config, ...this.#log }) }
-    return () => this.planWith(this.#lastExpiry)
+    return () => this.planWith({ tier: this.#lastExpiry })
   }
 
   planWith(
-    tier: TierExpiry | undefined,
+    facts: Pick<PlannedLog, 'tier' | 'checkedEnd'>,
     settings: CleanupSettings = {},
     ofSources = this.#core.deps.holdSources?.holds() ?? []
   ): CleanupPlan {
@@ -87,7 +87,7 @@ export class LogCleanup {
       retentionMs = config.retentionMs
     } = settings
     return planCleanup(
-      { ...this.#log, tier },
+      { ...this.#log, ...facts },
       { retentionMs, retentionBytes, localRetention: config.localRetention, cleanable: compaction.range },
       [...holds, ...this.#tier.holds, ...this.#added.flatMap((owner) => owner.holds), ...ofSources],
       deps.space

@@ -13,6 +13,8 @@ export interface TierExpiry {
 
 export interface PlannedLog extends Pick<RetentionInput, 'segments' | 'logStartOffset' | 'highWatermark' | 'nowMs'> {
   readonly localStartOffset: number
+  /** The end of the last check of the holds. Records that have expired since must wait for the next check. */
+  readonly checkedEnd?: number
   /** If undefined, the local segments alone decide what has expired. */
   readonly tier?: TierExpiry | undefined
 }
@@ -59,13 +61,13 @@ export function planCleanup(
   const expiredEnd = findExpiredEnd(log, policy)
   const copiesEnd = policy.localRetention ? localExpiredEnd(log, policy.localRetention, log.localStartOffset) : 0
   const { firstOffset: dirtyStart = 0, endOffset: cleanableEnd = 0 } = policy.cleanable ?? {}
-  const boundsWith = (applied: readonly Hold[]) => {
-    const limit = (step: CleanupStep, end: number) => {
-      const held = firstHeld(applied, step)
+  const boundsWith = (applied: readonly Hold[], checkedEnd = Infinity) => {
+    const limit = (step: CleanupStep, end: number, maxEnd = Infinity) => {
+      const held = Math.min(firstHeld(applied, step), maxEnd)
       return held < end ? segmentStart(log, held) : end
     }
-    const logStartOffset = Math.max(log.logStartOffset, limit('logStart', expiredEnd))
-    const localStartOffset = Math.max(log.localStartOffset, logStartOffset, limit('localStart', copiesEnd))
+    const logStartOffset = Math.max(log.logStartOffset, limit('logStart', expiredEnd, checkedEnd))
+    const localStartOffset = Math.max(log.localStartOffset, logStartOffset, limit('localStart', copiesEnd, checkedEnd))
     const compactionEnd = Math.max(limit('compaction', cleanableEnd), 0)
     return { logStartOffset, localStartOffset, compactionEnd, filesStart: limit('files', localStartOffset) }
   }
@@ -86,7 +88,10 @@ export function planCleanup(
       hasYielded: hold.yields === true && space.isFull && undeleted + uncompacted > 0
     }
   })
-  const { filesStart, ...bounds } = boundsWith(planned.filter(({ hasYielded }) => !hasYielded))
+  const { filesStart, ...bounds } = boundsWith(
+    planned.filter(({ hasYielded }) => !hasYielded),
+    log.checkedEnd
+  )
   return {
     ...bounds,
     deletedSegments: segmentsToDelete({ ...log, retentionMs: -1, retentionBytes: -1, logStartOffset: filesStart }),

@@ -1,7 +1,7 @@
 // Schedules log compaction. Logs are compacted one at a time, starting with the highest dirty ratio. A failed
 // compaction is retried with exponential backoff.
 
-import { backoffMs } from '../../../src/base/async.ts'
+import { backoffMs, SerialQueue } from '../../../src/base/async.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Random, type Timers } from '../../../src/ports.ts'
 import type { CleanupGuard, HostedLog } from '../hosted-log.ts'
 import type { PassLimits, PassResult } from './log-compaction.ts'
@@ -39,6 +39,9 @@ export class LogCleaner {
   readonly #deps: LogCleanerDependencies
   readonly #failures = new Map<PartitionLog, CompactionFailure>()
   readonly #rounds: PeriodicTask
+  readonly #passes = new SerialQueue()
+  /** The logs whose pass waits for a refresh of their holds, which can outlast a round. */
+  readonly #waiting = new Set<PartitionLog>()
   #pass: { readonly log: PartitionLog; readonly ioBytesPerSecond: number } | undefined
   #closed = false
 
@@ -64,7 +67,7 @@ export class LogCleaner {
     this.#rounds.close()
     for (const { log } of this.#deps.logs()) log.compaction.abort()
     await this.#rounds.idle()
-    this.#deps.cleaning.end()
+    await this.#endCleaning()
   }
 
   async #cleanAll(): Promise<void> {
@@ -73,12 +76,28 @@ export class LogCleaner {
     /** Logs whose pass was aborted or held back. They are skipped until the next round. */
     const aborted = new Set<PartitionLog>()
     for (let next = this.#findDirtiest(aborted); next !== undefined; next = this.#findDirtiest(aborted)) {
-      const end = next.log.compaction.range!.endOffset
-      const allowed = await this.#deps.guard(next, 'compaction', await next.log.cleanup.refresh('compaction', end))
-      if (this.#closed || next.log.offline || !(await this.#clean(next, allowed)) || allowed < end)
-        aborted.add(next.log)
+      const hosted = next
+      const { log } = hosted
+      const checked = log.cleanup
+        .refresh('compaction', log.compaction.range!.endOffset)
+        .then((end) => this.#deps.guard(hosted, 'compaction', end).then((allowed) => Math.min(allowed, end)))
+      // A slow hold source must not delay the compaction of other logs.
+      const end = await Promise.race([checked, new Promise<void>((resolve) => this.#deps.timers.soon(resolve))])
+      if (end === undefined) void this.#cleanLater(hosted, checked)
+      if (end === undefined || !(await this.#passes.run(() => this.#clean(hosted, end)))) aborted.add(log)
     }
-    this.#deps.cleaning.end()
+    await this.#endCleaning()
+  }
+
+  async #cleanLater(hosted: HostedLog, checked: Promise<number>): Promise<void> {
+    this.#waiting.add(hosted.log)
+    const end = await checked
+    await this.#passes.run(() => this.#clean(hosted, end))
+    this.#waiting.delete(hosted.log)
+  }
+
+  #endCleaning(): Promise<void> {
+    return this.#passes.run(() => Promise.resolve(this.#deps.cleaning.end()))
   }
 
   #findDirtiest(except: ReadonlySet<PartitionLog>): HostedLog | undefined {
@@ -87,7 +106,7 @@ export class LogCleaner {
     let ratio = 0
     for (const hosted of this.#deps.logs()) {
       const { log } = hosted
-      const range = log.offline || except.has(log) ? undefined : log.compaction.range
+      const range = log.offline || except.has(log) || this.#waiting.has(log) ? undefined : log.compaction.range
       const isBackingOff = (this.#failures.get(log)?.retryMs ?? 0) > this.#deps.clock.monotonicMs()
       if (range?.isDue !== true || range.dirtyRatio <= ratio || isBackingOff || log.corruptRanges.length > 0) continue
       dirtiest = hosted
@@ -96,8 +115,9 @@ export class LogCleaner {
     return dirtiest
   }
 
-  /** Runs one compaction pass on a log. Resolves with false if the pass was aborted. */
+  /** Runs one compaction pass on a log. Resolves with false if the pass was aborted or held back. */
   async #clean(hosted: HostedLog, maxEnd: number): Promise<boolean> {
+    if (this.#closed || !hosted.log.isOpen || hosted.log.compaction.releasedRange(maxEnd)?.isDue !== true) return false
     const startMs = this.#deps.clock.monotonicMs()
     const limits = this.#deps.limits()
     this.#pass = { log: hosted.log, ioBytesPerSecond: limits.ioBytesPerSecond }

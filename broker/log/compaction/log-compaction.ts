@@ -6,6 +6,7 @@ import { noop } from '../../../src/base/async.ts'
 import { DiskError, type Clock, type Logger } from '../../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/storage/file-names.ts'
 import type { LogOffsets } from '../../../src/storage/replica-state.ts'
+import { firstHeld } from '../cleanup/plan.ts'
 import { cleanableRange, groupSegments, type CleanableRange } from './cleanable.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import type { LogConfig } from '../log-config.ts'
@@ -158,8 +159,8 @@ export class LogCompaction {
 
   /** True if a compaction pass is running, or if the records already in the log may need a pass later. */
   get hasWork(): boolean {
-    const { compaction } = this.#log.config()
-    if (compaction === undefined) return this.isRunning
+    const { compaction, holds = [] } = this.#log.config()
+    if (compaction === undefined || firstHeld(holds, 'compaction') === 0) return this.isRunning
     const { active, all } = this.#segments
     return (
       this.isRunning ||
@@ -184,6 +185,11 @@ export class LogCompaction {
   /** The range that the next pass would compact without holds, or undefined if the topic is not compacted. */
   get range(): CleanableRange | undefined {
     return this.#rangeBefore(Infinity)
+  }
+
+  /** The part of `range` before `maxEnd` that no hold covers. */
+  releasedRange(maxEnd = Infinity): CleanableRange | undefined {
+    return this.#rangeBefore(Math.min(maxEnd, this.#log.cleanup().plan.compactionEnd))
   }
 
   #rangeBefore(maxEnd: number): CleanableRange | undefined {
@@ -286,7 +292,7 @@ export class LogCompaction {
    * partly compacted. The records from `maxEnd` on are not compacted.
    */
   async run(cleaning: SegmentCleaning, limits: PassLimits, maxEnd = Infinity): Promise<PassResult | undefined> {
-    const range = this.#rangeBefore(Math.min(maxEnd, this.#log.cleanup().plan.compactionEnd))
+    const range = this.releasedRange(maxEnd)
     if (range === undefined || range.dirtyBytes === 0 || this.isRunning) return undefined
     const pass = new AbortController()
     this.#pass = pass
@@ -324,6 +330,7 @@ export class LogCompaction {
       },
       signal
     )
+    assert(endOffset <= range.endOffset, () => `compaction must stop at offset ${range.endOffset}, not at ${endOffset}`)
     const before = sealed.filter(({ baseOffset }) => baseOffset < endOffset)
     await this.allowReplacement(before)
     let bytesAfter = 0
@@ -466,6 +473,8 @@ export class LogCompaction {
       // Retention may have deleted some of the old segments in the meantime.
       if (!isStillValid() || !this.#segments.includes(group)) return
       await cleaned.inheritWriteTime(group, this.#deps.clock.wallMs())
+      // A hold may have appeared while the write time was set.
+      if (!isStillValid()) return
       isReplaced = true
       this.#log.evictBefore(cleaned.nextOffset)
       await this.#segments.replace(group, cleaned, fileDeleteDelayMs)

@@ -65,7 +65,7 @@ export interface ControllerDescription extends ReleaseDescription {
 export interface ClusterHealth {
   /** True if the cluster is unprotected: nodes listen on non-loopback addresses, and every client has full access. */
   readonly open?: boolean
-  /** True if `log.cleanup.paused` suspends retention and compaction, as it does after a restore from a backup. */
+  /** True if `log.cleanup.paused` suspends retention and compaction, as it does after a restore or a quorum recovery. */
   readonly cleanupPaused?: boolean | undefined
   /** The number of topics that their mirror has stopped copying, if there are any. */
   readonly stoppedMirrorTopics?: number | undefined

@@ -237,5 +237,9 @@ describe('the manual: the recovery guide', () => {
     expect(await step(/health$/)).to.contain('warning: broker 2 has 1 stray replica,')
     await cluster.succeed('rm -r cluster/broker-2/unknown-0.*-stray')
     await waitForStrays(cluster, 0)
+
+    expect(await step(/health$/)).to.contain('--unset log.cleanup.paused')
+    await step(/log.cleanup.paused/)
+    expect(await step(/health$/)).not.to.contain('log.cleanup.paused')
   })
 })

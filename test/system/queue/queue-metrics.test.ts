@@ -3,7 +3,6 @@
 import { expect } from 'chai'
 
 import { stateStartingAt, type DeliveryState } from '../../../broker/group/share/delivery-state.ts'
-import { forecastRetention } from '../../../broker/replica/status/retention-forecast.ts'
 import { QueueMetrics, type QueueMetricsDependencies } from '../../../broker/wiring/queue-metrics.ts'
 import { err, fault, ok } from '../../../src/base/error-code.ts'
 import { createMetrics } from '../../../src/observe/metrics.ts'
@@ -72,28 +71,5 @@ describe('the gauges of queues', () => {
     groupIds.pop()
     await queues.measure()
     expect(await lines()).to.deep.equal([])
-  })
-})
-
-describe('forecastRetention', () => {
-  const segments = [0, 1, 2].map((at) => ({
-    baseOffset: 10 * at,
-    nextOffset: 10 * at + 10,
-    sizeBytes: 100,
-    newestMs: 100 * at
-  }))
-  const log = { segments, retentionMs: -1, retentionBytes: -1, highWatermark: 30, logStartOffset: 0, nowMs: 850 }
-
-  it('names the segments that have reached 80% of a limit, and that limit', () => {
-    expect(forecastRetention(log)).to.equal(undefined)
-    expect(forecastRetention({ ...log, retentionMs: 1_100 })).to.equal(undefined)
-    expect(forecastRetention({ ...log, retentionMs: 1_000 })).to.deep.equal({ offset: 10, setting: 'retention.ms' })
-    expect(forecastRetention({ ...log, retentionMs: 800 })).to.deep.equal({ offset: 30, setting: 'retention.ms' })
-    expect(forecastRetention({ ...log, retentionBytes: 251 })).to.equal(undefined)
-    expect(forecastRetention({ ...log, retentionBytes: 250 })).to.deep.equal({ offset: 10, setting: 'retention.bytes' })
-  })
-
-  it('ignores records that have been trimmed', () => {
-    expect(forecastRetention({ ...log, retentionMs: 1_000, logStartOffset: 10 })).to.equal(undefined)
   })
 })

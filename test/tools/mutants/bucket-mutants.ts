@@ -31,7 +31,7 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
     }
   ),
   mutant(723, 'retention counts the records that are in both tiers twice', 'P15', 'only tiering,retention,-trim', {
-    file: 'broker/remote/tier/tier-retention.ts',
+    file: 'broker/log/cleanup/tier-expiry.ts',
     find: 'notUploaded.reduce(',
     replace: 'segments.reduce('
   }),

@@ -99,6 +99,35 @@ describe('controller disk scenarios', () => {
     })
   }
 
+  it('holds all records after a quorum recovery has revived a shorter retention', async () => {
+    const world = new World(1)
+    await world.run(async () => {
+      const cluster = new SimCluster(world)
+      cluster.start()
+      await world.until(() => cluster.isFullyUp, 10_000)
+      const weir = await cluster.connect()
+      const brokers = { scope: 'broker', name: '' } as const
+      await weir.admin.alterConfigs(brokers, { set: { 'log.retention.check.interval.ms': '200' } })
+      await weir.admin.createTopic({ name: 't', partitions: 1, configs: { 'retention.ms': '1000' } })
+      await world.sleep(500)
+      const stale = cluster.controllers.find((node) => node !== cluster.activeController)!
+      stale.kill()
+      await weir.admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'retention.ms': '-1' } })
+      await produce(weir, 't', VALUES)
+
+      for (const node of cluster.nodes) node.kill()
+      const identity = { dir: stale.dir, nodeId: stale.id, clusterId: 'sim', votersHash: '1,2,3' }
+      await stale.runCommand((ports) => recoverQuorum({ ...ports, ...identity }, 0, () => Promise.resolve(true)))
+      for (const node of cluster.controllers) if (node !== stale) cluster.wipeController(node)
+      cluster.start()
+      await world.sleep(5_000)
+      await expectRecords({ cluster, weir, world }, 't')
+      expect((await weir.admin.describeCluster()).health.cleanupPaused).to.equal(true)
+      const { topics } = await weir.admin.previewRetention(brokers, { unset: ['log.cleanup.paused'] })
+      expect(topics.map(({ records }) => records)).to.deep.equal([VALUES.length])
+    })
+  })
+
   it('reports the conflict and deletes no record if the intact controller stays away beyond the timeout', async () => {
     const world = new World(1)
     await world.run(async () => {

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { dropIneffectiveSettings } from '../../../../controller/state/broker-settings.ts'
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
 import type { ReportedLog } from '../../../../controller/state/leaders/recovery-elections.ts'
 import { RECOVERY_GAP } from '../../../../src/metadata/recovered-partition.ts'
@@ -28,12 +29,18 @@ describe('metadata of a recovered quorum', () => {
     )
   }
 
+  it('keeps cleanup paused when an upgrade from feature level 1 is finalized', () => {
+    const image = recoveredImage({ ...cluster.image, featureLevel: 1 }, EPOCH)
+    expect(image.configs.cluster.get('log.cleanup.paused')).to.equal('true')
+    expect(dropIneffectiveSettings(image, 2)).to.deep.equal([])
+  })
+
   it("resumes producer ids at 1,000 times the epoch, and keeps the surviving controller's settings", () => {
     cluster.create('t', { configs: [{ key: 'retention.ms', value: '1000' }] })
     const { configs } = cluster.image
     recover()
     expect(cluster.image.nextProducerId).to.equal(1_000 * EPOCH)
-    expect(cluster.image.configs).to.deep.equal(configs)
+    expect(cluster.image.configs).to.deep.equal({ ...configs, cluster: new Map([['log.cleanup.paused', 'true']]) })
   })
 
   it('has all earlier records searched for delayed jobs, because the mark of a topic may be lost', () => {
