@@ -213,7 +213,9 @@ export class ShareManager implements Shares, JobViews {
     if (!found.ok) return found
     await found.value.whenLoaded(LOAD_TIMEOUT_MS)
     const offsets = ranges.map(({ first }) => first)
-    const changed = await found.value.changeDeadJobs((jobs) => jobs.redriveUnindexed(offsets, copies, forgotten))
+    const copyOf = new Map(copies.map((copy) => [copy.offset, copy]))
+    const due = await found.value.deadJobs.readDueTimes(offsets.map((offset) => copyOf.get(offset) ?? { offset }))
+    const changed = await found.value.changeDeadJobs((jobs) => jobs.redriveUnindexed(offsets, copies, forgotten, due))
     if (!changed.ok) return errFrom(asLeadershipFault(changed.fault))
     const error = await changed.value.stored
     return error === undefined ? ok(changed.value.outcome) : errFrom(asLeadershipFault(error))
@@ -223,8 +225,8 @@ export class ShareManager implements Shares, JobViews {
     const found = this.#load(NODE, groupId, id, 'kafka')
     if (!found.ok) return found
     await found.value.whenLoaded(LOAD_TIMEOUT_MS)
-    const { chunk, expired } = await found.value.prepareRedrive()
-    const changed = await found.value.changeDeadJobs((jobs) => jobs.redriveOldest(limit, chunk))
+    const { chunk, due, expired } = await found.value.deadJobs.prepareRedrive(limit)
+    const changed = await found.value.changeDeadJobs((jobs) => jobs.redriveOldest(limit, chunk, due))
     if (!changed.ok) return errFrom(asLeadershipFault(changed.fault))
     return ok({ ...changed.value.outcome, expired, stored: changed.value.stored })
   }

@@ -131,7 +131,9 @@ export class SharePartition {
       settings: () => this.#settings,
       states: () => this.#loaded,
       logStartOffset: () => partition.log.logStartOffset,
-      removeWaiting: (offset) => this.#schedule.jobs.cancel(offset),
+      localLogStartOffset: () => partition.log.localLogStartOffset,
+      schedule: () => this.#schedule,
+      reader: () => this.#reader,
       read: (offset) => this.#read(offset, 1, 'uncommitted'),
       onChanged: () => this.#afterChange(true),
       warn: (message, fields) => this.#warn(message, fields)
@@ -467,8 +469,9 @@ export class SharePartition {
     return this.#writer.confirm()
   }
 
-  prepareRedrive(): ReturnType<DeadJobs['prepareRedrive']> {
-    return this.#dead.jobs.prepareRedrive()
+  /** The reads that precede `changeDeadJobs`. */
+  get deadJobs(): Pick<DeadJobs, 'prepareRedrive' | 'readDueTimes'> {
+    return this.#dead.jobs
   }
 
   /** Runs `change` between acquisitions. It is durable once `stored` resolves without an error. */

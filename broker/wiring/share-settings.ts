@@ -66,6 +66,7 @@ function toSettings(values: GroupConfig, isWorkerQueue: boolean, membersMax: num
     isDelayEnabled: values['share.delay.enable'],
     isHoldEnabled: values['share.hold.enable'],
     ordering: values['share.ordering'],
+    blocksKeyOnDead: values['share.ordering'] === 'key' && values['share.ordering.block.on.dead'],
     maxWaitingRecords: values['share.partition.max.waiting.records'],
     isPaused: values['share.paused'],
     rateLimit: rateMax === 0 ? undefined : { max: rateMax, durationMs: values['share.rate.limit.duration.ms'] },

@@ -95,6 +95,15 @@ export const GROUP_KEYS = {
       'With `key`, the records of each key are delivered one at a time, in offset order. It can be changed only ' +
       'while the group has no members'
   },
+  'share.ordering.block.on.dead': {
+    type: 'bool',
+    default: false,
+    dynamic: true,
+    featureLevel: 4,
+    doc:
+      'With `share.ordering=key`, a job that dies blocks the later jobs of its key until it is redriven or canceled. ' +
+      'Dead jobs are then kept even with `share.dead.jobs.keep=false`. Turning it off releases all keys'
+  },
   'share.partition.max.record.locks': SHARE_KEYS['group.share.partition.max.record.locks'],
   'share.partition.max.waiting.records': SHARE_KEYS['group.share.partition.max.waiting.records'],
   'share.paused': {

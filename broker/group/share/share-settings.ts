@@ -40,6 +40,8 @@ export interface ShareGroupSettings {
   readonly isHoldEnabled: boolean
   /** share.ordering */
   readonly ordering: 'none' | 'key'
+  /** share.ordering.block.on.dead. It is false without ordering. */
+  readonly blocksKeyOnDead: boolean
   /** share.partition.max.waiting.records */
   readonly maxWaitingRecords: number
   /** share.paused */

@@ -8,30 +8,45 @@
 
 import { assert } from '../../../src/base/assert.ts'
 import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
-import { fault, WeirError, type Fault } from '../../../src/base/error-code.ts'
+import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { LogFields, Metrics } from '../../../src/ports.ts'
+import type { Clock, LogFields, Metrics } from '../../../src/ports.ts'
 import { PageKind } from '../../group/share/delivery-state.ts'
+import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import type { RecordStates } from '../record-states.ts'
+import { isKey } from '../schedule/active-keys.ts'
+import { NO_HISTORY, Wait } from '../schedule/parked-page.ts'
+import type { Schedule } from '../schedule/schedule.ts'
 import type { IndexEntry, OffsetRange, Redriven } from '../share-types.ts'
 import type { StateWriter } from '../state-writer.ts'
+import { BlockedKeys } from './blocked-keys.ts'
+import {
+  DUE_NOW,
+  MORE_TO_READ,
+  readDueTimes,
+  toFault,
+  type DeadJob,
+  type DueTimes,
+  type DueTimeSource
+} from './due-times.ts'
 import { isIn, LetterIndex } from './letter-index.ts'
-import type { LetterSource, LetterTopics, StoredLetter } from './letter-topics.ts'
+import { UNAVAILABLE, type LetterSource, type LetterTopics, type StoredLetter } from './letter-topics.ts'
 import { CHUNK_ENTRIES, FIRST_CHUNK_PAGE, SpilledIndex, type OpenChunk } from './spilled-index.ts'
 
 export interface DeadJobsDependencies {
+  readonly clock: Clock
   readonly letters: LetterTopics
   readonly metrics: Metrics
 }
 
-export interface DeadJobsOwner extends LetterSource {
+export interface DeadJobsOwner extends DueTimeSource {
   readonly boundary: ErrorBoundary
   readonly writer: StateWriter
   /** Undefined while the share partition is loading, and once it is closed. */
   states(): RecordStates<unknown> | undefined
   logStartOffset(): number
-  /** Removes an unfinished job that is neither running nor dead. */
-  removeWaiting(offset: number): void
+  settings(): ShareGroupSettings
+  schedule(): Schedule<unknown>
   /** Stores the state, and notifies the consumers. */
   onChanged(): void
   warn(message: string, fields: LogFields): void
@@ -48,24 +63,19 @@ const SPILLING_BYTES_MAX = 2 * BROKER_BYTES_MAX
 /** How long a redriven job whose copy cannot be read may hold up its partition. It covers a failover. */
 const COPY_WAIT_MS = 10_000
 const STEP_JOBS = 1_000
-/** It does not name the dead-letter topic, which a consumer may not be allowed to know. */
-export const UNAVAILABLE = fault(
-  'LEADER_NOT_AVAILABLE',
-  'the dead letter of a job is unavailable',
-  'retry; if its topic was deleted, undelete or purge that'
-)
 const NO_MEMORY = fault(
   'POLICY_VIOLATION',
   `the indexes of dead jobs on this broker have reached their limit of ${SPILLING_BYTES_MAX} bytes`,
   'redrive them, or set errors.deadletterqueue.topic.name'
 )
-const MORE_TO_READ = fault('REQUEST_TIMED_OUT', 'the next part of the index of dead jobs has not been read', 'retry')
 
 export class DeadJobs {
   readonly #deps: DeadJobsDependencies
   readonly #owner: DeadJobsOwner
   readonly #dead: LetterIndex
   readonly #spilled: SpilledIndex
+  /** A subset of `#dead`, whose jobs neither expire nor spill. */
+  readonly #blocking: BlockedKeys
   /** The jobs that were sent back, or copied before compaction. They may need their copies until they are finished. */
   readonly redriven: LetterIndex
   /** Maps the last offset of a range to its first one, for ranges that are known to contain only redriven jobs. */
@@ -88,6 +98,12 @@ export class DeadJobs {
     this.#dead = new LetterIndex(marker(PageKind.dead))
     this.#spilled = new SpilledIndex(deps.letters, owner, marker(PageKind.dead))
     this.redriven = new LetterIndex(marker(PageKind.redriven))
+    this.#blocking = new BlockedKeys({
+      logStartOffset: () => owner.logStartOffset(),
+      onPageChanged: marker(PageKind.blockedKeys),
+      onKeyChanged: (keyHash) => owner.schedule().parking.updateKey(keyHash)
+    })
+    pages.register(PageKind.blockedKeys, this.#blocking)
     register(
       PageKind.dead,
       (page) => (page < FIRST_CHUNK_PAGE ? this.#dead : this.#spilled),
@@ -115,6 +131,8 @@ export class DeadJobs {
     const from = Math.max(states.endOffset, this.#owner.logStartOffset())
     const records = this.#dead.deleteFrom(from)
     this.#spilled.deleteFrom(from)
+    this.#blocking.deleteFrom(from)
+    this.#owner.schedule().parking.deadKeys = this.#blocking
     this.redriven.deleteFrom(states.endOffset)
     if (records > 0) this.#owner.warn('the position of a queue was moved back before some dead jobs', { records })
     this.#recount()
@@ -129,23 +147,39 @@ export class DeadJobs {
     return own >= PARTITION_BYTES_MAX || (own >= PARTITION_BYTES_MIN && all >= BROKER_BYTES_MAX)
   }
 
+  /** Set while there is no memory even for a spilled job, or for one that blocks its key. */
+  get memoryFault(): Fault | undefined {
+    const isExhausted = this.#deps.letters.indexMemory.bytes >= SPILLING_BYTES_MAX
+    return isExhausted && this.#spilled.bytes + this.#blocking.bytes >= PARTITION_BYTES_MIN ? NO_MEMORY : undefined
+  }
+
   /** Moves the oldest entries out of memory, unless one of them changes meanwhile. */
   async spill(nowMs: number): Promise<Fault | undefined> {
-    const isExhausted = this.#deps.letters.indexMemory.bytes >= SPILLING_BYTES_MAX
-    if (isExhausted && this.#spilled.bytes >= PARTITION_BYTES_MIN) return NO_MEMORY
+    if (this.memoryFault !== undefined) return this.memoryFault
     const entries = this.#dead.oldest(CHUNK_ENTRIES)
     const addChunk = await this.#spilled.write(entries, nowMs).catch(toFault)
     if (typeof addChunk !== 'function') return addChunk
     if (!entries.every(({ offset }) => this.has(offset))) return undefined
     addChunk()
-    for (const { offset } of entries) this.#dead.delete(offset)
+    for (const { offset } of entries) this.#remove(offset)
     this.#commit()
     return undefined
   }
 
+  /** Makes unfinished jobs dead. They must not be running. */
   add(entries: readonly IndexEntry[], isIndexed: boolean): void {
+    const { jobs, parking } = this.#owner.schedule()
+    const { parked, states } = parking
+    for (const { offset } of isIndexed && this.#owner.settings().blocksKeyOnDead ? entries : []) {
+      const { keyHash } = states.runAt(offset) ?? parked.select(offset, 1)[0]!
+      if (isKey(keyHash)) this.#blocking.add(offset, keyHash)
+    }
+    states.finishDead(entries.map(({ offset }) => ({ first: offset, last: offset })))
     for (const entry of entries) {
-      this.redriven.delete(entry.offset)
+      if (this.#isUnfinished(entry.offset)) jobs.cancel(entry.offset)
+      // A blocking job must not expire, and one that was redriven before may have no record left.
+      if (this.#blocking.has(entry.offset) && this.redriven.has(entry.offset)) this.redriven.add(entry)
+      else this.redriven.delete(entry.offset)
       if (isIndexed) this.#dead.add(entry)
       else this.#unindexed++
     }
@@ -215,8 +249,6 @@ export class DeadJobs {
         .filter((offset) => this.#isUnfinished(offset) && states.lockedAt(offset) === undefined)
         .map((offset) => this.redriven.get(offset)!)
         .filter(({ letter }) => isIn(letter, failed.letter))
-      states.finishDead(entries.map(({ offset }) => ({ first: offset, last: offset })))
-      for (const { offset } of entries) owner.removeWaiting(offset)
       this.add(entries, true)
       from = offsets.at(-1)! + 1
     }
@@ -224,54 +256,65 @@ export class DeadJobs {
 
   /** Removes a job from the indexes. Its letter stays until retention deletes it. */
   cancel(offset: number): void {
-    this.#dead.delete(offset)
+    this.#remove(offset)
     this.redriven.delete(offset)
     this.#redrivenRanges.clear()
     this.#commit()
   }
 
-  /** Sends back one job, which must be dead. */
+  /** Sends back one job, which must be dead, regardless of its due time. */
   retry(offset: number): Fault | undefined {
     const entry = this.#dead.get(offset)!
     return this.#isDeleted(entry)
       ? fault('OFFSET_OUT_OF_RANGE', `the record at offset ${offset} was deleted, and its dead letter has no copy`)
-      : this.#redrive([entry]).fault
+      : this.#redrive([entry], DUE_NOW).fault
   }
 
   /** Does the reading that must precede `redriveOldest`. */
-  async prepareRedrive(): Promise<{ readonly expired: number; readonly chunk: OpenChunk | undefined }> {
-    return { expired: await this.expire(), chunk: await this.#spilled.openOldest() }
+  async prepareRedrive(limit: number) {
+    const expired = await this.expire()
+    const chunk = await this.#spilled.openOldest()
+    return { expired, chunk, due: await this.readDueTimes((chunk ?? this.#dead).oldest(limit)) }
+  }
+
+  async readDueTimes(jobs: readonly DeadJob[]): Promise<DueTimes> {
+    const owner = this.#owner
+    const hasDelays = owner.settings().isDelayEnabled && owner.writer.pages.isEnabled
+    // The settings are not final until the state is loaded.
+    if (owner.states() === undefined) return { of: () => undefined, fault: MORE_TO_READ }
+    return hasDelays ? await readDueTimes(this.#deps, owner, jobs) : DUE_NOW
   }
 
   /** Sends back the jobs that died first. Without an error, fewer than `limit` means that none is left. */
-  redriveOldest(limit: number, chunk: OpenChunk | undefined): Redriven {
+  redriveOldest(limit: number, chunk: OpenChunk | undefined, due: DueTimes): Redriven {
     const isSpilled = this.#spilled.size > 0
     const entries = (isSpilled ? chunk : this.#dead)?.oldest(limit) ?? []
-    const done = this.#redrive(entries, isSpilled ? chunk : undefined)
+    const done = this.#redrive(entries, due, isSpilled ? chunk : undefined)
     if (done.fault !== undefined || entries.length === limit) return done
     if (isSpilled) return { ...done, fault: MORE_TO_READ }
     return this.#owner.states()!.hasDead ? { ...done, fault: mustWait(this.#owner) } : done
   }
 
   /** Handles the entries up to the first one that has to wait. */
-  #redrive(entries: readonly IndexEntry[], chunk?: OpenChunk): Redriven {
+  #redrive(entries: readonly IndexEntry[], due: DueTimes, chunk?: OpenChunk): Redriven {
     const wanted = entries.filter((entry) => !this.#isDeleted(entry))
     const offline = wanted.find(
       ({ letter, offset }) => offset < this.#owner.logStartOffset() && this.#deps.letters.isOffline(letter)
     )
     const offsets = before(wanted, offline).map(({ offset }) => offset)
-    const count = this.#requeue(offsets)
+    const count = this.#requeue(offsets, due)
     const [waiting, handled] = [wanted[count], before(entries, wanted[count])]
     const deleted = handled.filter((entry) => this.#isDeleted(entry))
     assert(handled.length === count + deleted.length, 'a redrive must requeue or report every job that it removes')
-    for (const { offset } of deleted) this.#dead.delete(offset)
+    for (const { offset } of deleted) this.#remove(offset)
     if (chunk !== undefined && handled.length > 0) {
       chunk.deleteThrough(handled.at(-1)!)
       for (const entry of wanted.slice(0, count)) this.redriven.add(entry)
     }
     this.reportExpired(deleted.length)
     this.#commit()
-    const error = waiting && (waiting === offline ? UNAVAILABLE : mustWait(this.#owner))
+    const unread = waiting && due.of(waiting.offset) === undefined ? due.fault : undefined
+    const error = waiting && (waiting === offline ? UNAVAILABLE : (unread ?? mustWait(this.#owner)))
     return { offsets: offsets.slice(0, count), deleted, fault: error }
   }
 
@@ -279,12 +322,17 @@ export class DeadJobs {
    * Sends back the jobs of letters that are not indexed, and returns how many of the ascending `offsets` it has handled.
    * `copies` are letters that can replace their records. `forgotten` further letters no longer count as dead.
    */
-  redriveUnindexed(offsets: readonly number[], copies: readonly IndexEntry[], forgotten: number): number {
+  redriveUnindexed(
+    offsets: readonly number[],
+    copies: readonly IndexEntry[],
+    forgotten: number,
+    due: DueTimes
+  ): number {
     // The coordinator can learn of the feature level before this broker.
     if (copies.length > 0 && !this.#owner.writer.pages.isEnabled) return 0
     const { endOffset } = this.#owner.states()!
     const isCounted = offsets.map((one) => one < endOffset && !this.#isUnfinished(one) && !this.has(one))
-    const count = this.#requeue(offsets)
+    const count = this.#requeue(offsets, due)
     const requeued = new Set(offsets.filter((_offset, index) => index < count && isCounted[index]))
     for (const copy of copies) if (requeued.has(copy.offset)) this.redriven.add(copy)
     const left = Math.max(this.#unindexed - requeued.size, 0)
@@ -294,17 +342,34 @@ export class DeadJobs {
     return count
   }
 
-  #requeue(offsets: readonly number[]): number {
-    const count = this.#owner.states()!.requeue(
-      offsets.map((offset) => ({ first: offset, last: offset })),
-      0
-    )
+  /** Returns how many of the leading offsets it has handled. */
+  #requeue(offsets: readonly number[], due: DueTimes): number {
+    const { hasRoom, parking } = this.#owner.schedule()
+    const nowMs = this.#deps.clock.wallMs()
+    const end = offsets.findIndex((offset) => due.of(offset) === undefined || (due.of(offset)! > nowMs && !hasRoom))
+    const ranges = offsets.slice(0, end < 0 ? Infinity : end).map((offset) => ({ first: offset, last: offset }))
+    // A stale letter can name a job that is running.
+    const unfinished = new Set(offsets.filter((offset) => this.#isUnfinished(offset)))
+    const count = parking.states.requeue(ranges, 0)
     for (const offset of offsets.slice(0, count)) {
       const entry = this.#dead.get(offset)
+      const keyHash = this.#blocking.keyOf(offset)
+      const dueMs = due.of(offset)! > nowMs ? due.of(offset)! : 0
       if (entry !== undefined) this.redriven.add(entry)
-      this.#dead.delete(offset)
+      this.#remove(offset)
+      if (unfinished.has(offset) || (dueMs === 0 && keyHash === undefined)) continue
+      for (const run of parking.states.within({ first: offset, last: offset })) {
+        run.isFinished = true
+        parking.park({ offset, wait: dueMs === 0 ? Wait.none : Wait.header, dueMs, keyHash, history: NO_HISTORY })
+      }
     }
+    parking.states.commit()
     return count
+  }
+
+  #remove(offset: number): void {
+    this.#dead.delete(offset)
+    this.#blocking.delete(offset)
   }
 
   #isUnfinished(offset: number): boolean {
@@ -333,16 +398,25 @@ export class DeadJobs {
     )
     if (owner.states() === undefined) return 0
     for (const start of starts)
-      expired += this.#dead.deleteLettersBefore(start, letters.isInternal(start) ? owner.logStartOffset() : Infinity)
+      expired += this.#dead.deleteLettersBefore(
+        start,
+        letters.isInternal(start) ? owner.logStartOffset() : Infinity,
+        (offset) => this.#blocking.has(offset)
+      )
     this.reportExpired(expired)
     if (expired > 0) this.#commit()
     return expired
   }
 
-  /** Removes the redriven jobs that have finished. */
+  /** Removes the redriven jobs that have finished, and releases the keys if the group no longer blocks them. */
   prune(): void {
+    if (this.#blocking.size > 0 && !this.#owner.settings().blocksKeyOnDead) {
+      this.#blocking.deleteFrom(0)
+      this.#commit()
+    }
     this.#redrivenRanges.clear()
-    if (this.redriven.deleteFrom(0, (offset) => !this.#isUnfinished(offset)) > 0) this.#recount()
+    if (this.redriven.deleteFrom(0, (offset) => !this.#isUnfinished(offset) && !this.#blocking.has(offset)) > 0)
+      this.#recount()
   }
 
   reportExpired(records: number): void {
@@ -360,7 +434,7 @@ export class DeadJobs {
     const states = this.#owner.states()
     if (states === undefined) return
     states.deadLetters = this.#unindexed + this.#indexed
-    this.#reportMemory(this.#dead.bytes + this.#spilled.bytes + this.redriven.bytes)
+    this.#reportMemory(this.#dead.bytes + this.#spilled.bytes + this.redriven.bytes + this.#blocking.bytes)
   }
 
   #reportMemory(bytes: number): void {
@@ -372,11 +446,6 @@ export class DeadJobs {
 /** Returns all entries if `end` is undefined. */
 function before(entries: readonly IndexEntry[], end: IndexEntry | undefined): readonly IndexEntry[] {
   return end === undefined ? entries : entries.slice(0, entries.indexOf(end))
-}
-
-function toFault(error: unknown): Fault {
-  if (error instanceof WeirError) return error.fault()
-  throw error
 }
 
 export function mustWait({ partition, topic }: Pick<LetterSource, 'topic' | 'partition'>): Fault {

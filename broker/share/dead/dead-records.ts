@@ -6,7 +6,7 @@ import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { Ports } from '../../../src/ports.ts'
 import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
-import { sizeOf, totalSize, type Run } from '../record-runs.ts'
+import { sizeOf, totalSize } from '../record-runs.ts'
 import type { RecordStates } from '../record-states.ts'
 import type { OffsetRange } from '../share-types.ts'
 import { DeadJobs, type DeadJobsOwner } from './dead-jobs.ts'
@@ -17,9 +17,7 @@ export interface DeadRecordsDependencies extends DeadLetterDependencies, Pick<Po
 }
 
 /** Its `onChanged` must call `finish`. */
-export interface DeadRecordsOwner extends DeadLetterSource, DeadJobsOwner {
-  settings(): ShareGroupSettings
-}
+export type DeadRecordsOwner = DeadLetterSource & DeadJobsOwner
 
 const RETRY_BACKOFF = { firstMs: 50, maxMs: 2_000 }
 const EXPIRE_EVERY_MS = 5_000
@@ -79,36 +77,27 @@ export class DeadRecords {
   #discards(): boolean {
     const owner = this.#owner
     const settings = this.#inherited > 0 ? this.#deps.settingsOf(owner.groupId, true) : owner.settings()
-    return settings.deadLetterTopic === '' && !settings.keepsDeadJobs
+    return settings.deadLetterTopic === '' && !settings.keepsDeadJobs && !settings.blocksKeyOnDead
   }
 
   /**
    * Keeps the dead records in the main state, whose size is limited. Neighbors share a range if they give up their
-   * errors. Further ranges count toward the limit on locks, which eventually stops the partition. Only rejected jobs are
-   * discarded to make room, because a program for release 0.3 rejects the jobs that it wants to drop.
+   * errors. Further ranges count toward the limit on locks, which eventually stops the partition.
    */
   #hold(states: RecordStates<unknown>): void {
-    const { deliveryCountLimit, keepsDeadJobs, maxRecordLocks } = this.#owner.settings()
+    const { keepsDeadJobs, maxRecordLocks } = this.#owner.settings()
     const rangesMax = keepsDeadJobs ? maxRecordLocks : Math.max(maxRecordLocks, this.#inherited)
     const deadRuns = () => states.runs.filter(({ isDead }) => isDead)
-    const isRejected = ({ failures }: Run<unknown>) => failures < deliveryCountLimit
     const bySize = () => deadRuns().sort((a, b) => sizeOf(a) - sizeOf(b))
     const runs = deadRuns()
     if (runs.length > rangesMax) {
       for (const [index, run] of runs.entries()) {
         const previous = runs[index - 1]
         if (previous?.last !== run.first - 1) continue
-        if (isRejected(previous) !== isRejected(run)) continue
         previous.reason = previous.worker = ''
         Object.assign(run, previous, { first: run.first, last: run.last })
       }
       states.commit()
-      this.#discard(
-        states,
-        bySize()
-          .filter(isRejected)
-          .slice(0, Math.max(deadRuns().length - rangesMax, 0))
-      )
       // Until a worker attaches, the group may consist of Kafka consumers, which dead records must not stop.
       if (!keepsDeadJobs) this.#discard(states, deadRuns().slice(rangesMax))
     }
@@ -151,13 +140,13 @@ export class DeadRecords {
       owner.onChanged()
       return undefined
     }
-    const { copiesDeadLetters: copiesRecords, deadLetterTopic } = owner.settings()
+    const { blocksKeyOnDead, copiesDeadLetters: copiesRecords, deadLetterTopic } = owner.settings()
     const hasPages = owner.writer.pages.isEnabled
-    const isIndexed = hasPages && !this.jobs.isFull
+    // A job that blocks its key must stay in the index, or it could not be listed and canceled.
+    if (blocksKeyOnDead && this.jobs.memoryFault !== undefined) return this.jobs.memoryFault
+    const isIndexed = hasPages && (blocksKeyOnDead || !this.jobs.isFull)
     if (!isIndexed && deadLetterTopic === '')
       return hasPages ? this.jobs.spill(this.#deps.clock.wallMs()) : notUpgraded(owner.settings())
-    const finish = (offsets: readonly number[]) =>
-      states.finishDead(offsets.map((offset) => ({ first: offset, last: offset })))
     return new DeadLetterWriter(this.#deps, owner, {
       deadLetterTopic,
       copiesRecords,
@@ -165,12 +154,11 @@ export class DeadRecords {
       onWritten: (written) => {
         // A job may have been canceled, retried or discarded during the write.
         const entries = written.filter(({ offset }) => states.runAt(offset)?.isDead === true)
-        finish(entries.map(({ offset }) => offset))
         this.#deps.metrics.count('weir_queue_dead_letters_total', written.length)
         this.jobs.add(entries, isIndexed)
       },
       onGaps: (offsets) => {
-        finish(offsets)
+        states.finishDead(offsets.map((offset) => ({ first: offset, last: offset })))
         this.jobs.reportExpired(offsets.length)
         owner.onChanged()
       },

@@ -100,11 +100,11 @@ export class LetterIndex implements Omit<PageSource, 'totals'> {
   }
 
   /** Deletes the offsets before `end` whose letters are before `start` in its partition, and returns their number. */
-  deleteLettersBefore(start: LetterPosition, end = Infinity): number {
+  deleteLettersBefore(start: LetterPosition, end = Infinity, isKept = (_offset: number) => false): number {
     const { size } = this
     for (const page of this.#pages.values()) {
       if (page.lowestLetter < start.offset && page.low < end && isIn(page, start))
-        this.#deleteIn(page, (offset, letter) => letter < start.offset && offset < end)
+        this.#deleteIn(page, (offset, letter) => letter < start.offset && offset < end && !isKept(offset))
     }
     return size - this.size
   }

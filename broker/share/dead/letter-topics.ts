@@ -62,6 +62,12 @@ const CALLER = { principal: NODE, timeoutMs: TIMEOUT_MS + 500 }
 const FORM_BATCHES = 1
 /** Letters are mostly read in order, so the latest batches are kept. */
 const CACHE = { batches: 8, batchBytes: 512 * 1024 }
+/** It does not name the dead-letter topic, which a consumer may not be allowed to know. */
+export const UNAVAILABLE = fault(
+  'LEADER_NOT_AVAILABLE',
+  'the dead letter of a job is unavailable',
+  'retry; if its topic was deleted, undelete or purge that'
+)
 const NOT_CREATED = fault(
   'LEADER_NOT_AVAILABLE',
   'the topic of dead jobs has not been created yet',

@@ -5,9 +5,9 @@ import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
 import { baseOffset, batchBytes, isControl, lastOffset, recordCount } from '../../../src/records/batch.ts'
 import { batchesIn, RecordWalker } from '../../../src/records/record.ts'
 import type { FetchOutcome } from '../../replica/fetch/partition-read.ts'
-import { UNAVAILABLE, type DeadJobs } from './dead-jobs.ts'
+import type { DeadJobs } from './dead-jobs.ts'
 import { batchOf, contentOf } from './letter-format.ts'
-import type { LetterTopics } from './letter-topics.ts'
+import { UNAVAILABLE, type LetterTopics } from './letter-topics.ts'
 
 /** `read` is what the log has returned for `offset`. Call this before the log can reuse its buffers. */
 export async function restoreRead(

@@ -17,7 +17,7 @@ import type {
 import { methods } from '../../../src/rpc/protos.ts'
 import { faultOf, okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import type { BrokerCaller, BrokerCalls } from '../../cluster/broker-calls.ts'
-import { startOffsetOf } from '../../group/share/delivery-state.ts'
+import { PageKind, startOffsetOf, totalsOf } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import type { SharePartitionState } from '../../group/share/share-requests.ts'
 import { countDeadJobs } from './index-redrive.ts'
@@ -177,6 +177,7 @@ function describePartition(
     unreadable: current?.loaded?.unreadable,
     waitingLimit: current?.loaded?.waitingLimit,
     behindTransaction: current?.loaded?.behindTransaction,
+    deadBlocking: state && totalsOf(state, PageKind.blockedKeys)?.counts[0],
     rateLimited: current?.loaded?.rateLimited,
     sinceDeliveryMs: current?.loaded?.sinceDeliveryMs,
     deadLetterStatus: deadPending > 0 ? (inspection?.loaded?.deadLetterStatus ?? okStatus) : okStatus,

@@ -18,6 +18,8 @@ export const STEP_RECORDS = 4_096
 export class Parking<Holder> {
   readonly states: RecordStates<Holder>
   readonly parked: ParkedRecords
+  /** The dead jobs that block the later jobs of their keys. Call `updateKey` after a change. */
+  deadKeys: Pick<KeyIndex, 'firstOf'> = { firstOf: () => Infinity }
   /** Undefined without ordering. */
   #keys: KeyIndex | undefined
   #active = new ActiveKeys()
@@ -79,7 +81,11 @@ export class Parking<Holder> {
   /** Returns true if a record at the end offset would have to wait for an earlier one. */
   isKeyBusy(keyHash: number | undefined): boolean {
     if (this.#keys === undefined || !isKey(keyHash)) return false
-    return this.#active.countOf(keyHash) > 0 || this.#keys.firstOf(keyHash) < Infinity
+    return this.#isBlocked(keyHash, Infinity) || this.#keys.firstOf(keyHash) < Infinity
+  }
+
+  updateKey(keyHash: number): void {
+    if (this.isOrdered) this.#updateFirst(keyHash)
   }
 
   // ---- single records ---------------------------------------------------------------------------------------
@@ -186,13 +192,18 @@ export class Parking<Holder> {
         while (isAvailable(run) && !run.isFinished && parked.size - sizeBefore < STEP_RECORDS) this.#parkFirst(run)
         this.#hasUnkeyedRuns ||= !run.isFinished && !run.isUnscanned && !run.isDead
       } else if (keyHash !== NO_KEY && isAvailable(run)) {
-        if (this.#active.countOf(keyHash) === 1 && keys.firstOf(keyHash) > run.first) continue
+        const first = Math.min(keys.firstOf(keyHash), this.deadKeys.firstOf(keyHash))
+        if (this.#active.countOf(keyHash) === 1 && first > run.first) continue
         while (!run.isFinished) this.#parkFirst(run)
       }
     }
     if (parked.size === sizeBefore) return
     states.commit()
     this.#updateActive()
+  }
+
+  #isBlocked(keyHash: number, offset: number): boolean {
+    return this.#active.countOf(keyHash) > 0 || this.deadKeys.firstOf(keyHash) < offset
   }
 
   #updateActive(): void {
@@ -204,13 +215,13 @@ export class Parking<Holder> {
     if (keyHash === NO_KEY) return Turn.next
     const first = this.#keys!.firstOf(keyHash)
     this.#keys!.add(keyHash, offset)
-    if (first < offset || this.#active.countOf(keyHash) > 0) return Turn.blocked
+    if (first < offset || this.#isBlocked(keyHash, offset)) return Turn.blocked
     if (first < Infinity) this.parked.setTurn(first, Turn.blocked)
     return Turn.next
   }
 
   #updateFirst(keyHash: number): void {
     const first = this.#keys!.firstOf(keyHash)
-    if (first < Infinity) this.parked.setTurn(first, this.#active.countOf(keyHash) > 0 ? Turn.blocked : Turn.next)
+    if (first < Infinity) this.parked.setTurn(first, this.#isBlocked(keyHash, first) ? Turn.blocked : Turn.next)
   }
 }

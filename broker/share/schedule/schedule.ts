@@ -124,6 +124,14 @@ export class Schedule<Holder> {
     return this.#parked.size === 0 && this.#work === undefined
   }
 
+  get parking(): Parking<Holder> {
+    return this.#parking
+  }
+
+  get hasRoom(): boolean {
+    return this.#fullness(this.#owner.settings()) < 1
+  }
+
   /** Valid for the current tick. */
   get jobs(): JobSet {
     return new UnfinishedJobs(this.#parking, this.#now())

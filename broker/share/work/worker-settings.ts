@@ -43,6 +43,7 @@ const NAMES: readonly string[] = [
   'share.retry.backoff.max.ms',
   DEAD_LETTER_TOPIC_KEY,
   'share.ordering',
+  'share.ordering.block.on.dead',
   'share.rate.limit.max',
   'share.rate.limit.duration.ms'
 ] satisfies GroupKeyName[]

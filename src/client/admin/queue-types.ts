@@ -88,6 +88,8 @@ export interface QueuePartition extends TopicPartition, QueueCounts {
   readonly unreadable?: string | undefined
   /** The number of offsets that an open transaction holds back, if any. They are in no other count. */
   readonly behindTransaction?: number | undefined
+  /** The number of dead jobs that block their keys until they are redriven or canceled, if any. */
+  readonly deadBlocking?: number | undefined
   /** True if the queue's rate limit is holding back records. */
   readonly rateLimited?: boolean | undefined
   /** The time since the leader last delivered a record, or began to serve the queue. Undefined without workers. */

@@ -370,6 +370,7 @@ const WORKER = required(
       backoff: shape<NonNullable<WorkerOptions['backoff']>>({ delayMs: required(NUMBER), maxDelayMs: NUMBER }),
       deadLetterTopic: STRING,
       ordering: CHECKED_ON_USE,
+      blockKeyOnDead: BOOLEAN,
       rateLimit: shape<NonNullable<WorkerOptions['rateLimit']>>({
         max: required(NUMBER),
         durationMs: required(NUMBER)

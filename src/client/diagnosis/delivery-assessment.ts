@@ -31,7 +31,7 @@ export function assessDelivery(queue: QueueDescription): Finding[] {
   } else if (hasWork && quietMs < Infinity && quietMs >= (ready > 0 ? STALLED_MS : LONG_RUNNING_MS)) {
     findings.push(stalled(queue, quietMs))
   }
-  if (blocked > 0) {
+  if (blocked > 0 && assessDeadKeys(queue).length === 0) {
     findings.push({
       code: 'keys-blocked',
       severity: 'info',
@@ -40,6 +40,23 @@ export function assessDelivery(queue: QueueDescription): Finding[] {
     })
   }
   return findings
+}
+
+export function assessDeadKeys({ blocked, group, partitions }: QueueDescription): Finding[] {
+  const jobs = partitions.reduce((sum, { deadBlocking = 0 }) => sum + deadBlocking, 0)
+  if (jobs === 0) return []
+  return [
+    {
+      code: 'keys-blocked-by-dead-jobs',
+      severity: 'warning',
+      message:
+        `Keys are blocked behind ${count(jobs, 'dead job')}, because the queue has share.ordering.block.on.dead=true. ` +
+        `Ordering holds back ${count(blocked, 'record')}.`,
+      nextStep:
+        `Read the errors with ${command('queue jobs', group, '--state dead')}, fix their cause, and run ` +
+        `${command('queue redrive', group)}. To skip a job, run ${command('queue jobs', group, '--cancel JOB')}.`
+    }
+  ]
 }
 
 function stalled({ group, inFlight, ready }: QueueDescription, quietMs: number): Finding {

@@ -96,6 +96,7 @@ export type FindingCode =
   | 'rate-limited'
   | 'workers-stalled'
   | 'keys-blocked'
+  | 'keys-blocked-by-dead-jobs'
   | 'waiting-limit-reached'
   | 'jobs-unreadable'
   | 'console-exposed'

@@ -4,7 +4,7 @@ import { ErrorCode, WeirError } from '../../base/error-code.ts'
 import { countJobs } from '../../base/job-state.ts'
 import { partitionName } from '../../base/topic-partition.ts'
 import type { Diagnosis, Finding, QueueDescription, QueuePartition } from '../types.ts'
-import { assessDelivery } from './delivery-assessment.ts'
+import { assessDeadKeys, assessDelivery } from './delivery-assessment.ts'
 import { conclude, mergePartitions } from './findings.ts'
 import { undescribed } from './group-assessment.ts'
 import type { QueueObservation } from './queue-observer.ts'
@@ -32,6 +32,7 @@ export function assessQueue(observation: QueueObservation): Diagnosis {
   const findings = [
     ...assessWorkers(queue),
     ...assessDelivery(queue),
+    ...assessDeadKeys(queue),
     ...mergePartitions(byPartition),
     ...assessDeadLetters(queue, observation.isDeadLetterTopicMissing)
   ]

@@ -15,9 +15,12 @@ export const SETTINGS_IGNORED = fault(
 
 /** Returns undefined if there are no such options. Throws INVALID_REQUEST if one is invalid. */
 export function toQueueSettings(options: QueueOptions): QueueSettings | undefined {
-  const { attempts, backoff, deadLetterTopic, ordering, rateLimit } = options
+  const { attempts, backoff, blockKeyOnDead, deadLetterTopic, ordering, rateLimit } = options
   if (![undefined, 'key', 'none'].includes(ordering ?? undefined)) {
     throw weirError('INVALID_REQUEST', `ordering=${ordering}: expected 'key' or 'none'`)
+  }
+  if (blockKeyOnDead === true && ordering !== 'key') {
+    throw weirError('INVALID_REQUEST', 'blockKeyOnDead has no effect without order by key', "add ordering: 'key'")
   }
   const maxDelayMs = backoff && (backoff.maxDelayMs ?? Math.max(backoff.delayMs, MAX_DELAY_MS_DEFAULT))
   const entries = Object.entries({
@@ -26,6 +29,7 @@ export function toQueueSettings(options: QueueOptions): QueueSettings | undefine
     'share.retry.backoff.max.ms': checkInteger('backoff.maxDelayMs', maxDelayMs, backoff?.delayMs ?? 0, DAY_MS),
     'errors.deadletterqueue.topic.name': deadLetterTopic,
     'share.ordering': ordering,
+    'share.ordering.block.on.dead': blockKeyOnDead,
     'share.rate.limit.max': checkInteger('rateLimit.max', rateLimit?.max, 1, 1_000_000_000),
     'share.rate.limit.duration.ms': checkInteger('rateLimit.durationMs', rateLimit?.durationMs, 1, DAY_MS)
   }).flatMap(([key, value]) => (value === undefined || value === null ? [] : [{ key, value: String(value) }]))

@@ -21,6 +21,11 @@ export interface QueueOptions {
   /** With `'key'`, the jobs of each key run one at a time, in order. Sets `share.ordering`. */
   readonly ordering?: 'key' | 'none'
   /**
+   * If true, a dead job blocks the later jobs of its key until it is redriven or canceled. It needs `ordering: 'key'`
+   * and feature level 4. Sets `share.ordering.block.on.dead`.
+   */
+  readonly blockKeyOnDead?: boolean
+  /**
    * All workers together receive at most `max` jobs in any period of `durationMs`. Sets `share.rate.limit.max` and
    * `share.rate.limit.duration.ms`.
    */
@@ -117,7 +122,8 @@ export interface Worker extends AsyncDisposable {
   resume(): void
   /**
    * Stops receiving jobs, waits for the running handlers and their settlements, and leaves the group. Jobs that are
-   * still running after `closeTimeoutMs` are aborted and delivered again.
+   * still running after `closeTimeoutMs` are aborted and delivered again. An ordered job keeps its key until its
+   * handler has finished, which delays neither this promise nor the exit of the process.
    */
   close(): Promise<void>
 }

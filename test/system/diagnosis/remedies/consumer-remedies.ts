@@ -257,6 +257,22 @@ export const CONSUMER_REMEDIES: readonly SimulatedRemedy[] = [
     values: { N: '1000' }
   },
   {
+    state: 'a dead job that blocks its key',
+    stage: async (sim) => (await queue({}, reject, { ordering: 'key', blockKeyOnDead: true })(sim)).close(),
+    ask: QUEUE,
+    code: 'keys-blocked-by-dead-jobs',
+    inspect: ['delivery: queue jobs … --state dead'],
+    fix: ['delivery: queue redrive']
+  },
+  {
+    state: 'a dead job that blocks its key for good',
+    stage: async (sim) => (await queue({}, reject, { ordering: 'key', blockKeyOnDead: true })(sim)).close(),
+    ask: QUEUE,
+    code: 'keys-blocked-by-dead-jobs',
+    fix: ['delivery: queue jobs … --cancel'],
+    values: { JOB: 't:0:0' }
+  },
+  {
     state: 'rejected jobs',
     stage: async (sim) => (await queue({}, reject)(sim)).close(),
     ask: QUEUE,

@@ -56,6 +56,7 @@ export const SHARE_SETTINGS: ShareMembershipSettings = {
   isDelayEnabled: false,
   isHoldEnabled: false,
   ordering: 'none',
+  blocksKeyOnDead: false,
   maxWaitingRecords: 2_000_000,
   isPaused: false,
   rateLimit: undefined,

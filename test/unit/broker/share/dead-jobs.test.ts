@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import type { ShareGroupSettings } from '../../../../broker/group/share/share-settings.ts'
+import { retryShareJob } from '../../../../broker/share/jobs/job-changes.ts'
 import { MemoryLetters } from './memory-letters.ts'
 import { repeat, VirtualQueue } from './schedule/virtual-queue.ts'
 
@@ -49,6 +50,36 @@ describe('dead jobs of a share partition', () => {
     }
     return offsets
   }
+
+  /** Leaves a dead job that is due in a minute at offset 0, and a plain one at offset 1. */
+  async function rejectEarly(): Promise<void> {
+    await start({ isDelayEnabled: false })
+    await queue.add([{ delayMs: 60_000 }, {}])
+    await queue.settle(await queue.take(2), 'reject')
+    await queue.time.advance(100)
+    queue.settings = { ...queue.settings, isDelayEnabled: true }
+  }
+
+  for (const source of ['record', 'letter', 'unindexed record']) {
+    it(`keep the due time of their ${source} in a redrive`, async () => {
+      await rejectEarly()
+      if (source === 'letter') await queue.trimTo(2)
+      else letters.expire()
+      if (source === 'unindexed record') await queue.requeue(0)
+      await queue.redrive(10)
+      await queue.failOver()
+      await queue.time.advance(59_000)
+      expect(await queue.take(2)).to.deep.equal([1])
+      await queue.time.advance(1_000)
+      expect(await queue.take(2)).to.deep.equal([0])
+    })
+  }
+
+  it('run before their due time if an operator retries them', async () => {
+    await rejectEarly()
+    await queue.time.result(retryShareJob(await queue.view(), 0))
+    expect(await queue.take(2)).to.deep.equal([0])
+  })
 
   it('stay while either their record or their internal copy exists', async () => {
     await start()
@@ -150,19 +181,20 @@ describe('dead jobs of a share partition', () => {
     expect(letters.topics.indexMemory.bytes).to.equal(BROKER_BYTES)
   })
 
-  it('stop their partition until the end of an upgrade, if too many have run out of attempts', async () => {
-    await start({ maxRecordLocks: 10, deliveryCountLimit: 1 }, 2)
-    await queue.add(repeat(50, {}))
-    await queue.time.settle()
-    for (const index of range(40)) await queue.settle(await queue.take(1), index % 2 === 0 ? 'accept' : 'release')
-    await queue.failOver()
-    expect(await queue.take(1)).to.deep.equal([])
-    expect(queue.status).to.include({ deadPending: 20, ready: 10 })
-    expect(queue.status.deadLetterFault?.message).to.contain('share.partition.max.record.locks=10')
-    await queue.finalize()
-    await queue.time.until('the letters are written', () => queue.status.deadLetters === 20)
-    expect(await queue.take(1)).to.deep.equal([40])
-  })
+  for (const outcome of ['release', 'reject'] as const)
+    it(`stop their partition until the end of an upgrade, if too many have died of a ${outcome}`, async () => {
+      await start({ maxRecordLocks: 10, deliveryCountLimit: outcome === 'reject' ? 5 : 1 }, 2)
+      await queue.add(repeat(50, {}))
+      await queue.time.settle()
+      for (const index of range(40)) await queue.settle(await queue.take(1), index % 2 === 0 ? 'accept' : outcome)
+      await queue.failOver()
+      expect(await queue.take(1)).to.deep.equal([])
+      expect(queue.status).to.include({ deadPending: 20, ready: 10 })
+      expect(queue.status.deadLetterFault?.message).to.contain('share.partition.max.record.locks=10')
+      await queue.finalize()
+      await queue.time.until('the letters are written', () => queue.status.deadLetters === 20)
+      expect(await queue.take(1)).to.deep.equal([40])
+    })
 
   it('never stop Kafka consumers that have inherited some during an upgrade', async () => {
     await start({ maxRecordLocks: 10, deliveryCountLimit: 1 }, 2)
@@ -214,13 +246,13 @@ describe('dead jobs of a share partition', () => {
   it('wait for the end of an upgrade without using up the locks', async () => {
     await start({ maxRecordLocks: 10 }, 2)
     for (let round = 0; round < 5; round++) await reject(10)
-    // Of the 11 ranges that these leave, the smallest and oldest one is discarded.
+    // These leave 11 ranges, of which only the smallest uses a lock.
     await queue.add(repeat(20, {}))
     await queue.time.settle()
     for (const index of range(20)) await queue.settle(await queue.take(1), index % 2 === 0 ? 'accept' : 'reject')
     await queue.failOver()
-    expect(queue.status).to.include({ deadPending: 59, ready: 0 })
+    expect(queue.status).to.include({ deadPending: 60, ready: 0 })
     await queue.finalize()
-    await queue.time.until('the letters are written', () => queue.status.deadLetters === 59)
+    await queue.time.until('the letters are written', () => queue.status.deadLetters === 60)
   })
 })

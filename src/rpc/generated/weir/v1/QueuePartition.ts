@@ -19,11 +19,13 @@ export interface QueuePartition {
   'sinceDeliveryMs'?: (number | string | Long);
   'behindTransaction'?: (number | string | Long);
   'unreadable'?: (string);
+  'deadBlocking'?: (number | string | Long);
   '_waitingLimit'?: "waitingLimit";
   '_unreadable'?: "unreadable";
   '_rateLimited'?: "rateLimited";
   '_sinceDeliveryMs'?: "sinceDeliveryMs";
   '_behindTransaction'?: "behindTransaction";
+  '_deadBlocking'?: "deadBlocking";
 }
 
 export interface QueuePartition__Output {
@@ -41,9 +43,11 @@ export interface QueuePartition__Output {
   'sinceDeliveryMs'?: (number);
   'behindTransaction'?: (number);
   'unreadable'?: (string);
+  'deadBlocking'?: (number);
   '_waitingLimit'?: "waitingLimit";
   '_unreadable'?: "unreadable";
   '_rateLimited'?: "rateLimited";
   '_sinceDeliveryMs'?: "sinceDeliveryMs";
   '_behindTransaction'?: "behindTransaction";
+  '_deadBlocking'?: "deadBlocking";
 }

@@ -78,8 +78,11 @@ export class VirtualQueue implements AsyncDisposable {
   get status(): SharePartitionStatus {
     return this.#shares.statusOf('g', ID)!
   }
+  get stored() {
+    return valueOf(decodeDeliveryState(this.#state))
+  }
   get storedRanges(): number {
-    return valueOf(decodeDeliveryState(this.#state)).unfinished.length
+    return this.stored.unfinished.length
   }
   get #partition(): Partition {
     return this.#broker.replicas.partition(ID.topicId, 0)!
