@@ -29,6 +29,8 @@ export interface Clock {
 
 export interface Timer {
   readonly id: unknown
+  /** Lets the process exit while the timer is pending. */
+  unref?(): void
 }
 
 export interface Timers extends EventLoop {

@@ -49,6 +49,7 @@ class SystemTimer implements Timer {
   readonly #dueMs: number
   readonly #fire: () => void
   #timeout: NodeJS.Timeout
+  #isUnreferenced = false
 
   constructor(dueMs: number, fire: () => void) {
     this.#dueMs = dueMs
@@ -64,16 +65,22 @@ class SystemTimer implements Timer {
     clearTimeout(this.#timeout)
   }
 
+  unref(): void {
+    this.#isUnreferenced = true
+    this.#timeout.unref()
+  }
+
   #arm(): NodeJS.Timeout {
     // Node.js emits a warning for a negative delay.
     const leftMs = Math.max(Math.ceil(this.#dueMs - performance.now()), 0)
     const delayMs = leftMs < PADDED_MS_MIN ? leftMs : leftMs + 1
-    return setTimeout(
+    const timeout = setTimeout(
       () => {
         this.#elapsed()
       },
       Math.min(delayMs, LONGEST_TIMEOUT_MS)
     )
+    return this.#isUnreferenced ? timeout.unref() : timeout
   }
 
   /** Node.js timers have millisecond resolution and may fire slightly early, in which case the timer is re-armed. */

@@ -6,6 +6,7 @@ import type { Job, JobClaim, Settlement, WorkResponse } from '../../rpc/messages
 import { errorOf } from '../../rpc/status-codec.ts'
 import { JobOutcome, OUTCOME_UNKNOWN } from '../../rpc/work-protocol.ts'
 import type { Lifetime } from '../lifetime.ts'
+import type { KeptJob } from './key-keeper.ts'
 
 export interface JobEvents {
   /** Every job must be settled once, even if it is lost, and may start only while `isHeld` returns true. */
@@ -90,9 +91,18 @@ export class JobLedger {
     }
   }
 
-  /** Such a job must keep its lock, and so its key, until the lock expires. */
-  get hasUnsettledOrdered(): boolean {
-    return [...this.#byId.values()].some(({ isOrdered, settlement }) => isOrdered && settlement === undefined)
+  /** These jobs must keep their locks, and so their keys, after the worker has stopped. */
+  get unsettledOrdered(): readonly KeptJob[] {
+    return [...this.#byId.values()]
+      .filter(({ isOrdered, settlement }) => isOrdered && settlement === undefined)
+      .map(({ id, lockedUntilMs, lockId, offset, partition, topic }) => ({
+        id,
+        topic,
+        partition,
+        offset,
+        lockId,
+        lockedUntilMs
+      }))
   }
 
   /** Returns up to `limit` settlements, which must be sent on the current stream. */

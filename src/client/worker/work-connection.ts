@@ -11,6 +11,7 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError, isRetriableError } from '../errors.ts'
 import type { Lifetime } from '../lifetime.ts'
 import { JobLedger, type JobEvents } from './job-ledger.ts'
+import type { Handover } from './key-keeper.ts'
 
 const RETRY_BACKOFF = { firstMs: 10, maxMs: 250 }
 /** For a refusal that no failover ends, such as a full group or an expired token. */
@@ -127,12 +128,21 @@ export class WorkConnection {
   async leave(reason: WeirError): Promise<void> {
     if (this.#isBlameless) this.#jobs.returnUnordered(reason)
     this.send([])
-    if (this.#jobs.hasUnsettledOrdered) this.#write({ concurrency: 0, detach: true })
+    if (this.#jobs.unsettledOrdered.length > 0) this.#write({ concurrency: 0, detach: true })
     this.#hasEnded = true
     if (this.#stream === undefined) return
     this.#stream.end()
     this.#lifetime.after(LEAVE_TIMEOUT_MS, () => this.#left.resolve())
     await this.#lifetime.within(this.#left.promise)
+  }
+
+  /** Call this once the worker has stopped. */
+  handOver(isRunning: (id: number) => boolean): Handover {
+    return {
+      addresses: [...new Set([this.#address, ...this.#cluster.brokers.map(({ address }) => address)])],
+      jobs: this.#jobs.unsettledOrdered.filter(({ id }) => isRunning(id)),
+      nextOpen: (claims) => ({ ...this.#open, concurrency: 0, streamNumber: ++this.#streams, claims })
+    }
   }
 
   async #connect(): Promise<void> {

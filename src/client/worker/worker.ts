@@ -10,6 +10,7 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { Lifetime } from '../lifetime.ts'
 import { describeThrown } from './failure-printer.ts'
 import { JobRunner } from './job-runner.ts'
+import { KeyKeeper } from './key-keeper.ts'
 import { SETTINGS_IGNORED, toQueueSettings } from './queue-options.ts'
 import { RunningJob } from './running-job.ts'
 import { WorkConnection } from './work-connection.ts'
@@ -33,6 +34,8 @@ export class WeirWorker implements Worker {
   #isPaused = false
   /** True until a broker has confirmed the options that apply to the whole queue. */
   #awaitsSettings: boolean
+  /** Set once the worker has stopped. */
+  #keys: KeyKeeper | undefined
   #closing: Promise<void> | undefined
   #acceptsLongDelays = false
 
@@ -92,6 +95,8 @@ export class WeirWorker implements Worker {
     this.#lifetime.onEnd((error) => {
       unregister()
       signal?.removeEventListener('abort', abort)
+      const handover = this.#connection.handOver((id) => this.#running.get(id)?.hasStarted === true)
+      this.#keys = new KeyKeeper(cluster.ports, handover, this.#isBlameless)
       this.#loseAll(error)
     })
     if (signal?.aborted === true) abort()
@@ -137,9 +142,13 @@ export class WeirWorker implements Worker {
     return this.#acceptsJobs ? this.#concurrency : 0
   }
 
+  /** Many applications close after an uncaught exception. Unless its attempt counts, the job that caused it never dies. */
+  get #isBlameless(): boolean {
+    return ![...this.#running.values()].some((job) => job.mayHaveCrashed)
+  }
+
   async #close(): Promise<void> {
-    // Many applications close after an uncaught exception. Unless its attempt counts, the job that caused it never dies.
-    const isBlameless = ![...this.#running.values()].some((job) => job.mayHaveCrashed)
+    const isBlameless = this.#isBlameless
     this.#connection.startClosing(isBlameless)
     this.#scheduleFlush()
     this.#lifetime.after(this.#closeTimeoutMs, () => this.#drained.resolve())
@@ -203,6 +212,7 @@ export class WeirWorker implements Worker {
 
   #onFinished(job: RunningJob): void {
     this.#running.delete(job.id)
+    this.#keys?.settle({ id: job.id, outcome: job.mayHaveCrashed ? JobOutcome.RETRY : JobOutcome.RETURN, reason: '' })
     const { endError } = this.#lifetime
     if (endError !== undefined) return this.#report(job, job.lostBy ?? endError)
     this.#settling.set(job.id, job)

@@ -1,5 +1,8 @@
 // Tests the closing of a worker while its broker's responses are still on their way.
 
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+
 import { expect } from 'chai'
 
 import { deferred, noop } from '../../../src/base/async.ts'
@@ -10,6 +13,8 @@ import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
 import type { WorkRequest, WorkResponse } from '../../../src/rpc/messages.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { useQueues } from './queue-fixture.ts'
+
+const SDK = new URL('../../../src/client/index.js', import.meta.url).href
 
 type WorkStream = MessageStream<WorkRequest, WorkResponse>
 
@@ -47,8 +52,26 @@ function delayJobs(stream: WorkStream, onHeld: () => void): WorkStream {
 }
 
 describe('a worker that is closing', () => {
-  const fixture = useCluster({ controllers: 1, brokers: 1 })
+  const fixture = useCluster({
+    controllers: 1,
+    brokers: 1,
+    controllerConfig: { 'group.share.min.record.lock.duration.ms': '1000' }
+  })
   const createQueue = useQueues(() => fixture.weir)
+
+  it('lets the process exit while it renews the lock of an ordered handler that never finishes', async () => {
+    const { name } = await createQueue({ values: ['a'], settings: { 'share.record.lock.duration.ms': '3000' } })
+    const source = `
+      import { connect } from '${SDK}'
+      const weir = await connect(${JSON.stringify({ bootstrap: fixture.cluster.bootstrap })})
+      weir.worker({ group: '${name}', topics: ['${name}'], ordering: 'key', closeTimeoutMs: 0 }, async () => {
+        await weir.close()
+        await new Promise(() => setTimeout(() => console.log('closed'), 1_500))
+      })`
+    const args = ['--input-type=module', '--eval', source]
+    const output = await promisify(execFile)(process.execPath, args, { env: {}, timeout: 60_000 })
+    expect(output).to.deep.equal({ stdout: 'closed\n', stderr: '' })
+  })
 
   it('returns a job that was already on its way, so that the attempt does not count', async () => {
     const queue = await createQueue({ values: ['a'] })

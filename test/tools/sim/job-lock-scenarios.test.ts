@@ -50,7 +50,7 @@ class Queue {
         [lifetime.node],
         cluster.nodes.map(({ name }) => name)
       )
-    return { worker, lifetime, timers: time.timers, kill, cutOff }
+    return { weir, worker, lifetime, timers: time.timers, kill, cutOff }
   }
 
   async waitFor(condition: () => boolean | Promise<boolean>, limitMs = 60_000): Promise<void> {
@@ -184,6 +184,39 @@ describe('the lock of a running job', () => {
       })
     )
   }
+
+  for (const end of ['close', 'abort'] as const) {
+    it(
+      `keeps its key after ${end} for as long as its handler runs`,
+      withQueue(2, { [LOCK]: '15000', 'share.ordering': 'key' }, async (queue, { cluster, world }) => {
+        const finished = deferred<void>()
+        const stop = new AbortController()
+        const { weir } = await queue.work(1, () => finished.promise, { closeTimeoutMs: 500, signal: stop.signal })
+        await queue.work(1, noop)
+        const startMs = world.nowMs
+        if (end === 'abort') stop.abort()
+        await weir.close()
+        expect(world.nowMs - startMs).to.be.below(3_000)
+        if (end === 'close') await queue.restart(cluster.leaderOf('t'), 'kill')
+        await world.sleep(25_000)
+        expect(queue.starts.length).to.equal(1)
+        finished.resolve()
+        await queue.waitFor(() => queue.starts.length === 3, 2_000)
+        expect(queue.starts.map(({ attempt, offset }) => `${offset}#${attempt}`)).to.deep.equal(['0#1', '0#1', '1#1'])
+      })
+    )
+  }
+
+  it(
+    'is not renewed after close() if that would re-create a deleted queue',
+    withQueue(1, { [LOCK]: '15000', 'share.ordering': 'key' }, async (queue, { weir, world }) => {
+      await (await queue.work(1, forever, { closeTimeoutMs: 0 })).worker.close()
+      await world.sleep(300)
+      await weir.admin.deleteQueue('q')
+      await world.sleep(7_000)
+      expect(await weir.admin.listQueues()).to.deep.equal([])
+    })
+  )
 
   it(
     'reports an error for a handler that finishes after close() has returned its job',
