@@ -229,7 +229,7 @@ module.exports = {
     only('broker/group/', 'broker/coordinator/', ports, 'src/(access|base|kafka|records|metadata)/'),
     only(
       'broker/share/',
-      'broker/log/(cleanup-holds|cleanup/hold|cleanup/plan|hosted-log)[.]ts$',
+      'broker/log/(cleanup/hold|cleanup/plan|hosted-log)[.]ts$',
       'src/authentication/owner-digest[.]ts$',
       'broker/(replica|group|coordinator|cluster)/',
       ports,

@@ -23,9 +23,6 @@ export interface HoldSource {
   holds(hosted: HostedLog): readonly Hold[]
 }
 
-/** Resolves with the offset up to which a cleanup that would reach `end` may remove records now. */
-export type CleanupGuard = (hosted: HostedLog, cleanup: Cleanup, end: number) => Promise<number>
-
 /**
  * The number of logs that are opened, saved or closed concurrently. It is high enough to keep the disk busy. Few file
  * descriptors are needed, because each of these logs has only one small file open.

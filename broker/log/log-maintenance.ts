@@ -3,7 +3,7 @@
 
 import { forEachYielding, Semaphore } from '../../src/base/async.ts'
 import type { Clock, Timers } from '../../src/ports.ts'
-import type { CleanupGuard, HostedLog } from './hosted-log.ts'
+import type { HostedLog } from './hosted-log.ts'
 
 /** The maximum number of recently changed logs that one call to `checkFiles` checks. */
 const CHANGED_CHECKS = 32
@@ -13,7 +13,6 @@ const ROUTINE_CHECKS = 8
 const TIER_CHECKS = 64
 
 export class LogMaintenance {
-  createGuard: () => CleanupGuard = () => () => Promise.resolve(Infinity)
   readonly #ports: { readonly clock: Clock; readonly timers: Timers }
   /** All logs, ordered from least to most recently checked. */
   readonly #all = new Set<HostedLog>()
@@ -96,12 +95,10 @@ export class LogMaintenance {
       await this.#apply(hosted, 0)
       const { expiredOffset } = hosted.log.retention
       if (expiredOffset !== undefined) expired.set(hosted, expiredOffset)
-      else if (!hosted.log.retention.isTiered) hosted.log.retention.holds.apply('retention', 0)
     })
-    const guard = this.createGuard()
     // A slow bucket or hold source must not delay the retention of other logs.
     await forEachYielding(this.#ports.timers, [...expired], 1, ([hosted, end]) => {
-      if (!this.#checking.has(hosted) && hosted.log.isOpen) void this.#checkHolds(hosted, end, guard)
+      if (!this.#checking.has(hosted) && hosted.log.isOpen) void this.#checkHolds(hosted, end)
     })
   }
 
@@ -113,15 +110,14 @@ export class LogMaintenance {
     this.#firstExpiryMs = Math.min(this.#firstExpiryMs, expiryMs)
   }
 
-  async #checkHolds(hosted: HostedLog, expiredOffset: number, guard: CleanupGuard): Promise<void> {
+  async #checkHolds(hosted: HostedLog, expiredOffset: number): Promise<void> {
     const { log } = hosted
     const { isTiered } = log.retention
     this.#checking.add(hosted)
     try {
-      let end = isTiered
+      const end = isTiered
         ? await this.#tierChecks.run(async () => (log.isOpen ? await log.tier.confirm() : 0))
         : await log.cleanup.refresh('retention', expiredOffset)
-      if (!isTiered && !log.health.isDiskFull) end = Math.min(end, await guard(hosted, 'retention', end))
       if (end > 0 && this.#all.has(hosted)) this.#checked.set(hosted, { end, isTiered })
     } finally {
       this.#checking.delete(hosted)

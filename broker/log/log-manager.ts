@@ -20,7 +20,7 @@ import { isLogDir, type PartitionDirs } from './directory/partition-dirs.ts'
 import { maxOpenSegmentFiles } from './directory/file-budget.ts'
 import { type ZeroCopyMode, FilePool } from './segment/file-pool.ts'
 import { Flusher } from './flusher.ts'
-import { LOG_CONCURRENCY, type CleanupGuard, type HoldSource, type HostedLog } from './hosted-log.ts'
+import { LOG_CONCURRENCY, type HoldSource, type HostedLog } from './hosted-log.ts'
 import { writeCleanShutdown } from './directory/identity.ts'
 import { JournalFlusher } from './journal/journal-flusher.ts'
 import { Journal } from './journal/journal.ts'
@@ -182,7 +182,6 @@ export class LogManager {
       cleaning: options.cleaner.cleaning,
       intervalMs: () => options.cleaner.intervalMs,
       logs: () => this.#maintenance.compactable(),
-      guard: (...request) => this.#maintenance.createGuard()(...request),
       scrub: (hosted) => {
         this.#scrubber.add(hosted)
       },
@@ -607,11 +606,6 @@ export class LogManager {
   /** Call this before opening any log. */
   addHoldSource(source: HoldSource): void {
     this.#holdSources.push(source)
-  }
-
-  /** `createGuard` is called once for each retention check and compaction pass. */
-  guardCleanup(createGuard: () => CleanupGuard): void {
-    this.#maintenance.createGuard = createGuard
   }
 
   setZeroCopy(mode: ZeroCopyMode): void {

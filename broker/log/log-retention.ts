@@ -2,7 +2,6 @@
 // only the leader moves the log start.
 
 import { assert } from '../../src/base/assert.ts'
-import { CleanupHolds } from './cleanup-holds.ts'
 import type { CleanupStep } from './cleanup/hold.ts'
 import type { LogCleanup } from './cleanup/log-cleanup.ts'
 import { firstHeld, type CleanupPlan } from './cleanup/plan.ts'
@@ -14,7 +13,6 @@ import type { RetentionInput } from './retention.ts'
 import type { LogTier } from './tier/log-tier.ts'
 
 export class LogRetention {
-  readonly holds: CleanupHolds
   readonly #core: LogCore
   readonly #tier: LogTier
   readonly #cleanup: LogCleanup
@@ -23,7 +21,6 @@ export class LogRetention {
     this.#cleanup = cleanup
     this.#tier = tier
     this.#core = core
-    this.holds = new CleanupHolds(core)
   }
 
   /** It is -1 if records do not expire. */
@@ -79,26 +76,18 @@ export class LogRetention {
   }
 
   /** Moves the log start offset of a tiered log. The followers, the next head and the sweeper follow from that. */
-  async applyToTier(
-    tier: SearchableTier,
-    isLeader: () => boolean,
-    guard: (end: number) => Promise<number>
-  ): Promise<void> {
+  async applyToTier(tier: SearchableTier, isLeader: () => boolean): Promise<void> {
     const core = this.#core
     const currentPlan = await this.#cleanup.search(tier)
     const end = currentPlan().unheld.logStartOffset
     if (end <= core.logStartOffset) return
-    const checkedEnd = await guard(await this.#cleanup.refresh('retention', end))
+    const checkedEnd = await this.#cleanup.refresh('retention', end)
     const plan = currentPlan()
     const logStartOffset = Math.min(plan.logStartOffset, checkedEnd)
     if (!isLeader() || logStartOffset <= core.logStartOffset) return
     const { logger, partition, topic } = core.deps
     logger.info('tiered records deleted by retention', { topic, partition, logStartOffset })
     this.#expireBefore(logStartOffset, plan)
-  }
-
-  async predict(limits: { retentionMs: number; retentionBytes: number }): Promise<{ offset: number }> {
-    return { offset: (await this.#cleanup.forecast(limits)).logStartOffset }
   }
 
   /** The local segments, and the limits of the whole log. */

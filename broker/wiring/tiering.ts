@@ -48,7 +48,7 @@ export function createTiering(
       remote.archives.size > 0 ||
       [...delta.changedTopicConfigs].some((id) => isTieringEnabled(configs.topics.get(id)))
     ) {
-      manager ??= new TierManager(context, replicas, () => () => Promise.resolve(Infinity))
+      manager ??= new TierManager(context, replicas)
     }
     keeper?.refresh()
     manager?.refresh()

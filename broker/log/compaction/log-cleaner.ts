@@ -3,7 +3,7 @@
 
 import { backoffMs, SerialQueue } from '../../../src/base/async.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Random, type Timers } from '../../../src/ports.ts'
-import type { CleanupGuard, HostedLog } from '../hosted-log.ts'
+import type { HostedLog } from '../hosted-log.ts'
 import type { PassLimits, PassResult } from './log-compaction.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import { PeriodicTask } from '../periodic-task.ts'
@@ -20,7 +20,6 @@ export interface LogCleanerDependencies {
   readonly logger: Logger
   readonly metrics: Metrics
   readonly cleaning: SegmentCleaning
-  readonly guard: CleanupGuard
   /** The interval between checks for logs to compact (log.cleaner.backoff.ms). */
   intervalMs(): number
   /** Returns the logs that may need compaction. */
@@ -78,9 +77,7 @@ export class LogCleaner {
     for (let next = this.#findDirtiest(aborted); next !== undefined; next = this.#findDirtiest(aborted)) {
       const hosted = next
       const { log } = hosted
-      const checked = log.cleanup
-        .refresh('compaction', log.compaction.range!.endOffset)
-        .then((end) => this.#deps.guard(hosted, 'compaction', end).then((allowed) => Math.min(allowed, end)))
+      const checked = log.cleanup.refresh('compaction', log.compaction.range!.endOffset)
       // A slow hold source must not delay the compaction of other logs.
       const end = await Promise.race([checked, new Promise<void>((resolve) => this.#deps.timers.soon(resolve))])
       if (end === undefined) void this.#cleanLater(hosted, checked)

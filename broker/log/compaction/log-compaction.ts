@@ -12,7 +12,6 @@ import type { FilePool } from '../segment/file-pool.ts'
 import type { LogConfig } from '../log-config.ts'
 import { removeOldSnapshots } from '../producer/producer-snapshots.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
-import { ReplacementHolds } from './replacement-holds.ts'
 import type { SegmentCleaning, SourceLog } from './segment-cleaner.ts'
 import type { SegmentList, SegmentListDependencies } from '../segment/segment-list.ts'
 import { Segment } from '../segment/segment.ts'
@@ -100,7 +99,6 @@ function noLimit(): number {
 }
 
 export class LogCompaction {
-  readonly replacements = new ReplacementHolds()
   readonly #deps: LogCompactionDependencies
   readonly #log: CompactedLog
   readonly #segments: SegmentList
@@ -388,12 +386,10 @@ export class LogCompaction {
     if (purgedOffset > this.purgeLimit() || isHeld()) this.abort()
     if (purgedOffset > 0 && !signal.aborted) await this.#savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
     const { generation } = aborted
-    const swap = this.replacements.run(group[0]!.baseOffset, endOffset, (isAllowed) =>
-      this.replace(
-        group,
-        () => isAllowed && !signal.aborted && !isHeld(),
-        () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
-      )
+    const swap = this.replace(
+      group,
+      () => !signal.aborted && !isHeld(),
+      () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
     )
     this.swapInProgress = swap.then(noop, noop)
     const sizeBytes = await swap.finally(() => (this.swapInProgress = undefined))

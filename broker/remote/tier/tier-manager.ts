@@ -4,7 +4,6 @@ import { firstSegment } from '../../../src/archive/manifest.ts'
 import { forEachYielding, Semaphore } from '../../../src/base/async.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MetricSamples } from '../../../src/ports.ts'
-import type { CleanupGuard } from '../../log/hosted-log.ts'
 import { PeriodicTask } from '../../log/periodic-task.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
@@ -28,7 +27,7 @@ export class TierManager {
   readonly #faults: TaskFault[] = []
   #isClosed = false
 
-  constructor(context: TierContext, replicas: ReplicaManager, createGuard: () => CleanupGuard) {
+  constructor(context: TierContext, replicas: ReplicaManager) {
     const { config, timers } = context
     const slots = { small: new Semaphore(SMALL_UPLOADS), large: new Semaphore(LARGE_UPLOADS) }
     this.#deps = { ...context, slots, commits: new HeadCommits(context), isClosed: () => this.#isClosed }
@@ -40,7 +39,7 @@ export class TierManager {
     this.#repeat('check the remote tiers', checkMs, () =>
       forEachYielding(timers, this.#tiers, 1, (tier) => tier.check())
     )
-    this.#repeat('apply retention to a remote tier', retentionMs, () => this.#applyRetention(createGuard()))
+    this.#repeat('apply retention to a remote tier', retentionMs, () => this.#applyRetention())
     this.#repeat('delete unused objects', uploadMs, () => sweeper.sweep(this.#tiers))
   }
 
@@ -85,16 +84,14 @@ export class TierManager {
     this.#tasks.push(new PeriodicTask(this.#deps.timers, intervalMs, () => fault.attempt(task)))
   }
 
-  #applyRetention(guard: CleanupGuard): Promise<void> {
+  #applyRetention(): Promise<void> {
     return forEachTier(this.#deps.timers, this.#tiers, async (tier) => {
-      const { index: partition, log, topic, topicId } = tier.partition
-      const hosted = { topic, topicId, partition, name: `${topic}-${partition}`, log }
+      const { log } = tier.partition
       if (!log.retention.isTiered || needsRecovery(this.#deps.image(), tier.partition)) return
       const { head } = tier
       await log.retention.applyToTier(
         { head, findSegment: (matches) => firstSegment(this.#deps.loadNode, head.root!, matches) },
-        () => tier.isLeader,
-        (end) => guard(hosted, 'retention', end)
+        () => tier.isLeader
       )
       if (log.checkpoint.savedLogStart < log.logStartOffset) await log.checkpoint.saveLogStart()
     })
