@@ -44,6 +44,8 @@ export interface SharePartitionState extends TopicPartition {
   readonly state: DeliveryState | undefined
   /** True if the partition has no position yet, but will start at offset 0, because it was added to the topic later. */
   readonly isAdded?: boolean
+  /** See `ShareStateRecord.isForWorkers`. */
+  readonly isForWorkers?: true
 }
 
 /** A partition leader's request to open, write or confirm a state. replica.proto describes the fields. */

@@ -208,7 +208,12 @@ function afterReset(stored: ShareStateRecord | undefined, offset: number): Share
 }
 
 export function decodePartition({ record, ...partition }: StoredPartition): SharePartitionState {
-  return { ...partition, leaderEpoch: record?.leaderEpoch ?? 0, state: stateOf(record) }
+  return {
+    ...partition,
+    leaderEpoch: record?.leaderEpoch ?? 0,
+    state: stateOf(record),
+    ...(record?.isForWorkers === true && { isForWorkers: true })
+  }
 }
 
 /** Returns undefined if there is no state, or if it cannot be decoded. */

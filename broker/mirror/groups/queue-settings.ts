@@ -6,6 +6,7 @@ import { wireResource } from '../../../src/config/admin-resources.ts'
 import { GROUP_KEYS, lookup, parseValue } from '../../../src/config/keys.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
 import { describeConfigs } from '../../../src/kafka/messages/config-messages.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { NO_CONFIGS, type MetadataImage } from '../../../src/metadata/image.ts'
 import { faultOf } from '../../../src/rpc/status-codec.ts'
 import { resultOf, type AdminCalls } from '../../cluster/admin-calls.ts'
@@ -39,8 +40,13 @@ export async function copyQueueSettings(
     if (!described.ok) return described.fault
     const result = described.value.results.find(({ resourceName }) => resourceName === queue)
     if (result === undefined) return OMITTED
+    // A worker queue holds its jobs by default, but its copy has no worker until after the promotion.
+    const isHold = (name: string, value: string) =>
+      name === 'share.hold.enable' && value === 'true' && deps.image().featureLevel >= QUEUE_HOLD_LEVEL
     const entries = result.configs.flatMap(({ configSource, name, value }) =>
-      configSource === DYNAMIC_GROUP_CONFIG && value !== null && lookup(GROUP_KEYS, name) ? [{ key: name, value }] : []
+      value !== null && (configSource === DYNAMIC_GROUP_CONFIG || isHold(name, value)) && lookup(GROUP_KEYS, name)
+        ? [{ key: name, value }]
+        : []
     )
     return sourceFault(result.errorCode, "describe the queue's settings") ?? replaceSettings(deps, queue, entries)
   }

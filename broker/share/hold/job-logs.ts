@@ -27,10 +27,10 @@ export function jobsEnd(deps: JobLogDependencies, { log, partition, topicId }: H
   if (isInternalTopic(image, topic.name) || !topicSetting(image, topicId, 'queue.hold.enable')) return 0
   const isMarkKnown = image.featureLevel >= JOB_TOPIC_LEVEL && deps.isMetadataCurrent()
   if (!isMarkKnown || deps.replicas.jobTopics!.hasJobs(topicId)) return Infinity
-  // Records from a mirror, or from before an upgrade or a recovery of the metadata, may not have marked their topic. The
+  // Records from a mirror or a backup, or from before an upgrade or a recovery, may not have marked their topic. The
   // current leader has checked what was produced to it, even before the upgrade was finalized.
   const produced = Math.min(topic.firstCheckedEpochs?.[partition] ?? 0, topic.partitions[partition]?.leaderEpoch ?? 0)
-  const first = Math.max(produced, firstLocalEpoch(topic, partition))
+  const first = Math.max(produced, firstLocalEpoch(topic, partition), topic.restored?.leaderEpoch ?? 0)
   return first === 0 ? 0 : (log.epochs.entries.find(({ epoch }) => epoch >= first)?.startOffset ?? log.logEndOffset)
 }
 

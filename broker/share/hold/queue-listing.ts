@@ -41,7 +41,7 @@ export async function listQueues(
 
 /** Omits the groups that behave as in Kafka. */
 export async function describeQueues(
-  deps: ListingDependencies,
+  deps: Pick<ListingDependencies, 'settingsOf' | 'timers'>,
   stored: readonly StoredTopic[]
 ): Promise<readonly DelayingQueue[]> {
   const pace = pacer(deps.timers)

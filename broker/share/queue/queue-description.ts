@@ -54,7 +54,11 @@ export async function describeKind(
 
 /** A worker whose topics do not exist yet has left no mark in any partition. */
 function isUsedByWorkers({ members, partitions }: StoredQueue): boolean {
-  return isWorkerQueue(partitions) || members.some(({ isWorker }) => isWorker)
+  return (
+    isWorkerQueue(partitions) ||
+    partitions.some(({ isForWorkers }) => isForWorkers) ||
+    members.some(({ isWorker }) => isWorker)
+  )
 }
 
 /** Throws a WeirError if the queue does not exist on this broker. */

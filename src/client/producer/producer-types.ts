@@ -78,8 +78,8 @@ export interface OutgoingRecord {
   readonly timestamp?: number
   /**
    * Queues deliver the record no sooner than this many milliseconds from now. Consumers receive it at once. `send`
-   * rejects a delay below feature level 3. It also rejects one on a compacted topic or beyond `retention.ms`, if the
-   * user may describe the topic's settings. Otherwise such a job becomes dead.
+   * rejects a delay below feature level 3. Below level 4 or with `queue.hold.enable=false`, it also rejects one on a
+   * compacted topic or beyond `retention.ms`, if the user may describe the topic's settings. Otherwise that job is dead.
    */
   readonly delayMs?: number
   /** Like `delayMs`, but a date or milliseconds since the Unix epoch. A time in the past means no delay. */

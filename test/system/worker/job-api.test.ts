@@ -46,8 +46,10 @@ describe('the API for jobs', () => {
   })
 
   it('rejects a due time that is malformed, or that the topic could not keep', async () => {
-    const { name: topic } = await createQueue()
-    await fixture.weir.admin.createTopic({ name: 'compacted', configs: { 'cleanup.policy': 'compact' } })
+    const topic = 'unheld'
+    const configs = { 'queue.hold.enable': 'false' }
+    await fixture.weir.admin.createTopic({ name: topic, configs })
+    await fixture.weir.admin.createTopic({ name: 'compacted', configs: { ...configs, 'cleanup.policy': 'compact' } })
     for (const [fields, message] of [
       [{ delayMs: -1 }, /record.delayMs: expected/],
       [{ delayMs: '5s' as never }, /record.delayMs: expected/],

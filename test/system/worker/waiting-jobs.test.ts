@@ -86,8 +86,9 @@ describe('a queue with waiting jobs', () => {
     return queue
   }
 
-  it('makes dead letters of a malformed due time, and of delays beyond retention', async () => {
+  it('makes dead letters of a malformed due time, and of delays beyond retention without holds', async () => {
     const queue = await createQueue({ values: ['deferred'] })
+    await configure(queue, { 'queue.hold.enable': 'false' })
     await using producer = fixture.weir.producer()
     const dueTimes = { malformed: 'soon', micros: Date.now() * 1_000, month: Date.now() + 720 * HOUR_MS, past: 1 }
     for (const [value, due] of Object.entries(dueTimes)) {
@@ -100,27 +101,11 @@ describe('a queue with waiting jobs', () => {
     expect(await queue.accepted(1)).to.deep.equal(['past'])
   })
 
-  it('copies scheduled jobs to dead letters before a lowered retention deletes them', async () => {
-    const queue = await withScheduledJobs()
-    await configure(queue, { 'retention.ms': '1' })
-    expect(await lettersOf(queue, 2)).to.match(/^deferred: retention was about.*\ndelayed: retention was about/)
-    await waitFor('an empty log', async () => {
-      const { logStartOffset } = await fixture.weir.admin.trimPartition({ topic: queue.name, partition: 0 }, 0)
-      return logStartOffset === 2
-    })
-  })
-
   it('reports trimmed scheduled jobs as dead letters', async () => {
     const queue = await withScheduledJobs()
     await fixture.weir.admin.trimPartition({ topic: queue.name, partition: 0 }, 2)
     expect(await lettersOf(queue, 2)).to.match(/^: the record was deleted.*\n: the record was deleted/)
     await untilScheduled(queue, 0)
-  })
-
-  it('makes a dead letter of a delayed job when its topic becomes compacted', async () => {
-    const queue = await withScheduledJobs()
-    await configure(queue, { 'cleanup.policy': 'compact' })
-    expect(await lettersOf(queue, 1)).to.match(/^delayed: the topic is now compacted/)
   })
 
   it('redrives jobs whose originals are gone in the order of their key, across retries', async () => {

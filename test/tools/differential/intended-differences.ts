@@ -816,6 +816,14 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       path.endsWith('configs') && kafka === undefined && nameOf(weir) === 'remote.backup.enable'
   },
   {
+    here: 'Topics have the setting `queue.hold.enable`',
+    kafka: 'Has no such setting',
+    why: 'It lets retention delete the unfinished jobs of workers',
+    cost: 'A tool that copies settings to Kafka must leave it out',
+    allows: ({ path, kafka, weir }) =>
+      path.endsWith('configs') && kafka === undefined && nameOf(weir) === 'queue.hold.enable'
+  },
+  {
     here: 'ElectLeaders for all partitions skips those whose preferred replica is a drained broker that has restarted',
     kafka: 'Has no drain that outlasts a restart',
     why: 'A periodic election must not undo maintenance',

@@ -250,7 +250,8 @@ describe('a delay beyond retention.ms', () => {
         await topic.configure({ 'cleanup.policy': policy })
         await topic.checkEvery(100)
         work()
-        const producer = weir.producer()
+        // The checkers do not expect producer ids to expire.
+        const producer = weir.producer({ idempotent: false })
         for (const delayMs of [days * DAY_MS, 1, 1]) {
           await producer.send({ ...JOBS, key: 'k', value: delayMs > 1 ? 'late' : 'now', delayMs })
           await world.sleep(200)
@@ -266,10 +267,10 @@ describe('a delay beyond retention.ms', () => {
 
   it('can be a deferral of a year', () =>
     jobScenario(1, async (scenario) => {
-      const { send, starts, untilStarted, work, world } = scenario
+      const { starts, untilStarted, weir, work, world } = scenario
       const topic = await withTopic(scenario)
       work({}, (job) => job.defer(365 * DAY_MS))
-      await send(1)
+      await weir.producer({ idempotent: false }).send({ ...JOBS, value: 'a' })
       await untilStarted(1)
       await world.sleep(200)
       await topic.checkEvery(100)
@@ -325,24 +326,28 @@ describe('compaction of unfinished jobs', () => {
       expect(starts.filter(({ value }) => value === '1')).to.have.length(2)
     }))
 
-  for (const copies of ['true', 'false']) {
-    it(`spares a job whose worker has crashed, with copy.record.enable=${copies}`, () =>
-      jobScenario(1, async (scenario) => {
-        const { alter, send, untilStarted, work } = scenario
-        const topic = await withTopic(scenario)
-        await alter({ 'errors.deadletterqueue.copy.record.enable': copies })
-        const crash = new AbortController()
-        work({ signal: crash.signal }, hang)
-        await send(1)
-        await untilStarted(1)
-        await topic.compact()
-        await topic.checkEvery(100)
-        crash.abort()
-        await scenario.world.sleep(5_000)
-        expect(await topic.remaining()).to.include('0')
-        expect(await runJobs(scenario)).to.include('0')
-      }))
-  }
+  it('spares the job of a crashed worker for any length of time, without copying it', () =>
+    jobScenario(1, async (scenario) => {
+      const { alter, cluster, send, untilStarted, weir, work, world } = scenario
+      const topic = await withTopic(scenario)
+      await alter({ 'errors.deadletterqueue.copy.record.enable': 'false' })
+      await weir.admin.alterConfigs(
+        { scope: 'broker', name: '' },
+        { set: { 'group.share.delayed.retention.bytes': '0' } }
+      )
+      const crash = new AbortController()
+      work({ signal: crash.signal }, hang)
+      await send(1)
+      await untilStarted(1)
+      await topic.compact()
+      await topic.checkEvery(100)
+      crash.abort()
+      await world.sleep(1_000)
+      for (const node of cluster.nodes) node.pause(HOUR_MS / 4)
+      await world.sleep(HOUR_MS / 4 + 3_000)
+      expect(await topic.remaining()).to.include('0')
+      expect(await runJobs(scenario)).to.include('0')
+    }))
 
   it('abandons a pass during which a new queue has started', () =>
     jobScenario(1, async (scenario) => {

@@ -40,7 +40,11 @@ describe('simulated mirrors: queues', () => {
       await source.weir.admin.alterConfigs(QUEUE, { unset: ['share.paused'] })
       const { warnings } = await admin.waitForMirror('m', WAIT)
       expect(warnings.map(({ message }) => message).join()).to.include('will be delivered again')
-      expect(settings()).to.deep.equal({ 'share.delivery.count.limit': '20', 'share.ordering': 'key' })
+      expect(settings()).to.deep.equal({
+        'share.delivery.count.limit': '20',
+        'share.hold.enable': 'true',
+        'share.ordering': 'key'
+      })
       expect(await admin.verifyMirror('m')).to.include({ identical: true, records: 3 })
       separate()
       await admin.promoteMirror('m', { force: true })
@@ -75,6 +79,23 @@ describe('simulated mirrors: queues', () => {
       await scenario.world.until(() => false, 10_000, 1_000)
       expect((await admin.offsets('t', 'start'))[0]!.offset).to.be.at.most(1)
     }))
+
+  it('keep their ready jobs between the promotion and the first worker', () =>
+    mirrorScenario(
+      { target: { brokerConfig: { 'log.retention.check.interval.ms': '1000' } } },
+      async ({ from, source, target, world }) => {
+        const { admin } = target.weir
+        await source.weir.admin.createTopic({ name: 't', partitions: 1 })
+        await source.weir.admin.resetQueue('q', 'start', { partitions: [{ topic: 't', partition: 0 }], execute: true })
+        await source.weir.producer().send({ topic: 't', value: 'ready' })
+        await admin.createMirror({ name: 'm', source: { bootstrap: from } })
+        await admin.waitForMirror('m', WAIT)
+        await admin.promoteMirror('m')
+        await admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'retention.ms': '1' } })
+        await world.sleep(3_000)
+        expect((await admin.offsets('t', 'start'))[0]!.offset).to.equal(0)
+      }
+    ))
 
   it('warn of the dead jobs that stay at the source', () =>
     mirrorScenario({}, async (scenario) => {

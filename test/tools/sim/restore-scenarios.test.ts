@@ -108,6 +108,20 @@ describe('a restored cluster', function () {
       expect(Math.max(...ids)).to.be.above(1e10)
     }))
 
+  it('keeps a delayed job whose topic was not marked yet at the restore point', () =>
+    restoreScenario({}, async ({ addCluster, cluster, destroy, weir, world }) => {
+      await weir.admin.createTopic({ name: 'jobs', partitions: 1 })
+      for (const { broker } of cluster.brokers) broker!.replicas.jobTopics!.needsMark = () => false
+      await weir.producer().send({ topic: 'jobs', value: 'delayed', delayMs: 3_600_000 })
+      await destroy()
+      const next = await addCluster('r', { brokerConfig: { 'log.retention.check.interval.ms': '500' } })
+      await restore(next.weir)
+      await next.weir.admin.alterConfigs({ scope: 'broker', name: '' }, { unset: ['log.cleanup.paused'] })
+      await next.weir.admin.alterConfigs({ scope: 'topic', name: 'jobs' }, { set: { 'retention.ms': '1' } })
+      await world.sleep(3_000)
+      expect(await contents(next.weir, 'jobs')).to.deep.equal(['jobs-0@0=delayed'])
+    }))
+
   it('keeps finished, delayed, running and dead jobs apart', () =>
     restoreScenario({}, async ({ addCluster, destroy, until, weir, world }) => {
       await weir.admin.createTopic({ name: 'jobs', partitions: 1 })

@@ -33,6 +33,7 @@ export const RANGE_ENDS: Readonly<Record<string, readonly string[]>> = {
   'min.compaction.lag.ms': ['0', LONG_MAX],
   'min.insync.replicas': ['1', INT_MAX],
   preallocate: BOOLEANS,
+  'queue.hold.enable': BOOLEANS,
   'remote.backup.enable': BOOLEANS,
   'remote.copy.lag.bytes': ['-1', LONG_MAX],
   'remote.copy.lag.ms': ['-1', LONG_MAX],

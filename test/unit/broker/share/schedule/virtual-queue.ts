@@ -92,16 +92,6 @@ export class VirtualQueue implements AsyncDisposable {
     return this.#broker.apply({ kind: 'featureLevel', level: 3 })
   }
 
-  enableCompaction(): Promise<void> {
-    return this.#broker.apply({
-      kind: 'config',
-      scope: 'topic',
-      name: ID.topicId,
-      key: 'cleanup.policy',
-      value: 'compact'
-    })
-  }
-
   view(): ReturnType<ShareManager['openView']> {
     return this.time.result(this.#shares.openView('g', ID))
   }
