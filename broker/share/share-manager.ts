@@ -145,6 +145,10 @@ export class ShareManager implements Shares, JobViews {
     }
   }
 
+  get letters(): ShareManagerDependencies['letters'] {
+    return this.#deps.letters
+  }
+
   lockDurationMs(groupId: string): number {
     return this.#deps.settingsOf(groupId).lockDurationMs
   }

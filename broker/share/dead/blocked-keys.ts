@@ -24,7 +24,7 @@ export class BlockedKeys implements PageSource {
   /** Each page maps offsets to key hashes. */
   readonly #pages = new Map<number, Map<number, number>>()
   readonly #byKey = new KeyIndex()
-  /** The lowest offset that is in the log. It is outdated while it is before the log start offset. */
+  /** It is outdated while it is before the log start offset. */
   #firstOffset = Infinity
   size = 0
 
@@ -73,10 +73,15 @@ export class BlockedKeys implements PageSource {
     for (const page of this.#pages.values()) for (const offset of page.keys()) if (offset >= from) this.delete(offset)
   }
 
-  totals(): ReturnType<PageSource['totals']> {
+  /** The lowest offset that is in the log, or Infinity. */
+  get firstOffset(): number {
     const start = this.#owner.logStartOffset()
     if (this.#firstOffset < start) this.#firstOffset = this.#firstFrom(start)
-    const firstOffset = this.#firstOffset
+    return this.#firstOffset
+  }
+
+  totals(): ReturnType<PageSource['totals']> {
+    const { firstOffset } = this
     return { unfinished: firstOffset === Infinity ? 0 : this.size, firstOffset, counts: [this.size] }
   }
 

@@ -12,7 +12,9 @@ import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Clock, LogFields, Metrics } from '../../../src/ports.ts'
 import { PageKind } from '../../group/share/delivery-state.ts'
+import { redrivenCounts } from '../../group/share/held-letters.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { RecordStates } from '../record-states.ts'
 import { isKey } from '../schedule/active-keys.ts'
 import { NO_HISTORY, Wait } from '../schedule/parked-page.ts'
@@ -37,6 +39,7 @@ export interface DeadJobsDependencies {
   readonly clock: Clock
   readonly letters: LetterTopics
   readonly metrics: Metrics
+  readonly replicas: Pick<ReplicaManager, 'jobTopics'>
 }
 
 export interface DeadJobsOwner extends DueTimeSource {
@@ -76,7 +79,7 @@ export class DeadJobs {
   readonly #spilled: SpilledIndex
   /** A subset of `#dead`, whose jobs neither expire nor spill. */
   readonly #blocking: BlockedKeys
-  /** The jobs that were sent back, or copied before compaction. They may need their copies until they are finished. */
+  /** The jobs that were sent back, or that release 0.4 copied before compaction. They hold their letters until they finish. */
   readonly redriven: LetterIndex
   /** Maps the last offset of a range to its first one, for ranges that are known to contain only redriven jobs. */
   readonly #redrivenRanges = new Map<number, number>()
@@ -87,11 +90,15 @@ export class DeadJobs {
   constructor(deps: DeadJobsDependencies, owner: DeadJobsOwner) {
     const { pages } = owner.writer
     const marker = (kind: PageKind) => (page: number) => pages.markChanged(kind, page)
-    const register = (kind: PageKind, partOf: (page: number) => LetterIndex | SpilledIndex, size: () => number) =>
+    const register = (
+      kind: PageKind,
+      partOf: (page: number) => LetterIndex | SpilledIndex,
+      counts: () => readonly number[]
+    ) =>
       pages.register(kind, {
         loadPage: (page, bytes) => partOf(page).loadPage(page, bytes),
         encodePage: (page) => partOf(page).encodePage(page),
-        totals: () => ({ unfinished: 0, firstOffset: -1, counts: [size()] })
+        totals: () => ({ unfinished: 0, firstOffset: -1, counts: counts() })
       })
     this.#deps = deps
     this.#owner = owner
@@ -107,12 +114,12 @@ export class DeadJobs {
     register(
       PageKind.dead,
       (page) => (page < FIRST_CHUNK_PAGE ? this.#dead : this.#spilled),
-      () => this.#indexed
+      () => [this.#indexed]
     )
     register(
       PageKind.redriven,
       () => this.redriven,
-      () => this.redriven.size
+      () => redrivenCounts(this.redriven.size, this.redriven.lowestCopies)
     )
   }
 
@@ -260,6 +267,19 @@ export class DeadJobs {
     this.redriven.delete(offset)
     this.#redrivenRanges.clear()
     this.#commit()
+  }
+
+  /** Drops a redriven job that has neither a record nor a copy. One that is running or has finished is not lost. */
+  dropMissing(offset: number): void {
+    const states = this.#owner.states()
+    if (states === undefined) return
+    if (this.has(offset) || (this.#isUnfinished(offset) && states.lockedAt(offset) === undefined)) {
+      states.noteLost('letter-deleted', { first: offset, last: offset })
+      this.#owner.schedule().jobs.cancel(offset)
+      this.#deps.metrics.count('weir_queue_jobs_deleted_total', 1)
+      this.#owner.warn('the only copy of a redriven job was deleted', { offset })
+    }
+    this.cancel(offset)
   }
 
   /** Sends back one job, which must be dead, regardless of its due time. */
@@ -433,6 +453,9 @@ export class DeadJobs {
   #recount(): void {
     const states = this.#owner.states()
     if (states === undefined) return
+    // With the mark, a topic keeps these letters even after the group has named another one.
+    for (const letter of this.#owner.settings().isHoldEnabled ? this.redriven.lowestCopies : [])
+      if (!this.#deps.letters.isInternal(letter)) this.#deps.replicas.jobTopics?.markEventually(letter.topicId)
     states.deadLetters = this.#unindexed + this.#indexed
     this.#reportMemory(this.#dead.bytes + this.#spilled.bytes + this.redriven.bytes + this.#blocking.bytes)
   }

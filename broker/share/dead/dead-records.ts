@@ -9,10 +9,10 @@ import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import { sizeOf, totalSize } from '../record-runs.ts'
 import type { RecordStates } from '../record-states.ts'
 import type { OffsetRange } from '../share-types.ts'
-import { DeadJobs, type DeadJobsOwner } from './dead-jobs.ts'
+import { DeadJobs, type DeadJobsDependencies, type DeadJobsOwner } from './dead-jobs.ts'
 import { DeadLetterWriter, type DeadLetterDependencies, type DeadLetterSource } from './letter-writer.ts'
 
-export interface DeadRecordsDependencies extends DeadLetterDependencies, Pick<Ports, 'metrics' | 'random'> {
+export interface DeadRecordsDependencies extends DeadLetterDependencies, DeadJobsDependencies, Pick<Ports, 'random'> {
   settingsOf(groupId: string, isWorkerQueue?: boolean): ShareGroupSettings
 }
 
@@ -41,9 +41,9 @@ export class DeadRecords {
     this.jobs = new DeadJobs(deps, owner)
   }
 
-  /** A share partition with dead jobs stays loaded, so that their expiry is reported. */
+  /** A share partition stays loaded to report the expiry of dead jobs, and to release the letters of redriven ones. */
   get isIdle(): boolean {
-    return !this.#isWriting && this.jobs.isEmpty
+    return !this.#isWriting && this.jobs.isEmpty && this.jobs.redriven.size === 0
   }
 
   /** Call this as soon as the state is loaded. */

@@ -12,7 +12,7 @@ interface Page extends PartitionId {
   readonly hasCopy: boolean
   readonly offsets: number[]
   readonly letters: number[]
-  /** Bounds for `offsets`, and a lower bound for `letters`. */
+  /** Bounds for `offsets`, and the lowest of `letters`. */
   low: number
   high: number
   lowestLetter: number
@@ -31,6 +31,8 @@ export class LetterIndex implements Omit<PageSource, 'totals'> {
   /** The page of the latest lookup, which probably also has the next offset. */
   #recent: Page | undefined
   #high = -1
+  /** Undefined after a change. */
+  #lowestCopies: readonly LetterPosition[] | undefined
   size = 0
 
   constructor(onChanged: (page: number) => void) {
@@ -44,6 +46,17 @@ export class LetterIndex implements Omit<PageSource, 'totals'> {
   /** The distinct partitions that hold the letters. */
   get partitions(): readonly PartitionId[] {
     return [...new Map([...this.#pages.values()].map((page) => [`${page.topicId} ${page.partition}`, page])).values()]
+  }
+
+  /** The lowest letter with a copy in each partition. */
+  get lowestCopies(): readonly LetterPosition[] {
+    if (this.#lowestCopies !== undefined) return this.#lowestCopies
+    const lowest = new Map<string, LetterPosition>()
+    for (const { hasCopy, lowestLetter: offset, partition, topicId } of this.#pages.values()) {
+      const key = `${topicId} ${partition}`
+      if (hasCopy && offset < (lowest.get(key)?.offset ?? Infinity)) lowest.set(key, { topicId, partition, offset })
+    }
+    return (this.#lowestCopies = [...lowest.values()])
   }
 
   has(offset: number): boolean {
@@ -153,10 +166,12 @@ export class LetterIndex implements Omit<PageSource, 'totals'> {
     page.high = Math.max(page.high, offset)
     page.lowestLetter = Math.min(page.lowestLetter, letter)
     this.#high = Math.max(this.#high, offset)
+    this.#lowestCopies = undefined
     this.size++
   }
 
-  #deleteIn({ letters, number, offsets }: Page, isSelected: (offset: number, letter: number) => boolean): void {
+  #deleteIn(page: Page, isSelected: (offset: number, letter: number) => boolean): void {
+    const { letters, number, offsets } = page
     let kept = 0
     for (let index = 0; index < offsets.length; index++) {
       if (isSelected(offsets[index]!, letters[index]!)) continue
@@ -166,6 +181,8 @@ export class LetterIndex implements Omit<PageSource, 'totals'> {
     if (kept === offsets.length) return
     this.size -= offsets.length - kept
     offsets.length = letters.length = kept
+    page.lowestLetter = Math.min(...letters)
+    this.#lowestCopies = undefined
     if (kept === 0) this.#pages.delete(number)
     this.#onChanged(number)
   }

@@ -208,10 +208,17 @@ export class LetterTopics {
     return { headers, writtenAtMs: record.timestamp, batch: copy && batchOf([copy], Number(timestamp), offset) }
   }
 
-  async #readParts(id: PartitionId, { value }: Content): Promise<Content | undefined> {
+  /** Returns the lowest offset that a letter needs. The parts of a split letter precede it. */
+  async firstPartOf(position: LetterPosition): Promise<number> {
+    const record = this.isInternal(position) ? await this.recordAt(position) : undefined
+    const letter = record && fromLetter(record)
+    return letter?.headers.content === 'split' ? partOffsets(letter.content)[0]! : position.offset
+  }
+
+  async #readParts(id: PartitionId, content: Content): Promise<Content | undefined> {
     const parts = []
-    for (const offset of Buffer.from(value!).toString().split(',')) {
-      const part = (await this.recordAt({ ...id, offset: Number(offset) }))?.value
+    for (const offset of partOffsets(content)) {
+      const part = (await this.recordAt({ ...id, offset }))?.value
       if (!part) return undefined
       parts.push(part)
     }
@@ -251,6 +258,10 @@ export class LetterTopics {
       this.#cache = [{ topicId, partition, leaderEpoch, batch }, ...this.#cache].slice(0, CACHE.batches)
     return batch
   }
+}
+
+function partOffsets({ value }: Content): readonly number[] {
+  return Buffer.from(value!).toString().split(',').map(Number)
 }
 
 function unsuitable(name: string, problem: string): WeirError {

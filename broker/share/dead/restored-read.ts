@@ -21,8 +21,7 @@ export async function restoreRead(
       if (!jobs.redriven.has(offset)) return read
       const copy = await jobs.copyOf(offset)
       if (copy !== undefined) return withBatches(read, [copy])
-      // From now on, it is like any other job whose record was deleted.
-      jobs.cancel(offset)
+      jobs.dropMissing(offset)
       return read
     }
     const batches = read.parts.flatMap((part) =>
@@ -55,8 +54,7 @@ async function firstRecord(letters: LetterTopics, jobs: DeadJobs, offset: number
     if (next >= end) return batchOf([contentOf(record)], record.timestamp, record.offset)
     const copy = await jobs.copyOf(next)
     if (copy !== undefined) return copy
-    jobs.cancel(next)
-    jobs.reportExpired(1)
+    jobs.dropMissing(next)
     from = next + 1
   }
 }

@@ -13,6 +13,7 @@ import type { HostedLog } from '../../log/hosted-log.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import { readFault } from '../../replica/fetch/read-fault.ts'
 import { hasRecords } from '../batch-reader.ts'
+import { fromLetter } from '../dead/letter-format.ts'
 import { openRecords, type DecodeDependencies } from '../decoded-batch.ts'
 import { readDueTime } from '../schedule/scanner.ts'
 import { firstRemovable } from './job-logs.ts'
@@ -132,7 +133,9 @@ export class DelayedSearch {
       for (const walker = new RecordWalker(batch, 0); this.#dueMs === undefined && walker.next(); ) {
         const { offset, timestamp } = walker
         const dueMs = offset < this.#offset ? 0 : readDueTime(walker)
-        if (dueMs !== 0) this.#addJob(offset, Math.max(dueMs ?? 0, timestamp))
+        // A dead letter keeps the due time of its job, but is not a job.
+        if (dueMs !== 0 && fromLetter(walker).headers.topic === undefined)
+          this.#addJob(offset, Math.max(dueMs ?? 0, timestamp))
       }
     } catch (error) {
       ignoreFault(error)

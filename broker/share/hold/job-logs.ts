@@ -1,7 +1,9 @@
 // Decides which logs may have jobs. The cleanup of all other logs depends on neither their leader nor a coordinator.
 
+import { getOrCreate } from '../../../src/base/maps.ts'
+import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/group-keys.ts'
 import { topicSetting } from '../../../src/config/resolver.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
+import { isDeadJobsTopic, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { JOB_TOPIC_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { firstLocalEpoch } from '../../../src/metadata/mirror.ts'
@@ -15,8 +17,18 @@ export interface JobLogDependencies {
   isMetadataCurrent(): boolean
 }
 
+const namedTopics = new WeakMap<object, ReadonlySet<string | undefined>>()
+
 export function mayHaveJobs(deps: JobLogDependencies, hosted: HostedLog): boolean {
+  const image = deps.image()
+  if (isLetterTopic(image, hosted.topic)) return topicSetting(image, hosted.topicId, 'queue.hold.enable')
   return jobsEnd(deps, hosted) > firstRemovable(hosted)
+}
+
+export function isLetterTopic(image: MetadataImage, name: string): boolean {
+  const { groups } = image.configs
+  const list = () => new Set(Array.from(groups.values(), (entries) => entries.get(DEAD_LETTER_TOPIC_KEY)))
+  return isDeadJobsTopic(image, name) || getOrCreate(namedTopics, groups, list).has(name)
 }
 
 /** Returns the offset from which the log is known to have no jobs that need a hold. */

@@ -5,7 +5,6 @@ import { Semaphore } from '../../../src/base/async.ts'
 import { throwIf } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
-import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/group-keys.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
 import type { AllowCompactionRequest, DelayingQueue } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -17,12 +16,13 @@ import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { ShareManager } from '../share-manager.ts'
 import { DelayedSearch } from './delayed-search.ts'
-import { jobsEnd, mayHaveJobs, type JobLogDependencies } from './job-logs.ts'
+import { isLetterTopic, jobsEnd, mayHaveJobs, type JobLogDependencies } from './job-logs.ts'
+import { letterHolds } from './letter-holds.ts'
 import { CALLER, ignoreFault, QueueTable, type QueueTableDependencies } from './queue-table.ts'
 
 export interface QueueHoldsDependencies extends BoundaryDependencies, JobLogDependencies, QueueTableDependencies {
   readonly replicas: Pick<ReplicaManager, 'jobTopics' | 'partition' | 'recompress'>
-  readonly shares: Pick<ShareManager, 'loadedHolds' | 'openView'>
+  readonly shares: Pick<ShareManager, 'letters' | 'loadedHolds' | 'openView'>
 }
 
 /** What a leader has learned about the queues of its partition. */
@@ -30,6 +30,7 @@ interface Report {
   /** See `LoadedHolds.versionOf`. */
   readonly version: number
   readonly holds: readonly Hold[]
+  readonly letters: readonly Hold[]
   readonly needsSearch: boolean
 }
 
@@ -70,9 +71,9 @@ export class QueueHolds implements HoldSource {
     }
     const led = this.#led.get(replica.leader)
     if (led?.report === undefined) return [UNKNOWN]
-    const { holds, needsSearch, version } = led.report
-    if (version !== this.#deps.shares.loadedHolds.versionOf(replica)) return [...holds, UNKNOWN]
-    return needsSearch ? led.search.holds(jobsEnd(this.#deps, hosted)) : holds
+    const { holds, letters, needsSearch, version } = led.report
+    if (version !== this.#deps.shares.loadedHolds.versionOf(replica)) return [...holds, ...letters, UNKNOWN]
+    return [...letters, ...(needsSearch ? led.search.holds(jobsEnd(this.#deps, hosted)) : holds)]
   }
 
   async refresh(hosted: HostedLog, cleanup: Cleanup, end: number): Promise<void> {
@@ -151,8 +152,10 @@ export class QueueHolds implements HoldSource {
     // These are read first, because a loaded queue may advance before its coordinator has committed that.
     const offsets = new StringMap<number>()
     for (const [group, offset] of loadedHolds.offsetsIn(replica)) offsets.set(group, offset)
-    const queues = await this.#table.queuesOf(replica.topicId)
-    if (queues === undefined) return undefined
+    const listed = await this.#table.queuesOf(replica.topicId)
+    if (listed === undefined) return undefined
+    const queues = listed.filter((one) => one.letters.length === 0)
+    const letters = await letterHolds(this.#deps.shares.letters, replica, listed)
     const lower = async (queue: DelayingQueue) => {
       const committed = await this.#committedOffset(replica, queue)
       offsets.set(queue.group, Math.min(committed, offsets.get(queue.group) ?? Infinity))
@@ -162,7 +165,12 @@ export class QueueHolds implements HoldSource {
       offsets,
       ([name, offset]): Hold => ({ kind: 'queue', name, offset, blocks: RECORD_REMOVAL })
     )
-    return { version, holds, needsSearch: queues.length + holds.length === 0 && !this.#hasOnlyLetters(replica) }
+    return {
+      version,
+      holds,
+      letters,
+      needsSearch: queues.length + holds.length === 0 && !this.#hasOnlyLetters(replica)
+    }
   }
 
   async #committedOffset({ index, log, topicId }: Partition, { group, positions }: DelayingQueue): Promise<number> {
@@ -186,8 +194,6 @@ export class QueueHolds implements HoldSource {
   /** A dead letter keeps the due time of its job, but is not a job. */
   #hasOnlyLetters({ topic, topicId }: Partition): boolean {
     if (this.#deps.replicas.jobTopics!.hasJobs(topicId)) return false
-    return [...this.#deps.image().configs.groups.values()].some(
-      (entries) => entries.get(DEAD_LETTER_TOPIC_KEY) === topic
-    )
+    return isLetterTopic(this.#deps.image(), topic)
   }
 }

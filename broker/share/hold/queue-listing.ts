@@ -13,6 +13,7 @@ import { startOffsetOf, stateStartingAt } from '../../group/share/delivery-state
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import { stateOf, type StoredTopic } from '../../group/share/stored-states.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { listHeldLetters } from './letter-holds.ts'
 
 export interface ListingDependencies {
   readonly replicas: Pick<ReplicaManager, 'partition'>
@@ -23,6 +24,7 @@ export interface ListingDependencies {
 }
 
 const STATE_BYTES_PER_ITEM = 256
+const NOT_READING = { partitions: [], positions: [], isHoldEnabled: false }
 
 /** Throws a WeirError unless the list is complete and committed. */
 export async function listQueues(
@@ -34,9 +36,13 @@ export async function listQueues(
   const offsetsId = coordinatorTopic(deps.image(), OFFSETS_TOPIC)?.id ?? ''
   const missing = offsetsPartitions.find((index) => deps.replicas.partition(offsetsId, index)?.leader === undefined)
   if (missing !== undefined) throw weirError('NOT_COORDINATOR', `this broker does not lead ${OFFSETS_TOPIC}-${missing}`)
-  const stored = valueOf(deps.groups.listShareTopics((topicId) => selected.size === 0 || selected.has(topicId)))
+  const stored = valueOf(deps.groups.listShareTopics(() => true))
   valueOf(await deps.groups.confirmShareTopics())
-  return { queues: await describeQueues(deps, stored), hasPositions: true }
+  const isSelected = ({ topicId }: { readonly topicId: string }) => selected.has(topicId)
+  // Release 0.4 selects no topics. It would mistake a holder of letters for a queue that reads them.
+  const holders = (await listHeldLetters(deps, stored)).filter(isSelected).map((one) => ({ ...NOT_READING, ...one }))
+  const queues = await describeQueues(deps, selected.size === 0 ? stored : stored.filter(isSelected))
+  return { queues: [...queues, ...holders], hasPositions: true }
 }
 
 /** Omits the groups that behave as in Kafka. */
@@ -61,7 +67,7 @@ export async function describeQueues(
       leaderEpoch: state.leaderEpoch
     }))
     const partitions = [...states.keys()].filter((partition) => states[partition] !== undefined)
-    queues.push({ group, topicId, partitions, positions, isHoldEnabled })
+    queues.push({ group, topicId, partitions, positions, letters: [], isHoldEnabled })
   }
   return queues
 }

@@ -110,7 +110,10 @@ export async function inspectQueues(
         group,
         startOffset: state === undefined ? -1 : startOffsetOf(state),
         resume:
-          state !== undefined && (countDeadJobs(state) > 0 || (members.length > 0 && needsLeader(deps, group, state))),
+          state !== undefined &&
+          (countDeadJobs(state) > 0 ||
+            totalsOf(state, PageKind.redriven) !== undefined ||
+            (members.length > 0 && needsLeader(deps, group, state))),
         refresh: members.length === 0 && needsLeader(deps, group, state)
       })
     )

@@ -19,7 +19,10 @@ export class Parking<Holder> {
   readonly states: RecordStates<Holder>
   readonly parked: ParkedRecords
   /** The dead jobs that block the later jobs of their keys. Call `updateKey` after a change. */
-  deadKeys: Pick<KeyIndex, 'firstOf'> = { firstOf: () => Infinity }
+  deadKeys: Pick<KeyIndex, 'firstOf'> & { readonly firstOffset: number } = {
+    firstOffset: Infinity,
+    firstOf: () => Infinity
+  }
   /** Undefined without ordering. */
   #keys: KeyIndex | undefined
   #active = new ActiveKeys()

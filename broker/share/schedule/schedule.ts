@@ -141,9 +141,10 @@ export class Schedule<Holder> {
   get firstInLog(): number {
     const { endOffset, runs, startOffset } = this.#parking.states
     const from = this.#owner.partition.log.logStartOffset
-    if (startOffset >= from) return startOffset
+    const blocking = this.#parking.deadKeys.firstOffset
+    if (startOffset >= from) return Math.min(startOffset, blocking)
     const active = runs.find(({ last }) => last >= from)?.first ?? endOffset
-    return Math.max(from, Math.min(active, this.#parked.select(from, 1)[0]?.offset ?? endOffset))
+    return Math.max(from, Math.min(active, blocking, this.#parked.select(from, 1)[0]?.offset ?? endOffset))
   }
 
   get counts(): ShareCounts {

@@ -210,6 +210,7 @@ export type GroupPartition = Message<import('./weir/v1/GroupPartition.ts').Group
 export type GroupSelection = Message<import('./weir/v1/GroupSelection.ts').GroupSelection__Output>
 export type GroupSummary = Message<import('./weir/v1/GroupSummary.ts').GroupSummary__Output>
 export type Header = Message<import('./weir/v1/Header.ts').Header__Output>
+export type HeldLetter = Message<import('./weir/v1/HeldLetter.ts').HeldLetter__Output>
 export type HistoryEntry = Message<import('./weir/v1/HistoryEntry.ts').HistoryEntry__Output>
 export type HistoryPartition = Message<import('./weir/v1/HistoryPartition.ts').HistoryPartition__Output>
 export type HistorySetting = Message<import('./weir/v1/HistorySetting.ts').HistorySetting__Output>

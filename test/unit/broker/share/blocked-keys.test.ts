@@ -68,6 +68,7 @@ describe('a key behind its dead job', () => {
     letters.state = 'purged'
     await queue.time.advance(15_000)
     expect(startOffsetOf(queue.stored)).to.equal(0)
+    expect((await queue.view()).schedule.firstInLog).to.equal(0)
     await queue.redrive(10)
     expect(await run('accept')).to.deep.equal([0])
   })

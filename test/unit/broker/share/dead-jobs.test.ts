@@ -2,7 +2,10 @@
 
 import { expect } from 'chai'
 
+import { encodeDeliveryState } from '../../../../broker/group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../../../broker/group/share/share-settings.ts'
+import type { StoredTopic } from '../../../../broker/group/share/stored-states.ts'
+import { listHeldLetters } from '../../../../broker/share/hold/letter-holds.ts'
 import { retryShareJob } from '../../../../broker/share/jobs/job-changes.ts'
 import { MemoryLetters } from './memory-letters.ts'
 import { repeat, VirtualQueue } from './schedule/virtual-queue.ts'
@@ -79,6 +82,37 @@ describe('dead jobs of a share partition', () => {
     await rejectEarly()
     await queue.time.result(retryShareJob(await queue.view(), 0))
     expect(await queue.take(2)).to.deep.equal([0])
+  })
+
+  it('are a recorded loss if their only copy is deleted after a redrive', async () => {
+    await start({ isHoldEnabled: true })
+    await reject(1)
+    await queue.trimTo(1)
+    await queue.redrive(1)
+    letters.state = 'purged'
+    expect(await queue.take(1)).to.deep.equal([])
+    await queue.time.advance(3_000)
+    expect(queue.losses).to.have.length(1)
+    expect(queue.losses[0]).to.include({ cause: 'letter-deleted', fromOffset: 0, toOffset: 1 })
+    expect(queue.status).to.include({ ready: 0 })
+  })
+
+  it('hold their letters from the first unfinished one, and all letters in a state of release 0.4', async () => {
+    await start({ isHoldEnabled: true })
+    const heldBy = async (state: typeof queue.stored) => {
+      const stored = { group: 'g', topicId: 'jobs', records: [{ state: encodeDeliveryState(state, 1) }] }
+      const deps = { timers: queue.time, image: letters.image, settingsOf: () => queue.settings as ShareGroupSettings }
+      const held = await queue.time.result(listHeldLetters(deps, [stored as unknown as StoredTopic]))
+      return held.flatMap((one) => one.letters.map(({ offset }) => offset))
+    }
+    await reject(3)
+    expect(await heldBy(queue.stored)).to.deep.equal([])
+    await queue.redrive(3)
+    await queue.settle(await queue.take(2), 'accept')
+    await queue.time.advance(15_000)
+    expect(await heldBy(queue.stored)).to.deep.equal([2])
+    const pages = queue.stored.pages!.map((totals) => ({ ...totals, counts: totals.counts.slice(0, 1) }))
+    expect(await heldBy({ ...queue.stored, pages })).to.deep.equal([0, 0])
   })
 
   it('stay while either their record or their internal copy exists', async () => {

@@ -3,7 +3,7 @@
 import { LetterTopics, type LetterTopicsDependencies } from '../../../../broker/share/dead/letter-topics.ts'
 import { EARLIEST } from '../../../../broker/replica/fetch/list-offsets.ts'
 import { recompressInline } from '../../../../broker/wiring/compression-thread.ts'
-import { EMPTY_IMAGE } from '../../../../src/metadata/image.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.ts'
 import { DEAD_JOBS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { lastOffset } from '../../../../src/records/batch.ts'
 
@@ -18,11 +18,8 @@ export class MemoryLetters {
   readonly partitions = [0, 1].map(() => ({ leader: 1, isr: [1], start: 0, end: 0, batches: [] as Uint8Array[] }))
   readonly configs = new Map([['cleanup.policy', 'delete']])
   state: 'live' | 'deleted' | 'purged' = 'live'
-  readonly topics = new LetterTopics({
-    recompress: recompressInline,
-    requestBytesMax: 2 ** 20,
-    createInternalTopic: () => Promise.resolve(void this.configs.set('cleanup.policy', 'delete')),
-    image: () => ({
+  readonly image = () =>
+    ({
       ...EMPTY_IMAGE,
       featureLevel: 3,
       topics: new Map(
@@ -31,7 +28,12 @@ export class MemoryLetters {
       deletedTopics: new Map(this.state === 'deleted' ? [['id', {}]] : []),
       topicIdByName: new Map([[DEAD_JOBS_TOPIC, 'id']]),
       configs: { ...EMPTY_IMAGE.configs, topics: new Map([['id', this.configs]]) }
-    }),
+    }) as unknown as MetadataImage
+  readonly topics = new LetterTopics({
+    recompress: recompressInline,
+    requestBytesMax: 2 ** 20,
+    createInternalTopic: () => Promise.resolve(void this.configs.set('cleanup.policy', 'delete')),
+    image: this.image,
     brokerCalls: {
       call: (_leader: number, _method: unknown, { partitions }: { partitions: Item[] }) =>
         Promise.resolve({ partitions: partitions.map((item) => this.#produceOrFetch(item)) }),

@@ -1,6 +1,7 @@
 // Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { CommittedPosition as _weir_v1_CommittedPosition, CommittedPosition__Output as _weir_v1_CommittedPosition__Output } from '../../weir/v1/CommittedPosition.ts';
+import type { HeldLetter as _weir_v1_HeldLetter, HeldLetter__Output as _weir_v1_HeldLetter__Output } from '../../weir/v1/HeldLetter.ts';
 
 export interface DelayingQueue {
   'group'?: (string);
@@ -8,6 +9,7 @@ export interface DelayingQueue {
   'partitions'?: (number)[];
   'positions'?: (_weir_v1_CommittedPosition)[];
   'isHoldEnabled'?: (boolean);
+  'letters'?: (_weir_v1_HeldLetter)[];
 }
 
 export interface DelayingQueue__Output {
@@ -16,4 +18,5 @@ export interface DelayingQueue__Output {
   'partitions': (number)[];
   'positions': (_weir_v1_CommittedPosition__Output)[];
   'isHoldEnabled': (boolean);
+  'letters': (_weir_v1_HeldLetter__Output)[];
 }

@@ -47,6 +47,7 @@ export class VirtualQueue implements AsyncDisposable {
   readonly time = new FakeTime()
   readonly memory = { usedBytes: 0, maxBytes: () => 2 ** 28 }
   readonly pages = new Map<string, SharePage>()
+  readonly losses: unknown[] = []
   settings = SETTINGS
   /** How far the leader's wall clock has been stepped. */
   clockStepMs = 0
@@ -175,7 +176,7 @@ export class VirtualQueue implements AsyncDisposable {
       clock: { monotonicMs: () => this.time.monotonicMs(), wallMs: () => this.wallMs },
       replicas,
       image,
-      recordJobLoss: () => Promise.resolve(true),
+      recordJobLoss: (loss: unknown) => Promise.resolve(this.losses.push(loss) > 0),
       parkedMemory: this.memory,
       letters: this.letters,
       sendUpdate: (_group: string, update: ShareStateUpdate) => Promise.resolve(ok(this.#store(update))),
