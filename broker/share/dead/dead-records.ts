@@ -6,7 +6,7 @@ import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { Ports } from '../../../src/ports.ts'
 import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
-import { sizeOf, totalSize } from '../record-runs.ts'
+import { RECORD_DELETED, sizeOf, totalSize } from '../record-runs.ts'
 import type { RecordStates } from '../record-states.ts'
 import type { OffsetRange } from '../share-types.ts'
 import { DeadJobs, type DeadJobsDependencies, type DeadJobsOwner } from './dead-jobs.ts'
@@ -161,6 +161,11 @@ export class DeadRecords {
         states.finishDead(offsets.map((offset) => ({ first: offset, last: offset })))
         this.jobs.reportExpired(offsets.length)
         owner.onChanged()
+      },
+      onMissing: (offset) => {
+        // The loss of a job that died because its record was missing has been noted already.
+        if ((states.runAt(offset)?.reason ?? RECORD_DELETED) === RECORD_DELETED) return
+        states.noteLost(offset < owner.logStartOffset() ? 'deleted' : 'compacted', { first: offset, last: offset })
       },
       onRestricted: () =>
         owner.warn('withholding records from a dead-letter topic whose readers may not read the source topic', {

@@ -45,6 +45,8 @@ export interface DeadLetterTask {
   onWritten(entries: readonly IndexEntry[]): void
   /** Called with offsets whose records compaction has removed, perhaps before any delivery. They get no letter. */
   onGaps(offsets: readonly number[]): void
+  /** Called for a job whose letter will have no copy, because its record is gone. */
+  onMissing(offset: number): void
   onRestricted(): void
 }
 
@@ -159,6 +161,7 @@ export class DeadLetterWriter {
   }
 
   async #add(letter: Letter): Promise<void> {
+    if (letter.state === 'deleted') this.#task.onMissing(letter.offset)
     const bytes = contentBytes(letter.content) + letter.reason.length + HEADERS_BYTES
     if (this.#bytes + bytes > BATCH_BYTES) await this.#flush()
     this.#letters.push(letter)

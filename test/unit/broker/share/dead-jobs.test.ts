@@ -115,6 +115,17 @@ describe('dead jobs of a share partition', () => {
     expect(await heldBy({ ...queue.stored, pages })).to.deep.equal([0, 0])
   })
 
+  it('are a recorded loss if their record is deleted during their last attempt', async () => {
+    await start({ isHoldEnabled: true })
+    await queue.add([{}])
+    await queue.time.settle()
+    const running = await queue.take(1)
+    await queue.trimTo(1)
+    await queue.settle(running, 'reject')
+    await queue.time.advance(100)
+    expect(queue.losses[0]).to.include({ cause: 'deleted', fromOffset: 0, toOffset: 1 })
+  })
+
   it('stay while either their record or their internal copy exists', async () => {
     await start()
     await reject(3)

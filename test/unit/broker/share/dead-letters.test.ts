@@ -67,6 +67,7 @@ describe('DeadLetterWriter', () => {
         isIndexed: true,
         onWritten: (entries) => done.push(...entries.map(({ offset }) => offset)),
         onGaps: () => expect.fail('a record was not found'),
+        onMissing: () => undefined,
         onRestricted: () => expect.fail('a record was withheld')
       }
     ).write(dead.map((offset) => ({ first: offset, last: offset, deliveryCount: 1, reason: '' })))
