@@ -16,7 +16,6 @@ import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import type { Shard } from '../coordinator/shard.ts'
 import { GroupCoordinator, type GroupAdmission } from '../group/group-coordinator.ts'
-import { openPendingMarks } from '../replica/produce/pending-marks.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { AddOrVerifyPartition } from '../replica/produce/transaction-admission.ts'
 import { toOffsetCommitFault, createPartitionVerifier } from '../transaction/partition-verification.ts'
@@ -31,6 +30,7 @@ import { createSchemaRegistry, schemasTopic, type SchemaRegistryParts } from './
 import { createShares, deadJobsTopic } from './create-shares.ts'
 import { createTransactionRuntime, transactionsTopic } from './create-transaction-coordinator.ts'
 import type { ClusterMembership } from './membership.ts'
+import { openPendingMarks } from './pending-marks.ts'
 
 /** The methods of a coordinator runtime that do not depend on its record type. */
 type AnyCoordinatorRuntime = Pick<

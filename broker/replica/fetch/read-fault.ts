@@ -51,3 +51,8 @@ export function unreadableEndOf(error: unknown): number | 'tier' | undefined {
   if (!(error instanceof RemoteReadError)) return undefined
   return (error.cause instanceof UnreadableObjectError ? error.cause.endOffset : undefined) ?? 'tier'
 }
+
+/** Returns the offset at which reading can resume, if `error` reports corrupt records of which no replica has a copy. */
+export function offsetAfterUnrepairable(error: unknown): number | undefined {
+  return error instanceof CorruptRangeError && error.range.hasNoCopy === true ? error.range.to.offset : undefined
+}

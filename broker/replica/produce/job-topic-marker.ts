@@ -7,7 +7,13 @@ import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { JOB_TOPIC_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { NetworkError, type Timer } from '../../../src/ports.ts'
-import type { PendingMarks } from './pending-marks.ts'
+
+/** The stored ids of the topics that could not be marked. */
+export interface PendingMarks {
+  readonly loaded: readonly string[]
+  /** A disk error is logged, and the next call tries again. */
+  save(topicIds: readonly string[]): Promise<void>
+}
 
 export interface JobTopicMarkerDependencies extends BoundaryDependencies {
   image(): MetadataImage

@@ -3,15 +3,13 @@
 
 import { noop, withTimeout, yieldToEventLoop, type Semaphore } from '../../../src/base/async.ts'
 import { DUE_TIME_HEADER } from '../../../src/base/due-time.ts'
-import { DAY_MS } from '../../../src/config/key.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Clock } from '../../../src/ports.ts'
 import { batchBytes } from '../../../src/records/batch.ts'
 import { batchesIn, RecordWalker } from '../../../src/records/record.ts'
 import { RECORD_REMOVAL, type Hold } from '../../log/cleanup/hold.ts'
 import type { HostedLog } from '../../log/hosted-log.ts'
-import { CorruptRangeError } from '../../log/segment/corruption.ts'
-import { readFault } from '../../replica/fetch/read-fault.ts'
+import { offsetAfterUnrepairable, readFault } from '../../replica/fetch/read-fault.ts'
 import { hasRecords } from '../batch-reader.ts'
 import { fromLetter } from '../dead/letter-format.ts'
 import { openRecords, type DecodeDependencies } from '../decoded-batch.ts'
@@ -36,7 +34,7 @@ export interface AbandonedJobs {
   readonly jobs: number
 }
 
-const ABANDONED_AFTER_MS = 30 * DAY_MS
+const ABANDONED_AFTER_MS = 30 * 86_400_000
 /** After this time, a search continues in the background. */
 const WAIT_MS = 1_000
 const STEP_BYTES = 512 * 1024
@@ -107,7 +105,7 @@ export class DelayedSearch {
     } catch (error) {
       if (readFault(topic, partition, error) === undefined) throw error
       // Only records that no replica can repair are passed. Any other fault pauses the search.
-      if (error instanceof CorruptRangeError && error.range.hasNoCopy === true) this.#offset = error.range.to.offset
+      this.#offset = offsetAfterUnrepairable(error) ?? this.#offset
     }
   }
 

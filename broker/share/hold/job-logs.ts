@@ -1,7 +1,7 @@
 // Decides which logs may have jobs. The cleanup of all other logs depends on neither their leader nor a coordinator.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
-import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/group-keys.ts'
+import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/keys.ts'
 import { topicSetting } from '../../../src/config/resolver.ts'
 import { isDeadJobsTopic, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { JOB_TOPIC_LEVEL } from '../../../src/metadata/feature-level.ts'

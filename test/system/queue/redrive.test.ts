@@ -152,6 +152,8 @@ function testRedrive(level: number): void {
     await queue.reject(3)
     await until(async () => {
       await producer.send({ topic, key: 'k1', value: '100' })
+      // Compaction stops at the first unfinished job.
+      await queue.work(1)
       const offsets = []
       for await (const { offset } of weir.consumer({ topics: [topic], from: 'start', until: 'end' }))
         offsets.push(offset)
@@ -161,7 +163,7 @@ function testRedrive(level: number): void {
     const { redriven, skippedLetters } = await redrive('compacted')
     expect(skippedLetters).to.deep.equal(hasIndex ? [] : [{ partition: 0, offset: 1, reason: 'record-deleted' }])
     expect(redriven).to.equal(hasIndex ? 3 : 2)
-    expect((await queue.work(3)).filter((id) => id < 100)).to.deep.equal(hasIndex ? [0, 1, 2] : [0, 2])
+    expect(await queue.work(redriven)).to.deep.equal(hasIndex ? [0, 1, 2] : [0, 2])
   })
 }
 

@@ -43,7 +43,8 @@ describe('simulated mirrors: queues', () => {
       expect(settings()).to.deep.equal({
         'share.delivery.count.limit': '20',
         'share.hold.enable': 'true',
-        'share.ordering': 'key'
+        'share.ordering': 'key',
+        'share.worker.options': 'share.delivery.count.limit=20,share.ordering=key'
       })
       expect(await admin.verifyMirror('m')).to.include({ identical: true, records: 3 })
       separate()
