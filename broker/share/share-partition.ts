@@ -193,7 +193,7 @@ export class SharePartition {
     })
     this.#watcher = {
       highWatermarkMoved: () => {
-        if (this.#loaded !== undefined) this.#schedule.wake()
+        if (this.#loaded !== undefined) this.#schedule.noteArrivals()
         this.#notify()
       },
       logStartMoved: () => this.#boundary.soon(() => this.#afterChange(false)),

@@ -265,11 +265,17 @@ export class Schedule<Holder> {
     this.wake()
   }
 
+  /** Must follow each move of the high watermark. */
+  noteArrivals(): void {
+    const now = this.#now()
+    this.#arrivals.note(this.#owner.readableEnd(), now.monotonicMs)
+    this.wake(now)
+  }
+
   /** Sets the timer for the next due record, and for background work. */
   wake(now = this.#now()): void {
     const { boundary } = this.#owner
     if (this.#isClosed) return
-    this.#arrivals.note(this.#owner.readableEnd(), now.monotonicMs)
     this.#reportMemory()
     const atMs = this.#alarm?.atMs ?? Infinity
     if (atMs <= now.monotonicMs + WORK_DELAY_MS) return
@@ -352,6 +358,8 @@ export class Schedule<Holder> {
       return true
     // The first worker may have enabled delays during the read.
     if (owner.settings().isDelayEnabled && rules.delay === undefined) return true
+    // A repair or another isolation level also makes records readable.
+    this.#arrivals.note(owner.readableEnd(), this.#deps.clock.monotonicMs())
     const isRescan = last < Infinity
     if (isRescan) {
       for (const run of states.within(current)) run.isFinished = true
