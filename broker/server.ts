@@ -31,6 +31,7 @@ import type { ValidateBatch } from './replica/produce/validation-queue.ts'
 import type { FindLocalHost } from './wiring/advertised-addresses.ts'
 import { closeInOrder, type Closeable, type Startable } from './wiring/components.ts'
 import { createCoordinators, type Coordinators } from './wiring/coordinators.ts'
+import { attachQueueHolds } from './wiring/create-queue-holds.ts'
 import { createFilePublication } from './wiring/file-publication.ts'
 import { GroupLagMetrics } from './wiring/group-lag.ts'
 import { openListeners, type BrokerListeners } from './wiring/listeners.ts'
@@ -216,7 +217,7 @@ async function createComponents(
     memory,
     replicas
   })
-  logs.addHoldSource(coordinators.queueHolds)
+  attachQueueHolds(ports, membership, { logs, queueHolds: coordinators.queueHolds, replicas })
   const queues = createQueueMetrics(config, ports, membership, security.access, groups)
   const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls, queues })
   sampleBrokerMetrics(config, ports, replicas, coordinators)
@@ -291,7 +292,10 @@ function startupOrder(hooks: BrokerLifecycleHooks, components: BrokerComponents)
     replication.replicas,
     { start: () => lifecycle.start(hooks) },
     { start: () => components.watchdog.start({ isProbeWanted: () => lifecycle.suspectDisks.length > 0 }) },
-    { start: () => peers.start({ onChange: onPeersChange, findLaggingFollowers }) },
+    {
+      start: () =>
+        peers.start({ onChange: onPeersChange, findLaggingFollowers, heldBytesMax: () => components.logs.heldBytesMax })
+    },
     coordinators.internalTopics,
     groupLag,
     { start: () => void directory.start() }

@@ -62,6 +62,8 @@ export interface PeerMonitorHooks {
   onChange(): void
   /** See `ReplicaManager.findLaggingFollowers`. */
   findLaggingFollowers(lagMs: number): Iterable<number>
+  /** See `FreeSpace.heldBytesMax`. */
+  heldBytesMax?(): number | undefined
 }
 
 /** The ping state of another broker. It is valid for one broker epoch. */
@@ -80,6 +82,7 @@ interface MonitoredPeer {
   supportsPing: boolean
   /** True if the peer's last response said that it cannot reach a controller. */
   isWithoutController: boolean
+  heldBytesMax?: number | undefined
 }
 
 function silentRounds(peer: MonitoredPeer): number {
@@ -132,6 +135,16 @@ export class PeerMonitor {
     )
   }
 
+  /** Returns `FreeSpace.heldBytesMax` of this broker and its connected peers, if they are low on space. */
+  lowBrokers(): ReadonlyMap<number, number> {
+    const own = this.#hooks?.heldBytesMax?.()
+    const low = new Map(own === undefined ? [] : [[this.#deps.brokerId, own]])
+    for (const [id, { heldBytesMax }] of this.#peers) {
+      if (heldBytesMax !== undefined && !this.#disconnected.has(id)) low.set(id, heldBytesMax)
+    }
+    return low
+  }
+
   /** The gRPC handler that responds to pings from other brokers. */
   get handler(): Handler {
     return stream(methods.replica.ping, (incoming) => {
@@ -139,7 +152,11 @@ export class PeerMonitor {
       incoming.handle({
         message: ({ brokerId, isOneWay = false, quorum }) => {
           this.#receiveHint(quorum)
-          const response = this.#deps.isWithoutController() ? { withoutController: true } : {}
+          const heldBytesMax = this.#hooks?.heldBytesMax?.()
+          const response = {
+            ...(this.#deps.isWithoutController() && { withoutController: true }),
+            ...(heldBytesMax !== undefined && { heldBytesMax })
+          }
           if (!incoming.send(response)) incoming.destroy('the peer is not reading ping responses')
           const peer = this.#peers.get(brokerId)
           if (peer === undefined) return
@@ -288,7 +305,8 @@ export class PeerMonitor {
   #open(id: number, peer: MonitoredPeer): MessageStream<PingRequest, PingResponse> {
     const pings = peer.connection.open(methods.replica.ping)
     pings.handle({
-      message: ({ withoutController = false }) => {
+      message: ({ heldBytesMax, withoutController = false }) => {
+        peer.heldBytesMax = heldBytesMax
         peer.roundsWithoutResponse = 0
         peer.isWithoutController = withoutController
         this.#update(id)

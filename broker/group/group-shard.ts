@@ -128,6 +128,7 @@ export class GroupShard implements Shard<GroupRecord> {
     if (delta.deletedTopics.size > 0 || next.deletedTopics !== previous.deletedTopics)
       this.#deleteOffsetsOfDeletedTopics()
     if (this.#expiryCheck?.intervalMs !== this.#settings.offsetsCheckIntervalMs) this.#scheduleExpiry()
+    if (next.configs.groups !== previous.configs.groups) this.shares.updateIdleTimes()
     this.groups.metadataChanged(delta, previous, next)
   }
 
@@ -181,6 +182,7 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   #expire(): void {
+    this.shares.updateIdleTimes()
     this.#deleteOffsetsOfDeletedTopics()
     const nowMs = this.#context.clock.wallMs()
     const retentionMs = this.#settings.offsetsRetentionMs

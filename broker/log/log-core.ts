@@ -47,7 +47,10 @@ export interface PartitionLogDependencies
   readonly storedHead: () => StoredHead | undefined
   /** Called when `LogIntegrity.reset` has made the stored damage obsolete. */
   readonly onIntegrityReset: () => void
-  readonly space: Pick<FreeSpace, 'isFull' | 'admitAppend' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'>
+  readonly space: Pick<
+    FreeSpace,
+    'isFull' | 'isLow' | 'admitAppend' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'
+  >
 }
 
 /** See the fields of `PartitionLog` with the same names. */

@@ -34,8 +34,8 @@ export class LogHealth {
   }
 
   /** Returns the reason to reject `bytes` from a producer, or undefined if there is enough disk space. */
-  admitProduced(bytes: number): Fault | undefined {
-    const full = this.#core.deps.space.lowSpaceFault(bytes)
+  admitProduced(bytes: number, isCoordinator = false): Fault | undefined {
+    const full = this.#core.deps.space.lowSpaceFault(bytes, isCoordinator)
     if (full !== undefined) this.#wasDiskFull = true
     else if (this.#wasDiskFull) this.markWritableAgain()
     return full

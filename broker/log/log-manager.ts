@@ -93,6 +93,8 @@ interface OpenLogRequest {
 }
 
 export class LogManager {
+  /** Called about once per second. */
+  onSpaceMeasured: (() => void) | undefined
   readonly retained: RetainedLogs
   readonly #options: LogManagerOptions
   readonly #opened: DataDirectory
@@ -230,7 +232,8 @@ export class LogManager {
         await space.measure()
         manager.#journal.tick()
         manager.retained.maintain()
-        if (space.isFull) await manager.#maintenance.applyRetention()
+        manager.onSpaceMeasured?.()
+        if (space.isLow) await manager.#maintenance.applyRetention()
         await manager.#maintenance.checkFiles()
       }
     )
@@ -283,6 +286,12 @@ export class LogManager {
     void this.#trySaveReplicaState()
   }
 
+  /** Frees space for another replica's sake. A broker that is low on space does this every second anyway. */
+  async applyRetentionEarly(): Promise<void> {
+    if (this.#closed || this.#opened.space.isLow) return
+    await this.#logFailure('retention check failed', this.#maintenance.applyRetention())
+  }
+
   /** See `Ownership.findLostFile`. */
   findLostFile(): Promise<string | undefined> {
     return this.#opened.ownership.findLostFile()
@@ -296,6 +305,10 @@ export class LogManager {
   /** True while produce requests are rejected because of low disk space. */
   get isFull(): boolean {
     return this.#opened.space.isFull
+  }
+  /** See `FreeSpace.heldBytesMax`. */
+  get heldBytesMax(): number | undefined {
+    return this.#opened.space.heldBytesMax
   }
   /** See `FreeSpace.hasSpaceForMoves`. */
   get hasSpaceForMoves(): boolean {

@@ -71,7 +71,7 @@ export class LogRetention {
       const plan = this.#plan(checkedEnd)
       if (plan.deletedSegments > 0) await this.#retire(plan)
       this.#sealForUpload()
-      if (core.deps.space.isFull) await core.segments.removeRetired()
+      if (core.deps.space.isLow) await core.segments.removeRetired()
     })
   }
 

@@ -58,8 +58,9 @@ export type AppendResult = Result<{
 /**
  * Who built a batch. A broker's own batch, such as a dead letter, gets a segment of its own if it is larger than
  * segment.bytes. A batch of `Records.Publish` may start a producer epoch at any sequence number.
+ * A coordinator may use some of the disk space that producers may not.
  */
-export type AppendOrigin = 'client' | 'broker' | 'publish'
+export type AppendOrigin = 'client' | 'broker' | 'publish' | 'coordinator'
 
 export type { LogRead, ReadRequest }
 
@@ -218,7 +219,7 @@ export class PartitionLog {
         'send smaller batches or raise segment.bytes'
       )
     }
-    const full = this.health.admitProduced(batch.length)
+    const full = this.health.admitProduced(batch.length, origin === 'coordinator')
     if (full !== undefined) {
       this.producers.expectRetry(batch)
       return errFrom(full)

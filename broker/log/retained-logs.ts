@@ -250,7 +250,7 @@ export class RetainedLogs {
     const { dirs, logger, space } = this.#deps
     for (const kept of this.#topics.values()) {
       const { isErasable, topic, topicId } = kept
-      if (space.hasSpaceForDeletedTopics || this.#isClosed) return
+      if (!space.isLow || this.#isClosed) return
       if (this.#handled.has(topicId) || !this.#topics.has(topicId)) continue
       if (!isErasable) {
         logger.warn('low disk space, but only `weir topic purge` erases this deleted topic', { topic, topicId })

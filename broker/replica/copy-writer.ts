@@ -2,11 +2,12 @@
 // promotion, the abort markers of the transactions that they left open. An instance lives for one leader epoch.
 // A partition that was restored from a bucket is treated like a promoted one.
 
-import { err, type Err, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, type Err, type Result } from '../../src/base/error-code.ts'
 import type { Ports } from '../../src/ports.ts'
 import { buildControlBatch } from '../../src/records/builder.ts'
 import { COPIED_COORDINATOR_EPOCH } from '../../src/records/record.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import { heldWritesFault, type HeldWrites } from './produce/held-writes.ts'
 
 const NOT_COPYING = err('NOT_LEADER_OR_FOLLOWER', 'this broker no longer leads the partition as a copy')
 
@@ -15,6 +16,7 @@ interface CopiedPartition {
   readonly index: number
   readonly log: PartitionLog
   readonly leaderEpoch: number
+  readonly heldWrites?: HeldWrites | undefined
 }
 
 type OnAppended = (endBefore: number, bytes: number) => void
@@ -51,7 +53,8 @@ export class CopyWriter {
   /** See `PartitionLog.appendCopied`. Fails with NOT_LEADER_OR_FOLLOWER after this epoch, or after a promotion. */
   append(bytes: Uint8Array): Result<undefined> {
     if (!this.#canCopy) return NOT_COPYING
-    const { leaderEpoch, log } = this.#partition
+    const { heldWrites, leaderEpoch, log } = this.#partition
+    if (heldWrites !== undefined) return errFrom(heldWritesFault(this.#partition, heldWrites, false))
     const endBefore = log.logEndOffset
     const result = log.appendCopied(bytes, leaderEpoch)
     if (result.ok && log.logEndOffset !== endBefore) this.#onAppended(endBefore, bytes.length)

@@ -16,6 +16,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import { BatchRecompression, type RecompressBatch } from './produce/batch-recompression.ts'
 import { PartitionLeader, type PartitionLeaderDependencies } from './partition-leader.ts'
 import type { Waiter } from './purgatory.ts'
+import type { HeldWrites } from './produce/held-writes.ts'
 import { TransactionAdmission } from './produce/transaction-admission.ts'
 import { Watchers } from './watchers.ts'
 
@@ -47,6 +48,8 @@ export class Partition {
   needsKeys = false
   /** The committed records that this replica has refused to truncate, until a leader has them or they are removed. */
   conflict: MissingRecords | undefined
+  /** Set while the leader rejects producers and mirrors. See `HoldLimiter`. */
+  heldWrites: HeldWrites | undefined
   #recompression: BatchRecompression | undefined
   #admission: TransactionAdmission | undefined
   readonly #deps: PartitionDependencies

@@ -3,6 +3,8 @@
 import { WeirError } from '../../src/base/error-code.ts'
 import type { JobLossReport } from '../../src/metadata/job-loss.ts'
 import { NetworkError } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { ControllerLink } from '../cluster/controller-link.ts'
 
 /**
  * Resolves within seconds, with true if the loss is committed. After false, no controller was available or it is too
@@ -10,11 +12,19 @@ import { NetworkError } from '../../src/ports.ts'
  */
 export type RecordJobLoss = (loss: JobLossReport) => Promise<boolean>
 
-/** `send` calls the active controller, and must have a timeout. */
-export function createJobLossRecorder(send: (loss: JobLossReport) => Promise<unknown>): RecordJobLoss {
+interface RecorderDependencies {
+  readonly brokerId: number
+  readonly brokerEpoch: () => number
+  readonly link: Pick<ControllerLink, 'call'>
+}
+
+const TIMEOUT_MS = 2_000
+
+export function createJobLossRecorder({ brokerEpoch, brokerId, link }: RecorderDependencies): RecordJobLoss {
   return async (loss) => {
     try {
-      await send(loss)
+      const request = { ...loss, brokerId, brokerEpoch: brokerEpoch() }
+      await link.call(methods.brokerLink.recordJobLoss, request, TIMEOUT_MS, { isIdempotent: true })
       return true
     } catch (error) {
       if (error instanceof WeirError || error instanceof NetworkError) return false

@@ -147,15 +147,7 @@ export class SharePartition {
       isAttached: (holder) => this.#holders.has(holder),
       onChanged: () => this.#afterChange(true)
     })
-    this.#losses = new LossReporter({
-      boundary: this.#boundary,
-      states: () => this.#loaded,
-      recordsLosses: () => this.#states!.isWorkerQueue || this.#settings.isDelayEnabled,
-      // A copy that a reset has replaced would report jobs that the queue no longer has.
-      record: async (loss) =>
-        !(await this.#writer.confirm()) && deps.recordJobLoss({ ...loss, ...this.id, group: groupId }),
-      onChanged: () => this.#writer.markChanged()
-    })
+    this.#losses = this.#createLossReporter()
     this.#reader = new BatchReader(deps, {
       isolation: () => this.#settings.isolation,
       hasRedriven: () => this.#dead.jobs.redriven.size > 0,
@@ -201,6 +193,18 @@ export class SharePartition {
     }
     partition.watchers.add(this.#watcher)
     this.#boundary.spawn(this.#load(protocol))
+  }
+
+  #createLossReporter(): LossReporter {
+    return new LossReporter({
+      boundary: this.#boundary,
+      states: () => this.#loaded,
+      recordsLosses: () => this.#states!.isWorkerQueue || this.#writer.isForWorkers || this.#settings.isHoldEnabled,
+      // A copy that a reset has replaced would report jobs that the queue no longer has.
+      record: async (loss) =>
+        !(await this.#writer.confirm()) && this.#deps.recordJobLoss({ ...loss, ...this.id, group: this.#groupId }),
+      onChanged: () => this.#writer.markChanged()
+    })
   }
 
   get isClosed(): boolean {

@@ -51,6 +51,8 @@ export class StateWriter {
     () => this.#deps.featureLevel() >= JOB_QUEUE_LEVEL,
     () => this.markChanged()
   )
+  /** What the coordinator said when the state was opened. See `ShareStateRecord.isForWorkers`. */
+  isForWorkers = false
   readonly #deps: StateWriterDependencies
   readonly #owner: number
   #sequence = 0
@@ -88,6 +90,7 @@ export class StateWriter {
         this.#deps.onFenced(error)
         return undefined
       }
+      this.isForWorkers = opened.isForWorkers === true
       if (!opened.hasMorePages) return opened.state
       loadedPages += opened.pages.length
     }

@@ -66,7 +66,7 @@ export function createCoordinatorLog(partition: Partition, deps: LeadershipCheck
           `a batch of ${batch.length} bytes for ${partition.topic}-${index} exceeds max.message.bytes=${bytesMax}`
         )
       }
-      const appended = leader!.append(batch)
+      const appended = leader!.append(batch, true, 'coordinator')
       return appended.ok ? ok(appended.value.lastOffset + 1) : appended
     },
     awaitReplicas: (endOffset, wake) => {

@@ -3,17 +3,20 @@
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import type { Ports } from '../../src/ports.ts'
 import type { GroupCoordinator } from '../group/group-coordinator.ts'
+import type { LogManager } from '../log/log-manager.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { QueueHolds } from '../share/hold/queue-holds.ts'
 import { QueueMarks } from '../share/hold/queue-marks.ts'
+import { createJobLossRecorder } from '../share/job-loss-recorder.ts'
 import type { ShareManager } from '../share/share-manager.ts'
+import { HoldLimiter } from '../share/space/hold-limiter.ts'
 import type { ClusterMembership } from './membership.ts'
 import { createShareSettings } from './share-settings.ts'
 
 export function createQueueHolds(
   config: BrokerConfig,
   ports: Ports,
-  { brokerCalls, image, lifecycle, metadata }: ClusterMembership,
+  { brokerCalls, brokerEpoch, brokerId, image, lifecycle, link, metadata }: ClusterMembership,
   parts: { readonly groups: GroupCoordinator; readonly replicas: ReplicaManager; readonly shares: ShareManager }
 ): { readonly queueHolds: QueueHolds; readonly queueMarks: QueueMarks } {
   const deps = { ...ports, ...parts, brokerCalls, image }
@@ -24,5 +27,34 @@ export function createQueueHolds(
       queueMarks.checkSoon()
     return Promise.resolve()
   })
-  return { queueMarks, queueHolds: new QueueHolds({ ...deps, isMetadataCurrent: () => lifecycle.isConnected }) }
+  return {
+    queueMarks,
+    queueHolds: new QueueHolds({
+      ...deps,
+      isMetadataCurrent: () => lifecycle.isConnected,
+      recordJobLoss: createJobLossRecorder({ brokerEpoch, brokerId, link }),
+      abandonedAfterMs: () => config['offsets.retention.minutes'] * 60_000
+    })
+  }
+}
+
+/** Applies the holds of queues to the logs, and limits them when a disk runs low. */
+export function attachQueueHolds(
+  ports: Ports,
+  { peers }: ClusterMembership,
+  {
+    logs,
+    queueHolds,
+    replicas
+  }: { readonly logs: LogManager; readonly queueHolds: QueueHolds; readonly replicas: ReplicaManager }
+): void {
+  const limiter = new HoldLimiter({
+    ...ports,
+    replicas,
+    lowBrokers: () => peers.lowBrokers(),
+    releaseAbandoned: (partition) => queueHolds.releaseAbandoned(partition),
+    applyRetention: () => logs.applyRetentionEarly()
+  })
+  logs.addHoldSource(queueHolds)
+  logs.onSpaceMeasured = () => limiter.check()
 }

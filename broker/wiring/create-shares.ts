@@ -22,7 +22,6 @@ import type { ClusterMembership } from './membership.ts'
 import { createShareSettings } from './share-settings.ts'
 
 const MARK_TIMEOUT_MS = 2_000
-const LOSS_TIMEOUT_MS = 2_000
 
 export function createShares(
   config: BrokerConfig,
@@ -53,10 +52,6 @@ export function createShares(
       return link.call(methods.brokerLink.markJobTopic, request, MARK_TIMEOUT_MS, { isIdempotent: true })
     }
   })
-  const recordJobLoss = createJobLossRecorder((loss) => {
-    const request = { ...loss, brokerId, brokerEpoch: brokerEpoch() }
-    return link.call(methods.brokerLink.recordJobLoss, request, LOSS_TIMEOUT_MS, { isIdempotent: true })
-  })
   const shares = new ShareManager({
     clock,
     timers,
@@ -68,7 +63,7 @@ export function createShares(
     replicas,
     image,
     recompress: replicas.recompress,
-    recordJobLoss,
+    recordJobLoss: createJobLossRecorder({ brokerEpoch, brokerId, link }),
     parkedMemory: { usedBytes: 0, maxBytes: () => config['group.share.waiting.max.bytes'] },
     letters: new LetterTopics({
       access,

@@ -11,6 +11,7 @@ import type { GroupRecord } from '../group-records.ts'
 import type { GroupCoordinatorSettings } from '../group-settings.ts'
 import { MemberSessions, type SessionMember } from '../member-sessions.ts'
 import type { ConsumerHeartbeatResponse, GroupClient, GroupListing } from '../requests.ts'
+import { IdleTime } from './idle-time.ts'
 import { NO_PERMITS, RateWindow, type PermitRequest, type Permits, type RateRecord } from './rate-window.ts'
 import { RedrivePositions } from './redrive-position.ts'
 import type { ShareMemberRecord, ShareRecord } from './share-records.ts'
@@ -41,6 +42,7 @@ interface ShareMember extends SessionMember {
 export class ShareGroup {
   readonly id: string
   readonly states: StoredStates
+  readonly idleTime: IdleTime
   readonly redrives = new RedrivePositions()
   readonly #context: ShardContext<GroupRecord>
   readonly #settings: GroupCoordinatorSettings
@@ -55,6 +57,7 @@ export class ShareGroup {
   constructor(context: ShardContext<GroupRecord>, settings: GroupCoordinatorSettings, id: string) {
     this.id = id
     this.states = new StoredStates(id)
+    this.idleTime = new IdleTime(context, settings, id)
     this.#context = context
     this.#settings = settings
     this.#sessions = new MemberSessions({
@@ -95,7 +98,10 @@ export class ShareGroup {
     else if (record.kind === 'shareRedrive') this.redrives.replay(record)
     else if (record.kind === 'shareRate') this.#storedRate = record.value
     else if (record.kind === 'shareMember') this.#replayMember(record.memberId, record.value)
-    else this.#epoch = record.value?.epoch ?? 0
+    else {
+      this.#epoch = record.value?.epoch ?? 0
+      this.idleTime.stored = record.value ?? {}
+    }
   }
 
   #replayMember(id: string, value: ShareMemberRecord | null): void {
@@ -159,7 +165,11 @@ export class ShareGroup {
   }
 
   nextEpoch(): ShareRecord {
-    return { kind: 'shareGroup', group: this.id, value: { epoch: this.#epoch + 1 } }
+    return { kind: 'shareGroup', group: this.id, value: { epoch: this.#epoch + 1, ...this.idleTime.restarted } }
+  }
+
+  idleRestart(): ShareRecord {
+    return { kind: 'shareGroup', group: this.id, value: { epoch: this.#epoch, ...this.idleTime.restarted } }
   }
 
   // ---- members ----------------------------------------------------------------------------------------------

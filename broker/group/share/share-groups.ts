@@ -17,7 +17,7 @@ import type { PermitRequest, Permits } from './rate-window.ts'
 import type { PositionRecord } from './redrive-position.ts'
 import { checkShareGroupsEnabled } from './share-checks.ts'
 import { ShareGroup } from './share-group.ts'
-import { recordBytesOf, SHARE_BATCH_BYTES, type ShareRecord } from './share-records.ts'
+import { recordBytesOf, SHARE_BATCH_BYTES, type ShareRecord, type ShareStateRecord } from './share-records.ts'
 import {
   NOT_OPENED,
   type OpenedState,
@@ -26,7 +26,7 @@ import {
   type ShareStateUpdate,
   type ShareTopicResult
 } from './share-requests.ts'
-import { afterUpdate, type StoredPartition, type StoredTopic } from './stored-states.ts'
+import { afterUpdate, stateOf, type StoredPartition, type StoredTopic } from './stored-states.ts'
 
 /** Every record contains the group id, so a small request with a long id could write hundreds of MiB. */
 const RESET_ID_BYTES_MAX = 8 * 1024 * 1024
@@ -60,7 +60,11 @@ export class ShareGroups {
   }
 
   topics(isSelected: (topicId: string) => boolean): readonly StoredTopic[] {
-    return [...this.#groups.values()].flatMap(({ states }) => states.topics(this.#context.image(), isSelected))
+    return [...this.#groups.values()].flatMap(({ idleTime, isEmpty, states }) =>
+      states
+        .topics(this.#context.image(), isSelected)
+        .map((topic) => ({ ...topic, isIdle: isEmpty && idleTime.hasExpired }))
+    )
   }
 
   topicsOf(groupId: string): readonly StoredTopic[] {
@@ -100,6 +104,13 @@ export class ShareGroups {
 
   start(): void {
     for (const group of this.#groups.values()) group.start()
+    this.updateIdleTimes()
+  }
+
+  /** A group whose record cannot be written does not count as idle until a later call succeeds. */
+  updateIdleTimes(): void {
+    const outdated = [...this.#groups.values()].filter(({ idleTime, isEmpty }) => isEmpty && idleTime.isOutdated)
+    if (outdated.length > 0) this.#context.spawn(this.#write(outdated.map((group) => [group.idleRestart()])))
   }
 
   stop(): void {
@@ -208,6 +219,7 @@ export class ShareGroups {
       const after = afterUpdate(before, update)
       if (!after.ok) return after
       if (after.value === before) return ok(NOT_OPENED)
+      if (found.value.isEmpty && hasFewerDeadJobs(after.value, before)) staged.push([found.value.idleRestart()])
       // A leader also opens states to describe a queue or to clean its log, which does not move the queue.
       const topic = topics.get(topicId)!
       const hasMoved = isMirrored(topic) && found.value.subscribedTopics.includes(topic.name)
@@ -311,7 +323,11 @@ export class ShareGroups {
     }
     const group = this.#groups.get(groupId)!
     const valid = positions.filter((_position, at) => results[at]!.fault === undefined)
-    const written = await this.#replaceStates(group.states.resets(valid, image), group)
+    function* records(): Generator<ShareRecord> {
+      yield group.idleRestart()
+      yield* group.states.resets(valid, image)
+    }
+    const written = await this.#replaceStates(records(), group)
     return written.ok ? ok(results) : written
   }
 
@@ -383,6 +399,11 @@ export class ShareGroups {
     const written = await this.#writeInSteps(records(), group)
     return written.ok ? undefined : written.fault
   }
+}
+
+/** This is how a coordinator sees that jobs were redriven. */
+function hasFewerDeadJobs(after: ShareStateRecord, before: ShareStateRecord | undefined): boolean {
+  return after.state !== before?.state && (stateOf(after)?.deadLetters ?? 0) < (stateOf(before)?.deadLetters ?? 0)
 }
 
 function notShareGroup(groupId: string): Fault {

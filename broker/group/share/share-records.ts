@@ -46,9 +46,21 @@ export interface SharePageRecord {
   readonly value: { readonly content: Uint8Array } | null
 }
 
+/** See `IdleTime`. */
+export interface IdleStart {
+  /** The Unix time of the last change of members, reset, redrive or resumption. */
+  readonly emptySinceMs?: number | undefined
+  /** The cluster's `RestoreImage.epochBase` at that time. */
+  readonly restoreEpoch?: number | undefined
+}
+
 export type ShareRecord =
   /** The group epoch. Its tombstone is the last record of a deleted group. */
-  | { readonly kind: 'shareGroup'; readonly group: string; readonly value: { readonly epoch: number } | null }
+  | {
+      readonly kind: 'shareGroup'
+      readonly group: string
+      readonly value: ({ readonly epoch: number } & IdleStart) | null
+    }
   | {
       readonly kind: 'shareMember'
       readonly group: string
@@ -69,7 +81,13 @@ export type ShareRecord =
 const VERSIONS = { latest: 0, written: 0, flexibleFrom: 0 }
 
 export const SHARE_RECORD_FORMATS = [
-  { kind: 'shareGroup', keys: [1000], key: { group: string }, ...VERSIONS, value: { epoch: int32 } },
+  {
+    kind: 'shareGroup',
+    keys: [1000],
+    key: { group: string },
+    ...VERSIONS,
+    value: { epoch: int32, emptySinceMs: int64.tagged(0), restoreEpoch: int64.tagged(1) }
+  },
   {
     kind: 'shareMember',
     keys: [1001],

@@ -73,6 +73,7 @@ export interface OpenedState {
   readonly state: Uint8Array
   readonly pages: readonly SharePage[]
   readonly hasMorePages: boolean
+  readonly isForWorkers?: boolean | undefined
 }
 
 export const NO_STATE = new Uint8Array(0)

@@ -42,6 +42,8 @@ export interface StoredTopic {
   readonly group: string
   readonly topicId: string
   readonly records: readonly (ShareStateRecord | undefined)[]
+  /** See `IdleTime.hasExpired`. */
+  readonly isIdle?: boolean
 }
 
 export class StoredStates {
@@ -157,7 +159,12 @@ export class StoredStates {
     for (let room = end === 0 ? FIRST_PAGES_BYTES : SHARE_BATCH_BYTES; room > 0 && end < all.length; end++) {
       room -= PAGE_OVERHEAD_BYTES + all[end]!.content.length
     }
-    return ok({ state: record.state, pages: all.slice(loadedPages, end), hasMorePages: end < all.length })
+    return ok({
+      state: record.state,
+      pages: all.slice(loadedPages, end),
+      hasMorePages: end < all.length,
+      ...workerFlag(record)
+    })
   }
 }
 
@@ -208,12 +215,11 @@ function afterReset(stored: ShareStateRecord | undefined, offset: number): Share
 }
 
 export function decodePartition({ record, ...partition }: StoredPartition): SharePartitionState {
-  return {
-    ...partition,
-    leaderEpoch: record?.leaderEpoch ?? 0,
-    state: stateOf(record),
-    ...(record?.isForWorkers === true && { isForWorkers: true })
-  }
+  return { ...partition, leaderEpoch: record?.leaderEpoch ?? 0, state: stateOf(record), ...workerFlag(record) }
+}
+
+function workerFlag(record: ShareStateRecord | undefined): { readonly isForWorkers?: true } {
+  return record?.isForWorkers === true ? { isForWorkers: true } : {}
 }
 
 /** Returns undefined if there is no state, or if it cannot be decoded. */

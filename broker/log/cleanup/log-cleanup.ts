@@ -35,6 +35,11 @@ export class LogCleanup {
     return this.planWith({ tier: this.#isLocal ? undefined : this.#lastExpiry })
   }
 
+  /** Like `plan`, but as if the hold sources reported `holds`. */
+  planWithSources(holds: readonly Hold[]): CleanupPlan {
+    return this.planWith({ tier: this.#isLocal ? undefined : this.#lastExpiry }, {}, holds)
+  }
+
   /** Set while compaction swaps segments. A hold that appears meanwhile may be too late for those segments. */
   get swapInProgress(): Promise<void> | undefined {
     return this.#core.compaction.swapInProgress

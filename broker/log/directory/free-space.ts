@@ -1,7 +1,4 @@
-// Monitors the free space on the volume of the data directory. Leaders reject produce requests when less than
-// `log.min.free.bytes` is free. No append, on a leader or a follower, may leave less than half of that amount. This
-// space is kept for checkpoints, leader epoch files and other essential writes, because a log can be neither recovered
-// nor trimmed without them.
+// Monitors the free space on the volume of the data directory. space-thresholds.ts says what gives way when.
 //
 // Another program can still fill the volume, so the broker keeps a small reserve file. When the disk is full, the
 // broker deletes that file to make room for persisting a record deletion or a new leader epoch.
@@ -10,7 +7,7 @@ import { DiskError, type Disk, type DiskSpace, type Logger, type Metrics } from 
 import { PREALLOCATION_BYTES_MAX } from '../../../src/records/preallocation.ts'
 import { RESERVE_FILE } from '../../../src/storage/file-names.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { lowSpaceBytes } from '../../../src/base/low-space.ts'
+import { spaceThresholds } from './space-thresholds.ts'
 
 const MIB = 1024 * 1024
 const AUTO_DIVISOR = 20
@@ -18,6 +15,8 @@ const AUTO_BYTES_MAX = 256 * MIB
 const RESERVE_BYTES_MAX = MIB
 /** An append that did not fit is forgotten after this many measurements, unless it is retried. */
 const REJECTION_MEASUREMENTS = 5
+/** Holds within this fraction of the remaining space are too small to be worth rejecting writes or losing jobs. */
+const HELD_FRACTION_MAX = 0.04
 
 export interface FreeSpaceDependencies {
   readonly disk: Disk
@@ -35,7 +34,8 @@ export class FreeSpace {
   readonly #deps: FreeSpaceDependencies
   #measured: DiskSpace = { totalBytes: -1, usableBytes: -1 }
   #freeBytes = Infinity
-  #limitBytes = 0
+  #thresholds = spaceThresholds(0, 0)
+  #limitsHolds = false
   /** The total bytes written since startup. It is used to account for writes that overlap a measurement. */
   #writtenBytes = 0
   /**
@@ -62,29 +62,31 @@ export class FreeSpace {
     return this.#freeBytes < this.#requiredBytes
   }
   get #requiredBytes(): number {
-    return Math.max(this.#limitBytes, this.#rejected?.requiredBytes ?? 0)
+    return Math.max(this.#thresholds.writes, this.#rejected?.requiredBytes ?? 0)
   }
   /**
    * True if there is enough free space to copy the replicas that a reassignment is adding. The threshold is higher than
    * for new writes, so that a move pauses before it affects the partitions that this broker already hosts.
    */
   get hasSpaceForMoves(): boolean {
-    return this.#freeBytes >= this.#moveLimitBytes
+    return this.#freeBytes >= this.#thresholds.moves
   }
-  /** The threshold is higher still, so that the files of deleted topics are erased before they affect anything else. */
-  get hasSpaceForDeletedTopics(): boolean {
-    return !this.isFull && this.#freeBytes >= this.#moveLimitBytes + lowSpaceBytes(this.#measured.totalBytes)
+  /** True while deleted topics and expired records are erased without delay. */
+  get isLow(): boolean {
+    return this.isFull || this.#freeBytes < this.#thresholds.deletedFiles
   }
-  get #moveLimitBytes(): number {
-    return this.#limitBytes + Math.min(this.#limitBytes, AUTO_BYTES_MAX)
+  /** The bytes that each leader's queues may hold here beyond the cleanup policy. Undefined if there is no limit. */
+  get heldBytesMax(): number | undefined {
+    if (!this.#limitsHolds) return undefined
+    return Math.floor(Math.max(this.#freeBytes - this.#thresholds.writes, 0) * HELD_FRACTION_MAX)
   }
   /** The bytes that can be written before moves to this broker pause, or -1 if the volume's size is unknown. */
   get spareBytes(): number {
-    return this.#isSizeKnown ? Math.max(this.#freeBytes - this.#moveLimitBytes, 0) : -1
+    return this.#isSizeKnown ? Math.max(this.#freeBytes - this.#thresholds.moves, 0) : -1
   }
   /** The number of bytes that are reserved for checkpoints, leader epoch files and other small files. */
   get reservedBytes(): number {
-    return Math.floor(this.#limitBytes / 2)
+    return this.#thresholds.appends
   }
 
   /**
@@ -95,7 +97,7 @@ export class FreeSpace {
    * full until that append fits, so that leadership moves and deleted records are removed without delay.
    */
   admitAppend(bytes: number): boolean {
-    const requiredBytes = this.#limitBytes === 0 ? 0 : this.reservedBytes + bytes + PREALLOCATION_BYTES_MAX
+    const requiredBytes = this.#thresholds.writes === 0 ? 0 : this.reservedBytes + bytes + PREALLOCATION_BYTES_MAX
     if (this.#freeBytes >= requiredBytes) return true
     if (requiredBytes >= (this.#rejected?.requiredBytes ?? 0)) {
       this.#rejected = { requiredBytes, measurementsLeft: REJECTION_MEASUREMENTS }
@@ -114,8 +116,9 @@ export class FreeSpace {
    * Returns the error for producing a batch of `bytes` if disk space is low, otherwise undefined. Kafka clients retry
    * this error.
    */
-  lowSpaceFault(bytes: number): Fault | undefined {
-    if (this.admitAppend(bytes) && !this.isFull) return undefined
+  lowSpaceFault(bytes: number, isCoordinator = false): Fault | undefined {
+    const hasSpace = isCoordinator ? this.#freeBytes >= this.#thresholds.coordinatorWrites : !this.isFull
+    if (this.admitAppend(bytes) && hasSpace) return undefined
     return fault(
       'KAFKA_STORAGE_ERROR',
       `low disk space: the volume of data.dir has ${Math.max(this.#freeBytes, 0)} bytes free, but writes require ` +
@@ -137,8 +140,9 @@ export class FreeSpace {
       const { totalBytes, usableBytes } = await disk.space(dir)
       this.#isSizeKnown = totalBytes > 0
       if (this.#isSizeKnown) this.#measured = { totalBytes, usableBytes }
-      this.#limitBytes = totalBytes > 0 ? this.#limitOf(totalBytes) : 0
+      this.#thresholds = spaceThresholds(totalBytes, totalBytes > 0 ? this.#limitOf(totalBytes) : 0)
       this.#freeBytes = this.#isSizeKnown ? usableBytes - (this.#writtenBytes - before) : Infinity
+      this.#limitsHolds = this.#freeBytes < this.#thresholds[this.#limitsHolds ? 'queueHoldsEnd' : 'queueHolds']
       await this.#maintainReserve()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
@@ -158,7 +162,7 @@ export class FreeSpace {
   async #maintainReserve(): Promise<void> {
     const { disk, dir, logger } = this.#deps
     const path = `${dir}/${RESERVE_FILE}`
-    const bytes = Math.min(RESERVE_BYTES_MAX, Math.floor(this.#limitBytes / 4))
+    const bytes = Math.min(RESERVE_BYTES_MAX, Math.floor(this.#thresholds.writes / 4))
     if (bytes === 0) return
     if (this.#freeBytes < bytes) {
       this.#isReserved = false

@@ -28,6 +28,7 @@ import type { PartitionLeader } from '../partition-leader.ts'
 import type { Partition } from '../partition.ts'
 import { checkLostOutcome, mayHaveLostOutcome } from './marker-append.ts'
 import type { Waiter } from '../purgatory.ts'
+import { heldWritesFault } from './held-writes.ts'
 import type { ConversionFault } from './record-conversion.ts'
 import type { AddOrVerifyPartition, TransactionName } from './transaction-admission.ts'
 import { allowanceOnArrival, canWaitForThread } from './validation-queue.ts'
@@ -342,6 +343,11 @@ function appendToLeader(append: Append): StageResult {
   const notReplicable = request.acks === -1 ? checkCanReplicate(append) : undefined
   const error = notReplicable ?? checkFirstSequence(request, partition, batch) ?? checkFenced(request, partition, batch)
   if (error !== undefined) return error
+  // Rejecting a dead letter would keep its job unfinished, and so hold even more.
+  if (partition.heldWrites !== undefined && request.origin !== 'broker') {
+    const showsQueue = deps.access.isAuthorized(request.principal, 'describeGroup', partition.heldWrites.hold.name)
+    return heldWritesFault(partition, partition.heldWrites, showsQueue)
+  }
   const endBefore = partition.log.logEndOffset
   const result = leader.append(batch, request.acks === -1, request.origin)
   if (!result.ok) {

@@ -15,12 +15,17 @@ import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { ShareManager } from '../share-manager.ts'
+import { Abandonment, type AbandonmentDependencies } from '../space/abandonment.ts'
 import { DelayedSearch } from './delayed-search.ts'
 import { isLetterTopic, jobsEnd, mayHaveJobs, type JobLogDependencies } from './job-logs.ts'
 import { letterHolds } from './letter-holds.ts'
 import { CALLER, ignoreFault, QueueTable, type QueueTableDependencies } from './queue-table.ts'
 
-export interface QueueHoldsDependencies extends BoundaryDependencies, JobLogDependencies, QueueTableDependencies {
+export interface QueueHoldsDependencies
+  extends AbandonmentDependencies,
+    BoundaryDependencies,
+    JobLogDependencies,
+    QueueTableDependencies {
   readonly replicas: Pick<ReplicaManager, 'jobTopics' | 'partition' | 'recompress'>
   readonly shares: Pick<ShareManager, 'letters' | 'loadedHolds' | 'openView'>
 }
@@ -32,6 +37,7 @@ interface Report {
   readonly holds: readonly Hold[]
   readonly letters: readonly Hold[]
   readonly needsSearch: boolean
+  readonly idleGroups: readonly string[]
 }
 
 interface LedLog {
@@ -39,6 +45,7 @@ interface LedLog {
   /** The highest offset up to which all queues have finished their jobs. */
   finishedEnd: number
   readonly search: DelayedSearch
+  readonly abandonment: Abandonment
 }
 
 const UNKNOWN: Hold = { kind: 'unknown-queues', name: '', offset: 0, blocks: RECORD_REMOVAL }
@@ -73,7 +80,13 @@ export class QueueHolds implements HoldSource {
     if (led?.report === undefined) return [UNKNOWN]
     const { holds, letters, needsSearch, version } = led.report
     if (version !== this.#deps.shares.loadedHolds.versionOf(replica)) return [...holds, ...letters, UNKNOWN]
-    return [...letters, ...(needsSearch ? led.search.holds(jobsEnd(this.#deps, hosted)) : holds)]
+    const ofJobs = needsSearch ? led.search.holds(jobsEnd(this.#deps, hosted)) : holds
+    return [...letters, ...led.abandonment.withoutLost(ofJobs)]
+  }
+
+  /** See `Abandonment.release`. */
+  async releaseAbandoned({ leader }: Partition): Promise<void> {
+    await (leader && this.#led.get(leader))?.abandonment.release()
   }
 
   async refresh(hosted: HostedLog, cleanup: Cleanup, end: number): Promise<void> {
@@ -125,6 +138,7 @@ export class QueueHolds implements HoldSource {
     if (isOutdated) report = await this.#fetchReport(replica)
     led.report = report
     if (report === undefined) return
+    led.abandonment.setIdle(report.idleGroups)
     if (report.needsSearch) await led.search.advance(led.finishedEnd, Math.min(end, jobsEnd(this.#deps, hosted)))
     else if (report.holds.length > 0) led.finishedEnd = firstHeld(report.holds, 'logStart')
   }
@@ -143,7 +157,7 @@ export class QueueHolds implements HoldSource {
       },
       hosted
     )
-    return { report: undefined, finishedEnd: 0, search }
+    return { report: undefined, finishedEnd: 0, search, abandonment: new Abandonment(this.#deps, replica) }
   }
 
   async #fetchReport(replica: Partition): Promise<Report | undefined> {
@@ -165,8 +179,13 @@ export class QueueHolds implements HoldSource {
       offsets,
       ([name, offset]): Hold => ({ kind: 'queue', name, offset, blocks: RECORD_REMOVAL })
     )
+    // Loading a queue without a position would give it one.
+    const idleGroups = queues
+      .filter(({ isIdle, partitions }) => isIdle === true && partitions.includes(replica.index))
+      .map(({ group }) => group)
     return {
       version,
+      idleGroups,
       holds,
       letters,
       needsSearch: queues.length + holds.length === 0 && !this.#hasOnlyLetters(replica)

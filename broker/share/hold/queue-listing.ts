@@ -52,7 +52,7 @@ export async function describeQueues(
 ): Promise<readonly DelayingQueue[]> {
   const pace = pacer(deps.timers)
   const queues: DelayingQueue[] = []
-  for (const { group, records, topicId } of stored) {
+  for (const { group, isIdle = false, records, topicId } of stored) {
     const states = await pace(records, stateOf, (record) => 1 + (record?.state.length ?? 0) / STATE_BYTES_PER_ITEM)
     // A state that cannot be decoded may be a worker's.
     const isWorkerQueue = records.some(
@@ -67,7 +67,7 @@ export async function describeQueues(
       leaderEpoch: state.leaderEpoch
     }))
     const partitions = [...states.keys()].filter((partition) => states[partition] !== undefined)
-    queues.push({ group, topicId, partitions, positions, letters: [], isHoldEnabled })
+    queues.push({ group, topicId, partitions, positions, letters: [], isHoldEnabled, isIdle })
   }
   return queues
 }

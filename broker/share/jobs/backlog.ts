@@ -27,7 +27,7 @@ export async function measureBacklog(view: JobView, forecast: Forecast | undefin
  * Returns `QueueCounts.oldest_ms`. Only the first job of each state is read. Blocked jobs do not count, because each
  * waits for an earlier job, which may not be due.
  */
-async function measureAge(view: JobView, bucketWaitMs: () => number): Promise<number> {
+export async function measureAge(view: JobView, bucketWaitMs: () => number): Promise<number> {
   const { schedule, states } = view
   // Jobs that have just become due can precede others that have waited for longer.
   const undelayed = states.runs.find((run) => isAvailable(run) && !run.isScheduled)?.first ?? states.endOffset

@@ -103,7 +103,7 @@ export async function inspectQueues(
 ): Promise<readonly InspectedQueue[]> {
   const shares = queues.flatMap(({ groupId: group, members, partitions }) =>
     partitions.map(
-      ({ partition, state, topic, topicId }): InspectedShare => ({
+      ({ isForWorkers, partition, state, topic, topicId }): InspectedShare => ({
         topic,
         topicId,
         partition,
@@ -112,8 +112,10 @@ export async function inspectQueues(
         resume:
           state !== undefined &&
           (countDeadJobs(state) > 0 ||
+            state.losses !== undefined ||
             totalsOf(state, PageKind.redriven) !== undefined ||
             (members.length > 0 && needsLeader(deps, group, state))),
+        isHolding: deps.settingsOf(group, isForWorkers).isHoldEnabled,
         refresh: members.length === 0 && needsLeader(deps, group, state)
       })
     )

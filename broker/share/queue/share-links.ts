@@ -118,7 +118,10 @@ async function inspect(
 ): Promise<ShareInspection> {
   const partition = findLeader(deps, share)
   const id = { topicId: partition.topicId, partition: partition.index }
-  if (share.resume) deps.shares.resume(share.group, id)
+  // Only a loaded queue records the loss of its deleted jobs.
+  const hasLostJobs =
+    share.isHolding === true && share.startOffset >= 0 && share.startOffset < partition.log.logStartOffset
+  if (share.resume || hasLostJobs) deps.shares.resume(share.group, id)
   const forecast = await forecastLog(deps.timers, partition.log, bucketWaitMs())
   const status = isCurrent ? deps.shares.statusOf(share.group, id) : undefined
   const view = status && deps.shares.viewOf(share.group, id)

@@ -5,6 +5,7 @@ import { expect } from 'chai'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../../src/client/index.ts'
 import { failureOf } from '../../support/failures.ts'
+import { until } from '../../support/ledger.ts'
 import { scratch } from '../../support/scratch.ts'
 import { TestQueue } from './test-queue.ts'
 
@@ -70,6 +71,30 @@ describe('access to dead letters', () => {
     const values: string[] = []
     await queue.work(1, (_id, { value }) => values.push(Buffer.from(value!).toString()))
     expect(values).to.deep.equal(['secret value'])
+  })
+
+  it('shows lost jobs only to a user who may describe both their topic and their queue', async () => {
+    const topic = 'hidden-topic'
+    const group = 'hidden-queue'
+    await weir.admin.createTopic({ name: topic, partitions: 1 })
+    await using producer = weir.producer()
+    await producer.send({ topic, value: 'v' })
+    await weir.admin.resetQueue(group, 'start', { partitions: [{ topic }], execute: true })
+    await weir.admin.trimPartition({ topic, partition: 0 }, 1)
+    await until(async () => {
+      await weir.admin.describeQueue(group)
+      return (await weir.admin.listJobLosses({ group })).total === 1 ? undefined : 'no loss'
+    })
+    const grants = [`DESCRIBE TOPIC ${topic}`, `DESCRIBE GROUP ${group}`]
+    for (const [index, own] of [grants.slice(0, 1), grants.slice(1), grants].entries()) {
+      const { admin } = await connectUser(`viewer${index}`, 'DESCRIBE CLUSTER kafka-cluster', ...own)
+      for (const seen of [await admin.listJobLosses(), await admin.describeCluster()])
+        expect(JSON.stringify(seen).includes('hidden'), own.join()).to.equal(own === grants)
+      expect(await failureOf(admin.acknowledgeJobLosses({ group }))).to.have.property(
+        'name',
+        'CLUSTER_AUTHORIZATION_FAILED'
+      )
+    }
   })
 
   it('copies records only while every reader of the topic may read the source', async () => {

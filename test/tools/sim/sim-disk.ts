@@ -57,6 +57,7 @@ export class SimDisk {
   #hungCalls: (() => void)[] = []
   /** The free space on the volume. It is unlimited until `fill` is called. */
   #freeBytes = Infinity
+  #totalBytes = DISK_BYTES
   openFilesMax: number
   /** The operations that are in progress. */
   readonly #pending = new Set<PendingOperation>()
@@ -146,8 +147,8 @@ export class SimDisk {
       },
       space: (dir) =>
         this.#later(lifetime, 'space', dir, () => ({
-          totalBytes: DISK_BYTES,
-          usableBytes: Math.min(DISK_BYTES, this.#freeBytes)
+          totalBytes: this.#totalBytes,
+          usableBytes: Math.min(this.#totalBytes, this.#freeBytes)
         })),
       openFilesMax: () => this.openFilesMax,
       lock: (path) => this.#later(lifetime, 'lock', path, () => this.#lock(lifetime, path))
@@ -204,7 +205,8 @@ export class SimDisk {
   }
 
   /** Simulates another program filling the volume, which leaves `freeBytes` free until `heal` is called. */
-  fill(freeBytes: number): void {
+  fill(freeBytes: number, totalBytes = DISK_BYTES): void {
+    this.#totalBytes = totalBytes
     this.#freeBytes = freeBytes
     this.isFaulty = this.wasFaulty = this.mayBeCorrupt = true
   }

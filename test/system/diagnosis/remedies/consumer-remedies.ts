@@ -55,6 +55,17 @@ async function idleQueue(sim: SimulatedState): Promise<void> {
 const reject: JobHandler<ActiveJob> = (job) => job.reject()
 
 export const CONSUMER_REMEDIES: readonly SimulatedRemedy[] = [
+  {
+    state: 'trimmed jobs',
+    stage: async (sim) => {
+      await idleQueue(sim)
+      await sim.admin.trimPartition({ topic: 't', partition: 0 }, 2)
+      await sim.world.sleep(11_000)
+    },
+    ask: 'cluster health',
+    code: 'job-loss',
+    inspect: ['health: loss list']
+  },
   { state: 'a missing group', ask: GROUP, code: 'not-found', inspect: ['group: group list', 'group: queue list'] },
   {
     state: 'a dead coordinator',

@@ -45,9 +45,9 @@ describe('free space', () => {
     const { space } = await volume(100 * 1024 * MIB, -1)
     await space.measure()
     space.recordWrite(89 * 1024 * MIB)
-    expect(space.hasSpaceForDeletedTopics).to.equal(true)
+    expect(space.isLow).to.equal(false)
     space.recordWrite(900 * MIB)
-    expect(space.hasSpaceForDeletedTopics).to.equal(false)
+    expect(space.isLow).to.equal(true)
   })
 
   it('uses only its share of a shared volume between two measurements', async () => {

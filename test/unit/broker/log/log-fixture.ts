@@ -57,6 +57,7 @@ export function quickDisk(): MemoryDisk {
 
 const UNLIMITED_SPACE: PartitionLogDependencies['space'] = {
   isFull: false,
+  isLow: false,
   admitAppend: () => true,
   recordWrite: () => {},
   lowSpaceFault: () => undefined,

@@ -9,7 +9,9 @@ export interface DelayingQueue {
   'partitions'?: (number)[];
   'positions'?: (_weir_v1_CommittedPosition)[];
   'isHoldEnabled'?: (boolean);
+  'isIdle'?: (boolean);
   'letters'?: (_weir_v1_HeldLetter)[];
+  '_isIdle'?: "isIdle";
 }
 
 export interface DelayingQueue__Output {
@@ -18,5 +20,7 @@ export interface DelayingQueue__Output {
   'partitions': (number)[];
   'positions': (_weir_v1_CommittedPosition__Output)[];
   'isHoldEnabled': (boolean);
+  'isIdle'?: (boolean);
   'letters': (_weir_v1_HeldLetter__Output)[];
+  '_isIdle'?: "isIdle";
 }

@@ -11,8 +11,10 @@ export interface InspectedShare {
   'resume'?: (boolean);
   'refresh'?: (boolean);
   'countBefore'?: (number | string | Long);
+  'isHolding'?: (boolean);
   '_refresh'?: "refresh";
   '_countBefore'?: "countBefore";
+  '_isHolding'?: "isHolding";
 }
 
 export interface InspectedShare__Output {
@@ -24,6 +26,8 @@ export interface InspectedShare__Output {
   'resume': (boolean);
   'refresh'?: (boolean);
   'countBefore'?: (number);
+  'isHolding'?: (boolean);
   '_refresh'?: "refresh";
   '_countBefore'?: "countBefore";
+  '_isHolding'?: "isHolding";
 }

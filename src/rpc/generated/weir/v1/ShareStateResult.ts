@@ -8,6 +8,8 @@ export interface ShareStateResult {
   'state'?: (Buffer | Uint8Array | string);
   'pages'?: (_weir_v1_SharePage)[];
   'hasMorePages'?: (boolean);
+  'isForWorkers'?: (boolean);
+  '_isForWorkers'?: "isForWorkers";
 }
 
 export interface ShareStateResult__Output {
@@ -15,4 +17,6 @@ export interface ShareStateResult__Output {
   'state': (Buffer);
   'pages': (_weir_v1_SharePage__Output)[];
   'hasMorePages': (boolean);
+  'isForWorkers'?: (boolean);
+  '_isForWorkers'?: "isForWorkers";
 }

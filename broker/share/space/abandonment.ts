@@ -1,0 +1,99 @@
+// Lets the holds of one partition's abandoned queues yield. A hold moves only past offsets whose loss is committed, and
+// returns as soon as its coordinator no longer reports the queue as idle. An instance serves one leader epoch.
+
+import { StringMap, StringSet } from '../../../src/base/string-map.ts'
+import type { Logger } from '../../../src/ports.ts'
+import type { Hold } from '../../log/cleanup/hold.ts'
+import type { Partition } from '../../replica/partition.ts'
+import { ignoreFault } from '../hold/queue-table.ts'
+import type { RecordJobLoss } from '../job-loss-recorder.ts'
+import { measureAge } from '../jobs/backlog.ts'
+import type { JobView, JobViews } from '../jobs/job-view.ts'
+
+export interface AbandonmentDependencies {
+  readonly logger: Logger
+  readonly shares: Pick<JobViews, 'openView'>
+  readonly recordJobLoss: RecordJobLoss
+  /** Returns offsets.retention.minutes, in ms. */
+  abandonedAfterMs(): number
+}
+
+/** Stands for the overdue delayed jobs that no queue has read. */
+const NO_QUEUE = ''
+const BUCKET_WAIT_MS = 1_000
+
+export class Abandonment {
+  readonly #deps: AbandonmentDependencies
+  readonly #partition: Partition
+  #idle = new StringSet()
+  /** Has an entry for each abandoned queue: the offset before which its loss is committed. */
+  readonly #lostEnds = new StringMap<number>()
+
+  constructor(deps: AbandonmentDependencies, partition: Partition) {
+    this.#deps = deps
+    this.#partition = partition
+    this.#lostEnds.set(NO_QUEUE, 0)
+  }
+
+  /** Sets the queues that are not paused, and have had no member for offsets.retention.minutes. */
+  setIdle(groups: readonly string[]): void {
+    this.#idle = new StringSet()
+    for (const group of [NO_QUEUE, ...groups]) this.#idle.add(group)
+    for (const group of [...this.#lostEnds.keys()]) if (!this.#idle.has(group)) this.#lostEnds.delete(group)
+  }
+
+  withoutLost(holds: readonly Hold[]): readonly Hold[] {
+    return holds.map((hold) => {
+      const offset = this.#lostEndOf(hold) ?? 0
+      return offset > hold.offset ? { ...hold, offset } : hold
+    })
+  }
+
+  /** Gives up the records that only abandoned queues keep. Call this only while a replica is low on space. */
+  async release(): Promise<void> {
+    const { index: partition, leader, log, topic, topicId } = this.#partition
+    for (const { kind, localBytes, name } of log.cleanup.plan.holds) {
+      if (kind === 'queue' && localBytes > 0 && this.#idle.has(name) && !this.#lostEnds.has(name))
+        await this.#checkAbandoned(name)
+    }
+    if (!log.isOpen || this.#partition.leader !== leader) return
+    const { holds } = log.cleanup.plan
+    const others = holds.filter((hold) => this.#lostEndOf(hold) === undefined)
+    const { compactionEnd, logStartOffset } = log.cleanup.planWithSources(others)
+    const toOffset = Math.max(compactionEnd, logStartOffset)
+    for (const hold of holds) {
+      const fromOffset = Math.max(hold.offset, log.logStartOffset)
+      if (this.#lostEndOf(hold) === undefined || fromOffset >= toOffset) continue
+      const group = groupOf(hold)!
+      const loss = { topicId, partition, group, fromOffset, toOffset, cause: 'abandoned' } as const
+      if (!(await this.#deps.recordJobLoss(loss))) return
+      this.#deps.logger.warn('low disk space, giving up abandoned jobs', { topic, ...loss })
+      if (this.#lostEnds.has(group)) this.#lostEnds.set(group, toOffset)
+    }
+  }
+
+  /** A queue needs no worker while none of its jobs is due, so being idle is not enough. */
+  async #checkAbandoned(group: string): Promise<void> {
+    const { index: partition, topicId } = this.#partition
+    const ageMs = await this.#deps.shares
+      .openView(group, { topicId, partition })
+      .then(measureReadyMs)
+      .catch(ignoreFault)
+    if ((ageMs ?? 0) >= this.#deps.abandonedAfterMs() && this.#idle.has(group)) this.#lostEnds.set(group, 0)
+  }
+
+  #lostEndOf(hold: Hold): number | undefined {
+    const group = groupOf(hold)
+    return group === undefined ? undefined : this.#lostEnds.get(group)
+  }
+}
+
+/** Due times always count, because a queue that was created by a reset applies them only once a worker has joined. */
+function measureReadyMs(view: JobView): Promise<number> {
+  return measureAge({ ...view, settings: { ...view.settings, isDelayEnabled: true } }, () => BUCKET_WAIT_MS)
+}
+
+function groupOf({ kind, name }: Hold): string | undefined {
+  if (kind === 'queue') return name
+  return kind === 'delayed-job' && name === 'abandoned' ? NO_QUEUE : undefined
+}
