@@ -1,7 +1,7 @@
 // The lowest letter that a share partition's redriven jobs have in each partition of letters. These positions follow the
 // number of those jobs in the totals of their pages, where release 0.4 ignores them, and drops them with its next write.
 
-import { PageKind, totalsOf, type DeliveryState } from './delivery-state.ts'
+import { PageKind, startOffsetOf, totalsOf, type DeliveryState } from './delivery-state.ts'
 
 export interface HeldLetter {
   readonly topicId: string
@@ -21,6 +21,8 @@ export function redrivenCounts(jobs: number, letters: readonly HeldLetter[]): re
 
 /** Returns undefined if the state has redriven jobs, but does not say where their letters are. */
 export function heldLettersOf(state: DeliveryState): readonly HeldLetter[] | undefined {
+  // Only a loaded share partition removes its finished jobs from the pages.
+  if (startOffsetOf(state) === state.endOffset && totalsOf(state, PageKind.blockedKeys) === undefined) return []
   const [, length, ...rest] = totalsOf(state, PageKind.redriven)?.counts ?? [0, 0]
   const letters: HeldLetter[] = []
   while (rest.length > 3) {

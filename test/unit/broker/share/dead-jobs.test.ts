@@ -113,6 +113,8 @@ describe('dead jobs of a share partition', () => {
     expect(await heldBy(queue.stored)).to.deep.equal([2])
     const pages = queue.stored.pages!.map((totals) => ({ ...totals, counts: totals.counts.slice(0, 1) }))
     expect(await heldBy({ ...queue.stored, pages })).to.deep.equal([0, 0])
+    await queue.settle(await queue.take(1), 'accept')
+    expect(await heldBy(queue.stored)).to.deep.equal([])
   })
 
   it('are a recorded loss if their record is deleted during their last attempt', async () => {
