@@ -66,7 +66,7 @@ const OPERATIONS: { readonly [Name in keyof AdminMethods]: OperationOf<AdminMeth
   listTopics: { actions: ['describeTopic'] },
   listDeletedTopics: { actions: ['describeTopic'] },
   listPartitions: { actions: ['describeTopic'] },
-  listJobLosses: { actions: ['describeTopic', 'describeGroup'] },
+  listJobLosses: { actions: ['describeJobs'] },
   listDataLosses: { actions: ['describeTopic'] },
   listHistory: { actions: ['describeTopic'] },
   describeConfigs: { actions: ['describeTopicConfigs', 'describeGroupConfigs', 'describeClusterConfigs'] },

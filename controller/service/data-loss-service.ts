@@ -42,7 +42,7 @@ export function dataLossService({ access, controller, forwarder }: DataLossServi
     forwarder.active(methods.admin.listJobLosses, async (request, { principal }) => {
       const { topic, group, includeAcknowledged } = request
       if (topic !== undefined) throwIf(access.authorize(principal, 'describeTopic', topic))
-      if (group !== undefined && group !== '') throwIf(access.authorize(principal, 'describeGroup', group))
+      if (group !== undefined && group !== '') throwIf(access.authorize(principal, 'describeJobs', group))
       checkFilter(request)
       const losses = jobLosses(await controller.read()).filter(
         (loss) =>
@@ -65,7 +65,7 @@ export function dataLossService({ access, controller, forwarder }: DataLossServi
 export function canDescribeJobLoss(access: Access, principal: Principal, { topic, group }: JobLoss): boolean {
   return (
     access.isAuthorized(principal, 'describeTopic', topic) &&
-    (group === '' || access.isAuthorized(principal, 'describeGroup', group))
+    (group === '' || access.isAuthorized(principal, 'describeJobs', group))
   )
 }
 
