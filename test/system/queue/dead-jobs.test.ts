@@ -82,6 +82,7 @@ describe('dead jobs on one broker', () => {
     await queue.produce(1, { from: 1 })
     await queue.reject(1)
     expect(await redrive(queue)).to.include({ redriven: 2 })
+    expect(await queue.work(2)).to.deep.equal([0, 1])
   })
 
   for (const [name, settings] of [
