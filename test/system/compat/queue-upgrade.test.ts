@@ -11,6 +11,7 @@ import type { Job, QueueCounts, Weir } from '../../../src/client/types.ts'
 import { until } from '../../support/ledger.ts'
 import { skip } from '../interop/external-program.ts'
 import { buildEarlierRelease, EARLIER_RELEASES } from './earlier-release/build.ts'
+import { rollNodes } from './earlier-release/roll.ts'
 
 const WAIT_MS = 60_000
 const HOUR_MS = 3_600_000
@@ -47,15 +48,7 @@ describe('queues of release 0.3 @slow', () => {
   }
 
   async function roll(release: string | undefined, nodes = [...cluster.controllers, ...cluster.brokers]) {
-    const { admin } = clients.current
-    for (const node of nodes) {
-      node.kill('SIGTERM')
-      await node.exited
-      node.release = release
-      await node.start()
-      await node.ready()
-      await until(async () => (await admin.listPartitions(undefined, true))[0]?.topic, WAIT_MS)
-    }
+    await rollNodes(clients.current, nodes, release)
   }
 
   it('work while the brokers run different releases', async () => {
