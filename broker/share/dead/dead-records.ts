@@ -6,7 +6,7 @@ import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { Ports } from '../../../src/ports.ts'
 import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
-import { RECORD_DELETED, sizeOf, totalSize } from '../record-runs.ts'
+import { RECORD_DELETED, sizeOf, totalSize, type Run } from '../record-runs.ts'
 import type { RecordStates } from '../record-states.ts'
 import type { OffsetRange } from '../share-types.ts'
 import { DeadJobs, type DeadJobsDependencies, type DeadJobsOwner } from './dead-jobs.ts'
@@ -82,22 +82,31 @@ export class DeadRecords {
 
   /**
    * Keeps the dead records in the main state, whose size is limited. Neighbors share a range if they give up their
-   * errors. Further ranges count toward the limit on locks, which eventually stops the partition.
+   * errors. Further ranges count toward the limit on locks, which eventually stops the partition. Only rejected jobs are
+   * discarded to make room, because a program for release 0.3 rejects the jobs that it wants to drop.
    */
   #hold(states: RecordStates<unknown>): void {
-    const { keepsDeadJobs, maxRecordLocks } = this.#owner.settings()
+    const { deliveryCountLimit, keepsDeadJobs, maxRecordLocks } = this.#owner.settings()
     const rangesMax = keepsDeadJobs ? maxRecordLocks : Math.max(maxRecordLocks, this.#inherited)
     const deadRuns = () => states.runs.filter(({ isDead }) => isDead)
+    const isRejected = ({ failures }: Run<unknown>) => failures < deliveryCountLimit
     const bySize = () => deadRuns().sort((a, b) => sizeOf(a) - sizeOf(b))
     const runs = deadRuns()
     if (runs.length > rangesMax) {
       for (const [index, run] of runs.entries()) {
         const previous = runs[index - 1]
         if (previous?.last !== run.first - 1) continue
+        if (isRejected(previous) !== isRejected(run)) continue
         previous.reason = previous.worker = ''
         Object.assign(run, previous, { first: run.first, last: run.last })
       }
       states.commit()
+      this.#discard(
+        states,
+        bySize()
+          .filter(isRejected)
+          .slice(0, Math.max(deadRuns().length - rangesMax, 0))
+      )
       // Until a worker attaches, the group may consist of Kafka consumers, which dead records must not stop.
       if (!keepsDeadJobs) this.#discard(states, deadRuns().slice(rangesMax))
     }

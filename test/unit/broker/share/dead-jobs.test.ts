@@ -228,20 +228,19 @@ describe('dead jobs of a share partition', () => {
     expect(letters.topics.indexMemory.bytes).to.equal(BROKER_BYTES)
   })
 
-  for (const outcome of ['release', 'reject'] as const)
-    it(`stop their partition until the end of an upgrade, if too many have died of a ${outcome}`, async () => {
-      await start({ maxRecordLocks: 10, deliveryCountLimit: outcome === 'reject' ? 5 : 1 }, 2)
-      await queue.add(repeat(50, {}))
-      await queue.time.settle()
-      for (const index of range(40)) await queue.settle(await queue.take(1), index % 2 === 0 ? 'accept' : outcome)
-      await queue.failOver()
-      expect(await queue.take(1)).to.deep.equal([])
-      expect(queue.status).to.include({ deadPending: 20, ready: 10 })
-      expect(queue.status.deadLetterFault?.message).to.contain('share.partition.max.record.locks=10')
-      await queue.finalize()
-      await queue.time.until('the letters are written', () => queue.status.deadLetters === 20)
-      expect(await queue.take(1)).to.deep.equal([40])
-    })
+  it('stop their partition until the end of an upgrade, if too many have run out of attempts', async () => {
+    await start({ maxRecordLocks: 10, deliveryCountLimit: 1 }, 2)
+    await queue.add(repeat(50, {}))
+    await queue.time.settle()
+    for (const index of range(40)) await queue.settle(await queue.take(1), index % 2 === 0 ? 'accept' : 'release')
+    await queue.failOver()
+    expect(await queue.take(1)).to.deep.equal([])
+    expect(queue.status).to.include({ deadPending: 20, ready: 10 })
+    expect(queue.status.deadLetterFault?.message).to.contain('share.partition.max.record.locks=10')
+    await queue.finalize()
+    await queue.time.until('the letters are written', () => queue.status.deadLetters === 20)
+    expect(await queue.take(1)).to.deep.equal([40])
+  })
 
   it('never stop Kafka consumers that have inherited some during an upgrade', async () => {
     await start({ maxRecordLocks: 10, deliveryCountLimit: 1 }, 2)
@@ -293,13 +292,13 @@ describe('dead jobs of a share partition', () => {
   it('wait for the end of an upgrade without using up the locks', async () => {
     await start({ maxRecordLocks: 10 }, 2)
     for (let round = 0; round < 5; round++) await reject(10)
-    // These leave 11 ranges, of which only the smallest uses a lock.
+    // Of the 11 ranges that these leave, the smallest and oldest one is discarded.
     await queue.add(repeat(20, {}))
     await queue.time.settle()
     for (const index of range(20)) await queue.settle(await queue.take(1), index % 2 === 0 ? 'accept' : 'reject')
     await queue.failOver()
-    expect(queue.status).to.include({ deadPending: 60, ready: 0 })
+    expect(queue.status).to.include({ deadPending: 59, ready: 0 })
     await queue.finalize()
-    await queue.time.until('the letters are written', () => queue.status.deadLetters === 60)
+    await queue.time.until('the letters are written', () => queue.status.deadLetters === 59)
   })
 })
