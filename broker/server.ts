@@ -26,6 +26,7 @@ import type { SearchBatches } from './log/segment/timestamp-search.ts'
 import { Archives } from './remote/archives.ts'
 import type { RecompressBatch } from './replica/produce/batch-recompression.ts'
 import type { ReplicaManager } from './replica/replica-manager.ts'
+import { HoldMonitor } from './replica/status/hold-monitor.ts'
 import { UsageMeter } from './replica/status/usage-meter.ts'
 import type { ValidateBatch } from './replica/produce/validation-queue.ts'
 import type { FindLocalHost } from './wiring/advertised-addresses.ts'
@@ -219,7 +220,8 @@ async function createComponents(
   })
   attachQueueHolds(ports, membership, { logs, queueHolds: coordinators.queueHolds, replicas })
   const queues = createQueueMetrics(config, ports, membership, security.access, groups)
-  const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls, queues })
+  const holds = new HoldMonitor({ access: security.access, clock, logs, metrics, replicas, timers })
+  const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls, queues, holds })
   sampleBrokerMetrics(config, ports, replicas, coordinators)
   const directory = new DataDirectoryMonitor({
     dir: config['data.dir'],
@@ -228,9 +230,7 @@ async function createComponents(
     logger,
     metrics,
     lostFile: () => logs.findLostFile(),
-    onLost: (path) => {
-      void exitAfterDirectoryLoss(path, ports, membership, replicas)
-    }
+    onLost: (path) => void exitAfterDirectoryLoss(path, ports, membership, replicas)
   })
   options.observe?.({ logs, replicas, metadata, memory, groups, shares })
   try {
@@ -247,6 +247,7 @@ async function createComponents(
         remote,
         logs,
         memory,
+        holds,
         usage: new UsageMeter(clock, logs)
       },
       {

@@ -26,8 +26,9 @@ export interface GroupLagDependencies extends BoundaryDependencies {
   readonly metrics: Metrics
   readonly groups: GroupCoordinator
   readonly brokerCalls: BrokerCalls
-  /** The gauges of queues, which are measured at the same times. */
+  /** The gauges of queues and holds, which are measured at the same times. */
   readonly queues?: { measure(): Promise<void> }
+  readonly holds?: { measure(): Promise<void> }
 }
 
 interface LagLabels extends Readonly<Record<string, string>> {
@@ -55,7 +56,7 @@ export class GroupLagMetrics {
   start(): void {
     this.#timer = this.#boundary.after(INTERVAL_MS, () => {
       this.#boundary.spawn(
-        Promise.all([this.measure(), this.#deps.queues?.measure()]).finally(() => {
+        Promise.all([this.measure(), this.#deps.queues?.measure(), this.#deps.holds?.measure()]).finally(() => {
           if (!this.#closed) this.start()
         })
       )

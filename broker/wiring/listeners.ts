@@ -29,6 +29,7 @@ import { kafkaListener } from '../listener/kafka/handlers.ts'
 import { capConnections, maxOpenSegmentFiles } from '../log/directory/file-budget.ts'
 import { serveMissedMarkers } from '../replica/recovery/lost-outcomes.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { HoldMonitor } from '../replica/status/hold-monitor.ts'
 import type { UsageMeter } from '../replica/status/usage-meter.ts'
 import type { LossDependencies } from '../replica/recovery/accept-loss.ts'
 import { advertisedAddresses, type BrokerAddresses, type FindLocalHost } from './advertised-addresses.ts'
@@ -63,6 +64,7 @@ export interface RequestBackends {
   readonly coordinators: Coordinators
   readonly mirrors: Mirrors
   readonly remote: Remote
+  readonly holds: HoldMonitor
   readonly usage: UsageMeter
   readonly logs: LogManager
   readonly memory: MemoryBudget
@@ -279,6 +281,7 @@ function createClientHandlers(
       countStrays: () => backends.logs.strays.count(timers),
       kafka,
       remote: backends.remote,
+      holds: backends.holds,
       usage: backends.usage
     }),
     ...transactionService({

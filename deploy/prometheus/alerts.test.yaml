@@ -437,6 +437,42 @@ tests:
         exp_samples:
           - { labels: '{job="bad", group="mail", topic="jobs"}', value: 1 }
 
+  - name: WeirHoldLarge
+    interval: 1m
+    input_series:
+      - { series: 'weir_log_hold_warning{job="bad", instance="a", topic="jobs", reason="large"}', values: 1x40 }
+      - { series: 'weir_log_hold_warning{job="healthy", instance="a", topic="jobs", reason="unknown"}', values: 1x40 }
+      - { series: 'weir_log_hold_warning{job="brief", instance="a", topic="jobs", reason="large"}', values: _x30 1 stale }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirHoldLarge", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", topic="jobs"}', value: 1 }
+
+  - name: WeirHoldUnknown
+    interval: 1m
+    input_series:
+      - { series: 'weir_log_hold_warning{job="bad", instance="a", topic="jobs", reason="unknown"}', values: 1x40 }
+      - { series: 'weir_log_hold_warning{job="healthy", instance="a", topic="jobs", reason="large"}', values: 1x40 }
+      - { series: 'weir_log_hold_warning{job="brief", instance="a", topic="jobs", reason="unknown"}', values: _x30 1 stale }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirHoldUnknown", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", topic="jobs"}', value: 1 }
+
+  - name: WeirHoldRejectsWrites
+    interval: 1m
+    input_series:
+      - { series: 'weir_log_hold_warning{job="bad", instance="a", topic="jobs", reason="rejecting"}', values: 1x40 }
+      - { series: 'weir_log_hold_warning{job="healthy", instance="a", topic="jobs", reason="large"}', values: 1x40 }
+      - { series: 'weir_log_hold_warning{job="brief", instance="a", topic="jobs", reason="rejecting"}', values: _x30 1 stale }
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="WeirHoldRejectsWrites", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{job="bad", topic="jobs"}', value: 1 }
+
   - name: WeirDeadLettersBlocked
     interval: 1m
     input_series:

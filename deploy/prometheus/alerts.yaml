@@ -327,10 +327,40 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Retention will soon delete records that a queue has not processed.
+          summary: Retention will soon delete records that a queue has neither processed nor held.
           description: Queue {{ $labels.group }} is about to lose {{ $value }} records of {{ $labels.topic }}.
-          next_step: Add workers, or raise the topic's retention.
+          next_step: Add workers, turn on `share.hold.enable` and `queue.hold.enable`, or raise the topic's retention.
           runbook: docs/operating-queues.md#retention
+
+      - alert: WeirHoldLarge
+        expr: max by (job, topic) (weir_log_hold_warning{reason="large"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Unfinished jobs keep so much disk space that their topic may soon reject writes.
+          description: Topic {{ $labels.topic }} keeps a large part of a disk for unfinished jobs.
+          next_step: Run `weir explain topic TOPIC` to find the queue, and finish its oldest jobs.
+          runbook: docs/troubleshooting.md#held-records
+
+      - alert: WeirHoldUnknown
+        expr: max by (job, topic) (weir_log_hold_warning{reason="unknown"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A topic has not been cleaned up for 15 minutes, because its unfinished jobs are unknown.
+          description: Topic {{ $labels.topic }} keeps all its records.
+          next_step: Run `weir explain topic TOPIC`, and restore the group coordinators or finish the upgrade.
+          runbook: docs/troubleshooting.md#held-records
+
+      - alert: WeirHoldRejectsWrites
+        expr: max by (job, topic) (weir_log_hold_warning{reason="rejecting"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: A topic rejects writes, because it keeps unfinished jobs while a disk is low on space.
+          description: Topic {{ $labels.topic }} rejects writes.
+          next_step: Run `weir explain topic TOPIC`, and release its holds or add disk space.
+          runbook: docs/troubleshooting.md#held-records
 
       - alert: WeirDeadLettersBlocked
         expr: max by (job, group, topic) (weir_queue_blocked_dead_letters) > 0

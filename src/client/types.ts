@@ -28,9 +28,10 @@ import type {
   ResetTarget
 } from './group/group-types.ts'
 import type { BucketAdmin } from './admin/bucket-types.ts'
+import type { CleanupHold } from './admin/hold-types.ts'
 import type { JobAdmin } from './admin/job-types.ts'
 import type { MirrorAdmin } from './admin/mirror-types.ts'
-import type { QueueAdmin } from './admin/queue-types.ts'
+import type { QueueAdmin, UnfinishedJobs } from './admin/queue-types.ts'
 import type { DiagnosisAdmin } from './diagnosis/diagnosis-types.ts'
 import type {
   AddControllerOptions,
@@ -80,6 +81,7 @@ export type * from './admin/election-types.ts'
 export type * from './admin/health-types.ts'
 export type * from './admin/bucket-types.ts'
 export type * from './admin/history-types.ts'
+export type * from './admin/hold-types.ts'
 export type * from './admin/job-types.ts'
 export type * from './admin/deleted-topic-types.ts'
 export type * from './admin/mirror-types.ts'
@@ -279,10 +281,12 @@ export interface ConfigSynonym {
 
 /** The effect of a configuration change on the records that are stored now. */
 export interface RetentionPreview {
-  /** The topics whose retention time or size the change would reduce, even if it would delete nothing yet. */
+  /** The topics whose retention the change would reduce or whose holds it turns off, even if it would delete nothing yet. */
   readonly topics: readonly TopicRetentionPreview[]
   /** The brokers whose replicas are not included, because they are down or run release 0.2. */
   readonly missingBrokers: readonly number[]
+  /** For a change of one topic, the unfinished jobs that it would delete. Absent if there are none. */
+  readonly unfinishedJobs?: UnfinishedJobs
 }
 
 /** What the current retention keeps and the new retention would delete. One replica of each partition is counted. */
@@ -293,6 +297,8 @@ export interface TopicRetentionPreview {
   /** The number of offsets. A compacted topic may have fewer records. */
   readonly records: number
   readonly sizeBytes: number
+  /** The holds that would keep further records, if any. Those are deleted once they are released. */
+  readonly holds?: readonly CleanupHold[]
 }
 
 export interface ConfigChange {
@@ -337,6 +343,8 @@ export interface ReplicaSize extends TopicPartition {
   readonly offsetLag: number
   /** The progress of log compaction. Absent or null if the topic is not compacted. */
   readonly compaction?: CompactionProgress | null
+  /** Set for a leader that rejects writes, because unfinished jobs keep records while a replica is low on space. */
+  readonly rejectsWrites?: boolean | undefined
 }
 
 /** The progress of log compaction on one replica. */

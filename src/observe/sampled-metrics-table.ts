@@ -131,14 +131,25 @@ export const BROKER_METRICS: readonly MetricRow[] = [
     'Age of the oldest unfinished record of a queue in milliseconds since it became due, or 0.',
     ['group', 'topic']
   ),
-  gauge('weir_queue_expiring_jobs', 'Number of unfinished records that have reached 80% of a retention limit.', [
-    'group',
-    'topic'
-  ]),
+  gauge(
+    'weir_queue_expiring_jobs',
+    'Number of unfinished records that have reached 80% of a retention limit and are not held.',
+    ['group', 'topic']
+  ),
   gauge('weir_queue_blocked_dead_letters', 'Number of failed records that the dead-letter topic does not accept.', [
     'group',
     'topic'
   ]),
+  gauge(
+    'weir_log_held_bytes',
+    'Disk space that a kind of hold keeps from retention and compaction, if any. The kinds overlap.',
+    ['topic', 'kind']
+  ),
+  gauge(
+    'weir_log_hold_warning',
+    'Is 1 while the holds of a topic need attention. The reason is large, unknown or rejecting.',
+    ['topic', 'reason']
+  ),
   gauge('weir_queue_paused', 'Whether a queue is paused.', ['group']),
   gauge('weir_queue_workers', 'Number of workers and share consumers of a queue.', ['group']),
   gauge(

@@ -12,6 +12,7 @@ import type { BrokerReadiness } from '../../cluster/broker-readiness.ts'
 import type { MetadataLoader } from '../../cluster/metadata-loader.ts'
 import type { PeerMonitor } from '../../cluster/peer-monitor.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import type { HoldMonitor } from '../../replica/status/hold-monitor.ts'
 import type { UsageMeter } from '../../replica/status/usage-meter.ts'
 
 interface CoordinatorShardCounter {
@@ -25,6 +26,7 @@ export interface NodeServiceDependencies {
   readonly peers: PeerMonitor
   readonly readiness: BrokerReadiness
   readonly replicas: ReplicaManager
+  readonly holds: HoldMonitor
   readonly usage: UsageMeter
   readonly kafka: { readonly reachedLimit: string | undefined }
   readonly remote: { status(): BucketStatus | undefined }
@@ -39,7 +41,12 @@ export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
       const denied = deps.access.authorize(principal, 'describeCluster')
       if (denied !== undefined) throw new WeirError(denied)
       const strayReplicas = await deps.countStrays()
-      return { ...describeNode(deps), ...(strayReplicas > 0 && { strayReplicas }) }
+      const topics = deps.holds.describe(principal)
+      return {
+        ...describeNode(deps),
+        ...(topics.length > 0 && { held: { topics } }),
+        ...(strayReplicas > 0 && { strayReplicas })
+      }
     })
   ]
 }

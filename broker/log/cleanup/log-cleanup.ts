@@ -50,14 +50,17 @@ export class LogCleanup {
     return Math.max(this.#core.logStartOffset, cleanup === 'compaction' ? this.#core.compaction.cleanedOffset : 0)
   }
 
-  /** Searches the tier, refreshes the holds, and plans as if the log had `settings`. Rejects with RemoteReadError. */
-  async preview(settings: CleanupSettings = {}): Promise<CleanupPlan> {
+  /**
+   * Searches the tier, refreshes the holds, and plans as if the log had `settings`, and only those holds of its sources
+   * for which `applies` is true. Rejects with RemoteReadError.
+   */
+  async preview(settings: CleanupSettings = {}, applies: (hold: Hold) => boolean = () => true): Promise<CleanupPlan> {
     const tier = await this.#searchOwnTier(settings)
     const { compactionEnd, logStartOffset } = this.planWith({ tier }, settings).unheld
     const { holdSources } = this.#core.deps
     await holdSources?.refresh('retention', logStartOffset)
     if (compactionEnd > this.startOf('compaction')) await holdSources?.refresh('compaction', compactionEnd)
-    return this.planWith({ tier }, settings)
+    return this.planWith({ tier }, settings, holdSources?.holds().filter(applies))
   }
 
   /** Like `preview`, but ignores the hold sources, so it asks no other broker. */

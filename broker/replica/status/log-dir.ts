@@ -25,6 +25,7 @@ export interface ReplicaSize {
   readonly offsetLag: number
   /** Null when the topic is not compacted. */
   readonly compaction: CompactionProgress | null
+  readonly rejectsWrites?: true
 }
 
 /** The data directory. Its total and usable bytes are -1 if the operating system does not report them. */
@@ -46,11 +47,12 @@ export async function describeLogDir(
   return {
     path: dir,
     ...space,
-    replicas: replicas.partitions().map(({ topic, index, log, offsetLag }) => ({
+    replicas: replicas.partitions().map(({ topic, index, log, offsetLag, heldWrites }) => ({
       topic,
       partition: index,
       sizeBytes: log.sizeBytes,
       offsetLag,
+      ...(heldWrites && { rejectsWrites: true as const }),
       compaction: log.compaction.progress ?? null
     }))
   }

@@ -1,8 +1,9 @@
 // Reports the offsets of this broker's replicas, what its leaders know about their followers, and the state that
-// decides retention and compaction. Everything is read from memory.
+// decides retention and compaction. Only the holds of queues need requests to other brokers.
 
-import { forEachYielding } from '../../../src/base/async.ts'
+import { forEachYielding, withTimeout } from '../../../src/base/async.ts'
 import { valueOf, weirError } from '../../../src/base/error-code.ts'
+import { pacer } from '../../../src/base/pacer.ts'
 import { isStalled } from '../../../src/base/stall.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { findTopic } from '../../../src/access/visible-topics.ts'
@@ -19,12 +20,15 @@ import type {
   SegmentDescription
 } from '../../../src/rpc/messages.ts'
 import { partitionMetadata } from '../../../src/rpc/topic-metadata.ts'
-import { segmentsToDelete, type RetainedSegment } from '../../log/retention.ts'
+import type { RetainedSegment } from '../../log/retention.ts'
 import type { FollowerSyncState } from '../replication/isr.ts'
 import type { LookupDependencies } from '../lookup.ts'
 import type { Partition } from '../partition.ts'
+import { refreshJobHolds, reportHolds, visibleHolds } from './hold-report.ts'
 
 const PARTITIONS_MAX = 10_000
+/** A slow coordinator must not make this broker look unreachable. The last known holds are then reported. */
+const HOLDS_WAIT_MS = 1_000
 const CORRUPT_RANGES_MAX = 10
 /** A follower counts as throttled for this long after a throttle has held back its records. */
 const THROTTLED_MS = 5_000
@@ -68,6 +72,7 @@ export async function describeReplicas(
   const topic = valueOf(findTopic(access, principal, image, request.topic))
   const hasStorage = request.includeStorage && access.isAuthorized(principal, 'describeTopicConfigs', topic.name)
   const indexes = request.partitions.length === 0 ? [...topic.partitions.keys()] : [...new Set(request.partitions)]
+  if (hasStorage) await refreshHolds(deps, topic.id, indexes)
   const partitions: PartitionReplica[] = []
   let sample: Partition | undefined
   await forEachYielding(timers, indexes, 1, (index) => {
@@ -77,7 +82,7 @@ export async function describeReplicas(
     sample ??= hosted
     partitions.push({
       metadata: partitionMetadata(index, assigned),
-      replica: hosted === undefined ? null : describeReplica(deps, hosted, hasStorage)
+      replica: hosted === undefined ? null : describeReplica(deps, principal, hosted, hasStorage)
     })
   })
   return {
@@ -95,7 +100,28 @@ export async function describeReplicas(
   }
 }
 
-function describeReplica(deps: ReplicaStatusDependencies, partition: Partition, hasStorage: boolean): LocalReplica {
+async function refreshHolds(
+  { replicas, timers }: ReplicaStatusDependencies,
+  topicId: string,
+  indexes: readonly number[]
+): Promise<void> {
+  const led = indexes
+    .flatMap((index) => replicas.partition(topicId, index) ?? [])
+    .filter(({ leader }) => leader !== undefined)
+  const timeout = new Error()
+  await withTimeout(timers, pacer(timers)(led, refreshJobHolds), HOLDS_WAIT_MS, () => timeout).catch(
+    (error: unknown) => {
+      if (error !== timeout) throw error
+    }
+  )
+}
+
+function describeReplica(
+  deps: ReplicaStatusDependencies,
+  principal: Principal,
+  partition: Partition,
+  hasStorage: boolean
+): LocalReplica {
   const { leader, log } = partition
   return {
     role: log.offline ? 'failed' : partition.role,
@@ -107,11 +133,12 @@ function describeReplica(deps: ReplicaStatusDependencies, partition: Partition, 
     stalledMs: Math.round(log.health.stalledMs),
     stalled: isStalled(log.health.stalledMs, partition.sinceOutageMs),
     underMinIsr: leader?.hasMinIsr === false,
+    ...(partition.heldWrites && { rejectsWrites: true }),
     followers: Array.from(leader?.followers.values() ?? [], (one) => describeFollower(deps, one, log.logEndOffset)),
     corrupt: log.corruptRanges
       .slice(0, CORRUPT_RANGES_MAX)
       .map(({ from, to }) => ({ firstOffset: from.offset, lastOffset: to.offset - 1 })),
-    storage: hasStorage && log.isOpen ? describeStorage(partition) : null
+    storage: hasStorage && log.isOpen ? describeStorage(deps, principal, partition) : null
   }
 }
 
@@ -132,9 +159,13 @@ function describeFollower(
   }
 }
 
-function describeStorage({ log }: Partition): ReplicaStorage {
-  const retention = log.retention.input
-  const { segments } = retention
+function describeStorage(
+  { access }: ReplicaStatusDependencies,
+  principal: Principal,
+  { log }: Partition
+): ReplicaStorage {
+  const { segments } = log.retention.input
+  const { plan } = log.cleanup
   const { progress, range } = log.compaction
   const { head } = log.tier
   return {
@@ -142,7 +173,8 @@ function describeStorage({ log }: Partition): ReplicaStorage {
     segments: segments.length,
     oldestSegment: describeSegment(segments[0]!, segments[1]?.baseOffset),
     activeSegment: describeSegment(segments.at(-1)!),
-    deletableSegments: segmentsToDelete(retention),
+    deletableSegments: plan.deletedSegments,
+    holds: visibleHolds(access, principal, reportHolds(plan)),
     compaction: progress ?? null,
     cleanableOffset: range?.endOffset ?? -1,
     dirtyRatio: range?.dirtyRatio ?? 0,

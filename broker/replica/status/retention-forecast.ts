@@ -1,4 +1,4 @@
-// Predicts which records retention will delete soon.
+// Predicts which records retention will delete soon, unless a queue holds them.
 
 import type { Timers } from '../../../src/ports.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'

@@ -1,4 +1,5 @@
-// Computes what this broker would delete after a configuration change that shortens the retention.
+// Computes what this broker would delete after a configuration change that shortens the retention or turns off the
+// holds of queues.
 
 import { authorizeConfigs } from '../../../src/access/config-access.ts'
 import { Semaphore } from '../../../src/base/async.ts'
@@ -11,14 +12,16 @@ import { lookup, parseValue, unknownKey, type BrokerConfig } from '../../../src/
 import { MetadataDelta } from '../../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { checkItemCount } from '../../../src/metadata/item-limit.ts'
+import { isJobHold } from '../../../src/rpc/cleanup-holds.ts'
 import type { PreviewRetentionRequest, ReplicaRetention } from '../../../src/rpc/messages.ts'
 import type { CleanupSettings } from '../../log/cleanup/log-cleanup.ts'
-import { isShorter, NO_LIMITS, type Deletion, type RetentionLimits } from '../../log/retention.ts'
+import { isShorter, NO_LIMITS, type RetentionLimits } from '../../log/retention.ts'
 import { readFault } from '../fetch/read-fault.ts'
 import { CONCURRENT_LOOKUPS_MAX } from '../fetch/read-pacer.ts'
 import type { LookupDependencies } from '../lookup.ts'
 import type { Partition } from '../partition.ts'
 import { TopicConfigs } from '../topic-configs.ts'
+import { reportHolds, visibleHolds } from './hold-report.ts'
 
 export interface RetentionPreviewDependencies extends LookupDependencies {
   readonly config: BrokerConfig
@@ -45,19 +48,23 @@ export async function previewRetention(
     configs.updateDefaults(version)
     return ({ index, topicId }: Partition) => {
       const { holds = [], retentionBytes, retentionMs } = configs.logOf(topicId, index, version)
-      return { holds, retentionBytes, retentionMs }
+      return { holds, retentionBytes, retentionMs, holdsJobs: configs.of(topicId, version).topic['queue.hold.enable'] }
     }
   }
   const [current, next] = [retentionIn(image), retentionIn(withChange(image, resource, request))]
+  const releasesJobs = (partition: Partition) => current(partition).holdsJobs && !next(partition).holdsJobs
   const slots = new Semaphore(CONCURRENT_LOOKUPS_MAX)
   const previews = replicas
     .partitions()
     .filter(({ topic }) => request.topic === '' || topic === request.topic)
-    .filter((partition) => isShorter(unlessPaused(next(partition)), unlessPaused(current(partition))))
+    .filter(
+      (partition) =>
+        releasesJobs(partition) || isShorter(unlessPaused(next(partition)), unlessPaused(current(partition)))
+    )
     .map(async (partition) => {
       const { index, topic } = partition
-      const deletion = await slots.run(() => previewDeletion(partition, next(partition)))
-      return { topic, partition: index, ...deletion }
+      const deletion = await slots.run(() => previewDeletion(partition, next(partition), releasesJobs(partition)))
+      return { topic, partition: index, ...deletion, holds: visibleHolds(access, principal, deletion.holds) }
     })
   return Promise.all(previews)
 }
@@ -67,12 +74,22 @@ function unlessPaused(settings: Required<CleanupSettings>): RetentionLimits {
 }
 
 /** Resolves with what `settings` would delete in addition to the current ones. */
-async function previewDeletion({ index, log, topic }: Partition, settings: CleanupSettings): Promise<Deletion> {
+async function previewDeletion(
+  { index, leader, log, topic }: Partition,
+  settings: CleanupSettings,
+  releasesJobs: boolean
+): Promise<Omit<ReplicaRetention, 'partition' | 'topic'>> {
   try {
-    const [before, after] = await Promise.all([log.cleanup.preview(), log.cleanup.preview(settings)])
+    const [before, after] = await Promise.all([
+      log.cleanup.preview(),
+      log.cleanup.preview(settings, (hold) => !releasesJobs || !isJobHold(hold))
+    ])
     return {
       records: Math.max(after.logStartOffset - before.logStartOffset, 0),
-      sizeBytes: Math.max(after.deletedBytes - before.deletedBytes, 0)
+      sizeBytes: Math.max(after.deletedBytes - before.deletedBytes, 0),
+      holds: leader === undefined ? [] : reportHolds(after),
+      ...(after.logStartOffset > before.logStartOffset && { logStartOffset: after.logStartOffset }),
+      ...(releasesJobs && after.compactionEnd > after.logStartOffset && { compactionEnd: after.compactionEnd })
     }
   } catch (error) {
     throwIf(readFault(topic, index, error))

@@ -3,14 +3,13 @@
 import { WeirError } from '../../../src/base/error-code.ts'
 import { unlessBucketFails } from '../../replica/status/optional-read.ts'
 import type { JobEntry } from '../job-types.ts'
-import { isAvailable, stateOf } from '../record-runs.ts'
+import { isAvailable } from '../record-runs.ts'
 import { readDueTime } from '../schedule/scanner.ts'
 import { readRecord } from './job-content.ts'
 import { findEntry, type JobView } from './job-view.ts'
 
 interface Forecast {
   readonly offset: number
-  readonly setting: string
 }
 
 /** Returns undefined if the start offset and the stored main state are enough to compute these values. */
@@ -18,7 +17,7 @@ export async function measureBacklog(view: JobView, forecast: Forecast | undefin
   const { dead, schedule, settings } = view
   if (!settings.isDelayEnabled && schedule.isIdle && dead.redriven.size === 0) return undefined
   return {
-    expiring: forecast === undefined ? 0 : countExpiring(view, forecast),
+    expiring: forecast === undefined ? 0 : countUnfinished(view, forecast.offset),
     oldestMs: await measureAge(view, bucketWaitMs)
   }
 }
@@ -60,26 +59,16 @@ async function ageOf(view: JobView, { dueMs = 0, failures, offset }: JobEntry): 
   return sinceMs < 0 ? -1 : Math.max(Math.ceil(view.clock.wallMs() - sinceMs), 0)
 }
 
-/** Scheduled jobs count only against a size limit. */
-function countExpiring(view: JobView, { offset, setting }: Forecast): number {
-  return countUnfinished(view, offset, setting !== 'retention.ms')
-}
-
 /** Counts the unfinished records that the log has before `offset`. */
-export function countUnfinished(
-  { partition, schedule, states }: JobView,
-  offset: number,
-  countsScheduled = true
-): number {
+export function countUnfinished({ partition, schedule, states }: JobView, offset: number): number {
   const sizeOf = (first: number, end: number) =>
     Math.max(Math.min(end, offset) - Math.max(first, partition.log.logStartOffset), 0)
   const parkedBefore = (end: number) => {
     const { blocked, ready, retrying, scheduled } = schedule.parkedBefore(end)
-    return blocked + ready + retrying + (countsScheduled ? scheduled : 0)
+    return blocked + ready + retrying + scheduled
   }
   let count =
     sizeOf(states.endOffset, offset) + Math.max(parkedBefore(offset) - parkedBefore(partition.log.logStartOffset), 0)
-  for (const run of states.runs)
-    if (countsScheduled || stateOf(run) !== 'scheduled') count += sizeOf(run.first, run.last + 1)
+  for (const run of states.runs) count += sizeOf(run.first, run.last + 1)
   return count
 }

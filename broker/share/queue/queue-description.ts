@@ -129,7 +129,10 @@ export async function inspectQueues(
       const report = reports[next + at]!
       return sum + countFinished(state, 'status' in report ? report.logStartOffset : 0)
     }, 0)
-    const partitions = queue.partitions.map((one) => describePartition(deps, queue, one, reports[next++]!))
+    const { isHoldEnabled } = deps.settingsOf(queue.groupId, isUsedByWorkers(queue))
+    const partitions = queue.partitions.map((one) =>
+      describePartition(deps, queue, one, reports[next++]!, isHoldEnabled)
+    )
     inspected.push({ summary: summarize(deps, queue, partitions), partitions, finished })
   }
   return inspected
@@ -161,7 +164,8 @@ function describePartition(
   deps: QueueDescriptionDependencies,
   { groupId, members }: StoredQueue,
   { partition, state, topic }: SharePartitionState,
-  report: ShareInspection | Fault
+  report: ShareInspection | Fault,
+  isHoldEnabled: boolean
 ): QueuePartition {
   const [inspection, error] = 'status' in report ? [report, undefined] : [undefined, report]
   // Without members or a refresh, the leader may still hold the state from before a reset.
@@ -169,7 +173,8 @@ function describePartition(
     inspection && members.length === 0 && !needsLeader(deps, groupId, state)
       ? { ...inspection, loaded: null }
       : inspection
-  const counts = countsOf(state, current, deps.clock.wallMs())
+  const heldBytes = isHoldEnabled ? (inspection?.heldBytes ?? undefined) : undefined
+  const counts = { ...countsOf(state, current, deps.clock.wallMs()), ...(heldBytes !== undefined && { expiring: 0 }) }
   const { deadPending, expiring, inFlight } = counts
   const waiting = Math.max(counts.waiting - parkedCounts(state).waiting, 0)
   const { deadLetterTopic, maxRecordLocks } = deps.settingsOf(groupId)
@@ -182,6 +187,7 @@ function describePartition(
     startOffset: state === undefined ? -1 : startOffsetOf(state),
     endOffset: inspection?.highWatermark ?? -1,
     counts,
+    ...(heldBytes !== undefined && heldBytes > 0 && { heldBytes }),
     atLimit: inFlight + waiting + lockedDead >= maxRecordLocks,
     unreadable: current?.loaded?.unreadable,
     waitingLimit: current?.loaded?.waitingLimit,

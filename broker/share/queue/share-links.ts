@@ -13,6 +13,7 @@ import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import { readPartition, type ReadDependencies } from '../../replica/fetch/partition-read.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { readPacer } from '../../replica/fetch/read-pacer.ts'
+import { reportHolds } from '../../replica/status/hold-report.ts'
 import { startBucketWait } from '../../replica/status/optional-read.ts'
 import { forecastLog } from '../../replica/status/retention-forecast.ts'
 import { mustWait } from '../dead/dead-jobs.ts'
@@ -131,6 +132,7 @@ async function inspect(
     view && typeof share.countBefore === 'number'
       ? countUnfinished(view, Math.min(share.countBefore, highWatermark))
       : undefined
+  const hold = reportHolds(partition.log.cleanup.plan).find(({ group }) => group === share.group)
   const backlog = view && (await measureBacklog(view, forecast, bucketWaitMs))
   const { startOffset } = share
   // A corrupt job has no timestamp, and must not hide the counts of its partition.
@@ -151,6 +153,7 @@ async function inspect(
     logStartOffset: lag.logStartOffset,
     highWatermark: lag.highWatermark,
     ...((lag.records > 0 || isCorrupt) && { oldestTimestamp: lag.timestamp }),
+    ...(partition.config['queue.hold.enable'] && { heldBytes: hold?.sizeBytes ?? 0 }),
     expiringOffset: forecast?.offset ?? -1,
     expiringSetting: forecast?.setting ?? '',
     loaded:

@@ -1,6 +1,6 @@
 // Formats the text output of `weir queue`.
 
-import { durationText } from '../../base/quantities.ts'
+import { bytesText, durationText } from '../../base/quantities.ts'
 import type { QueueCounts, QueueDescription, QueuePartition, QueueSummary, RedriveResult } from '../../client/types.ts'
 import { keyValueTable, table, type Cell } from './table.ts'
 
@@ -68,10 +68,11 @@ export function queueText(queue: QueueDescription): string {
 }
 
 function partitionNotes(partition: QueuePartition): string {
-  const { atLimit, behindTransaction = 0, error } = partition
+  const { atLimit, behindTransaction = 0, error, heldBytes = 0 } = partition
   const notes = [
     ...(atLimit ? ['at the limit of unfinished records'] : []),
     ...(behindTransaction > 0 ? [`behind an open transaction: ${behindTransaction}`] : []),
+    ...(heldBytes > 0 ? [`holds ${bytesText(heldBytes)}`] : []),
     ...countNotes(partition)
   ]
   return (error === undefined ? notes : [error.name, ...notes]).join('; ')

@@ -15,6 +15,7 @@ import type {
   NodeProbe,
   QuorumDescription
 } from '../types.ts'
+import { holdNotices, holdProblems } from './health-holds.ts'
 import { nodeVersions, upgradeStatus } from './upgrade-status.ts'
 
 type HealthProblem = HealthFinding<HealthProblemCode>
@@ -36,11 +37,13 @@ export function assessHealth(observation: ClusterObservation): HealthReport {
           ...(metadata.cluster.brokers.length === 0 ? [NO_BROKERS] : []),
           ...metadata.cluster.brokers.flatMap((broker) => brokerProblems(broker, probes)),
           ...disconnectedPairs(probes),
+          ...holdProblems(probes),
           ...partitionProblems(metadata.cluster)
         ]
   const notices = [
     ...(metadata?.cluster.brokers.flatMap(brokerNotices) ?? []),
     ...bucketNotices(probes),
+    ...holdNotices(probes),
     ...probes.flatMap(strayNotices),
     ...colocationNotices(metadata?.cluster.health.colocated),
     ...singleHostNotices(metadata?.cluster.health.singleHostIsr)

@@ -11,6 +11,7 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { toClusterDescription } from './cluster-description.ts'
 import { failureReason, isRetriableError } from '../errors.ts'
 import { isQuorumInSync } from './health-assessment.ts'
+import { describeHold } from './hold-owners.ts'
 import { runMetadataRound } from '../cluster/metadata-round.ts'
 import type { ClusterDescription, ClusterObservation, NodeProbe } from '../types.ts'
 
@@ -124,12 +125,17 @@ export class HealthObserver {
     const { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators } = node
     const status = { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators }
     const { bucket, strayReplicas = 0, usage } = node
+    const heldTopics = node.held?.topics.map((one) => ({
+      ...one,
+      holds: one.holds.map((hold) => describeHold(one.topic, hold))
+    }))
     return {
       ...probe,
       node: {
         ...status,
         ...(usage && { usage }),
         ...(bucket && { bucket }),
+        ...(heldTopics && { heldTopics }),
         ...(strayReplicas > 0 && { strayReplicas })
       }
     }

@@ -1,6 +1,7 @@
 // The public types of the SDK for cluster health.
 
 import type { ClusterDescription, QuorumDescription } from './cluster-types.ts'
+import type { HeldTopic } from './hold-types.ts'
 
 /** The result of querying one node directly. */
 export interface NodeProbe {
@@ -45,6 +46,8 @@ export interface NodeStatus {
   readonly strayReplicas?: number | undefined
   /** Present if the broker has a bucket or reads from one. */
   readonly bucket?: BucketStatus | undefined
+  /** Up to 10 topics in which holds keep records on this broker, if any, with the most urgent first. */
+  readonly heldTopics?: readonly HeldTopic[] | undefined
 }
 
 export interface BucketStatus {
@@ -127,6 +130,8 @@ export type HealthWarningCode =
 export type HealthNoticeCode =
   | 'bucket-failing'
   | 'bucket-warning'
+  | 'hold-large'
+  | 'hold-unknown'
   | 'restore-running'
   | 'colocated-replicas'
   | 'mirror-stopped'

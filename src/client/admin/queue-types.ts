@@ -51,7 +51,7 @@ export interface QueueCounts {
   readonly deadPending: number
   /** The records that were written to the dead-letter topic and have not been redriven. */
   readonly dead: number
-  /** The unfinished records that retention will delete soon, because they have reached 80% of its time or size limit. */
+  /** The unfinished records that have reached 80% of a retention limit, unless the queue holds its records. */
   readonly expiring: number
   /**
    * The age of the oldest unfinished record. It is 0 if there is none, and -1 if that record has no timestamp. The age
@@ -94,6 +94,8 @@ export interface QueuePartition extends TopicPartition, QueueCounts {
   readonly rateLimited?: boolean | undefined
   /** The time since the leader last delivered a record, or began to serve the queue. Undefined without workers. */
   readonly sinceDeliveryMs?: number | undefined
+  /** The size of the records that the queue keeps from retention and compaction, if any. */
+  readonly heldBytes?: number | undefined
   /** If `expiring` is not 0, the topic setting that causes it: `retention.ms` or `retention.bytes`. */
   readonly expiringSetting: string
   /** Why the last write to the dead-letter topic failed. */

@@ -1,12 +1,15 @@
 // Asks the brokers what a configuration change would delete, and adds up their responses by topic.
 
 import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
-import { getOrCreate } from '../../base/maps.ts'
+import { getOrCreate, groupByKey } from '../../base/maps.ts'
+import { sumHolds } from '../../rpc/cleanup-holds.ts'
 import type { PreviewRetentionRequest, ReplicaRetention } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError } from '../errors.ts'
-import type { RetentionPreview, TopicRetentionPreview } from '../types.ts'
+import type { RetentionPreview, TopicRetentionPreview, UnfinishedJobs } from '../types.ts'
+import { describeHold } from './hold-owners.ts'
+import { countUnfinishedJobs } from './queue-admin.ts'
 
 /** A broker that takes longer is reported as missing. */
 const BROKER_TIMEOUT_MS = 5_000
@@ -20,7 +23,7 @@ const REQUEST_ERRORS: ReadonlySet<number> = new Set([
 
 /** Returns true for the topic and broker settings that determine what retention deletes. */
 export function affectsRetention(key: string): boolean {
-  return /^(log\.)?(retention\.\w+|cleanup\.(policy|paused))$/.test(key)
+  return key === 'queue.hold.enable' || /^(log\.)?(retention\.\w+|cleanup\.(policy|paused))$/.test(key)
 }
 
 export async function previewRetention(
@@ -42,10 +45,34 @@ export async function previewRetention(
     code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ? errors.length === brokers.length : REQUEST_ERRORS.has(code)
   )
   if (failure !== undefined) throw failure
+  const replicas = responses.flatMap((response) => (response instanceof WeirError ? [] : response.replicas))
+  const unfinishedJobs = request.topic === '' ? undefined : await countDeletedJobs(cluster, request.topic, replicas)
   return {
-    topics: sumByTopic(responses.flatMap((response) => (response instanceof WeirError ? [] : response.replicas))),
+    topics: sumByTopic(replicas),
+    ...(unfinishedJobs && { unfinishedJobs }),
     missingBrokers: brokers.filter((_, index) => responses[index] instanceof WeirError).map(({ id }) => id)
   }
+}
+
+async function countDeletedJobs(
+  cluster: ClusterClient,
+  topic: string,
+  replicas: readonly ReplicaRetention[]
+): Promise<UnfinishedJobs | undefined> {
+  const ends = new Map<number, number>()
+  for (const { compactionEnd, logStartOffset, partition } of replicas) {
+    const offset = compactionEnd ?? logStartOffset ?? 0
+    if (offset > (ends.get(partition) ?? 0)) ends.set(partition, offset)
+  }
+  const jobs = await countUnfinishedJobs(
+    cluster,
+    topic,
+    Array.from(ends, ([partition, offset]) => ({ partition, offset }))
+  )
+  if (jobs.queues.length === 0) return jobs.unknown === undefined ? undefined : jobs
+  // Compaction spares the last job of each key.
+  const compacts = replicas.some(({ compactionEnd }) => typeof compactionEnd === 'number')
+  return compacts ? { queues: jobs.queues.map((one) => ({ ...one, exact: false })) } : jobs
 }
 
 function errorAsResponse(error: unknown): WeirError {
@@ -61,12 +88,19 @@ function sumByTopic(replicas: readonly ReplicaRetention[]): TopicRetentionPrevie
     const partitions = getOrCreate(topics, replica.topic, () => new Map<number, ReplicaRetention>())
     if (replica.records > (partitions.get(replica.partition)?.records ?? 0)) partitions.set(replica.partition, replica)
   }
+  const held = groupByKey(
+    replicas.filter(({ holds }) => holds.length > 0),
+    ({ topic }) => topic
+  )
   return [...topics]
     .map(([topic, partitions]) => ({
       topic,
       partitions: partitions.size,
       records: [...partitions.values()].reduce((sum, { records }) => sum + records, 0),
-      sizeBytes: [...partitions.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+      sizeBytes: [...partitions.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+      ...(held.has(topic) && {
+        holds: sumHolds(held.get(topic)!.flatMap(({ holds }) => holds)).map((hold) => describeHold(topic, hold))
+      })
     }))
     .sort((a, b) => (a.topic < b.topic ? -1 : 1))
 }

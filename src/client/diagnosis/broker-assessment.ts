@@ -5,6 +5,7 @@ import type { Diagnosis, Finding, PartitionListing } from '../types.ts'
 import type { BrokerObservation } from './broker-observer.ts'
 import { conclude, groupBy } from './findings.ts'
 import { inactiveBrokerFindings, problemFinding, quorumFindings, warningFinding } from './health-findings.ts'
+import { assessBrokerHolds } from './hold-assessment.ts'
 import { bytesText, command, count, durationText, list, sentence, timeText } from './wording.ts'
 
 /** The health problems for which this module has more to say. */
@@ -49,6 +50,7 @@ export function assessBroker(observation: BrokerObservation): Diagnosis {
       : []),
     ...(described?.full === true ? [fullDisk(observation)] : []),
     ...problems.filter(({ code }) => !REPLACED.has(code)).map(problemFinding),
+    ...assessBrokerHolds(id, health),
     ...partitionFindings(observation, state === 'active')
   ].map((finding) => ({ ...finding, broker: id }))
   const summary =

@@ -1,6 +1,7 @@
 // The public types of `admin.explain` and `admin.doctor`.
 
 import type { HealthNoticeCode, HealthProblemCode, HealthWarningCode } from '../admin/health-types.ts'
+import type { CleanupHold } from '../admin/hold-types.ts'
 
 export interface DiagnosisAdmin {
   /**
@@ -51,6 +52,8 @@ export interface Finding {
   readonly partitions?: readonly number[]
   /** The broker that is the cause, if any. */
   readonly broker?: number
+  /** For `records-held`, who keeps how many bytes in all of `partitions`. */
+  readonly hold?: Pick<CleanupHold, 'kind' | 'group' | 'sizeBytes'>
 }
 
 /** A check that could not be made, for example because the caller lacks a permission. */
@@ -112,6 +115,8 @@ export type FindingCode =
   | 'backup-behind'
   | 'not-backed-up'
   | 'tiered'
+  | 'records-held'
+  | 'hold-rejects-writes'
 
 export type PartitionFindingCode =
   | 'not-found'

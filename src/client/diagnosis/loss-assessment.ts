@@ -1,7 +1,8 @@
-// Tells which committed records a topic has lost, and which ones its replicas disagree about. This module performs no I/O.
+// Tells which records and jobs were lost, and which records the replicas disagree about. This module performs no I/O.
 
-import { conflictText, lossText } from '../../base/loss-text.ts'
-import type { DataLoss, Finding, LogConflict } from '../types.ts'
+import { conflictText, jobLossText, lossText } from '../../base/loss-text.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import type { DataLoss, Finding, JobLoss, LogConflict } from '../types.ts'
 import { groupBy } from './findings.ts'
 import type { TopicObservation } from './topic-observer.ts'
 import { command, sentence } from './wording.ts'
@@ -11,6 +12,25 @@ export function assessLosses({ losses, partition, unhealthy }: TopicObservation)
     .filter((listing) => partition === undefined || listing.partition === partition)
     .flatMap((listing) => listing.conflicts ?? [])
   return [...conflicts.map(conflictFinding), ...groupBy(losses, (loss) => String(loss.partition)).map(lossFinding)]
+}
+
+const JOB_LOSSES_SHOWN = 3
+
+export function assessJobLosses(losses: readonly JobLoss[]): Finding[] {
+  return groupBy(losses, ({ group, topic }) => `${topic} ${group}`).map((same) => {
+    const { group, topic } = same[0]!
+    const queue = group === '' ? '' : `--queue=${shellWord(group)}`
+    const texts = same.slice(0, JOB_LOSSES_SHOWN).map((loss) => sentence(jobLossText(loss)))
+    if (same.length > texts.length) texts.push(`There are ${same.length} such losses in all.`)
+    return {
+      code: 'job-loss',
+      severity: 'error',
+      topic,
+      partitions: [...new Set(same.map(({ partition }) => partition))],
+      message: texts.join(' '),
+      nextStep: `Send the jobs again if they are still needed. Then run ${command('loss acknowledge', topic, queue)}.`
+    }
+  })
 }
 
 function lossFinding(losses: readonly DataLoss[]): Finding {

@@ -7,6 +7,8 @@ import type { Diagnosis, Finding, QueueDescription, QueuePartition } from '../ty
 import { assessDeadKeys, assessDelivery } from './delivery-assessment.ts'
 import { conclude, mergePartitions } from './findings.ts'
 import { undescribed } from './group-assessment.ts'
+import { assessQueueHolds } from './hold-assessment.ts'
+import { assessJobLosses } from './loss-assessment.ts'
 import type { QueueObservation } from './queue-observer.ts'
 import { assessTransaction } from './topic-assessment.ts'
 import { command, count, durationText, sentence } from './wording.ts'
@@ -14,13 +16,14 @@ import { command, count, durationText, sentence } from './wording.ts'
 export function assessQueue(observation: QueueObservation): Diagnosis {
   const { description: queue, group, skipped } = observation
   const subject = `queue ${group}`
+  const losses = assessJobLosses(observation.jobLosses ?? [])
   if (queue instanceof WeirError) {
     const nextStep = 'Run `weir queue list`. A queue exists from the start of its first worker until it is deleted.'
     const findings: Finding[] =
       queue.code === ErrorCode.GROUP_ID_NOT_FOUND
         ? [{ code: 'not-found', severity: 'error', message: sentence(queue.message), nextStep }]
         : undescribed(observation, queue)
-    return conclude(subject, 'The queue could not be described.', findings, skipped)
+    return conclude(subject, 'The queue could not be described.', [...findings, ...losses], skipped)
   }
   const byPartition = queue.partitions.flatMap((one) =>
     [...assessPartition(queue, one), ...assessHeldJobs(observation, one)].map((finding) => ({
@@ -30,6 +33,8 @@ export function assessQueue(observation: QueueObservation): Diagnosis {
     }))
   )
   const findings = [
+    ...losses,
+    ...assessQueueHolds(queue, observation.health),
     ...assessWorkers(queue),
     ...assessDelivery(queue),
     ...assessDeadKeys(queue),
@@ -122,8 +127,10 @@ function assessPartition({ group, workerCount }: QueueDescription, partition: Qu
     findings.push({
       code: 'records-expiring',
       severity: 'warning',
-      message: `Retention (${expiringSetting}) will soon delete ${count(expiring, 'unfinished record')} of ${name}.`,
-      nextStep: `Add workers, or keep records longer with ${command('config alter topic', topic, `--set ${expiringSetting}=N`)}.`
+      message: `Retention (${expiringSetting}) will soon delete ${count(expiring, 'unfinished record')} of ${name}, because the queue does not hold them.`,
+      nextStep:
+        'Add workers, turn on both `share.hold.enable` for the queue and `queue.hold.enable` for the topic, ' +
+        `or keep records longer with ${command('config alter topic', topic, `--set ${expiringSetting}=N`)}.`
     })
   }
   return findings

@@ -5,9 +5,10 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { failureReason } from '../errors.ts'
 import { methods } from '../../rpc/protos.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
-import type { Admin, HealthReport, QueueDescription, SkippedCheck } from '../types.ts'
+import type { Admin, HealthReport, JobLoss, QueueDescription, SkippedCheck } from '../types.ts'
 import { findStableOffsets, type StableOffset } from './group-observer.ts'
 import { OptionalChecks } from './optional-checks.ts'
+import { findJobLosses } from './topic-observer.ts'
 
 const DEAD_LETTER_CHECK = 'the dead-letter topic'
 
@@ -19,7 +20,9 @@ export interface QueueObservation {
   /** The open transactions that hold back jobs, by `partitionName`. */
   readonly stableOffsets: ReadonlyMap<string, StableOffset>
   readonly nowMs: number
-  /** Collected only if the queue could not be described. */
+  /** The unacknowledged losses, which outlive their queue. */
+  readonly jobLosses?: readonly JobLoss[]
+  /** Collected only if the queue holds records or could not be described. */
   readonly health: HealthReport | undefined
   readonly skipped: readonly SkippedCheck[]
 }
@@ -30,13 +33,18 @@ export async function observeQueue(client: ClusterClient, admin: Admin, group: s
   const description = await checks.settle(admin.describeQueue(group))
   const isDescribed = !(description instanceof WeirError)
   const held = isDescribed ? description.partitions.filter(({ behindTransaction = 0 }) => behindTransaction > 0) : []
+  const needsHealth = isDescribed
+    ? description.partitions.some(({ heldBytes = 0 }) => heldBytes > 0)
+    : description.retriable
+  const health = needsHealth ? await checks.health() : undefined
   return {
     group,
     description,
     isDeadLetterTopicMissing: isDescribed && (await isMissing(client, checks, description.deadLetterTopic)),
     stableOffsets: await findStableOffsets(client, admin, checks, held),
     nowMs: client.ports.clock.wallMs(),
-    health: !isDescribed && description.retriable ? await checks.health() : undefined,
+    jobLosses: await findJobLosses(checks, admin, health, { group }),
+    health,
     skipped: checks.skipped
   }
 }

@@ -3,6 +3,7 @@
 
 import { isReservedName } from '../../metadata/topic-name.ts'
 import type { LocalReplica, ReplicaStorage, ReplicaTier, SegmentDescription } from '../../rpc/messages.ts'
+import { RESUME_CLEANUP } from '../admin/hold-owners.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
 import type { Finding } from '../types.ts'
@@ -11,6 +12,12 @@ import { bytesText, command, count, durationText, timeText } from './wording.ts'
 /** A timestamp that is ahead by less than this is put down to ordinary clock skew. */
 const FUTURE_MS = 60_000
 const UNLIMITED = 'retention.ms and retention.bytes are both -1'
+/** These findings predict a cleanup, which a hold prevents. */
+const FORECASTS: ReadonlySet<Finding['code']> = new Set([
+  'retention-not-reached',
+  'retention-whole-segments',
+  'compaction-pending'
+])
 
 interface Log {
   readonly name: string
@@ -55,8 +62,7 @@ export function assessStorage({ brokers, topic }: ReplicaObservation, observed: 
         code: 'cleanup-paused',
         severity: 'warning',
         message: `No record of ${log.name} is deleted or compacted, because log.cleanup.paused is set for the cluster.`,
-        nextStep:
-          'Check the retention of every topic, and then run `weir config alter broker --unset log.cleanup.paused`.'
+        nextStep: RESUME_CLEANUP
       }
     ]
   }
@@ -64,7 +70,8 @@ export function assessStorage({ brokers, topic }: ReplicaObservation, observed: 
   const policy = text('cleanup.policy') ?? ''
   const isLimited =
     policy.includes('delete') && (log.setting('retention.ms') >= 0 || log.setting('retention.bytes') >= 0)
-  return [isLimited ? retention(log) : unlimited(log, policy), ...compaction(log)]
+  const findings = [isLimited ? retention(log) : unlimited(log, policy), ...compaction(log)]
+  return log.storage.holds.length === 0 ? findings : findings.filter(({ code }) => !FORECASTS.has(code))
 }
 
 function info(code: Finding['code'], message: string, nextStep?: string): Finding {

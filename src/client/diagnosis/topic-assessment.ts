@@ -9,7 +9,8 @@ import type { Diagnosis, Finding, SkippedCheck } from '../types.ts'
 import { assessTopicBackup } from './bucket-assessment.ts'
 import { conclude, mergePartitions } from './findings.ts'
 import { hasQuorum, quorumFindings } from './health-findings.ts'
-import { assessLosses } from './loss-assessment.ts'
+import { assessTopicHolds } from './hold-assessment.ts'
+import { assessJobLosses, assessLosses } from './loss-assessment.ts'
 import { assessCopy } from './mirror-assessment.ts'
 import { assessReplication } from './replication-assessment.ts'
 import { assessStorage } from './storage-assessment.ts'
@@ -22,7 +23,7 @@ const LONG_TRANSACTION_MS = 30_000
 export function assessTopic(observation: TopicObservation): Diagnosis {
   const { copy, health, lastChange, nowMs, partition, replicas, topic } = observation
   const subject = partition === undefined ? `topic ${topic}` : `partition ${topic}:${partition}`
-  const losses = mergePartitions(assessLosses(observation))
+  const losses = [...mergePartitions(assessLosses(observation)), ...assessJobLosses(observation.jobLosses ?? [])]
   if (replicas instanceof WeirError) {
     return conclude(
       subject,
@@ -45,6 +46,7 @@ export function assessTopic(observation: TopicObservation): Diagnosis {
     ...losses,
     ...(copy === undefined ? [] : assessCopy(topic, copy)),
     ...mergePartitions(perPartition.sort((a, b) => isKnown(b) - isKnown(a))),
+    ...assessTopicHolds(replicas, health),
     ...assessTopicBackup(topic, observation.bucket, health),
     ...quorumFindings(health),
     ...accessFindings(replicas)

@@ -11,6 +11,8 @@ import type {
   DataLoss,
   DataLossQuery,
   HealthReport,
+  JobLoss,
+  JobLossQuery,
   PartitionListing,
   PartitionMove,
   SkippedCheck,
@@ -45,6 +47,7 @@ export interface TopicObservation {
   readonly unhealthy: ReadonlyMap<number, PartitionListing>
   /** The unacknowledged losses, including those of earlier topics of the same name. */
   readonly losses: readonly DataLoss[]
+  readonly jobLosses?: readonly JobLoss[]
   /** By partition. A partition is missing if its transaction could not be determined. */
   readonly transactions: ReadonlyMap<number, BlockingTransaction>
   /** The last leader change or, if the topic does not exist, its deletion. */
@@ -75,8 +78,11 @@ export async function observeTopic(
     }),
     checks.health()
   ])
-  const losses = await findLosses(checks, admin, health, { topic, partition })
-  const observed = { topic, partition, replicas, health, losses, skipped: checks.skipped }
+  const [losses, jobLosses] = await Promise.all([
+    findLosses(checks, admin, health, { topic, partition }),
+    findJobLosses(checks, admin, health, { topic, partition })
+  ])
+  const observed = { topic, partition, replicas, health, losses, jobLosses, skipped: checks.skipped }
   if (replicas instanceof WeirError) {
     const isUnknown = replicas.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     const lastChange = isUnknown ? await lastDeletion(checks, admin, topic) : undefined
@@ -114,6 +120,17 @@ async function findLosses(
   const cluster = health?.observation.metadata?.cluster
   if (cluster !== undefined && !cluster.health.dataLosses) return []
   return (await checks.askController('lost records', () => admin.listDataLosses(query)))?.losses ?? []
+}
+
+export async function findJobLosses(
+  checks: OptionalChecks,
+  admin: Admin,
+  health: HealthReport | undefined,
+  query: JobLossQuery
+): Promise<readonly JobLoss[]> {
+  const cluster = health?.observation.metadata?.cluster
+  if (cluster !== undefined && !cluster.health.jobLosses) return []
+  return (await checks.askController('lost jobs', () => admin.listJobLosses(query)))?.losses ?? []
 }
 
 /** Finds the transactions that hold back the last stable offset, in the partitions where they hide the most records. */

@@ -11,6 +11,8 @@ export interface TopicCondition {
   readonly sizeBytes?: number | undefined
   /** The number of retained offsets, which includes transaction markers and compacted records. Absent if unknown. */
   readonly records?: number | undefined
+  /** Set if a partition rejects writes because of held records. It needs the same permission as `sizeBytes`. */
+  readonly rejectsWrites?: true
 }
 
 export type TopicRow = TopicListing & TopicCondition

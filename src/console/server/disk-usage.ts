@@ -19,8 +19,13 @@ interface Entry<T> {
   expiresMs: number
 }
 
+export interface TopicUsage {
+  readonly sizeBytes: number
+  readonly rejectsWrites: boolean
+}
+
 /** The sizes by topic name, or undefined if the user may not see them. */
-type Sizes = ReadonlyMap<string, number> | undefined
+type Sizes = ReadonlyMap<string, TopicUsage> | undefined
 
 const caches = new WeakMap<Weir, Map<number | 'topics', Entry<unknown>>>()
 
@@ -68,10 +73,15 @@ async function loadTopicSizes(c: ConsoleContext): Promise<readonly [Sizes, numbe
   const results = await Promise.all(running.map(({ id }) => recentLogDir(c, id).catch(returnWeirError)))
   const dirs = results.flatMap((result) => (result instanceof WeirError ? [] : [result]))
   const largest = new Map<string, number[]>()
-  for (const { topic, partition, sizeBytes } of dirs.flatMap(({ replicas }) => replicas)) {
+  const rejecting = new Set<string>()
+  for (const { topic, partition, rejectsWrites, sizeBytes } of dirs.flatMap(({ replicas }) => replicas)) {
+    if (rejectsWrites === true) rejecting.add(topic)
     const sizes = getOrCreate(largest, topic, () => [])
     sizes[partition] = Math.max(sizes[partition] ?? 0, sizeBytes)
   }
-  const totals = [...largest].map(([topic, sizes]) => [topic, sizes.reduce((sum, size) => sum + size, 0)] as const)
+  const totals = [...largest].map(
+    ([topic, sizes]) =>
+      [topic, { sizeBytes: sizes.reduce((sum, size) => sum + size, 0), rejectsWrites: rejecting.has(topic) }] as const
+  )
   return [new Map(totals), Math.max(AGE_MIN_MS, ...dirs.map(ageOf))]
 }

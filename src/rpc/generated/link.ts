@@ -46,6 +46,7 @@ import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_
 import type { BucketStatus as _weir_v1_BucketStatus, BucketStatus__Output as _weir_v1_BucketStatus__Output } from './weir/v1/BucketStatus.ts';
 import type { CheckStopRequest as _weir_v1_CheckStopRequest, CheckStopRequest__Output as _weir_v1_CheckStopRequest__Output } from './weir/v1/CheckStopRequest.ts';
 import type { CheckStopResponse as _weir_v1_CheckStopResponse, CheckStopResponse__Output as _weir_v1_CheckStopResponse__Output } from './weir/v1/CheckStopResponse.ts';
+import type { CleanupHold as _weir_v1_CleanupHold, CleanupHold__Output as _weir_v1_CleanupHold__Output } from './weir/v1/CleanupHold.ts';
 import type { ClusterHealth as _weir_v1_ClusterHealth, ClusterHealth__Output as _weir_v1_ClusterHealth__Output } from './weir/v1/ClusterHealth.ts';
 import type { CommitBackupRequest as _weir_v1_CommitBackupRequest, CommitBackupRequest__Output as _weir_v1_CommitBackupRequest__Output } from './weir/v1/CommitBackupRequest.ts';
 import type { CommitBackupResponse as _weir_v1_CommitBackupResponse, CommitBackupResponse__Output as _weir_v1_CommitBackupResponse__Output } from './weir/v1/CommitBackupResponse.ts';
@@ -137,6 +138,8 @@ import type { FollowerProgress as _weir_v1_FollowerProgress, FollowerProgress__O
 import type { GetMetadataRequest as _weir_v1_GetMetadataRequest, GetMetadataRequest__Output as _weir_v1_GetMetadataRequest__Output } from './weir/v1/GetMetadataRequest.ts';
 import type { GetMetadataResponse as _weir_v1_GetMetadataResponse, GetMetadataResponse__Output as _weir_v1_GetMetadataResponse__Output } from './weir/v1/GetMetadataResponse.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
+import type { HeldTopic as _weir_v1_HeldTopic, HeldTopic__Output as _weir_v1_HeldTopic__Output } from './weir/v1/HeldTopic.ts';
+import type { HeldTopics as _weir_v1_HeldTopics, HeldTopics__Output as _weir_v1_HeldTopics__Output } from './weir/v1/HeldTopics.ts';
 import type { HistoryEntry as _weir_v1_HistoryEntry, HistoryEntry__Output as _weir_v1_HistoryEntry__Output } from './weir/v1/HistoryEntry.ts';
 import type { HistoryPartition as _weir_v1_HistoryPartition, HistoryPartition__Output as _weir_v1_HistoryPartition__Output } from './weir/v1/HistoryPartition.ts';
 import type { HistorySetting as _weir_v1_HistorySetting, HistorySetting__Output as _weir_v1_HistorySetting__Output } from './weir/v1/HistorySetting.ts';
@@ -340,6 +343,7 @@ export interface ProtoGrpcType {
       BucketStatus: MessageTypeDefinition<_weir_v1_BucketStatus, _weir_v1_BucketStatus__Output>
       CheckStopRequest: MessageTypeDefinition<_weir_v1_CheckStopRequest, _weir_v1_CheckStopRequest__Output>
       CheckStopResponse: MessageTypeDefinition<_weir_v1_CheckStopResponse, _weir_v1_CheckStopResponse__Output>
+      CleanupHold: MessageTypeDefinition<_weir_v1_CleanupHold, _weir_v1_CleanupHold__Output>
       ClusterHealth: MessageTypeDefinition<_weir_v1_ClusterHealth, _weir_v1_ClusterHealth__Output>
       CommitBackupRequest: MessageTypeDefinition<_weir_v1_CommitBackupRequest, _weir_v1_CommitBackupRequest__Output>
       CommitBackupResponse: MessageTypeDefinition<_weir_v1_CommitBackupResponse, _weir_v1_CommitBackupResponse__Output>
@@ -433,6 +437,8 @@ export interface ProtoGrpcType {
       GetMetadataRequest: MessageTypeDefinition<_weir_v1_GetMetadataRequest, _weir_v1_GetMetadataRequest__Output>
       GetMetadataResponse: MessageTypeDefinition<_weir_v1_GetMetadataResponse, _weir_v1_GetMetadataResponse__Output>
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
+      HeldTopic: MessageTypeDefinition<_weir_v1_HeldTopic, _weir_v1_HeldTopic__Output>
+      HeldTopics: MessageTypeDefinition<_weir_v1_HeldTopics, _weir_v1_HeldTopics__Output>
       HistoryEntry: MessageTypeDefinition<_weir_v1_HistoryEntry, _weir_v1_HistoryEntry__Output>
       HistoryPartition: MessageTypeDefinition<_weir_v1_HistoryPartition, _weir_v1_HistoryPartition__Output>
       HistorySetting: MessageTypeDefinition<_weir_v1_HistorySetting, _weir_v1_HistorySetting__Output>

@@ -14,6 +14,7 @@ import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as 
 import type { BackupsClient as _weir_v1_BackupsClient, BackupsDefinition as _weir_v1_BackupsDefinition } from './weir/v1/Backups.ts';
 import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_v1_BrokerUsage__Output } from './weir/v1/BrokerUsage.ts';
 import type { BucketStatus as _weir_v1_BucketStatus, BucketStatus__Output as _weir_v1_BucketStatus__Output } from './weir/v1/BucketStatus.ts';
+import type { CleanupHold as _weir_v1_CleanupHold, CleanupHold__Output as _weir_v1_CleanupHold__Output } from './weir/v1/CleanupHold.ts';
 import type { CommitOffsetsRequest as _weir_v1_CommitOffsetsRequest, CommitOffsetsRequest__Output as _weir_v1_CommitOffsetsRequest__Output } from './weir/v1/CommitOffsetsRequest.ts';
 import type { CommitOffsetsResponse as _weir_v1_CommitOffsetsResponse, CommitOffsetsResponse__Output as _weir_v1_CommitOffsetsResponse__Output } from './weir/v1/CommitOffsetsResponse.ts';
 import type { CommittedOffset as _weir_v1_CommittedOffset, CommittedOffset__Output as _weir_v1_CommittedOffset__Output } from './weir/v1/CommittedOffset.ts';
@@ -63,6 +64,8 @@ import type { GroupSummary as _weir_v1_GroupSummary, GroupSummary__Output as _we
 import type { GroupsClient as _weir_v1_GroupsClient, GroupsDefinition as _weir_v1_GroupsDefinition } from './weir/v1/Groups.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
 import type { HeldLetter as _weir_v1_HeldLetter, HeldLetter__Output as _weir_v1_HeldLetter__Output } from './weir/v1/HeldLetter.ts';
+import type { HeldTopic as _weir_v1_HeldTopic, HeldTopic__Output as _weir_v1_HeldTopic__Output } from './weir/v1/HeldTopic.ts';
+import type { HeldTopics as _weir_v1_HeldTopics, HeldTopics__Output as _weir_v1_HeldTopics__Output } from './weir/v1/HeldTopics.ts';
 import type { InspectCopiesRequest as _weir_v1_InspectCopiesRequest, InspectCopiesRequest__Output as _weir_v1_InspectCopiesRequest__Output } from './weir/v1/InspectCopiesRequest.ts';
 import type { InspectCopiesResponse as _weir_v1_InspectCopiesResponse, InspectCopiesResponse__Output as _weir_v1_InspectCopiesResponse__Output } from './weir/v1/InspectCopiesResponse.ts';
 import type { InspectRestoreRequest as _weir_v1_InspectRestoreRequest, InspectRestoreRequest__Output as _weir_v1_InspectRestoreRequest__Output } from './weir/v1/InspectRestoreRequest.ts';
@@ -200,6 +203,7 @@ export interface ProtoGrpcType {
       Backups: SubtypeConstructor<typeof grpc.Client, _weir_v1_BackupsClient> & { service: _weir_v1_BackupsDefinition }
       BrokerUsage: MessageTypeDefinition<_weir_v1_BrokerUsage, _weir_v1_BrokerUsage__Output>
       BucketStatus: MessageTypeDefinition<_weir_v1_BucketStatus, _weir_v1_BucketStatus__Output>
+      CleanupHold: MessageTypeDefinition<_weir_v1_CleanupHold, _weir_v1_CleanupHold__Output>
       CommitOffsetsRequest: MessageTypeDefinition<_weir_v1_CommitOffsetsRequest, _weir_v1_CommitOffsetsRequest__Output>
       CommitOffsetsResponse: MessageTypeDefinition<_weir_v1_CommitOffsetsResponse, _weir_v1_CommitOffsetsResponse__Output>
       CommittedOffset: MessageTypeDefinition<_weir_v1_CommittedOffset, _weir_v1_CommittedOffset__Output>
@@ -249,6 +253,8 @@ export interface ProtoGrpcType {
       Groups: SubtypeConstructor<typeof grpc.Client, _weir_v1_GroupsClient> & { service: _weir_v1_GroupsDefinition }
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
       HeldLetter: MessageTypeDefinition<_weir_v1_HeldLetter, _weir_v1_HeldLetter__Output>
+      HeldTopic: MessageTypeDefinition<_weir_v1_HeldTopic, _weir_v1_HeldTopic__Output>
+      HeldTopics: MessageTypeDefinition<_weir_v1_HeldTopics, _weir_v1_HeldTopics__Output>
       InspectCopiesRequest: MessageTypeDefinition<_weir_v1_InspectCopiesRequest, _weir_v1_InspectCopiesRequest__Output>
       InspectCopiesResponse: MessageTypeDefinition<_weir_v1_InspectCopiesResponse, _weir_v1_InspectCopiesResponse__Output>
       InspectRestoreRequest: MessageTypeDefinition<_weir_v1_InspectRestoreRequest, _weir_v1_InspectRestoreRequest__Output>

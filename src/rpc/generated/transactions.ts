@@ -5,6 +5,7 @@ import type { AbortHangingTransactionRequest as _weir_v1_AbortHangingTransaction
 import type { AbortHangingTransactionResponse as _weir_v1_AbortHangingTransactionResponse, AbortHangingTransactionResponse__Output as _weir_v1_AbortHangingTransactionResponse__Output } from './weir/v1/AbortHangingTransactionResponse.ts';
 import type { AbortTransactionRequest as _weir_v1_AbortTransactionRequest, AbortTransactionRequest__Output as _weir_v1_AbortTransactionRequest__Output } from './weir/v1/AbortTransactionRequest.ts';
 import type { AbortTransactionResponse as _weir_v1_AbortTransactionResponse, AbortTransactionResponse__Output as _weir_v1_AbortTransactionResponse__Output } from './weir/v1/AbortTransactionResponse.ts';
+import type { CleanupHold as _weir_v1_CleanupHold, CleanupHold__Output as _weir_v1_CleanupHold__Output } from './weir/v1/CleanupHold.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
 import type { DescribeTransactionsRequest as _weir_v1_DescribeTransactionsRequest, DescribeTransactionsRequest__Output as _weir_v1_DescribeTransactionsRequest__Output } from './weir/v1/DescribeTransactionsRequest.ts';
@@ -36,6 +37,7 @@ export interface ProtoGrpcType {
       AbortHangingTransactionResponse: MessageTypeDefinition<_weir_v1_AbortHangingTransactionResponse, _weir_v1_AbortHangingTransactionResponse__Output>
       AbortTransactionRequest: MessageTypeDefinition<_weir_v1_AbortTransactionRequest, _weir_v1_AbortTransactionRequest__Output>
       AbortTransactionResponse: MessageTypeDefinition<_weir_v1_AbortTransactionResponse, _weir_v1_AbortTransactionResponse__Output>
+      CleanupHold: MessageTypeDefinition<_weir_v1_CleanupHold, _weir_v1_CleanupHold__Output>
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
       DescribeTransactionsRequest: MessageTypeDefinition<_weir_v1_DescribeTransactionsRequest, _weir_v1_DescribeTransactionsRequest__Output>

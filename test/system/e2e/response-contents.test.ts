@@ -80,7 +80,7 @@ describe('response contents', () => {
       name: 'secret',
       partitions: 1,
       replicationFactor: 1,
-      configs: { 'retention.ms': PLANTED.setting }
+      configs: { 'retention.ms': PLANTED.setting, 'queue.hold.enable': 'false' }
     })
     await send('root', 'Admin/CreateTopics', {
       requestId: 'planted',

@@ -40,4 +40,18 @@ describe('the unfinished jobs that a command deletes', () => {
     )
     expect((await topic('purge jobs')).err).to.contain('the number of unfinished jobs among these records is unknown')
   })
+
+  it('are held from a shorter retention, and counted when holds are turned off', async () => {
+    const queue = await new TestQueue(fixture.weir, 'late', 'old').create()
+    await queue.produce(10, { ageMs: HOUR_MS })
+    await fixture.weir.admin.resetQueue('late', 4, { partitions: [{ topic: 'old' }], execute: true })
+    const release = 'alter old --set queue.hold.enable=false --dry-run'
+    expect((await topic(release)).err).to.equal('the retention of old would delete no records yet\n')
+    expect((await topic('alter old --set retention.ms=1000')).err).to.match(
+      /no records yet\nQueue late keeps \d+ B of topic old/
+    )
+    expect((await topic(release)).err)
+      .to.contain('would delete 10 records')
+      .and.contain('include 6 unfinished jobs of queue late')
+  })
 })

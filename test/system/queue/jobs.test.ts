@@ -144,7 +144,7 @@ describe('single jobs of a queue', () => {
     await send(1)
     await queue.reaches({ scheduled: 1, ready: 0, oldestMs: 0, expiring: 0 })
     await send(-2)
-    await queue.reaches({ scheduled: 1, ready: 1, expiring: 1 })
+    await queue.reaches({ scheduled: 1, ready: 1, expiring: 0 })
     await until(async () => {
       const { oldestMs } = await admin.describeQueue('aged')
       return Math.floor(oldestMs / HOUR_MS) === 2 ? undefined : `the age is ${oldestMs} ms`

@@ -189,7 +189,7 @@ describe('the administration of queues', () => {
     await diagnosed(explain('offline'), ['no-leader', 'no-workers'])
   })
 
-  it('warns before retention deletes unfinished records', async () => {
+  it('warns before retention deletes unfinished records, unless they are held', async () => {
     const { weir } = fixture
     const queue = await queueOf('expiring').create({ configs: { 'retention.ms': String(20 * HOUR_MS) } })
     await queue.produce(10, { ageMs: 9 * HOUR_MS })
@@ -199,6 +199,8 @@ describe('the administration of queues', () => {
       { scope: 'topic', name: queue.topic },
       { set: { 'retention.ms': String(10 * HOUR_MS) } }
     )
+    expect(await weir.admin.describeQueue('expiring')).to.include({ ready: 6, expiring: 0 })
+    await weir.admin.alterConfigs({ scope: 'topic', name: queue.topic }, { set: { 'queue.hold.enable': 'false' } })
     const diagnosis = await diagnosed(explain('expiring'), ['no-workers', 'records-expiring'])
     expect(finding(diagnosis, 'records-expiring').message).to.contain(
       '(retention.ms) will soon delete 6 unfinished records'

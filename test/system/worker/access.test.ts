@@ -93,6 +93,23 @@ describe('workers on a secure cluster', () => {
     await cluster.close()
   })
 
+  it('names only the queues that a user may describe in holds and in counts of jobs', async () => {
+    const topic = 'shared'
+    await admin.admin.createTopic({ name: topic, assignment: [[2]] })
+    await new TestQueue(admin, 'secret', topic).produce(3, { ageMs: 60_000 })
+    for (const group of ['secret', 'visible'])
+      await admin.admin.resetQueue(group, 'start', { partitions: [{ topic }], execute: true })
+    const onTopic = readAcl('TOPIC', topic)
+    await admin.admin.addAcls([readAcl('GROUP', 'visible'), onTopic, { ...onTopic, operation: 'DESCRIBE_CONFIGS' }])
+    const change = [{ scope: 'topic', name: topic }, { set: { 'retention.ms': '1000' } }] as const
+    const preview = await alice.admin.previewRetention(...change)
+    await admin.admin.alterConfigs(...change)
+    const { findings } = await alice.admin.explain({ topic })
+    const { queues } = await alice.admin.countUnfinishedJobs(topic)
+    for (const owners of [preview.topics[0]!.holds!, findings.flatMap(({ hold }) => hold ?? []), queues])
+      expect(owners.map(({ group }) => group)).to.have.members(['', 'visible'])
+  })
+
   it("shows a job's content and error only to readers of its topic, and lets only a worker's user change it", async () => {
     const name = 'inspected'
     await admin.admin.createTopic({ name, assignment: [[2]] })

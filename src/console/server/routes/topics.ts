@@ -9,13 +9,14 @@ import { dictionaryOf, integer, oneOf, optional, text } from '../../../http/serv
 import type { Page } from '../../api/responses.ts'
 import type { PartitionRow, TopicCondition, TopicList, TopicRow, TopicSummary } from '../../api/topics.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
-import { recentTopicSizes } from '../disk-usage.ts'
+import { recentTopicSizes, type TopicUsage } from '../disk-usage.ts'
 import { pageOf } from '../paging.ts'
 import { bodyOf, queryOf } from '../parameters.ts'
 import { recentRecordCounts } from '../record-counts.ts'
 
 const TOPIC_NAME = text(249, 1)
 const COUNT = integer(1, 2 ** 31 - 1)
+const HEALTHY_RANK = 2
 
 const nameOf = (c: ConsoleContext) => TOPIC_NAME(c.req.param('name'), 'the topic name', true)
 
@@ -25,14 +26,14 @@ export const topicRoutes = new Hono<ConsoleEnv>()
     const rows = await listTopics(c)
     const filtered = {
       user: rows.filter(({ internal }) => !internal),
-      unhealthy: rows.filter(({ leaderless, underReplicated }) => leaderless + underReplicated > 0),
+      unhealthy: rows.filter((row) => statusRank(row) < HEALTHY_RANK),
       internal: rows.filter(({ internal }) => internal)
     }
     const page = pageOf(c, filtered[show], {
       text: ({ name }) => name,
       sorts: {
         name: ({ name }) => name,
-        status: ({ leaderless, underReplicated }) => (leaderless > 0 ? 0 : underReplicated > 0 ? 1 : 2),
+        status: statusRank,
         partitions: ({ partitions }) => partitions,
         replicas: ({ replicationFactor }) => replicationFactor,
         size: ({ sizeBytes }) => sizeBytes
@@ -102,6 +103,10 @@ export const topicRoutes = new Hono<ConsoleEnv>()
   })
   .get('/topics/:name/partitions', async (c) => c.json(await listPartitions(c)))
 
+function statusRank({ leaderless, rejectsWrites, underReplicated }: TopicCondition): number {
+  return leaderless > 0 || rejectsWrites === true ? 0 : underReplicated > 0 ? 1 : HEALTHY_RANK
+}
+
 function isFullyInSync({ isr, leader, replicas }: PartitionDescription): boolean {
   return leader >= 0 && isr.length === replicas.length
 }
@@ -111,13 +116,14 @@ async function unhealthyPartitions(c: ConsoleContext, { name, partitions }: Topi
   return partitions.every(isFullyInSync) ? [] : await c.var.weir.admin.listPartitions([name], true)
 }
 
-function conditionOf(unhealthy: readonly PartitionDescription[], sizeBytes: number | undefined): TopicCondition {
+function conditionOf(unhealthy: readonly PartitionDescription[], usage: TopicUsage | undefined): TopicCondition {
   const leaderless = unhealthy.filter(({ leader }) => leader < 0).length
   // The size would leave out the partitions whose brokers are all down.
   return {
     leaderless,
     underReplicated: unhealthy.length - leaderless,
-    sizeBytes: leaderless > 0 ? undefined : sizeBytes
+    sizeBytes: leaderless > 0 ? undefined : usage?.sizeBytes,
+    ...(usage?.rejectsWrites === true && { rejectsWrites: true })
   }
 }
 

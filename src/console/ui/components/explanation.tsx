@@ -65,7 +65,7 @@ interface Props {
   readonly revision?: string | undefined
 }
 
-/** An explanation without a frame. Findings that describe normal behavior are folded, unless `showNotes` is set. */
+/** An explanation without a frame. Normal findings other than holds are folded, unless `showNotes` is set. */
 export function ExplanationBody({ subject, revision, showNotes = false }: Props & { readonly showNotes?: boolean }) {
   const query = useQuery<Diagnosis>('/explain', subject, { intervalMs: pauseAfter })
   const explained = useRef(revision)
@@ -86,7 +86,7 @@ export function ExplanationBody({ subject, revision, showNotes = false }: Props 
     <Loaded query={query}>
       {({ findings, healthy, skipped, summary }) => {
         const tone = healthy ? 'ok' : TONES[findings[0]?.severity ?? 'warning']
-        const notes = showNotes ? [] : findings.filter(({ severity }) => severity === 'info')
+        const notes = showNotes ? [] : findings.filter(({ hold, severity }) => severity === 'info' && !hold)
         return (
           <div class="explanation">
             <p class={`explanation-summary tone-${tone}`}>

@@ -33,7 +33,9 @@ describe('console in a browser: queues', () => {
     })
     await mail.reaches({ ready: 0, inFlight: 2, waiting: 6, dead: 4, deadPending: 0 })
 
-    images = await new TestQueue(weir, 'images').create({ configs: { 'retention.ms': String(10 * HOUR_MS) } })
+    images = await new TestQueue(weir, 'images').create({
+      configs: { 'retention.ms': String(10 * HOUR_MS), 'queue.hold.enable': 'false' }
+    })
     await images.produce(5, { ageMs: 9 * HOUR_MS })
     await images.reject(5)
     await images.produce(1_200, { from: 5, ageMs: 9 * HOUR_MS })
@@ -102,6 +104,24 @@ describe('console in a browser: queues', () => {
     await click(page, 'Delete')
     await page.getByText('up to 32 finished or dead jobs will run again').waitFor()
     expect(await page.getByRole('button', { name: 'Delete queue' }).isDisabled()).to.equal(true)
+  })
+
+  it('shows what a queue holds, and the jobs that a change would delete', async () => {
+    await fixture.weir.admin.alterConfigs(
+      { scope: 'topic', name: 'mail-jobs' },
+      { set: { 'retention.ms': String(HOUR_MS) } }
+    )
+    const page = await browser.open(`${fixture.url}topics/mail-jobs`)
+    await page.getByText(/Queue mail keeps .* of topic mail-jobs/).waitFor()
+    await click(page, 'Delete')
+    await page.getByText('These records include 8 unfinished jobs of queue mail').waitFor()
+    await click(page, 'Cancel')
+    await page.getByRole('link', { name: 'Settings' }).click()
+    await click(page, 'Edit queue.hold.enable')
+    await page.getByRole('dialog').getByRole('combobox').selectOption('false')
+    await click(page, 'Preview')
+    await page.getByText('removes include 8 unfinished jobs of queue mail').waitFor()
+    await audit(page, 'topic-hold-preview')
   })
 
   it('warns about retention, and redrives some and then all dead letters', async () => {

@@ -166,7 +166,7 @@ export const CLUSTER_REMEDIES: readonly SimulatedRemedy[] = [
     stage: paused,
     ask: 'explain t',
     code: 'cleanup-paused',
-    fix: ['storage: config alter broker']
+    fix: ['hold-owners: config alter broker']
   },
   {
     state: 'upgraded nodes',

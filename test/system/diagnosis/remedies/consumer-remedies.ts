@@ -185,8 +185,11 @@ export const CONSUMER_REMEDIES: readonly SimulatedRemedy[] = [
     inspect: ['queue: explain']
   },
   {
-    state: 'old jobs',
-    stage: idleQueue,
+    state: 'old jobs without a hold',
+    stage: (sim) =>
+      idleQueue(sim).then(() =>
+        sim.admin.alterConfigs({ scope: 'group', name: 'q' }, { set: { 'share.hold.enable': 'false' } })
+      ),
     ask: QUEUE,
     code: 'records-expiring',
     fix: ['queue: config alter topic'],

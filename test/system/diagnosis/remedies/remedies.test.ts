@@ -10,13 +10,20 @@ import { scratch } from '../../../support/scratch.ts'
 import { secureCluster, type SecureCluster } from '../../../support/secure-cluster.ts'
 import { CLUSTER_REMEDIES } from './cluster-remedies.ts'
 import { CONSUMER_REMEDIES } from './consumer-remedies.ts'
+import { HOLD_REMEDIES } from './hold-remedies.ts'
 import { follow, stepsOf, type Remedy } from './remedy.ts'
 import { REPLICA_REMEDIES } from './replica-remedies.ts'
 import { SECURITY_REMEDIES, stageSecure } from './security-remedies.ts'
 import { stageSimulated } from './simulated-state.ts'
 import { STORAGE_REMEDIES } from './storage-remedies.ts'
 
-const SIMULATED = [...CLUSTER_REMEDIES, ...REPLICA_REMEDIES, ...STORAGE_REMEDIES, ...CONSUMER_REMEDIES]
+const SIMULATED = [
+  ...CLUSTER_REMEDIES,
+  ...REPLICA_REMEDIES,
+  ...STORAGE_REMEDIES,
+  ...CONSUMER_REMEDIES,
+  ...HOLD_REMEDIES
+]
 const ALL = [...SIMULATED, ...SECURITY_REMEDIES]
 
 const DIAGNOSIS = /^src\/(client\/(diagnosis\/|admin\/health-)|cli\/(output\/(health|diagnosis)-|commands\/doctor))/
@@ -29,6 +36,7 @@ const QUOTED = [
   'broker/share/dead/dead-records.ts',
   'controller/balancing/move-progress.ts',
   'controller/state/retention-mismatches.ts',
+  'src/client/admin/hold-owners.ts',
   'src/os/client-file.ts'
 ]
 

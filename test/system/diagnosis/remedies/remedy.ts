@@ -73,7 +73,7 @@ export async function follow(remedy: Remedy, all: readonly Remedy[], operator: O
     const line = printed.find((one) => selects(step, one)) ?? expect.fail(`no "${step}" in: ${advice}`)
     const { code, err, out } = await weir(line, operator.options)
     // A diagnosis that finds an error says so in its exit code.
-    const isVerdict = /^(doctor|explain)/.test(line) && err === '' && out !== ''
+    const isVerdict = /^(doctor|explain|cluster health)/.test(line) && err === '' && out !== ''
     if (code !== 0 && !isVerdict) expect.fail(`\`weir ${line}\` exited with ${code}: ${err}`)
     output = out
   }

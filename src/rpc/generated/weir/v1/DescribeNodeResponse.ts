@@ -4,6 +4,7 @@ import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _we
 import type { JoinStatus as _weir_v1_JoinStatus, JoinStatus__Output as _weir_v1_JoinStatus__Output } from '../../weir/v1/JoinStatus.ts';
 import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_v1_BrokerUsage__Output } from '../../weir/v1/BrokerUsage.ts';
 import type { BucketStatus as _weir_v1_BucketStatus, BucketStatus__Output as _weir_v1_BucketStatus__Output } from '../../weir/v1/BucketStatus.ts';
+import type { HeldTopics as _weir_v1_HeldTopics, HeldTopics__Output as _weir_v1_HeldTopics__Output } from '../../weir/v1/HeldTopics.ts';
 
 export interface DescribeNodeResponse {
   'kind'?: (string);
@@ -23,6 +24,7 @@ export interface DescribeNodeResponse {
   'strayReplicas'?: (number);
   'reachedConnectionLimit'?: (string);
   'bucket'?: (_weir_v1_BucketStatus | null);
+  'held'?: (_weir_v1_HeldTopics | null);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
@@ -30,6 +32,7 @@ export interface DescribeNodeResponse {
   '_reachedConnectionLimit'?: "reachedConnectionLimit";
   '_strayReplicas'?: "strayReplicas";
   '_bucket'?: "bucket";
+  '_held'?: "held";
 }
 
 export interface DescribeNodeResponse__Output {
@@ -50,6 +53,7 @@ export interface DescribeNodeResponse__Output {
   'strayReplicas'?: (number);
   'reachedConnectionLimit'?: (string);
   'bucket'?: (_weir_v1_BucketStatus__Output | null);
+  'held'?: (_weir_v1_HeldTopics__Output | null);
   '_version'?: "version";
   '_maxFeatureLevel'?: "maxFeatureLevel";
   '_join'?: "join";
@@ -57,4 +61,5 @@ export interface DescribeNodeResponse__Output {
   '_reachedConnectionLimit'?: "reachedConnectionLimit";
   '_strayReplicas'?: "strayReplicas";
   '_bucket'?: "bucket";
+  '_held'?: "held";
 }

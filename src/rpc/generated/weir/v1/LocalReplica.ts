@@ -18,7 +18,9 @@ export interface LocalReplica {
   'corrupt'?: (_weir_v1_OffsetRange)[];
   'storage'?: (_weir_v1_ReplicaStorage | null);
   'stalled'?: (boolean);
+  'rejectsWrites'?: (boolean);
   '_stalled'?: "stalled";
+  '_rejectsWrites'?: "rejectsWrites";
 }
 
 export interface LocalReplica__Output {
@@ -34,5 +36,7 @@ export interface LocalReplica__Output {
   'corrupt': (_weir_v1_OffsetRange__Output)[];
   'storage': (_weir_v1_ReplicaStorage__Output | null);
   'stalled'?: (boolean);
+  'rejectsWrites'?: (boolean);
   '_stalled'?: "stalled";
+  '_rejectsWrites'?: "rejectsWrites";
 }

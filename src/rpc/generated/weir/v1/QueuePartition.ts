@@ -18,6 +18,7 @@ export interface QueuePartition {
   'rateLimited'?: (boolean);
   'sinceDeliveryMs'?: (number | string | Long);
   'behindTransaction'?: (number | string | Long);
+  'heldBytes'?: (number | string | Long);
   'unreadable'?: (string);
   'deadBlocking'?: (number | string | Long);
   '_waitingLimit'?: "waitingLimit";
@@ -26,6 +27,7 @@ export interface QueuePartition {
   '_sinceDeliveryMs'?: "sinceDeliveryMs";
   '_behindTransaction'?: "behindTransaction";
   '_deadBlocking'?: "deadBlocking";
+  '_heldBytes'?: "heldBytes";
 }
 
 export interface QueuePartition__Output {
@@ -42,6 +44,7 @@ export interface QueuePartition__Output {
   'rateLimited'?: (boolean);
   'sinceDeliveryMs'?: (number);
   'behindTransaction'?: (number);
+  'heldBytes'?: (number);
   'unreadable'?: (string);
   'deadBlocking'?: (number);
   '_waitingLimit'?: "waitingLimit";
@@ -50,4 +53,5 @@ export interface QueuePartition__Output {
   '_sinceDeliveryMs'?: "sinceDeliveryMs";
   '_behindTransaction'?: "behindTransaction";
   '_deadBlocking'?: "deadBlocking";
+  '_heldBytes'?: "heldBytes";
 }

@@ -9,6 +9,8 @@ export interface ReplicaSize {
   'sizeBytes'?: (number | string | Long);
   'offsetLag'?: (number | string | Long);
   'compaction'?: (_weir_v1_CompactionProgress | null);
+  'rejectsWrites'?: (boolean);
+  '_rejectsWrites'?: "rejectsWrites";
 }
 
 export interface ReplicaSize__Output {
@@ -17,4 +19,6 @@ export interface ReplicaSize__Output {
   'sizeBytes': (number);
   'offsetLag': (number);
   'compaction': (_weir_v1_CompactionProgress__Output | null);
+  'rejectsWrites'?: (boolean);
+  '_rejectsWrites'?: "rejectsWrites";
 }

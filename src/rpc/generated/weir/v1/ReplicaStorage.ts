@@ -3,6 +3,7 @@
 import type { SegmentDescription as _weir_v1_SegmentDescription, SegmentDescription__Output as _weir_v1_SegmentDescription__Output } from '../../weir/v1/SegmentDescription.ts';
 import type { CompactionProgress as _weir_v1_CompactionProgress, CompactionProgress__Output as _weir_v1_CompactionProgress__Output } from '../../weir/v1/CompactionProgress.ts';
 import type { ReplicaTier as _weir_v1_ReplicaTier, ReplicaTier__Output as _weir_v1_ReplicaTier__Output } from '../../weir/v1/ReplicaTier.ts';
+import type { CleanupHold as _weir_v1_CleanupHold, CleanupHold__Output as _weir_v1_CleanupHold__Output } from '../../weir/v1/CleanupHold.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface ReplicaStorage {
@@ -16,6 +17,7 @@ export interface ReplicaStorage {
   'dirtyRatio'?: (number | string);
   'compactionDue'?: (boolean);
   'tier'?: (_weir_v1_ReplicaTier | null);
+  'holds'?: (_weir_v1_CleanupHold)[];
   '_tier'?: "tier";
 }
 
@@ -30,5 +32,6 @@ export interface ReplicaStorage__Output {
   'dirtyRatio': (number);
   'compactionDue': (boolean);
   'tier'?: (_weir_v1_ReplicaTier__Output | null);
+  'holds': (_weir_v1_CleanupHold__Output)[];
   '_tier'?: "tier";
 }

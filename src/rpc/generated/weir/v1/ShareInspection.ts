@@ -12,7 +12,9 @@ export interface ShareInspection {
   'expiringOffset'?: (number | string | Long);
   'expiringSetting'?: (string);
   'loaded'?: (_weir_v1_LoadedShare | null);
+  'heldBytes'?: (number | string | Long);
   '_oldestTimestamp'?: "oldestTimestamp";
+  '_heldBytes'?: "heldBytes";
 }
 
 export interface ShareInspection__Output {
@@ -23,5 +25,7 @@ export interface ShareInspection__Output {
   'expiringOffset': (number);
   'expiringSetting': (string);
   'loaded': (_weir_v1_LoadedShare__Output | null);
+  'heldBytes'?: (number);
   '_oldestTimestamp'?: "oldestTimestamp";
+  '_heldBytes'?: "heldBytes";
 }

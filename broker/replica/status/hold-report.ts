@@ -1,0 +1,40 @@
+// Converts the holds of a cleanup plan to what operators see.
+
+import type { Access } from '../../../src/access/authorizer.ts'
+import type { Principal } from '../../../src/base/principal.ts'
+import { isJobHold, mergeOverlapping } from '../../../src/rpc/cleanup-holds.ts'
+import type { CleanupHold } from '../../../src/rpc/messages.ts'
+import type { CleanupPlan } from '../../log/cleanup/plan.ts'
+import type { Partition } from '../partition.ts'
+
+/** Returns the holds that keep any bytes. */
+export function reportHolds({ holds }: Pick<CleanupPlan, 'holds'>): CleanupHold[] {
+  const keeping = holds.filter(({ bytes, hasYielded }) => bytes > 0 && !hasYielded)
+  // Such a log does not ask for its queues, so the holds of jobs are outdated.
+  const isStopped = keeping.some(({ kind }) => kind === 'paused' || kind === 'mirror')
+  return mergeOverlapping(
+    keeping
+      .filter((hold) => !isStopped || !isJobHold(hold))
+      .map(({ bytes, kind, localBytes, name }) => ({
+        kind: kind === 'delayed-job' && name === 'unsearched' ? 'job-search' : kind,
+        group: kind === 'queue' ? name : '',
+        sizeBytes: bytes,
+        localBytes
+      }))
+  )
+}
+
+/** Without this, the queues of a log would be reported as unknown until its next cleanup. */
+export async function refreshJobHolds({ log }: Partition): Promise<void> {
+  if (!log.isOpen) return
+  const { holds, unheld } = log.cleanup.plan
+  if (!holds.some((hold) => hold.bytes > 0 && isJobHold(hold))) return
+  await log.cleanup.refresh('retention', unheld.logStartOffset)
+  await log.cleanup.refresh('compaction', unheld.compactionEnd)
+}
+
+/** Removes the names of the queues that `principal` may not describe. */
+export function visibleHolds(access: Access, principal: Principal, holds: readonly CleanupHold[]): CleanupHold[] {
+  const isVisible = (group: string) => group === '' || access.isAuthorized(principal, 'describeGroup', group)
+  return mergeOverlapping(holds.map((hold) => (isVisible(hold.group) ? hold : { ...hold, group: '' })))
+}

@@ -1,0 +1,62 @@
+// Derives health findings from the warnings that brokers report about holds. This module performs no I/O.
+
+import { groupByKey } from '../../base/maps.ts'
+import { bytesText } from '../../base/quantities.ts'
+import { command } from '../../base/shell-word.ts'
+import type { HealthFinding, NodeProbe } from '../types.ts'
+import { heldTopicName } from './hold-owners.ts'
+
+export interface HoldWarning {
+  readonly code: 'hold-rejects-writes' | 'hold-large' | 'hold-unknown'
+  readonly topic: string
+  readonly text: string
+}
+
+export function rejectionWarning(topic: string): HoldWarning {
+  const text = `${heldTopicName(topic)} rejects writes, because it keeps records for unfinished jobs while a broker is low on disk space`
+  return { code: 'hold-rejects-writes', topic, text }
+}
+
+/** Returns the most urgent warning of each topic. */
+export function holdWarnings(probes: readonly NodeProbe[]): HoldWarning[] {
+  const reports = probes.flatMap(({ id, node }) => (node?.heldTopics ?? []).map((held) => ({ ...held, id })))
+  return [...groupByKey(reports, ({ topic }) => topic)].flatMap(([topic, all]): HoldWarning[] => {
+    const find = (wanted: string) => all.find(({ warning }) => warning === wanted)
+    if (find('rejecting') !== undefined) return [rejectionWarning(topic)]
+    const report = find('large') ?? find('unknown')
+    if (report === undefined) return []
+    const kept = `${heldTopicName(topic)} keeps ${bytesText(report.jobBytes)} on broker ${report.id}`
+    return report.warning === 'large'
+      ? [
+          {
+            code: 'hold-large',
+            topic,
+            text: `${kept} for unfinished jobs, and will reject writes if the disk gets low on space`
+          }
+        ]
+      : [
+          {
+            code: 'hold-unknown',
+            topic,
+            text: `${kept}, because its unfinished jobs have been unknown for at least 15 minutes`
+          }
+        ]
+  })
+}
+
+/** Uses an existing code, because programs may rely on `HealthProblemCode` being complete. */
+export function holdProblems(probes: readonly NodeProbe[]): HealthFinding<'disk-full'>[] {
+  return holdWarnings(probes).flatMap(({ code, ...rest }) =>
+    code === 'hold-rejects-writes' ? [{ code: 'disk-full' as const, message: messageOf(rest) }] : []
+  )
+}
+
+export function holdNotices(probes: readonly NodeProbe[]): HealthFinding<'hold-large' | 'hold-unknown'>[] {
+  return holdWarnings(probes).flatMap(({ code, ...rest }) =>
+    code === 'hold-rejects-writes' ? [] : [{ code, message: messageOf(rest) }]
+  )
+}
+
+function messageOf({ text, topic }: Omit<HoldWarning, 'code'>): string {
+  return `${text}: run ${command('explain topic', topic || 'TOPIC')}`
+}

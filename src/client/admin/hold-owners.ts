@@ -1,0 +1,57 @@
+// Says who owns each kind of hold, and how to release it. Previews, `explain` and the console all print these texts.
+
+import { bytesText } from '../../base/quantities.ts'
+import { command } from '../../base/shell-word.ts'
+import type { CleanupHold } from './hold-types.ts'
+
+export const RESUME_CLEANUP =
+  'Check the retention of every topic, and then run `weir config alter broker --unset log.cleanup.paused`.'
+const CHECK_HEALTH = 'If this lasts, run `weir cluster health`.'
+
+type Owner = (topic: string, group: string) => readonly [owner: string, release: string]
+
+const OWNERS: Readonly<Record<string, Owner>> = {
+  queue: (topic, group) =>
+    group === ''
+      ? ['A queue that this user may not describe', `Ask its owner to finish its oldest jobs. ${turnOff(topic)}`]
+      : [
+          `Queue ${group}`,
+          `To release them, finish or cancel its oldest jobs, which ${command('queue jobs', group)} lists. ` +
+            `If it is no longer needed, run ${command('queue delete', group)}. ${turnOff(topic)}`
+        ],
+  'delayed-job': (topic) => ['A delayed job that no queue has read', `Start a worker for the topic. ${turnOff(topic)}`],
+  'job-search': () => [
+    'An unfinished search for delayed jobs',
+    `It continues while the records are readable. ${CHECK_HEALTH}`
+  ],
+  'unknown-queues': () => [
+    'An incomplete list of queues',
+    `Every group coordinator must be available, and must run release 0.5 or later. ${CHECK_HEALTH}`
+  ],
+  leader: () => [
+    'A follower that waits for its leader',
+    'It removes the records after the leader has. Explain the topic to see the holds of the leader.'
+  ],
+  backup: () => ['The backup', `Wait for its upload. ${CHECK_HEALTH}`],
+  tier: () => ['Tiered storage', `Wait until the segments are in the bucket. ${CHECK_HEALTH}`],
+  mirror: () => ['A mirror', "Until the topic is promoted, only the source's retention applies."],
+  paused: () => ['The setting log.cleanup.paused', RESUME_CLEANUP],
+  'deleted-topic': () => ['A deleted topic', 'Undelete or purge that topic, or wait for delete.topic.grace.ms.']
+}
+
+function turnOff(topic: string): string {
+  return `To let cleanup delete unfinished jobs, run ${command('topic alter', topic || 'TOPIC', '--set queue.hold.enable=false')}.`
+}
+
+export function heldTopicName(topic: string): string {
+  return topic === '' ? 'a topic that this user may not describe' : `topic ${topic}`
+}
+
+export function describeHold(
+  topic: string,
+  { group, kind, sizeBytes }: Pick<CleanupHold, 'group' | 'kind' | 'sizeBytes'>
+): CleanupHold {
+  const [owner, nextStep] = OWNERS[kind]?.(topic, group) ?? [`A hold of kind ${kind}`, CHECK_HEALTH]
+  const message = `${owner} keeps ${bytesText(sizeBytes)} of ${heldTopicName(topic)} from being deleted or compacted.`
+  return { kind, group, sizeBytes, message, nextStep }
+}
