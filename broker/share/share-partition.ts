@@ -352,6 +352,7 @@ export class SharePartition {
 
   attach(holder: Holder): void {
     this.#holders.add(holder)
+    if (holder.protocol !== 'grpc') this.#writer.isForWorkers = false
     if (holder.protocol !== 'grpc' || this.#states?.isWorkerQueue !== false) return
     this.#states.isWorkerQueue = true
     this.#writer.markChanged()

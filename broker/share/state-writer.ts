@@ -51,7 +51,7 @@ export class StateWriter {
     () => this.#deps.featureLevel() >= JOB_QUEUE_LEVEL,
     () => this.markChanged()
   )
-  /** What the coordinator said when the state was opened. See `ShareStateRecord.isForWorkers`. */
+  /** True if the state was meant for workers or unclaimed when it was opened, and no Kafka consumer has used it since. */
   isForWorkers = false
   readonly #deps: StateWriterDependencies
   readonly #owner: number

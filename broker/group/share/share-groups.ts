@@ -2,6 +2,7 @@
 // expires, and is never converted to or from another kind of group.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import { isPurged } from '../../../src/metadata/deleted-topics.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
@@ -207,6 +208,7 @@ export class ShareGroups {
     const staged: (readonly ShareRecord[])[] = []
     const changed = new Map<string, Extract<ShareRecord, { readonly kind: 'shareState' }>>()
     const pages = new Map<string, readonly ShareRecord[]>()
+    const unclaimed = new Map<string, boolean>()
     const results = updates.map((update): Result<OpenedState> => {
       const { partition, sequence, topicId } = update
       if (!found.ok) return found
@@ -226,6 +228,9 @@ export class ShareGroups {
       let value = hasMoved ? { ...after.value, hasMoved } : after.value
       const { hasWorkers, isEmpty } = found.value
       if (!isEmpty && hasWorkers !== (value.isForWorkers ?? false)) value = { ...value, isForWorkers: hasWorkers }
+      // A leader that opens a state without a member rewrites it in format 1, as if it were a Kafka group's.
+      const isUnclaimed = isEmpty && getOrCreate(unclaimed, topicId, () => found.value.states.isUnclaimed(topicId))
+      if (isUnclaimed !== value.isUnclaimed) value = { ...value, isUnclaimed }
       changed.set(key, { kind: 'shareState', group: groupId, topicId, partition, value })
       const records = sequence === 0 ? [] : found.value.states.pages.recordsOf(update, before?.generation ?? 0)
       if (update.isStaged) for (const record of records) staged.push([record])
@@ -283,11 +288,13 @@ export class ShareGroups {
       const partitions = topic?.partitions ?? []
       const firstAdded =
         partitions.length - (states.has(topicId) ? states.missing(topicId, partitions.length).length : 0)
+      const isUnclaimed = states.isUnclaimed(topicId)
       return partitions.map((_partition, partition) => ({
         topic: topic!.name,
         topicId,
         partition,
         record: states.get(topicId, partition),
+        ...(isUnclaimed && { isUnclaimed }),
         ...(partition >= firstAdded && { isAdded: true })
       }))
     })

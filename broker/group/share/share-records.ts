@@ -32,6 +32,8 @@ export interface ShareStateRecord {
   readonly hasMoved?: boolean
   /** True if the queue is meant for workers. `state` cannot say so while it is empty or in format 0. */
   readonly isForWorkers?: boolean
+  /** See `areUnclaimed`. It is absent if an earlier release wrote the record. */
+  readonly isUnclaimed?: boolean
 }
 
 /** One copy of a page of a delivery state. See `StoredPages`. */
@@ -114,7 +116,8 @@ export const SHARE_RECORD_FORMATS = [
       state: bytes,
       generation: int64.tagged(0),
       hasMoved: bool.tagged(1),
-      isForWorkers: bool.tagged(2)
+      isForWorkers: bool.tagged(2),
+      isUnclaimed: bool.tagged(3)
     }
   },
   {

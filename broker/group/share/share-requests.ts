@@ -46,6 +46,8 @@ export interface SharePartitionState extends TopicPartition {
   readonly isAdded?: boolean
   /** See `ShareStateRecord.isForWorkers`. */
   readonly isForWorkers?: true
+  /** See `areUnclaimed`. */
+  readonly isUnclaimed?: true
 }
 
 /** A partition leader's request to open, write or confirm a state. replica.proto describes the fields. */

@@ -22,6 +22,7 @@ import {
   type ShareStateUpdate
 } from './share-requests.ts'
 import { StoredPages } from './stored-pages.ts'
+import { areUnclaimed } from './unclaimed-states.ts'
 
 /** The first response has few pages, because one request opens many states. */
 const FIRST_PAGES_BYTES = 16 * 1024
@@ -33,7 +34,8 @@ const UNOPENED: ShareStateRecord = { leaderEpoch: 0, owner: NO_OWNER, formerOwne
 const AT_START: ShareStateRecord = { ...UNOPENED, state: encodeDeliveryState(stateStartingAt(0)) }
 const WORKERS_AT_START = { ...UNOPENED, state: encodeDeliveryState({ ...stateStartingAt(0), isWorkerQueue: true }, 1) }
 
-export interface StoredPartition extends Pick<SharePartitionState, 'topic' | 'topicId' | 'partition' | 'isAdded'> {
+export interface StoredPartition
+  extends Pick<SharePartitionState, 'topic' | 'topicId' | 'partition' | 'isAdded' | 'isUnclaimed'> {
   readonly record: ShareStateRecord | undefined
 }
 
@@ -83,6 +85,10 @@ export class StoredStates {
     })
   }
 
+  isUnclaimed(topicId: string): boolean {
+    return areUnclaimed(this.#byTopic.get(topicId)?.values() ?? [])
+  }
+
   hasMoved(topicId: string): boolean {
     return [...(this.#byTopic.get(topicId)?.values() ?? [])].some(({ hasMoved }) => hasMoved === true)
   }
@@ -116,15 +122,21 @@ export class StoredStates {
 
   /** Yields the records that set `positions`. Each is computed from the states at the time that it is taken. */
   *resets(positions: readonly SharePosition[], image: MetadataImage, isCopy = false): Generator<ShareRecord> {
+    const unclaimed = new Set<string>()
     for (const name of new Set(positions.map(({ topic }) => topic))) {
       const { id, partitions } = topicByName(image, name)!
+      if (this.isUnclaimed(id)) unclaimed.add(id)
       for (const [partition, value] of this.missing(id, partitions.length).toReversed()) {
         if (this.get(id, partition) === undefined) yield this.record(id, partition, value)
       }
     }
     for (const { isForWorkers, offset, partition, topic } of positions) {
       const topicId = image.topicIdByName.get(topic)!
-      const value = { ...afterReset(this.get(topicId, partition), offset), ...(isForWorkers && { isForWorkers }) }
+      const value = {
+        ...afterReset(this.get(topicId, partition), offset),
+        isUnclaimed: unclaimed.has(topicId),
+        ...(isForWorkers && { isForWorkers })
+      }
       const hasMoved = !isCopy && isMirrored(image.topics.get(topicId))
       yield this.record(topicId, partition, hasMoved ? { ...value, hasMoved } : value)
     }
@@ -163,7 +175,7 @@ export class StoredStates {
       state: record.state,
       pages: all.slice(loadedPages, end),
       hasMorePages: end < all.length,
-      ...workerFlag(record)
+      ...((record.isForWorkers === true || record.isUnclaimed === true) && { isForWorkers: true })
     })
   }
 }
@@ -215,11 +227,12 @@ function afterReset(stored: ShareStateRecord | undefined, offset: number): Share
 }
 
 export function decodePartition({ record, ...partition }: StoredPartition): SharePartitionState {
-  return { ...partition, leaderEpoch: record?.leaderEpoch ?? 0, state: stateOf(record), ...workerFlag(record) }
-}
-
-function workerFlag(record: ShareStateRecord | undefined): { readonly isForWorkers?: true } {
-  return record?.isForWorkers === true ? { isForWorkers: true } : {}
+  return {
+    ...partition,
+    leaderEpoch: record?.leaderEpoch ?? 0,
+    state: stateOf(record),
+    ...(record?.isForWorkers === true && { isForWorkers: true })
+  }
 }
 
 /** Returns undefined if there is no state, or if it cannot be decoded. */

@@ -12,6 +12,7 @@ import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { startOffsetOf, stateStartingAt } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import { stateOf, type StoredTopic } from '../../group/share/stored-states.ts'
+import { areUnclaimed } from '../../group/share/unclaimed-states.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { listHeldLetters } from './letter-holds.ts'
 
@@ -55,10 +56,12 @@ export async function describeQueues(
   for (const { group, isIdle = false, records, topicId } of stored) {
     const states = await pace(records, stateOf, (record) => 1 + (record?.state.length ?? 0) / STATE_BYTES_PER_ITEM)
     // A state that cannot be decoded may be a worker's.
-    const isWorkerQueue = records.some(
-      (record, at) =>
-        record?.isForWorkers === true || (states[at] ? states[at].isWorkerQueue : (record?.state.length ?? 0) > 0)
-    )
+    const isWorkerQueue =
+      areUnclaimed(records) ||
+      records.some(
+        (record, at) =>
+          record?.isForWorkers === true || (states[at] ? states[at].isWorkerQueue : (record?.state.length ?? 0) > 0)
+      )
     const { isDelayEnabled, isHoldEnabled } = deps.settingsOf(group, isWorkerQueue)
     if (!isWorkerQueue && !isDelayEnabled && !isHoldEnabled) continue
     const positions = states.map((state = stateStartingAt(0)) => ({

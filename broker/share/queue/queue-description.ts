@@ -103,7 +103,7 @@ export async function inspectQueues(
 ): Promise<readonly InspectedQueue[]> {
   const shares = queues.flatMap(({ groupId: group, members, partitions }) =>
     partitions.map(
-      ({ isForWorkers, partition, state, topic, topicId }): InspectedShare => ({
+      ({ isForWorkers, isUnclaimed, partition, state, topic, topicId }): InspectedShare => ({
         topic,
         topicId,
         partition,
@@ -115,7 +115,7 @@ export async function inspectQueues(
             state.losses !== undefined ||
             totalsOf(state, PageKind.redriven) !== undefined ||
             (members.length > 0 && needsLeader(deps, group, state))),
-        isHolding: deps.settingsOf(group, isForWorkers).isHoldEnabled,
+        isHolding: deps.settingsOf(group, isForWorkers ?? isUnclaimed ?? state?.isWorkerQueue).isHoldEnabled,
         refresh: members.length === 0 && needsLeader(deps, group, state)
       })
     )

@@ -3,19 +3,26 @@
 import { expect } from 'chai'
 
 import type { BrokerCalls } from '../../../../broker/cluster/broker-calls.ts'
+import { recordCodec } from '../../../../broker/group/group-record-codec.ts'
+import { encodeDeliveryState, stateStartingAt } from '../../../../broker/group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../../../broker/group/share/share-settings.ts'
 import { describeQueues } from '../../../../broker/share/hold/queue-listing.ts'
 import { QueueTable } from '../../../../broker/share/hold/queue-table.ts'
+import { valueOf } from '../../../../src/base/error-code.ts'
+import { NODE } from '../../../../src/base/principal.ts'
 import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { buildBatch } from '../../../../src/records/builder.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { fakeData } from '../../../support/fake-ports.ts'
+import { ShareTestMember, startShareCoordinator, WITHOUT_PAGES } from '../group/share-test-member.ts'
 import { brokers, start, topic } from '../replica/replica-fixture.ts'
+
+const settingsOf = (_group: string, isHoldEnabled: boolean) => ({ isHoldEnabled }) as ShareGroupSettings
 
 describe('the listing of queues', () => {
   it('holds from the start for a state that cannot be decoded', async () => {
     const time = new FakeTime()
     const record = { leaderEpoch: 0, owner: 0, formerOwners: [], sequence: 0, state: Uint8Array.of(99) }
-    const settingsOf = (_group: string, isHoldEnabled: boolean) => ({ isHoldEnabled }) as ShareGroupSettings
     const [queue] = await describeQueues({ timers: time, settingsOf }, [
       { group: 'q', topicId: 't', records: [record] }
     ])
@@ -42,5 +49,56 @@ describe('the listing of queues', () => {
     expect(await time.result(Promise.all([table.queuesOf('a'), table.queuesOf('b')]))).to.deep.equal([[], []])
     expect(await time.result(table.queuesOf('a'))).to.equal(undefined)
     await broker.stop()
+  })
+})
+
+describe('a delivery state of an earlier release that names no worker', () => {
+  async function load(format: 0 | 1) {
+    const fixture = await startShareCoordinator()
+    const id = { topicId: fixture.topicId('t'), partition: 0 }
+    const value = {
+      leaderEpoch: 0,
+      owner: 0,
+      formerOwners: [],
+      sequence: 0,
+      state: encodeDeliveryState(stateStartingAt(1), format)
+    }
+    const record = recordCodec.encode({ kind: 'shareState', group: 'g', ...id, value })
+    fixture.batches.push(buildBatch([{ ...record, headers: [], timestamp: 0 }], {}))
+    await fixture.failOver()
+    return {
+      fixture,
+      isHeld: async () => {
+        await fixture.failOver()
+        const stored = valueOf(fixture.groups.listShareTopics(() => true))
+        return (await describeQueues({ timers: new FakeTime(), settingsOf }, stored)).length > 0
+      },
+      rewrite: async (owner: number) => {
+        for (const [sequence, state] of [new Uint8Array(0), encodeDeliveryState(stateStartingAt(1), 1)].entries()) {
+          const update = { ...WITHOUT_PAGES, ...id, leaderEpoch: 0, owner, sequence, state }
+          valueOf(valueOf(await fixture.groups.syncShareStates('g', [update]))[0]!)
+        }
+      }
+    }
+  }
+
+  it('holds its records until a Kafka consumer uses it, if release 0.3 wrote it', async () => {
+    const { fixture, isHeld, rewrite } = await load(0)
+    expect(await isHeld()).to.equal(true)
+    await rewrite(1)
+    valueOf(await fixture.groups.resetShareStates('g', [{ topic: 't', partition: 1, offset: 0 }], NODE))
+    expect(await isHeld()).to.equal(true)
+    const consumer = new ShareTestMember(fixture, 'a')
+    await consumer.join()
+    await rewrite(2)
+    await consumer.leave()
+    await rewrite(3)
+    expect(await isHeld()).to.equal(false)
+  })
+
+  it('holds nothing if release 0.4 wrote it', async () => {
+    const { isHeld, rewrite } = await load(1)
+    await rewrite(1)
+    expect(await isHeld()).to.equal(false)
   })
 })
