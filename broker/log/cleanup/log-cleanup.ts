@@ -40,6 +40,13 @@ export class LogCleanup {
     return this.planWith({ tier: this.#isLocal ? undefined : this.#lastExpiry }, {}, holds)
   }
 
+  /** Much cheaper than a plan, for tasks that visit every log. */
+  get hasHolds(): boolean {
+    const { config, deps } = this.#core
+    const lists = [config.holds, this.#tier.holds, this.#added, deps.holdSources?.holds()]
+    return lists.some((list) => list !== undefined && list.length > 0)
+  }
+
   /** Set while compaction swaps segments. A hold that appears meanwhile may be too late for those segments. */
   get swapInProgress(): Promise<void> | undefined {
     return this.#core.compaction.swapInProgress

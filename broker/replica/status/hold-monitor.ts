@@ -64,7 +64,8 @@ export class HoldMonitor {
   async measure(): Promise<void> {
     const { clock, logs, replicas, timers } = this.#deps
     const filled = replicas.partitions().filter(({ log }) => log.logEndOffset > log.logStartOffset)
-    const held = (await pacer(timers)(filled, measureReplica)).filter(({ holds }) => holds.length > 0)
+    const measured = await pacer(timers)(filled, (one) => (one.log.cleanup.hasHolds ? measureReplica(one) : undefined))
+    const held = measured.filter((one) => one !== undefined).filter(({ holds }) => holds.length > 0)
     const unknown = held.filter(({ holds }) =>
       holds.some(({ kind }) => kind === 'unknown-queues' || kind === 'job-search')
     )
