@@ -1,6 +1,6 @@
 // Derives a health report from the cluster state that `health-observer.ts` collects. This module performs no I/O.
 
-import { conflictText, jobLossText, lossText } from '../../base/loss-text.ts'
+import { conflictText, lossText } from '../../base/loss-text.ts'
 import { command } from '../../base/shell-word.ts'
 import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../metadata/topic-name.ts'
 import type {
@@ -15,7 +15,7 @@ import type {
   NodeProbe,
   QuorumDescription
 } from '../types.ts'
-import { holdNotices, holdProblems } from './health-holds.ts'
+import { holdNotices, holdProblems, jobLossNotices } from './health-holds.ts'
 import { nodeVersions, upgradeStatus } from './upgrade-status.ts'
 
 type HealthProblem = HealthFinding<HealthProblemCode>
@@ -44,6 +44,7 @@ export function assessHealth(observation: ClusterObservation): HealthReport {
     ...(metadata?.cluster.brokers.flatMap(brokerNotices) ?? []),
     ...bucketNotices(probes),
     ...holdNotices(probes),
+    ...jobLossNotices(metadata?.cluster.health.jobLosses),
     ...probes.flatMap(strayNotices),
     ...colocationNotices(metadata?.cluster.health.colocated),
     ...singleHostNotices(metadata?.cluster.health.singleHostIsr)
@@ -220,7 +221,7 @@ function disconnectedPairs(probes: readonly NodeProbe[]): HealthProblem[] {
 
 // ---- partitions ---------------------------------------------------------------------------------------------
 
-function lossProblems({ health: { dataLosses, jobLosses, logConflicts } }: ClusterDescription): HealthProblem[] {
+function lossProblems({ health: { dataLosses, logConflicts } }: ClusterDescription): HealthProblem[] {
   const problems: HealthProblem[] = []
   const add = (code: HealthProblemCode, texts: string[], total: number, one: string, many: string, remedy: string) => {
     if (total > texts.length) texts.push(`the cluster has ${pluralize(total, one, many)} in total`)
@@ -229,10 +230,6 @@ function lossProblems({ health: { dataLosses, jobLosses, logConflicts } }: Clust
   if (dataLosses) {
     const { losses, total } = dataLosses
     add('data-loss', losses.map(lossText), total, 'unacknowledged loss', 'unacknowledged losses', '`weir loss list`')
-  }
-  if (jobLosses) {
-    const { losses, total } = jobLosses
-    add('job-loss', losses.map(jobLossText), total, 'loss of jobs', 'losses of jobs', '`weir loss list`')
   }
   if (logConflicts) {
     const { conflicts, total } = logConflicts

@@ -1,9 +1,10 @@
-// Derives health findings from the warnings that brokers report about holds. This module performs no I/O.
+// Derives health findings from what the cluster reports about holds and lost jobs. This module performs no I/O.
 
+import { jobLossText } from '../../base/loss-text.ts'
 import { groupByKey } from '../../base/maps.ts'
 import { bytesText } from '../../base/quantities.ts'
 import { command } from '../../base/shell-word.ts'
-import type { HealthFinding, NodeProbe } from '../types.ts'
+import type { ClusterDescription, HealthFinding, NodeProbe } from '../types.ts'
 import { heldTopicName } from './hold-owners.ts'
 
 export interface HoldWarning {
@@ -59,4 +60,12 @@ export function holdNotices(probes: readonly NodeProbe[]): HealthFinding<'hold-l
 
 function messageOf({ text, topic }: Omit<HoldWarning, 'code'>): string {
   return `${text}: run ${command('explain topic', topic || 'TOPIC')}`
+}
+
+/** Lost jobs are not a problem, because scripts wait for a healthy cluster after they trim a topic. */
+export function jobLossNotices(lost: ClusterDescription['health']['jobLosses']): HealthFinding<'job-loss'>[] {
+  if (lost === undefined) return []
+  const texts = lost.losses.map(jobLossText)
+  if (lost.total > texts.length) texts.push(`the unacknowledged losses of jobs total ${lost.total}`)
+  return texts.map((text) => ({ code: 'job-loss', message: `${text}: see \`weir loss list\`` }))
 }

@@ -107,7 +107,6 @@ export type HealthProblemCode =
   | 'replicas-failed'
   | 'records-corrupt'
   | 'data-loss'
-  | 'job-loss'
   | 'log-conflict'
   | 'leaderless'
   | 'under-min-isr'
@@ -130,6 +129,7 @@ export type HealthWarningCode =
 export type HealthNoticeCode =
   | 'bucket-failing'
   | 'bucket-warning'
+  | 'job-loss'
   | 'hold-large'
   | 'hold-unknown'
   | 'restore-running'

@@ -137,9 +137,9 @@ describe('an abandoned queue', () => {
       expect(topic.starts()).to.deep.equal([BACKLOG, BACKLOG, BACKLOG])
       expect(await topic.losses()).to.deep.equal([`q abandoned 0-${BACKLOG}`])
       expect(await topic.write()).to.equal('accepted')
-      expect((await weir.admin.describeHealth()).problems.map(({ code }) => code)).to.deep.equal(['job-loss'])
+      expect((await weir.admin.describeHealth()).notices?.map(({ code }) => code)).to.deep.equal(['job-loss'])
       expect(await weir.admin.acknowledgeJobLosses({ group: 'q' })).to.deep.equal({ acknowledged: 1 })
-      expect((await weir.admin.describeHealth()).problems).to.deep.equal([])
+      expect((await weir.admin.describeHealth()).notices).to.equal(undefined)
     }))
 
   it('includes delayed jobs that no queue has read for 30 days', () =>

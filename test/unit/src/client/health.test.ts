@@ -28,7 +28,6 @@ const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum' | 'no-broker
     'records-corrupt': [{ broker: { damaged: [RANGE] } }],
     // A list is empty if the caller may not describe the topic.
     'data-loss': [[LOSS], []].map((losses) => ({ health: { dataLosses: { losses, total: 1 } } })),
-    'job-loss': [[{ ...LOSS, group: 'q' }], []].map((losses) => ({ health: { jobLosses: { losses, total: 1 } } })),
     'log-conflict': [[{ ...LOST, leader: 1 }], []].map((conflicts) => ({
       health: { logConflicts: { conflicts, total: 1 } }
     })),
