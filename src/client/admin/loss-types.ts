@@ -139,6 +139,6 @@ export interface DataLossAdmin {
    * UNSUPPORTED_VERSION if the request reaches a node of release 0.4 or earlier.
    */
   listJobLosses(query?: JobLossQuery): Promise<JobLossList>
-  /** Acknowledges losses of jobs, so that they no longer make the cluster unhealthy. Resolves with their number. */
+  /** Acknowledges losses of jobs, so that health no longer warns about them. Resolves with their number. */
   acknowledgeJobLosses(selection: JobLossSelection): Promise<{ readonly acknowledged: number }>
 }
