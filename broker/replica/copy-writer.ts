@@ -6,9 +6,12 @@ import { err, errFrom, type Err, type Result } from '../../src/base/error-code.t
 import type { Ports } from '../../src/ports.ts'
 import { buildControlBatch } from '../../src/records/builder.ts'
 import { COPIED_COORDINATOR_EPOCH } from '../../src/records/record.ts'
+import { firstHeld } from '../log/cleanup/plan.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { heldWritesFault, type HeldWrites } from './produce/held-writes.ts'
 
+/** Checking a hold takes requests to the coordinators, so not every fetch repeats it. */
+const HOLD_RETRY_MS = 5_000
 const NOT_COPYING = err('NOT_LEADER_OR_FOLLOWER', 'this broker no longer leads the partition as a copy')
 
 interface CopiedPartition {
@@ -29,6 +32,7 @@ export class CopyWriter {
   readonly #onAppended: OnAppended
   #canCopy: boolean
   #mustAbort: boolean
+  #followAtMs = -Infinity
 
   constructor(partition: CopiedPartition, ports: Pick<Ports, 'clock' | 'logger'>, onAppended: OnAppended) {
     const { leaderEpoch, log } = partition
@@ -61,12 +65,21 @@ export class CopyWriter {
     return result
   }
 
-  /** Advances the log start offset to that of the mirror's source, but not beyond the high watermark. */
-  followSourceStart(sourceStart: number): void {
+  /** Advances the log start offset to that of the mirror's source, but not beyond the high watermark or a hold. */
+  async followSourceStart(sourceStart: number): Promise<void> {
     const { log } = this.#partition
     const start = Math.min(sourceStart, log.highWatermark)
-    if (!this.#canCopy || start <= log.logStartOffset) return
-    log.retention.deleteRecordsBefore(start)
+    const { clock } = this.#ports
+    if (!this.#canCopy || start <= log.logStartOffset || clock.monotonicMs() < this.#followAtMs) return
+    this.#followAtMs = Infinity
+    await log.cleanup.followSource(start)
+    if (!this.#canCopy || !log.isOpen) return
+    // A pause guards against wrong local settings, which play no part here.
+    const holds = log.cleanup.plan.holds.filter(({ kind }) => kind !== 'paused')
+    const released = Math.min(start, firstHeld(holds, 'logStart'))
+    this.#followAtMs = released < start ? clock.monotonicMs() + HOLD_RETRY_MS : -Infinity
+    if (released <= log.logStartOffset) return
+    log.retention.deleteRecordsBefore(released)
     void log.checkpoint.saveLogStart()
   }
 

@@ -199,7 +199,11 @@ export class SharePartition {
     return new LossReporter({
       boundary: this.#boundary,
       states: () => this.#loaded,
-      recordsLosses: () => this.#states!.isWorkerQueue || this.#writer.isForWorkers || this.#settings.isHoldEnabled,
+      // The position of a copied queue lags behind the source, which has finished the jobs that it deletes.
+      recordsLosses: () =>
+        this.#states!.isWorkerQueue ||
+        this.#writer.isForWorkers ||
+        (this.#settings.isHoldEnabled && this.#partition.leader?.copies?.isMirrored !== true),
       // A copy that a reset has replaced would report jobs that the queue no longer has.
       record: async (loss) =>
         !(await this.#writer.confirm()) && this.#deps.recordJobLoss({ ...loss, ...this.id, group: this.#groupId }),

@@ -30,7 +30,7 @@ interface TieringBackends {
 
 export function createTiering(
   ports: Ports,
-  { brokerEpoch, brokerId, image, link, live: { values: config }, metadata }: ClusterMembership,
+  { brokerEpoch, brokerId, image, link, live: { values: config }, metadata, peers }: ClusterMembership,
   { archives, loadNode, replicas }: TieringBackends
 ): Tiering {
   const points = new PointHeads(archives, ports.timers)
@@ -48,7 +48,7 @@ export function createTiering(
       remote.archives.size > 0 ||
       [...delta.changedTopicConfigs].some((id) => isTieringEnabled(configs.topics.get(id)))
     ) {
-      manager ??= new TierManager(context, replicas)
+      manager ??= new TierManager(context, replicas, () => peers.lowBrokers().size > 0)
     }
     keeper?.refresh()
     manager?.refresh()

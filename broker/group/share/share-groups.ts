@@ -5,6 +5,7 @@ import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/b
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import { isPurged } from '../../../src/metadata/deleted-topics.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { BATCH_HEADER_BYTES } from '../../../src/records/batch.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
@@ -14,6 +15,7 @@ import type { GroupRecord } from '../group-records.ts'
 import type { GroupCoordinatorSettings } from '../group-settings.ts'
 import type { CopiedGroup, CopyOutcome } from '../offsets/copy-requests.ts'
 import type { ConsumerHeartbeatResponse, GroupClient, GroupListing, PartitionCommitResult } from '../requests.ts'
+import { DELETED_QUEUES, keepPositions } from './deleted-queues.ts'
 import type { PermitRequest, Permits } from './rate-window.ts'
 import type { PositionRecord } from './redrive-position.ts'
 import { checkShareGroupsEnabled } from './share-checks.ts'
@@ -27,7 +29,7 @@ import {
   type ShareStateUpdate,
   type ShareTopicResult
 } from './share-requests.ts'
-import { afterUpdate, stateOf, type StoredPartition, type StoredTopic } from './stored-states.ts'
+import { afterUpdate, StoredStates, stateOf, type StoredPartition, type StoredTopic } from './stored-states.ts'
 
 /** Every record contains the group id, so a small request with a long id could write hundreds of MiB. */
 const RESET_ID_BYTES_MAX = 8 * 1024 * 1024
@@ -43,6 +45,7 @@ export class ShareGroups {
   readonly #settings: GroupCoordinatorSettings
   readonly #others: OtherGroups
   readonly #groups = new StringMap<ShareGroup>()
+  readonly #deleted = new StoredStates(DELETED_QUEUES)
 
   constructor(context: ShardContext<GroupRecord>, settings: GroupCoordinatorSettings, others: OtherGroups) {
     this.#context = context
@@ -61,11 +64,12 @@ export class ShareGroups {
   }
 
   topics(isSelected: (topicId: string) => boolean): readonly StoredTopic[] {
-    return [...this.#groups.values()].flatMap(({ idleTime, isEmpty, states }) =>
+    const ofGroups = [...this.#groups.values()].flatMap(({ idleTime, isEmpty, states }) =>
       states
         .topics(this.#context.image(), isSelected)
         .map((topic) => ({ ...topic, isIdle: isEmpty && idleTime.hasExpired }))
     )
+    return [...ofGroups, ...this.#deleted.topics(this.#context.image(), isSelected)]
   }
 
   topicsOf(groupId: string): readonly StoredTopic[] {
@@ -93,6 +97,7 @@ export class ShareGroups {
   // ---- lifecycle --------------------------------------------------------------------------------------------
 
   replay(record: ShareRecord): void {
+    if (record.kind === 'shareState' && record.group === DELETED_QUEUES) return this.#deleted.replay(record)
     let group = this.#groups.get(record.group)
     if (group === undefined) {
       if (record.value === null) return
@@ -129,6 +134,7 @@ export class ShareGroups {
         await this.#writeInSteps(group.tombstones(isDeleted))
         await this.#deletePages(() => group.states.obsoletePages(isDeleted))
       }
+      if (hasAny(this.#deleted.tombstones(isDeleted))) await this.#writeInSteps(this.#deleted.tombstones(isDeleted))
     }
     this.#context.spawn(deleteAll())
   }
@@ -375,10 +381,18 @@ export class ShareGroups {
       return { topic, fault: states.has(topicId) ? undefined : fault('UNKNOWN_TOPIC_OR_PARTITION', problem) }
     })
     const written = await this.#replaceStates(
-      states.tombstones((topicId) => topicIds.has(topicId)),
+      this.#keepPositions(
+        found.value,
+        states.tombstones((topicId) => topicIds.has(topicId))
+      ),
       found.value
     )
     return written.ok ? ok(results) : written
+  }
+
+  #keepPositions({ id, states }: ShareGroup, tombstones: Iterable<ShareRecord>): Iterable<ShareRecord> {
+    if (this.#context.image().featureLevel < QUEUE_HOLD_LEVEL) return tombstones
+    return keepPositions(tombstones, states, this.#deleted, this.#settings.shareSettingsOf(id).isDelayEnabled)
   }
 
   async storeRedrivePosition(record: PositionRecord): Promise<Fault | undefined> {
@@ -393,7 +407,10 @@ export class ShareGroups {
     const group = found.value
     if (hasAny(group.states.pages.partitions())) {
       const emptied = await this.#replaceStates(
-        group.tombstones(() => true),
+        this.#keepPositions(
+          group,
+          group.tombstones(() => true)
+        ),
         group
       )
       // The group may have changed in the meantime, so the checks are repeated.
@@ -403,7 +420,7 @@ export class ShareGroups {
       yield* group.tombstones(() => true)
       yield* group.finalTombstones()
     }
-    const written = await this.#writeInSteps(records(), group)
+    const written = await this.#writeInSteps(this.#keepPositions(group, records()), group)
     return written.ok ? undefined : written.fault
   }
 }

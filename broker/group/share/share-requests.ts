@@ -84,7 +84,7 @@ export const NOT_OPENED: OpenedState = { state: NO_STATE, pages: [], hasMorePage
 export interface SharePosition extends TopicPartition {
   /** The first offset to deliver, or -1 to start again as `share.auto.offset.reset` specifies. */
   readonly offset: number
-  /** Set if the reset creates a queue for workers, whose jobs are held before the first one starts. */
+  /** Set if the queue is new or has had workers. Its jobs are held before a worker starts. */
   readonly isForWorkers?: true
 }
 

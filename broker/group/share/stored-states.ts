@@ -30,7 +30,13 @@ const PAGE_OVERHEAD_BYTES = 64
 const FENCED = fault('FENCED_STATE_EPOCH', 'the delivery state has been reset, deleted or opened again')
 const FORMER_OWNERS_MAX = 4
 const NO_OWNER = 0
-const UNOPENED: ShareStateRecord = { leaderEpoch: 0, owner: NO_OWNER, formerOwners: [], sequence: 0, state: NO_STATE }
+export const UNOPENED: ShareStateRecord = {
+  leaderEpoch: 0,
+  owner: NO_OWNER,
+  formerOwners: [],
+  sequence: 0,
+  state: NO_STATE
+}
 const AT_START: ShareStateRecord = { ...UNOPENED, state: encodeDeliveryState(stateStartingAt(0)) }
 const WORKERS_AT_START = { ...UNOPENED, state: encodeDeliveryState({ ...stateStartingAt(0), isWorkerQueue: true }, 1) }
 

@@ -15,6 +15,7 @@ export class LogCleanup {
   readonly #core: LogCore
   readonly #tier: LogTier
   #added: readonly { readonly holds: readonly Hold[] }[] = []
+  #sourceStart = 0
   #lastSearch: { readonly config: LogConfig; readonly expiry: TierExpiry } | undefined
 
   constructor(core: LogCore, tier: LogTier) {
@@ -83,6 +84,12 @@ export class LogCleanup {
     return checked
   }
 
+  /** Moves the hold of a mirror to the log start offset of its source, and refreshes the other holds up to there. */
+  async followSource(sourceStart: number): Promise<void> {
+    this.#sourceStart = sourceStart
+    await this.#core.deps.holdSources?.refresh('retention', sourceStart)
+  }
+
   /** Searches `tier` with the configured limits. The returned function discards the result once they have changed. */
   async search(tier: SearchableTier): Promise<() => CleanupPlan> {
     const { config } = this.#core
@@ -101,10 +108,12 @@ export class LogCleanup {
       retentionBytes = config.retentionBytes,
       retentionMs = config.retentionMs
     } = settings
+    const sourceStart = holds.some(({ kind }) => kind === 'mirror') ? this.#sourceStart : 0
+    const configured = holds.map((hold) => (hold.kind === 'mirror' ? { ...hold, offset: sourceStart } : hold))
     return planCleanup(
       { ...this.#log, ...facts },
-      { retentionMs, retentionBytes, localRetention: config.localRetention, cleanable: compaction.range },
-      [...holds, ...this.#tier.holds, ...this.#added.flatMap((owner) => owner.holds), ...ofSources],
+      { retentionMs, retentionBytes, sourceStart, localRetention: config.localRetention, cleanable: compaction.range },
+      [...configured, ...this.#tier.holds, ...this.#added.flatMap((owner) => owner.holds), ...ofSources],
       deps.space
     )
   }

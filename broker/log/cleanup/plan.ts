@@ -21,6 +21,8 @@ export interface PlannedLog extends Pick<RetentionInput, 'segments' | 'logStartO
 
 export interface CleanupPolicy extends RetentionLimits {
   readonly localRetention?: RetentionLimits | undefined
+  /** The records of a mirrored log before this offset have expired, because its source has deleted them. */
+  readonly sourceStart?: number
   /** The dirty offsets that are stable and old enough. Undefined if the log is not compacted. */
   readonly cleanable?: { readonly firstOffset: number; readonly endOffset: number } | undefined
 }
@@ -58,7 +60,7 @@ export function planCleanup(
   holds: readonly Hold[],
   space: { readonly isFull: boolean }
 ): CleanupPlan {
-  const expiredEnd = findExpiredEnd(log, policy)
+  const expiredEnd = Math.max(findExpiredEnd(log, policy), log.tier === undefined ? (policy.sourceStart ?? 0) : 0)
   const copiesEnd = policy.localRetention ? localExpiredEnd(log, policy.localRetention, log.localStartOffset) : 0
   const { firstOffset: dirtyStart = 0, endOffset: cleanableEnd = 0 } = policy.cleanable ?? {}
   const boundsWith = (applied: readonly Hold[], checkedEnd = Infinity) => {

@@ -74,14 +74,16 @@ export class LogCleaner {
     for (const { log } of this.#deps.logs()) log.retention.sealOverdue()
     /** Logs whose pass was aborted or held back. They are skipped until the next round. */
     const aborted = new Set<PartitionLog>()
-    for (let next = this.#findDirtiest(aborted); next !== undefined; next = this.#findDirtiest(aborted)) {
-      const hosted = next
+    for (let due = this.#listDue(aborted); due.length > 0 && !this.#closed; ) {
+      const hosted = due.shift()!
       const { log } = hosted
-      const checked = log.cleanup.refresh('compaction', log.compaction.range!.endOffset)
+      if (!log.isOpen) continue
+      const checked = log.cleanup.refresh('compaction', log.compaction.range?.endOffset ?? 0)
       // A slow hold source must not delay the compaction of other logs.
       const end = await Promise.race([checked, new Promise<void>((resolve) => this.#deps.timers.soon(resolve))])
       if (end === undefined) void this.#cleanLater(hosted, checked)
       if (end === undefined || !(await this.#passes.run(() => this.#clean(hosted, end)))) aborted.add(log)
+      else due = this.#listDue(aborted)
     }
     await this.#endCleaning()
   }
@@ -97,19 +99,17 @@ export class LogCleaner {
     return this.#passes.run(() => Promise.resolve(this.#deps.cleaning.end()))
   }
 
-  #findDirtiest(except: ReadonlySet<PartitionLog>): HostedLog | undefined {
-    if (this.#closed) return undefined
-    let dirtiest: HostedLog | undefined
-    let ratio = 0
+  /** The dirtiest log is first. Held logs are due in every round, so a new list after each would take quadratic time. */
+  #listDue(except: ReadonlySet<PartitionLog>): HostedLog[] {
+    const due: { readonly hosted: HostedLog; readonly ratio: number }[] = []
     for (const hosted of this.#deps.logs()) {
       const { log } = hosted
       const range = log.offline || except.has(log) || this.#waiting.has(log) ? undefined : log.compaction.range
       const isBackingOff = (this.#failures.get(log)?.retryMs ?? 0) > this.#deps.clock.monotonicMs()
-      if (range?.isDue !== true || range.dirtyRatio <= ratio || isBackingOff || log.corruptRanges.length > 0) continue
-      dirtiest = hosted
-      ratio = range.dirtyRatio
+      if (range?.isDue !== true || isBackingOff || log.corruptRanges.length > 0) continue
+      due.push({ hosted, ratio: range.dirtyRatio })
     }
-    return dirtiest
+    return due.sort((a, b) => b.ratio - a.ratio).map(({ hosted }) => hosted)
   }
 
   /** Runs one compaction pass on a log. Resolves with false if the pass was aborted or held back. */

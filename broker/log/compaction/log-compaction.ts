@@ -6,7 +6,7 @@ import { noop } from '../../../src/base/async.ts'
 import { DiskError, type Clock, type Logger } from '../../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/storage/file-names.ts'
 import type { LogOffsets } from '../../../src/storage/replica-state.ts'
-import { firstHeld } from '../cleanup/plan.ts'
+import { firstHeld, type CleanupPlan } from '../cleanup/plan.ts'
 import { cleanableRange, groupSegments, type CleanableRange } from './cleanable.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import type { LogConfig } from '../log-config.ts'
@@ -38,7 +38,7 @@ export interface LogCompactionDependencies
 
 /** See `LogCleanup`. */
 export interface CompactionPlanner {
-  readonly plan: { readonly compactionEnd: number }
+  readonly plan: CleanupPlan
   refresh(cleanup: 'compaction', end: number): Promise<number>
 }
 
@@ -378,7 +378,8 @@ export class LogCompaction {
     assert(purgedOffset <= endOffset, () => `compaction must not purge beyond offset ${endOffset}: ${purgedOffset}`)
     const cleanup = this.#log.cleanup()
     const neededEnd = Math.max(passEnd, endOffset)
-    const isHeld = () => cleanup.plan.compactionEnd < neededEnd
+    // The planned end can also fall without a hold, because a rewritten segment may count as new.
+    const isHeld = () => firstHeld(cleanup.plan.holds, 'compaction') < neededEnd
     // A source holds everything once its knowledge is outdated, so a long pass would otherwise never finish.
     if (isHeld() && !signal.aborted) await cleanup.refresh('compaction', neededEnd)
     // A follower may have subscribed during the rewrite. Abort if that follower still needs the purged records. A

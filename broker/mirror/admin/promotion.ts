@@ -179,7 +179,8 @@ function checkSettled(
   if (hasOpenTransaction(topic)) return found('transaction', 'a transaction is still open at the source')
   const starts = allStarts.get(name)!
   if (!starts.ok) return [problemOf('source', starts.fault, name)]
-  if (partitions.some((one, index) => one!.logStartOffset < starts.value[index]!)) {
+  // A local queue can hold such records for as long as its jobs are delayed.
+  if (topic.copy?.hasJobs !== true && partitions.some((one, index) => one!.logStartOffset < starts.value[index]!)) {
     return found('lag', 'records that the source has deleted are not deleted here yet')
   }
   return checkLag(topic)

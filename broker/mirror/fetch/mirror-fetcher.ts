@@ -68,6 +68,7 @@ export class MirrorFetcher {
       ...shared,
       memory: deps.memory,
       checkPurges: (link) => this.#boundary.spawn(purges.add(link)),
+      spawn: (task) => this.#boundary.spawn(task),
       onCopied: (bytes) => {
         this.copiedBytes += bytes
       },

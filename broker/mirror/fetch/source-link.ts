@@ -25,6 +25,7 @@ export interface LinkDependencies {
   readonly clock: Clock
   /** Must end with `SourceLink.finishCheck`, or with a failure of the link. */
   checkPurges(link: SourceLink): void
+  spawn(task: Promise<void>): void
 }
 
 /** A batch that followed a gap and arrived alone. It is appended only if a fetch at its base offset returns it again. */
@@ -155,7 +156,8 @@ export class SourceLink implements FetchPosition {
     if (!this.isMatched) return
     this.copy.recordSourceEnd(this.#sourceEnd, sentMs)
     assert(this.copy.leader.copies?.isMirrored, 'only a mirrored partition follows the log start of a source')
-    this.copy.leader.copies.followSourceStart(this.#sourceStart)
+    if (this.#sourceStart <= this.copy.partition.log.logStartOffset) return
+    this.#deps.spawn(this.copy.leader.copies.followSourceStart(this.#sourceStart))
   }
 
   /** Appends the batches that were fetched at `sentMs`, before a purge check that found nothing missing. */

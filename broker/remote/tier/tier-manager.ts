@@ -22,16 +22,18 @@ const LARGE_UPLOADS = 2
 export class TierManager {
   readonly #deps: LedTierDependencies
   readonly #replicas: ReplicaManager
+  readonly #isSpaceLow: () => boolean
   readonly #byLeader = new WeakMap<PartitionLeader, LedTier>()
   readonly #tasks: PeriodicTask[] = []
   readonly #faults: TaskFault[] = []
   #isClosed = false
 
-  constructor(context: TierContext, replicas: ReplicaManager) {
+  constructor(context: TierContext, replicas: ReplicaManager, isSpaceLow: () => boolean) {
     const { config, timers } = context
     const slots = { small: new Semaphore(SMALL_UPLOADS), large: new Semaphore(LARGE_UPLOADS) }
     this.#deps = { ...context, slots, commits: new HeadCommits(context), isClosed: () => this.#isClosed }
     this.#replicas = replicas
+    this.#isSpaceLow = isSpaceLow
     const sweeper = new TierSweeper(this.#deps)
     const uploadMs = () => config['remote.upload.interval.ms']
     const retentionMs = () => config['log.retention.check.interval.ms']
@@ -39,7 +41,8 @@ export class TierManager {
     this.#repeat('check the remote tiers', checkMs, () =>
       forEachYielding(timers, this.#tiers, 1, (tier) => tier.check())
     )
-    this.#repeat('apply retention to a remote tier', retentionMs, () => this.#applyRetention())
+    this.#repeat('apply retention to a remote tier', retentionMs, () => this.#applyRetention(this.#tiers))
+    this.#repeat('free the space of a tiered log', checkMs, () => this.#applyRetention(this.#releasedTiers))
     this.#repeat('delete unused objects', uploadMs, () => sweeper.sweep(this.#tiers))
   }
 
@@ -78,14 +81,22 @@ export class TierManager {
       .map((partition) => getOrCreate(this.#byLeader, partition.leader!, () => new LedTier(this.#deps, partition)))
   }
 
+  /** While a broker is low on space, records that a hold has released must not wait for the retention interval. */
+  get #releasedTiers(): LedTier[] {
+    if (!this.#isSpaceLow()) return []
+    return this.#tiers.filter(
+      ({ partition: { log } }) => log.isOpen && log.cleanup.plan.logStartOffset > log.logStartOffset
+    )
+  }
+
   #repeat(action: string, intervalMs: () => number, task: () => Promise<void>): void {
     const fault = new TaskFault(this.#deps, action)
     this.#faults.push(fault)
     this.#tasks.push(new PeriodicTask(this.#deps.timers, intervalMs, () => fault.attempt(task)))
   }
 
-  #applyRetention(): Promise<void> {
-    return forEachTier(this.#deps.timers, this.#tiers, async (tier) => {
+  #applyRetention(tiers: readonly LedTier[]): Promise<void> {
+    return forEachTier(this.#deps.timers, tiers, async (tier) => {
       const { log } = tier.partition
       if (!log.retention.isTiered || needsRecovery(this.#deps.image(), tier.partition)) return
       const { head } = tier

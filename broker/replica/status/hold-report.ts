@@ -10,8 +10,8 @@ import type { Partition } from '../partition.ts'
 /** Returns the holds that keep any bytes. */
 export function reportHolds({ holds }: Pick<CleanupPlan, 'holds'>): CleanupHold[] {
   const keeping = holds.filter(({ bytes, hasYielded }) => bytes > 0 && !hasYielded)
-  // Such a log does not ask for its queues, so the holds of jobs are outdated.
-  const isStopped = keeping.some(({ kind }) => kind === 'paused' || kind === 'mirror')
+  // A paused log does not ask for its queues, so the holds of jobs are outdated.
+  const isStopped = keeping.some(({ kind }) => kind === 'paused')
   return mergeOverlapping(
     keeping
       .filter((hold) => !isStopped || !isJobHold(hold))

@@ -178,7 +178,7 @@ function describeStorage(
     compaction: progress ?? null,
     cleanableOffset: range?.endOffset ?? -1,
     dirtyRatio: range?.dirtyRatio ?? 0,
-    compactionDue: range?.isDue ?? false,
+    compactionDue: log.compaction.releasedRange()?.isDue ?? false,
     ...(log.retention.isTiered && {
       tier: {
         localStartOffset: log.localLogStartOffset,

@@ -18,6 +18,8 @@ export interface JobLogDependencies {
 }
 
 const namedTopics = new WeakMap<object, ReadonlySet<string | undefined>>()
+/** The end of each log when it was last checked below the level of marks. Idle queues get theirs only a little later. */
+const unmarkedEnds = new WeakMap<HostedLog['log'], number>()
 
 export function mayHaveJobs(deps: JobLogDependencies, hosted: HostedLog): boolean {
   const image = deps.image()
@@ -37,13 +39,16 @@ export function jobsEnd(deps: JobLogDependencies, { log, partition, topicId }: H
   const topic = image.topics.get(topicId)
   if (topic === undefined) return Infinity
   if (isInternalTopic(image, topic.name) || !topicSetting(image, topicId, 'queue.hold.enable')) return 0
+  if (image.featureLevel < JOB_TOPIC_LEVEL) unmarkedEnds.set(log, log.logEndOffset)
   const isMarkKnown = image.featureLevel >= JOB_TOPIC_LEVEL && deps.isMetadataCurrent()
   if (!isMarkKnown || deps.replicas.jobTopics!.hasJobs(topicId)) return Infinity
   // Records from a mirror or a backup, or from before an upgrade or a recovery, may not have marked their topic. The
   // current leader has checked what was produced to it, even before the upgrade was finalized.
   const produced = Math.min(topic.firstCheckedEpochs?.[partition] ?? 0, topic.partitions[partition]?.leaderEpoch ?? 0)
   const first = Math.max(produced, firstLocalEpoch(topic, partition), topic.restored?.leaderEpoch ?? 0)
-  return first === 0 ? 0 : (log.epochs.entries.find(({ epoch }) => epoch >= first)?.startOffset ?? log.logEndOffset)
+  const uncheckedEnd =
+    first === 0 ? 0 : (log.epochs.entries.find(({ epoch }) => epoch >= first)?.startOffset ?? log.logEndOffset)
+  return Math.max(uncheckedEnd, unmarkedEnds.get(log) ?? 0)
 }
 
 /** Returns the first offset that no cleanup has passed, and so checked for jobs. */

@@ -6,10 +6,11 @@ import { throwIf } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
+import { isMirrored } from '../../../src/metadata/mirror.ts'
 import type { AllowCompactionRequest, DelayingQueue } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
+import { DELETED_QUEUES } from '../../group/share/deleted-queues.ts'
 import { RECORD_REMOVAL, type Cleanup, type Hold } from '../../log/cleanup/hold.ts'
-import { firstHeld } from '../../log/cleanup/plan.ts'
 import type { HoldSource, HostedLog } from '../../log/hosted-log.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
@@ -38,12 +39,14 @@ interface Report {
   readonly letters: readonly Hold[]
   readonly needsSearch: boolean
   readonly idleGroups: readonly string[]
+  /** In a mirrored topic, these queues are copies of the source's. */
+  readonly unmovedGroups: readonly string[]
+  /** A deleted queue has finished the jobs before this offset. */
+  readonly finishedEnd: number
 }
 
 interface LedLog {
   report: Report | undefined
-  /** The highest offset up to which all queues have finished their jobs. */
-  finishedEnd: number
   readonly search: DelayedSearch
   readonly abandonment: Abandonment
 }
@@ -77,6 +80,21 @@ export class QueueHolds implements HoldSource {
       return [AWAITS_LEADER, { ...AWAITS_LEADER, offset, blocks: ['compaction'] }]
     }
     const led = this.#led.get(replica.leader)
+    const holds = this.#leaderHolds(hosted, replica, led)
+    if (!isMirrored(this.#deps.image().topics.get(hosted.topicId))) return holds
+    // The source keeps its own jobs. A copy of one of its queues would still hold after the original was deleted.
+    const isLocal = ({ kind, name }: Hold) =>
+      kind === 'queue'
+        ? !led!.report!.unmovedGroups.includes(name)
+        : kind === 'unknown-queues' && this.#isMarked(hosted)
+    return holds.map((hold) => (isLocal(hold) ? hold : { ...hold, blocks: ['compaction'] }))
+  }
+
+  #isMarked({ topicId }: { readonly topicId: string }): boolean {
+    return this.#deps.replicas.jobTopics!.hasJobs(topicId)
+  }
+
+  #leaderHolds(hosted: HostedLog, replica: Partition, led: LedLog | undefined): readonly Hold[] {
     if (led?.report === undefined) return [UNKNOWN]
     const { holds, letters, needsSearch, version } = led.report
     if (version !== this.#deps.shares.loadedHolds.versionOf(replica)) return [...holds, ...letters, UNKNOWN]
@@ -94,8 +112,10 @@ export class QueueHolds implements HoldSource {
     if (replica === undefined) return
     // An earlier report must not be used if the topic is marked before the deletion.
     if (!mayHaveJobs(this.#deps, hosted)) return this.#deps.shares.loadedHolds.invalidate(replica)
+    const followsSource = cleanup === 'retention' && isMirrored(this.#deps.image().topics.get(hosted.topicId))
+    if (followsSource && !this.#isMarked(hosted)) return
     try {
-      if (replica.leader !== undefined) await this.#refreshLeader(hosted, replica, end)
+      if (replica.leader !== undefined) await this.#refreshLeader(hosted, replica, followsSource ? 0 : end)
       else if (cleanup === 'compaction') await this.#askLeader(replica)
     } catch (error) {
       this.#deps.shares.loadedHolds.invalidate(replica)
@@ -139,8 +159,7 @@ export class QueueHolds implements HoldSource {
     led.report = report
     if (report === undefined) return
     led.abandonment.setIdle(report.idleGroups)
-    if (report.needsSearch) await led.search.advance(led.finishedEnd, Math.min(end, jobsEnd(this.#deps, hosted)))
-    else if (report.holds.length > 0) led.finishedEnd = firstHeld(report.holds, 'logStart')
+    if (report.needsSearch) await led.search.advance(report.finishedEnd, Math.min(end, jobsEnd(this.#deps, hosted)))
   }
 
   #lead(hosted: HostedLog, replica: Partition): LedLog {
@@ -157,7 +176,7 @@ export class QueueHolds implements HoldSource {
       },
       hosted
     )
-    return { report: undefined, finishedEnd: 0, search, abandonment: new Abandonment(this.#deps, replica) }
+    return { report: undefined, search, abandonment: new Abandonment(this.#deps, replica) }
   }
 
   async #fetchReport(replica: Partition): Promise<Report | undefined> {
@@ -168,7 +187,8 @@ export class QueueHolds implements HoldSource {
     for (const [group, offset] of loadedHolds.offsetsIn(replica)) offsets.set(group, offset)
     const listed = await this.#table.queuesOf(replica.topicId)
     if (listed === undefined) return undefined
-    const queues = listed.filter((one) => one.letters.length === 0)
+    const queues = listed.filter((one) => one.letters.length === 0 && one.group !== DELETED_QUEUES)
+    const deleted = listed.filter(({ group }) => group === DELETED_QUEUES)
     const letters = await letterHolds(this.#deps.shares.letters, replica, listed)
     const lower = async (queue: DelayingQueue) => {
       const committed = await this.#committedOffset(replica, queue)
@@ -186,21 +206,21 @@ export class QueueHolds implements HoldSource {
     return {
       version,
       idleGroups,
+      unmovedGroups: queues.filter(({ hasMoved }) => hasMoved !== true).map(({ group }) => group),
+      finishedEnd: Math.max(0, ...deleted.map((queue) => finishedEndOf(replica, queue))),
       holds,
       letters,
       needsSearch: queues.length + holds.length === 0 && !this.#hasOnlyLetters(replica)
     }
   }
 
-  async #committedOffset({ index, log, topicId }: Partition, { group, positions }: DelayingQueue): Promise<number> {
-    const { endOffset = 0, firstOffset = 0, leaderEpoch = -1 } = positions[index] ?? {}
-    if (firstOffset >= log.logStartOffset || endOffset <= log.logStartOffset) {
-      // After an unclean election, new jobs may have taken the offsets of finished ones.
-      return Math.min(firstOffset, log.epochs.endOffsetFor(leaderEpoch)?.endOffset ?? log.logEndOffset)
-    }
+  async #committedOffset(replica: Partition, queue: DelayingQueue): Promise<number> {
+    const { index, log, topicId } = replica
+    const { endOffset = 0, firstOffset = 0 } = queue.positions[index] ?? {}
+    if (firstOffset >= log.logStartOffset || endOffset <= log.logStartOffset) return finishedEndOf(replica, queue)
     // The first job was trimmed, or was redriven from its dead letter. Only the pages show which one is next.
     try {
-      const { schedule, writer } = await this.#deps.shares.openView(group, { topicId, partition: index })
+      const { schedule, writer } = await this.#deps.shares.openView(queue.group, { topicId, partition: index })
       const offset = schedule.firstInLog
       throwIf(await writer.confirm())
       return offset
@@ -211,8 +231,13 @@ export class QueueHolds implements HoldSource {
   }
 
   /** A dead letter keeps the due time of its job, but is not a job. */
-  #hasOnlyLetters({ topic, topicId }: Partition): boolean {
-    if (this.#deps.replicas.jobTopics!.hasJobs(topicId)) return false
-    return isLetterTopic(this.#deps.image(), topic)
+  #hasOnlyLetters(replica: Partition): boolean {
+    return !this.#isMarked(replica) && isLetterTopic(this.#deps.image(), replica.topic)
   }
+}
+
+/** After an unclean election, new jobs may have taken the offsets of finished ones. */
+function finishedEndOf({ index, log }: Partition, { positions }: DelayingQueue): number {
+  const { firstOffset = 0, leaderEpoch = -1 } = positions[index] ?? {}
+  return Math.min(firstOffset, log.epochs.endOffsetFor(leaderEpoch)?.endOffset ?? log.logEndOffset)
 }

@@ -9,6 +9,7 @@ import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type { Timers } from '../../../src/ports.ts'
 import type { DelayingQueue, ListDelayingQueuesRequest, ListDelayingQueuesResponse } from '../../../src/rpc/messages.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
+import { DELETED_QUEUES } from '../../group/share/deleted-queues.ts'
 import { startOffsetOf, stateStartingAt } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import { stateOf, type StoredTopic } from '../../group/share/stored-states.ts'
@@ -70,7 +71,17 @@ export async function describeQueues(
       leaderEpoch: state.leaderEpoch
     }))
     const partitions = [...states.keys()].filter((partition) => states[partition] !== undefined)
-    queues.push({ group, topicId, partitions, positions, letters: [], isHoldEnabled, isIdle })
+    const hasMoved = records.some((record) => record?.hasMoved === true)
+    queues.push({
+      group,
+      topicId,
+      partitions,
+      positions,
+      letters: [],
+      isHoldEnabled: isHoldEnabled && group !== DELETED_QUEUES,
+      isIdle,
+      hasMoved
+    })
   }
   return queues
 }

@@ -17,7 +17,7 @@ import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { planReset, selectPartitions, type PartitionReset } from '../../group/offsets/offset-reset.ts'
 import { startOffsetOf } from '../../group/share/delivery-state.ts'
 import { countFinished } from './queue-counts.ts'
-import { readQueue } from './stored-queue.ts'
+import { isWorkerQueue, readQueue } from './stored-queue.ts'
 
 const RECREATED = fault('UNKNOWN_TOPIC_ID', 'the topic was deleted during the reset', 'reset the queue again')
 
@@ -62,8 +62,9 @@ export async function resetQueue(
       ? one
       : { ...one, fault: RECREATED }
   )
+  const isForWorkers = !found.ok || isWorkerQueue(stored) || stored.some((one) => one.isForWorkers)
   const changes = planned.flatMap(({ fault: error, newOffset: offset, partition, topic }) =>
-    error === undefined ? [{ topic, partition, offset, ...(!found.ok && { isForWorkers: true as const }) }] : []
+    error === undefined ? [{ topic, partition, offset, ...(isForWorkers && { isForWorkers }) }] : []
   )
   const applied =
     request.execute && changes.length > 0 ? valueOf(await groups.resetShareStates(group, changes, principal)) : []

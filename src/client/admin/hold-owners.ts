@@ -40,7 +40,7 @@ const OWNERS: Readonly<Record<string, Owner>> = {
 }
 
 function turnOff(topic: string): string {
-  return `To let cleanup delete unfinished jobs, run ${command('topic alter', topic || 'TOPIC', '--set queue.hold.enable=false')}.`
+  return `To let cleanup delete unfinished jobs, run ${command('topic alter', topic || 'TOPIC', '--set queue.hold.enable=false')}. Below feature level 4, trim the topic instead.`
 }
 
 export function heldTopicName(topic: string): string {

@@ -16,6 +16,7 @@ const UNLIMITED = 'retention.ms and retention.bytes are both -1'
 const FORECASTS: ReadonlySet<Finding['code']> = new Set([
   'retention-not-reached',
   'retention-whole-segments',
+  'compaction-dirty-ratio',
   'compaction-pending'
 ])
 

@@ -105,7 +105,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/mirror/fetch/source-link.ts',
-        find: 'this.copy.leader.copies.followSourceStart(this.#sourceStart)',
+        find: 'this.#deps.spawn(this.copy.leader.copies.followSourceStart(this.#sourceStart))',
         replace: ''
       }
     ]

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { bucketScenario } from './bucket-scenario.ts'
 import { hang, jobScenario, type JobScenario } from './job-scenario.ts'
 
 const JOBS = { topic: 'jobs', partition: 0 }
@@ -13,7 +14,10 @@ const IDLE_MS = 60_000
 const value = 'x'.repeat(20_000)
 
 /** Creates a queue without a worker, whose backlog is beyond retention. */
-async function withBacklog({ cluster, weir, world }: JobScenario, { delayMs = 0, hasQueue = true } = {}) {
+async function withBacklog(
+  { cluster, weir, world }: Pick<JobScenario, 'cluster' | 'weir' | 'world'>,
+  { delayMs = 0, hasQueue = true } = {}
+) {
   const { admin } = weir
   const set = { 'log.retention.check.interval.ms': '3600000', 'offsets.retention.minutes': '1' }
   await admin.alterConfigs({ scope: 'broker', name: '' }, { set })
@@ -150,6 +154,17 @@ describe('an abandoned queue', () => {
       for (const { clock } of scenario.cluster.brokers) clock.jumpWall(31 * 86_400_000)
       await scenario.world.sleep(5_000)
       expect(await topic.losses()).to.deep.equal([` abandoned 0-${BACKLOG}`])
+      expect(topic.starts()).to.deep.equal([BACKLOG, BACKLOG, BACKLOG])
+    }))
+
+  it('yields before the next retention check in a tiered topic', () =>
+    bucketScenario({}, async (scenario) => {
+      const configs = { 'remote.storage.enable': 'true', 'remote.log.copy.disable': 'true' }
+      await scenario.weir.admin.createTopic({ name: 'jobs', partitions: 1, configs })
+      const topic = await withBacklog(scenario)
+      await scenario.world.sleep(IDLE_MS)
+      await topic.fillDisks()
+      expect(await topic.losses()).to.deep.equal([`q abandoned 0-${BACKLOG}`])
       expect(topic.starts()).to.deep.equal([BACKLOG, BACKLOG, BACKLOG])
     }))
 

@@ -134,6 +134,69 @@ describe('retention of unfinished jobs', () => {
       }))
   }
 
+  it('waits in a topic that a reset has added to a worker queue', () =>
+    jobScenario(1, async (scenario) => {
+      const topic = await withTopic(scenario)
+      for (const name of ['t', 'jobs'])
+        await scenario.weir.admin.resetQueue('q', 'start', { partitions: [{ topic: name }], execute: true })
+      await scenario.send(1)
+      await topic.expire()
+      await topic.checkEvery(100)
+      expect(await topic.remaining()).to.deep.equal(['0'])
+    }))
+
+  it('waits between the finalization of an upgrade and the mark of an idle queue', () =>
+    jobScenario(
+      1,
+      async (scenario) => {
+        const { cluster, send, weir } = scenario
+        const topic = await withTopic(scenario)
+        for (const { broker } of cluster.brokers) broker!.replicas.jobTopics!.markEventually = () => undefined
+        await weir.admin.resetQueue('q', 'start', { partitions: [JOBS], execute: true })
+        await send(1)
+        await topic.expire()
+        await topic.checkEvery(100)
+        expect(await topic.remaining()).to.deep.equal(['0'])
+        await weir.admin.finalizeUpgrade()
+        await topic.changeLeader()
+        expect(await topic.remaining()).to.deep.equal(['0'])
+      },
+      2
+    ))
+
+  it('records a loss if the notice of a reset reaches no replica', () =>
+    jobScenario(1, async (scenario) => {
+      const { cluster, send, weir, world } = scenario
+      const topic = await withTopic(scenario)
+      for (const { broker } of cluster.brokers) broker!.groups.onShareReset = undefined
+      await send(1)
+      await topic.checkEvery(100)
+      await weir.admin.resetQueue('q', 'start', { partitions: [JOBS], execute: true })
+      await topic.expire()
+      expect(await topic.remaining()).to.deep.equal([])
+      const isRecorded = async () => (await weir.admin.listJobLosses()).losses.length === 1
+      expect(await world.until(isRecorded, 60_000, 1_000)).to.equal(true)
+    }))
+
+  it('does not wait for the delayed jobs that a deleted queue has finished', () =>
+    jobScenario(1, async (scenario) => {
+      const { cluster, untilStarted, weir, work, world } = scenario
+      const topic = await withTopic(scenario)
+      const worker = work()
+      await topic.schedule(['finished'], 200)
+      await untilStarted(1)
+      await worker.close()
+      await topic.schedule(['waiting'])
+      await weir.admin.deleteQueue('q')
+      for (const node of cluster.brokers) node.kill()
+      for (const node of cluster.brokers) node.start()
+      await world.sleep(5_000)
+      await topic.expire()
+      await topic.checkEvery(100)
+      expect(await topic.remaining()).to.deep.equal(['waiting'])
+      expect(await weir.admin.listQueues()).to.deep.equal([])
+    }))
+
   it('spares an old job that a closing worker gives back', () =>
     jobScenario(1, async (scenario) => {
       const topic = await withTopic(scenario)
@@ -304,6 +367,9 @@ describe('compaction of unfinished jobs', () => {
       await topic.compact()
       await topic.checkEvery(100)
       await topic.changeLeader()
+      expect(JSON.stringify(await scenario.weir.admin.explain({ topic: 'jobs' }))).not.to.match(
+        /compaction-(pending|dirty)/
+      )
       expect(await runJobs(scenario)).to.deep.equal(['1', '2', '3', '4', 'last'])
       expect(await topic.remaining()).to.deep.equal(['4', 'last'])
     }))

@@ -98,6 +98,30 @@ describe('simulated mirrors: queues', () => {
       }
     ))
 
+  it("follow the source's log start, except where a local queue has unfinished jobs", () =>
+    mirrorScenario({}, async (scenario) => {
+      const { source, target, until, world } = scenario
+      const { admin } = target.weir
+      const partitions = [{ topic: 't', partition: 0 }]
+      const start = async () => (await admin.offsets('t', 'start'))[0]!.offset
+      await mirrorJobs(scenario)
+      await source.weir.admin.resetQueue('q', 'start', { partitions, execute: true })
+      await admin.waitForMirror('m', WAIT)
+      await source.weir.admin.deleteQueue('q')
+      await admin.resetQueue('local', 'start', { partitions, execute: true })
+      await source.weir.admin.trimPartition(partitions[0]!, 'end')
+      await world.sleep(3_000)
+      expect(await start()).to.equal(0)
+      const worker = target.weir.worker({ ...WORKER, group: 'local' }, () => undefined)
+      await until(async () => (await start()) === 1)
+      await worker.close()
+      await admin.describeQueue('q')
+      await world.sleep(2_000)
+      expect((await admin.listJobLosses()).losses).to.deep.equal([])
+      await admin.promoteMirror('m')
+      expect(await start()).to.equal(1)
+    }))
+
   it('warn of the dead jobs that stay at the source', () =>
     mirrorScenario({}, async (scenario) => {
       const { source, target, until } = scenario

@@ -6,9 +6,11 @@ import { RECORD_REMOVAL, type Hold } from '../../../../broker/log/cleanup/hold.t
 import { planCleanup, type CleanupPolicy, type PlannedLog } from '../../../../broker/log/cleanup/plan.ts'
 import type { HoldSource } from '../../../../broker/log/hosted-log.ts'
 import type { LogConfig } from '../../../../broker/log/log-config.ts'
+import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
 import { NO_LIMITS } from '../../../../broker/log/retention.ts'
 import { forecastLog } from '../../../../broker/replica/status/retention-forecast.ts'
 import { deferred } from '../../../../src/base/async.ts'
+import { buildBatch } from '../../../../src/records/builder.ts'
 import { createDataDirFixture, orders } from './log-fixture.ts'
 import { COMPACTION, filled, record } from './purge-fixture.ts'
 
@@ -151,6 +153,43 @@ describe('a hold source', () => {
     expect(await passAfter(1)).to.equal('first a a')
     release()
     expect(await passAfter(1)).to.equal('first a')
+  })
+})
+
+describe('the cleaner', () => {
+  async function openLogs(count: number, batch: Uint8Array, minLagMs: number, holds: readonly Hold[]) {
+    const fixture = createDataDirFixture()
+    const { time } = fixture
+    const manager = await fixture.open()
+    manager.addHoldSource({ holds: () => holds })
+    const config = { segmentBytes: batch.length, compaction: { ...COMPACTION, minLagMs } }
+    const logs: PartitionLog[] = []
+    while (logs.length < count) {
+      const log = await manager.open(orders(config, undefined, logs.length))
+      for (let left = 4; left > 0; left--) log.append(Uint8Array.from(batch), 0)
+      await time.result(log.flusher.flushNow())
+      log.setHighWatermark(4)
+      logs.push(log)
+    }
+    return { logs, time }
+  }
+
+  it('does not take the age of a rewritten segment for a hold', async () => {
+    const batch = buildBatch([{ key: Buffer.from('a'), value: Buffer.from('1'), headers: [], timestamp: 2 ** 42 }], {})
+    const { logs, time } = await openLogs(1, batch, 2 * CHECK_MS, [])
+    await time.advance(4 * CHECK_MS)
+    expect(logs[0]!.compaction.cleanedOffset).to.equal(4)
+  })
+
+  it('does not examine each held log again for every other one', async () => {
+    const countReads = async (count: number) => {
+      const { logs, time } = await openLogs(count, record('a', '1'), 0, [queue(0)])
+      let reads = 0
+      Object.defineProperty(logs.at(-1)!, 'offline', { get: () => void reads++ })
+      await time.advance(CHECK_MS)
+      return reads
+    }
+    expect(await countReads(20)).to.be.at.most(await countReads(2))
   })
 })
 

@@ -110,7 +110,7 @@ describe('a mirrored partition', () => {
     await pair.time.result(log.retention.apply())
     expect(log.logStartOffset).to.equal(40)
     valueOf(leader!.copies!.append(batch(42)))
-    leader!.copies!.followSourceStart(99)
+    await leader!.copies!.followSourceStart(99)
     await pair.agree(43)
     await pair.time.until('both start at the former high watermark', () =>
       logs().every((one) => one.logStartOffset === 42)

@@ -10,8 +10,10 @@ export interface DelayingQueue {
   'positions'?: (_weir_v1_CommittedPosition)[];
   'isHoldEnabled'?: (boolean);
   'isIdle'?: (boolean);
+  'hasMoved'?: (boolean);
   'letters'?: (_weir_v1_HeldLetter)[];
   '_isIdle'?: "isIdle";
+  '_hasMoved'?: "hasMoved";
 }
 
 export interface DelayingQueue__Output {
@@ -21,6 +23,8 @@ export interface DelayingQueue__Output {
   'positions': (_weir_v1_CommittedPosition__Output)[];
   'isHoldEnabled': (boolean);
   'isIdle'?: (boolean);
+  'hasMoved'?: (boolean);
   'letters': (_weir_v1_HeldLetter__Output)[];
   '_isIdle'?: "isIdle";
+  '_hasMoved'?: "hasMoved";
 }
