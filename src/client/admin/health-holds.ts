@@ -64,7 +64,7 @@ function messageOf({ text, topic }: Omit<HoldWarning, 'code'>): string {
 
 /** Lost jobs are not a problem, because scripts wait for a healthy cluster after they trim a topic. */
 export function jobLossNotices(lost: ClusterDescription['health']['jobLosses']): HealthFinding<'job-loss'>[] {
-  if (lost === undefined) return []
+  if (!lost) return []
   const texts = lost.losses.map(jobLossText)
   if (lost.total > texts.length) texts.push(`the unacknowledged losses of jobs total ${lost.total}`)
   return texts.map((text) => ({ code: 'job-loss', message: `${text}: see \`weir loss list\`` }))
