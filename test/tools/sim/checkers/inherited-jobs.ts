@@ -10,20 +10,26 @@ export interface QueuePartition {
 }
 
 /**
- * A restore brings back the state of every job as it was committed just before `cutMs`. By then, the source may have
- * deleted the records before `deletedEnd`, although the restore point still has them.
+ * A restore brings back the state of every job as it was committed just before `cutMs`. The logs can be as recent as
+ * `publishedMs`, and so lack a job that was settled in between. By then, the source may have deleted the records before
+ * `deletedEnd`, although the restore point still has them.
  */
 export function inheritRestoredJobs(
   source: QueuePartition,
   target: QueuePartition,
-  { cutMs, deletedEnd }: { readonly cutMs: number; readonly deletedEnd: number }
+  { cutMs, deletedEnd, publishedMs }: Readonly<Record<'cutMs' | 'deletedEnd' | 'publishedMs', number>>
 ): void {
-  for (const [offset, old] of source.jobs.in(source.log)) {
-    if (offset >= target.log.endOffset) continue
+  const hold = source.jobs.holdOf(source.log)
+  if (hold.sinceMs < cutMs) target.jobs.holdOf(target.log).inherit(hold)
+  for (const record of target.log.records.values()) {
+    const { offset } = record
+    const old = source.jobs.of(source.log, offset)
     const job = target.jobs.of(target.log, offset)
-    // A redrive removes a job that has neither a record nor a copy.
-    const mayBeRemoved = offset < deletedEnd && (offset >= target.log.startOffset || old.lastRequeuedMs >= 0)
-    job.mayBeCanceled = old.firstFinishMs < cutMs || mayBeRemoved
+    const wasLost = offset < deletedEnd && (hold.isGivenUp(offset) || !source.jobs.isProtected(source.log, record))
+    const isCleaned = offset < target.log.startOffset || target.log.identity.mayBeCompacted
+    const wasSettled = Math.min(old.firstFinishMs, old.firstLetterMs) < publishedMs
+    job.mayBeCanceled = old.firstFinishMs < cutMs || (wasLost && (old.firstLetterMs >= cutMs || old.lastRequeuedMs >= 0))
+    job.wasReleased = wasLost || (wasSettled && isCleaned) || old.firstLetterMs < hold.sinceMs
     job.lastRequeuedMs = old.lastRequeuedMs
     job.lastRetriedMs = old.lastRetriedMs
     if (old.firstLetterMs < cutMs) job.lastLetterMs = old.firstLetterMs
@@ -45,7 +51,7 @@ export function inheritMirroredJobs(
     if (record.offset >= target.log.copiedEnd || !source.jobs.isVisible(record)) continue
     const old = source.jobs.of(source.log, record.offset)
     const job = target.jobs.of(target.log, record.offset)
-    // The source's queue passes over a record that is deleted or compacted there, although the copy may still have it.
+    // The source's queue passes over a record that it has lost or never held, although the copy may still have it.
     job.mayBeCanceled =
       Math.min(old.firstFinishMs, old.firstLetterMs) < promotedMs || !source.jobs.isRequired(source.log, record)
     isBeforeStart &&= old.acceptedMs < promotedMs

@@ -1,5 +1,5 @@
 // Checks that no job vanishes (Q8): an operator can list every job that is neither accepted nor canceled. This includes
-// dead, redriven and scheduled jobs whose records have been deleted.
+// dead and redriven jobs whose records have been deleted.
 
 import type { CommittedLog, LoggedRecord } from './committed-log.ts'
 import type { DueTimes } from './due-times.ts'
@@ -11,24 +11,11 @@ export const BEYOND_RUN_MS = 600_000
 export class JobCensus {
   readonly #jobs: JobHistories
   readonly #dueTimes: DueTimes
-  /** The jobs that a leader has read and stored while their records existed, and whether they were scheduled then. */
-  readonly #seen = new Map<JobHistory, boolean>()
-  readonly #seenEnds = new Map<CommittedLog, number>()
   readonly #withoutCopy = new Set<JobHistory>()
 
   constructor(jobs: JobHistories, dueTimes: DueTimes) {
     this.#jobs = jobs
     this.#dueTimes = dueTimes
-  }
-
-  /** Reports a new lock. Returns the function to call once the leader has stored it, and thus all earlier jobs. */
-  acquired(log: CommittedLog, offset: number): () => void {
-    return () => {
-      for (let at = Math.max(this.#seenEnds.get(log) ?? 0, log.startOffset); at <= offset; at++) {
-        this.#seen.set(this.#jobs.of(log, at), this.#dueTimes.remainingMs(log, at) > 0)
-        this.#seenEnds.set(log, at + 1)
-      }
-    }
   }
 
   /** Reports that a leader has appended a dead letter. */
@@ -46,7 +33,7 @@ export class JobCensus {
 
   /** Describes a job that is missing, or returns undefined if there is none. */
   missing(): string | undefined {
-    for (const log of this.#jobs.logs.filter(({ isDeleted }) => !isDeleted)) {
+    for (const log of this.#jobs.checkedLogs) {
       for (const record of log.records.values()) {
         const job = this.#jobs.of(log, record.offset)
         const kind = job.mayBeFinished || job.listedAs !== undefined ? undefined : this.#owedAs(log, record, job)
@@ -63,8 +50,7 @@ export class JobCensus {
     // A redrive removes and reports a job that has neither a record nor a copy.
     if (job.lastRequeuedMs >= 0) return hasRecord || !this.#withoutCopy.has(job) ? 'redriven' : undefined
     if (job.lastLetterMs >= 0) return 'dead'
-    if (!hasRecord && job.lastAcquiredMs < 0 && this.#seen.get(job) === true) return 'scheduled'
     const isScheduled = this.#dueTimes.remainingMs(log, record.offset) > BEYOND_RUN_MS
-    return isScheduled && (hasRecord || this.#seen.has(job)) ? 'scheduled' : undefined
+    return isScheduled && hasRecord ? 'scheduled' : undefined
   }
 }

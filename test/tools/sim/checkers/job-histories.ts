@@ -2,6 +2,7 @@
 
 import { getOrCreate } from '../../../../src/base/maps.ts'
 import { isCommitted, type CommittedLog, type LoggedRecord } from './committed-log.ts'
+import { isCompactableBefore, JobHold } from './job-hold.ts'
 import type { ReaderGuarantees } from './reader-checker.ts'
 
 /** The lock of one member on one offset. The caller keeps `expiresMs` up to date. */
@@ -43,6 +44,10 @@ export class JobHistory {
   isRejected = false
   /** True if a client has read the job's letter. */
   isDeadLetter = false
+  /** True if a client has read a letter with the job's payload. */
+  hasCopy = false
+  /** True if the job was settled in a state that the queue no longer has, so that cleanup was free to remove it. */
+  wasReleased = false
   /** The state in which the latest listing shows the job, if it can stay in that state beyond the run. */
   listedAs: 'dead' | 'scheduled' | undefined
 
@@ -66,6 +71,10 @@ export class JobHistories {
   readonly logs: readonly CommittedLog[]
   readonly nowMs: () => number
   readonly fail: (what: string) => void
+  /** The names of the partitions that have lost committed records, whose histories are therefore outdated. */
+  lossy: ReadonlySet<string> = new Set()
+  readonly #holds = new Map<CommittedLog, JobHold>()
+  readonly #heldTopicIds = new Set<string>()
   readonly #isolation: ReaderGuarantees['isolation']
   readonly #jobs = new Map<CommittedLog, Map<number, JobHistory>>()
 
@@ -81,6 +90,24 @@ export class JobHistories {
     this.fail = fail
   }
 
+  get checkedLogs(): readonly CommittedLog[] {
+    return this.logs.filter(({ isDeleted, name }) => !isDeleted && !this.lossy.has(name))
+  }
+
+  /** Reports that the queue has stored a state that holds the topic, including partitions that are added later. */
+  holdTopic(topicId: string): void {
+    this.#heldTopicIds.add(topicId)
+    for (const log of this.logs) if (log.identity.topicId === topicId) this.holdOf(log).begin(this.nowMs())
+  }
+
+  holdOf(log: CommittedLog): JobHold {
+    return getOrCreate(this.#holds, log, () => {
+      const hold = new JobHold(log)
+      if (this.#heldTopicIds.has(log.identity.topicId)) hold.begin(this.nowMs())
+      return hold
+    })
+  }
+
   /** Returns the known jobs of a partition, keyed by offset. */
   in(log: CommittedLog): Map<number, JobHistory> {
     return getOrCreate(this.#jobs, log, () => new Map<number, JobHistory>())
@@ -93,19 +120,43 @@ export class JobHistories {
   /** Returns undefined for an offset that a leader may lock without delivering anything, such as a compacted one. */
   recordAt(log: CommittedLog, offset: number): LoggedRecord | undefined {
     const record = log.records.get(offset)
-    return record !== undefined && this.isVisible(record) && !isCompactable(log, record) ? record : undefined
+    return record !== undefined && this.isVisible(record) && !this.mayBeCompacted(log, record) ? record : undefined
   }
 
   isVisible(record: LoggedRecord): boolean {
     return this.#isolation === 'read_uncommitted' || isCommitted(record)
   }
 
-  /** True if the group must process the record, because nothing can have removed it. */
-  isRequired(log: CommittedLog, record: LoggedRecord): boolean {
-    return !log.isDeleted && this.isVisible(record) && record.offset >= log.startOffset && !isCompactable(log, record)
+  mayBeCompacted(log: CommittedLog, record: LoggedRecord): boolean {
+    if (this.#wasReleased(log, record)) return isCompactableBefore(log, record, Infinity)
+    return this.holdOf(log).mayBeCompacted(record)
   }
-}
 
-export function isCompactable(log: CommittedLog, record: LoggedRecord): boolean {
-  return log.identity.mayBeCompacted && (record.value === null || log.latestCommitted(record.key) !== record)
+  /** False if cleanup may have removed the record while the queue did not hold it. */
+  isProtected(log: CommittedLog, record: LoggedRecord): boolean {
+    if (record.offset < log.startOffset && this.#wasReleased(log, record)) return false
+    return !this.holdOf(log).beganAfter(record.offset) && !this.mayBeCompacted(log, record)
+  }
+
+  /** True if the group must process the record, or record its loss. */
+  isOwed(log: CommittedLog, record: LoggedRecord): boolean {
+    return !log.isDeleted && this.isVisible(record) && this.isProtected(log, record)
+  }
+
+  /** True if the group must process the record, whatever retention and compaction would remove. */
+  isRequired(log: CommittedLog, record: LoggedRecord): boolean {
+    return this.isOwed(log, record) && !this.holdOf(log).isGivenUp(record.offset)
+  }
+
+  /** True if the record is the only copy of a required job that is certainly unfinished. */
+  needsRecord(log: CommittedLog, record: LoggedRecord): boolean {
+    const job = this.of(log, record.offset)
+    return job.lastLetterMs < 0 && !job.mayBeFinished && this.isRequired(log, record)
+  }
+
+  /** A letter from before the hold may be from feature level 2, which cannot redrive a job without its record. */
+  #wasReleased(log: CommittedLog, { offset }: LoggedRecord): boolean {
+    const job = this.of(log, offset)
+    return job.wasReleased || job.firstLetterMs < this.holdOf(log).sinceMs
+  }
 }

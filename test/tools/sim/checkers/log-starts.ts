@@ -36,7 +36,11 @@ export class LogStarts {
 
   /** Must be called before a trim is requested. */
   allowTrim(log: string, offset: number): void {
-    this.#trimmed.set(log, Math.max(this.#trimmed.get(log) ?? 0, offset))
+    this.#trimmed.set(log, Math.max(this.trimmedEnd(log), offset))
+  }
+
+  trimmedEnd(log: string): number {
+    return this.#trimmed.get(log) ?? 0
   }
 
   /** Returns true if retention has just deleted records. Without `history`, retention may delete nothing. */
@@ -46,7 +50,7 @@ export class LogStarts {
     const allowance = this.#allowanceOf(replica)
     if (start <= allowance.offset) return false
     const name = `${replica.topic}-${replica.index}`
-    const from = Math.max(allowance.offset, this.#trimmed.get(name) ?? 0)
+    const from = Math.max(allowance.offset, this.trimmedEnd(name))
     allowance.offset = start
     if (start <= from) return false
     const { retentionBytes, retentionMs } = allowance

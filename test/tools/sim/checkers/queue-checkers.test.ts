@@ -166,7 +166,8 @@ describe('queue checkers', () => {
     })
 
     it('requires a scheduled job after its record is deleted, unless it is canceled', () => {
-      checkers.dueTimes.byId.set('a0', 1_000)
+      checkers.dueTimes.byId.set('a0', HOUR_MS)
+      checkers.jobs.holdTopic('id')
       accept(2)
       log.startOffset = 3
       expect(checkers.census.missing()).to.match(/^Q8: a scheduled job has vanished: a0/)
@@ -180,6 +181,54 @@ describe('queue checkers', () => {
       expect(checkers.census.missing()).to.match(/^Q8/)
       log.startOffset = 1
       expect(checkers.census.missing()).to.equal(undefined)
+    })
+  })
+
+  describe('Q11, V5 and V6, holds', () => {
+    const loss = { topicId: 'id', partition: 0, group: 'g', fromOffset: 1, toOffset: 2, cause: 'deleted' } as const
+
+    function deleteBefore(offset: number): void {
+      log.startOffset = offset
+      checkers.losses.checkLogStart(log, 'b1')
+    }
+
+    it('let retention delete a job only before the hold, or once it is settled', () => {
+      deleteBefore(1)
+      checkers.jobs.holdTopic('id')
+      accept(1)
+      deleteBefore(3)
+      expectFailure(/^Q11: .* b2 at t-0@2 on b1/)
+      expect(checkers.history.unfinished()).to.match(/^Q1: .* b2/)
+    })
+
+    it('require a superseded job, unless holds were off since', () => {
+      Object.assign(log.identity, { mayBeCompacted: true })
+      checkers.jobs.holdTopic('id')
+      log.append({ id: 'a3', key: 'a', value: 'a3' })
+      expect(checkers.history.unfinished()).to.match(/^Q1: .* a1/)
+      checkers.jobs.holdOf(log).suspended()
+      expect(checkers.history.unfinished()).to.match(/^Q1: .* b2/)
+    })
+
+    it('require a letter with the payload, or a recorded loss, for a trimmed job', () => {
+      const at = { topic: 't', partition: 0 }
+      checkers.jobs.holdTopic('id')
+      checkers.jobs.holdOf(log).trimmed(2)
+      deleteBefore(2)
+      checkers.history.deadLetter({ ...log.records.get(0)!, ...at }, 'id')
+      checkers.history.deadLetter({ id: '', key: '', value: null, offset: 1, ...at }, 'id')
+      expect(checkers.losses.findUnrecorded()).to.equal('a1 at t-0@1')
+      checkers.losses.recorded(loss)
+      expect(checkers.losses.findUnrecorded()).to.equal(undefined)
+    })
+
+    it('allow a recorded loss only once a trim has deleted the job', () => {
+      checkers.jobs.holdTopic('id')
+      checkers.jobs.holdOf(log).trimmed(2)
+      expect(checkers.losses.wasPossible(loss)).to.equal(false)
+      deleteBefore(2)
+      expect(checkers.losses.wasPossible(loss)).to.equal(true)
+      expect(checkers.losses.wasPossible({ ...loss, cause: 'abandoned' })).to.equal(false)
     })
   })
 
@@ -202,7 +251,7 @@ describe('queue checkers', () => {
       die(1)
       const cutMs = ++nowMs
       finish(2)
-      move((source, target) => inheritRestoredJobs(source, target, { cutMs, deletedEnd: 0 }))
+      move((source, target) => inheritRestoredJobs(source, target, { cutMs, deletedEnd: 0, publishedMs: cutMs }))
       expect(checkers.census.missing()).to.match(/^Q8: a dead job has vanished: a1/)
       accept(1)
       expect(checkers.history.unfinished()).to.match(/^Q1: .* b2/)

@@ -5,6 +5,7 @@ import { DeliveryLimits } from './delivery-limits.ts'
 import { DueTimes } from './due-times.ts'
 import { JobCensus } from './job-census.ts'
 import type { JobHistories, RecordLock } from './job-histories.ts'
+import { JobLosses } from './job-losses.ts'
 import { KeyHolders } from './key-holders.ts'
 import { KeyOrder } from './key-order.ts'
 import { QueueHistory } from './queue-history.ts'
@@ -14,6 +15,7 @@ export class QueueCheckers {
   readonly history: QueueHistory
   readonly dueTimes: DueTimes
   readonly census: JobCensus
+  readonly losses: JobLosses
   readonly limits = new DeliveryLimits()
   /** Undefined unless the queue is ordered. */
   readonly keyHolders: KeyHolders | undefined
@@ -24,6 +26,7 @@ export class QueueCheckers {
     this.history = new QueueHistory(jobs)
     this.dueTimes = new DueTimes(jobs)
     this.census = new JobCensus(jobs, this.dueTimes)
+    this.losses = new JobLosses(jobs)
     this.keyHolders = isOrdered ? new KeyHolders(jobs) : undefined
     this.#keyOrder = isOrdered ? new KeyOrder(jobs) : undefined
   }
@@ -42,7 +45,7 @@ export class QueueCheckers {
   /** See `QueueHistory.acquired`. */
   acquired(log: CommittedLog, offset: number, lock: RecordLock): () => void {
     if (this.jobs.of(log, offset).retriesInProgress > 0) this.history.retried(log, offset)
-    const checkers = [this.keyHolders, this.history, this.#keyOrder, this.dueTimes, this.census]
+    const checkers = [this.keyHolders, this.history, this.#keyOrder, this.dueTimes]
     const confirms = checkers.map((checker) => checker?.acquired(log, offset, lock))
     return () => {
       for (const confirm of confirms) confirm?.()

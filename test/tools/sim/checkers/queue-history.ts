@@ -2,7 +2,7 @@
 // by clients. Locks are reported by the leaders, because a client cannot tell when a lock began or when it was lost.
 
 import type { CommittedLog, LoggedRecord } from './committed-log.ts'
-import { isCompactable, type JobHistories, type RecordLock } from './job-histories.ts'
+import type { JobHistories, RecordLock } from './job-histories.ts'
 import type { ReadRecord } from './reader-checker.ts'
 
 /** `refused` means that the accept had no effect. After any other error, its outcome remains unknown. */
@@ -115,9 +115,10 @@ export class QueueHistory {
     }
     const isEmpty = letter.id === '' && letter.key === '' && letter.value === null
     if (!isSame(record, letter) && (!isEmpty || this.#jobs.isRequired(log, record))) {
-      return this.#fail(`Q1: a dead letter differs from its original: ${JSON.stringify(letter)}`)
+      return this.#fail(`Q1: a dead letter differs from its original: ${what} has ${JSON.stringify(letter)}`)
     }
     this.#jobs.of(log, offset).isDeadLetter = true
+    this.#jobs.of(log, offset).hasCopy ||= !isEmpty
   }
 
   /** Reports a redrive. A dead letter can be written twice, so a redrive may also repeat an accepted record. */
@@ -157,16 +158,16 @@ export class QueueHistory {
 
   /** Describes a record that is neither accepted nor a dead letter, or returns undefined if there is none. */
   unfinished(): string | undefined {
-    for (const log of this.#jobs.logs) {
+    for (const log of this.#jobs.checkedLogs) {
       for (const record of log.records.values()) {
         const history = this.#jobs.of(log, record.offset)
         const { isDeadLetter, isRejected, lastAcquiredMs } = history
         if (history.mayBeCanceled || history.listedAs === 'scheduled') continue
-        // A rejected record gets a dead letter even if retention or a trim deletes it first.
-        if (isRejected && !isDeadLetter && !log.isDeleted && !isCompactable(log, record)) {
+        // A rejected record gets a dead letter even if a trim deletes it first.
+        if (isRejected && !isDeadLetter && !this.#jobs.mayBeCompacted(log, record)) {
           return `Q1: a rejected record has no dead letter: ${record.id} at ${log.name}@${record.offset}`
         }
-        if (!this.#jobs.isRequired(log, record) || isDeadLetter || history.mayBeFinished) continue
+        if (isDeadLetter || history.mayBeFinished || !this.#jobs.isRequired(log, record)) continue
         const last = lastAcquiredMs < 0 ? 'never acquired' : `last acquired at ${lastAcquiredMs.toFixed(3)} ms`
         return `Q1: a record is neither accepted nor a dead letter: ${record.id} at ${log.name}@${record.offset}, ${last}`
       }

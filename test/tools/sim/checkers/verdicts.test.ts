@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import type { HealthProblemCode } from '../../../../src/client/admin/health-types.ts'
 import type { BrokerImage } from '../../../../src/metadata/image.ts'
+import { storeJobLossRecord } from '../../../../src/metadata/job-loss.ts'
 import { settled, type ReplicationFixture } from './replication-fixture.ts'
 import { findDisplacement, findFalseVerdict } from './verdicts.ts'
 
@@ -63,6 +64,20 @@ describe('verdict checker', () => {
     expect(judge(fixture)).to.match(/V3: the move of t-0 does not finish/)
     target.disk.damagedPaths = new Set([target.dir])
     expect(judge(fixture)).to.equal(undefined)
+  })
+
+  it('expects a record and a health problem for lost jobs, and a cause for each record', () => {
+    const { brokers, partition, replication: { losses } } = settled()
+    const at = { topic: 't', topicId: 'T', partition: 0, group: 'g', fromOffset: 0, toOffset: 1 }
+    const { key, name, value } = storeJobLossRecord({ ...at, cause: 'deleted', acknowledged: false })
+    const configs = { ...partition.image.configs, brokers: new Map([[Number(name), new Map([[key, value!]])]]) }
+    const jobs = { findUnrecorded: () => undefined, wasPossible: () => true }
+    const evidence = { image: { ...partition.image, configs }, brokers, losses, jobs }
+    expect(findFalseVerdict(evidence)).to.equal(undefined)
+    expect(findFalseVerdict({ ...evidence, jobs: { ...jobs, findUnrecorded: () => 'job' } })).to.match(/^V5/)
+    expect(findFalseVerdict({ ...evidence, jobs: { ...jobs, wasPossible: () => false } })).to.match(/^V6/)
+    const healthy = { health: { healthy: true, problems: [] }, incomplete: new Set<string>() }
+    expect(findFalseVerdict({ ...evidence, settled: healthy })).to.match(/^V1: .* job-loss/)
   })
 
   it('lets an older copy take over only from a fenced broker', () => {

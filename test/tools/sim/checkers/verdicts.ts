@@ -4,8 +4,10 @@
 import type { HealthReport } from '../../../../src/client/admin/health-types.ts'
 import { dataLosses, partitionLosses } from '../../../../src/metadata/data-loss.ts'
 import { eligibleOf, type MetadataImage, type PartitionImage } from '../../../../src/metadata/image.ts'
+import { jobLosses } from '../../../../src/metadata/job-loss.ts'
 import { isReassigning } from '../../../../src/metadata/reassignment.ts'
 import type { DataLosses } from './data-losses.ts'
+import type { JobLosses } from './job-losses.ts'
 import type { BrokerNode } from './observed-cluster.ts'
 import { hasReturned, isDamaged, nameOf, type PartitionName } from './partition-history.ts'
 
@@ -13,6 +15,8 @@ export interface Evidence {
   readonly image: MetadataImage
   readonly brokers: readonly BrokerNode[]
   readonly losses: Pick<DataLosses, 'detectable' | 'isUndetectable' | 'wasPossible'>
+  /** Absent unless a queue has caught up. */
+  readonly jobs?: Pick<JobLosses, 'findUnrecorded' | 'wasPossible'> | undefined
   /** Absent if faults may still be active. */
   readonly settled?: {
     readonly health: Pick<HealthReport, 'healthy' | 'problems'>
@@ -28,7 +32,9 @@ const VERDICTS: readonly ((evidence: Evidence) => string | undefined)[] = [
   findImpossibleLoss,
   findImpossibleCorruption,
   findStuckElection,
-  findStuckMove
+  findStuckMove,
+  findUnrecordedJobLoss,
+  findImpossibleJobLoss
 ]
 
 export function findFalseVerdict(evidence: Evidence): string | undefined {
@@ -51,6 +57,7 @@ function findFalseHealth({ brokers, image, settled }: Evidence): string | undefi
   const replicas = brokers.flatMap(({ broker }) => [...(broker?.replicas.partitions() ?? [])])
   const truths = {
     'data-loss': dataLosses(image).some(({ acknowledged }) => !acknowledged),
+    'job-loss': jobLosses(image).some(({ acknowledged }) => !acknowledged),
     leaderless: partitionsOf(image).some(({ state }) => state.leader === -1),
     'records-corrupt': replicas.some(({ log }) => (log.corruptRanges?.length ?? 0) > 0)
   }
@@ -65,6 +72,16 @@ function findFalseHealth({ brokers, image, settled }: Evidence): string | undefi
 function findImpossibleLoss({ image, losses }: Evidence): string | undefined {
   const loss = dataLosses(image).find((one) => !losses.wasPossible(one))
   return loss && `V2: a loss is reported, but none was possible: ${JSON.stringify(loss)}`
+}
+
+export function findUnrecordedJobLoss({ jobs }: Pick<Evidence, 'jobs'>): string | undefined {
+  const job = jobs?.findUnrecorded()
+  return job && `V5: an unfinished job was deleted, but no loss is recorded: ${job}`
+}
+
+function findImpossibleJobLoss({ image, jobs }: Evidence): string | undefined {
+  const loss = jobs && jobLosses(image).find((one) => !jobs.wasPossible(one))
+  return loss && `V6: a loss of jobs is recorded without a legitimate cause: ${JSON.stringify(loss)}`
 }
 
 function findImpossibleCorruption({ brokers, settled }: Evidence): string | undefined {

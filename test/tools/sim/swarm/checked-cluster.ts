@@ -38,8 +38,13 @@ export class CheckedCluster {
     this.checkers = new ClusterCheckers(swarm.cluster)
     this.#observeEvents()
     this.bucket = swarm.plan.brokerConfig['remote.storage.url'] ? new BucketRun(swarm) : undefined
-    this.queue = swarm.has('queues') ? new Queue(swarm, source?.queue) : undefined
+    this.queue = swarm.has('queues') ? new Queue(swarm, this.checkers.replication.losses.lossy, source?.queue) : undefined
     this.schemas = swarm.has('schemas') ? new SchemaWorkload(swarm) : undefined
+  }
+
+  /** False once a loss of committed records can explain anything that the queue does. */
+  get checksQueue(): boolean {
+    return this.queue?.hasLostState !== true && !this.checkers.replication.losses.isUnprotected
   }
 
   observeDamage({ disks }: Nemesis): void {
@@ -94,7 +99,8 @@ export class CheckedCluster {
 
   /** No other cluster may be reading from this one. */
   async checkAtEnd(): Promise<void> {
-    await expectTrueVerdicts(this.swarm.cluster, this.checkers.replication.losses)
+    await this.queue?.drain()
+    await expectTrueVerdicts(this.swarm.cluster, this.checkers.replication.losses, new Set(), this.queue?.losses)
     this.checkers.checkAtEnd()
     await checkMemoryReleased(this.swarm.cluster)
   }
@@ -110,7 +116,7 @@ export class CheckedCluster {
       check(name)
       if (exemptions.size > 0 && !isExempt) {
         isExempt = true
-        world.excuses.push((checker, message) => isExcused(lossy, checker, message))
+        world.excuses.push((checker, message) => isExcused(lossy, checker, message, this.checksQueue))
         this.onExempt()
       }
       const node = cluster.machines.get(name)

@@ -60,6 +60,16 @@ export const ROLE_FEATURES: Readonly<Record<Exclude<ClusterRole, 'source'>, read
 /** The rows and columns of the table. */
 const LABELS: readonly string[] = [...FEATURES, ...Object.keys(ROLE_FEATURES)]
 
+/** What the hold of a queue must meet in a batch of seeds. The simulator's README defines each case. */
+export const HOLD_CASES = [
+  'retention', 'compaction', 'tiering', 'full disk', 'restore', 'bucket restore', 'holds off', 'recorded loss', 'shrinking'
+] as const
+export type HoldCase = (typeof HOLD_CASES)[number]
+
+export function holdLabel(name: HoldCase): string {
+  return `queue hold × ${name}`
+}
+
 /** The features that are enabled (true) or disabled (false) regardless of the seed. */
 export type ForcedFeatures = Readonly<Partial<Record<Feature, boolean>>>
 
@@ -110,7 +120,7 @@ export function parseFeatures(text: string): ForcedFeatures {
 
 /**
  * One list per cluster and topic, containing the cluster's role and the features that affected the topic there. A
- * feature that was enabled but had no effect is not listed.
+ * feature that was enabled but had no effect is not listed. Another list per cluster has its `holdLabel`s.
  */
 export type FeatureUse = readonly (readonly string[])[]
 
@@ -121,6 +131,7 @@ function isExpected(row: string, column: string): boolean {
 
 export class FeatureTable {
   readonly #counts = LABELS.map(() => LABELS.map(() => 0))
+  readonly #holds = new Map(HOLD_CASES.map((name) => [name, 0]))
   #seeds = 0
 
   get isEmpty(): boolean {
@@ -129,6 +140,7 @@ export class FeatureTable {
 
   add(use: FeatureUse): void {
     this.#seeds++
+    for (const [name, count] of this.#holds) if (use.flat().includes(holdLabel(name))) this.#holds.set(name, count + 1)
     for (const [row, one] of LABELS.entries()) {
       for (const [column, other] of LABELS.entries()) {
         if (use.some((ofTopic) => ofTopic.includes(one) && ofTopic.includes(other))) this.#counts[row]![column]!++
@@ -138,20 +150,22 @@ export class FeatureTable {
 
   /** The pairs of features that no seed has exercised together. */
   get emptyCells(): readonly string[] {
-    return LABELS.flatMap((one, row) =>
+    const pairs = LABELS.flatMap((one, row) =>
       LABELS.slice(0, row + 1)
         .filter((other, column) => this.#counts[row]![column] === 0 && isExpected(one, other))
         .map((other) => `${one} × ${other}`)
     )
+    return [...pairs, ...HOLD_CASES.filter((name) => this.#holds.get(name) === 0).map(holdLabel)]
   }
 
   toJSON(): Readonly<Record<string, Readonly<Record<string, number>>>> {
-    return Object.fromEntries(
+    const rows = Object.fromEntries(
       LABELS.map((one, row) => [
         one,
         Object.fromEntries(LABELS.map((other, column) => [other, this.#counts[row]![column]!]))
       ])
     )
+    return { ...rows, 'queue hold': Object.fromEntries(this.#holds) }
   }
 
   toString(): string {
@@ -167,6 +181,7 @@ export class FeatureTable {
             .join('')
       ),
       ' '.repeat(nameWidth) + LABELS.map((_, column) => cell(column + 1)).join(''),
+      ...Array.from(this.#holds, ([name, count]) => `${holdLabel(name)}: ${count || '-'}`),
       `${this.emptyCells.length} empty cells`
     ].join('\n')
   }

@@ -50,6 +50,7 @@ export class LockObserver implements ShareConsumer {
     const { node, queue, swarm } = this.#on
     const acquiredMs = swarm.world.nowMs
     const leaderEpoch = this.#leaderEpochOf(id)
+    const isHolding = queue.hasJobFeatures()
     const checkLimits = this.#watchLimits()
     const result = await this.#consumer.acquire(principal, id, limits)
     if (!result.ok || result.value.count === 0) return result
@@ -66,6 +67,7 @@ export class LockObserver implements ShareConsumer {
     })
     this.#trace(`acquires ${log.name} ${JSON.stringify(ranges)} in epoch ${leaderEpoch}`)
     void confirmed.then((isConfirmed) => {
+      if (isConfirmed && isHolding) queue.checkers.jobs.holdTopic(id.topicId)
       if (isConfirmed) checkLimits(count - parts.filter((batch) => isControl(batch)).length)
       else this.#trace(`loses ${log.name} ${JSON.stringify(ranges)}`)
       for (const { confirm, lock } of added) {

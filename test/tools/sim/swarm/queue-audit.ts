@@ -88,10 +88,9 @@ export class QueueAudit {
   }
 
   async #takeCensus(admin: Admin): Promise<void> {
-    const { recorder, world } = this.#swarm
+    const { recorder } = this.#swarm
     const { census, dueTimes, history, jobs } = this.#queue.checkers
     const { liveLogs } = recorder
-    const isAfterRun = (wallMs = 0) => wallMs > WALL_EPOCH_MS + world.nowMs + BEYOND_RUN_MS
     const states = new Map<JobHistory, JobHistory['listedAs']>()
     const deferred: JobPosition[] = []
     for (const listed of [...(await listAll(admin, 'scheduled')), ...(await listAll(admin, 'dead'))]) {
@@ -108,7 +107,7 @@ export class QueueAudit {
         if (!isInternal || !isNew || !isReadable) continue
         this.#reported.set(job, job.lastLetterMs)
         history.deadLetter({ ...contentOf(content ?? NO_CONTENT), topic, partition, offset }, log.identity.topicId)
-      } else if (isAfterRun(listed.dueAt)) {
+      } else if (isAfterRun(this.#swarm, listed.dueAt)) {
         if (listed.dueAt === dueTimes.byId.get(record.id)) states.set(job, 'scheduled')
         else deferred.push({ topic, partition, offset })
       }
@@ -119,7 +118,11 @@ export class QueueAudit {
   }
 }
 
-async function listAll(admin: Admin, state: JobState): Promise<readonly QueueJob[]> {
+export function isAfterRun({ world }: Swarm, wallMs = 0): boolean {
+  return wallMs > WALL_EPOCH_MS + world.nowMs + BEYOND_RUN_MS
+}
+
+export async function listAll(admin: Admin, state: JobState): Promise<readonly QueueJob[]> {
   const jobs: QueueJob[] = []
   let from: JobPosition | undefined
   do {

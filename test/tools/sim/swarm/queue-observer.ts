@@ -5,6 +5,7 @@ import type { Partition } from '../../../../broker/replica/partition.ts'
 import type { PartitionId, Shares } from '../../../../broker/share/share-types.ts'
 import { DEAD_JOBS_NAMES } from '../../../../src/metadata/topic-name.ts'
 import { recordsOf } from '../../../../src/records/record.ts'
+import { HoldObserver } from './hold-observer.ts'
 import { LockObserver, offsetsIn, type ObservedBroker } from './lock-observer.ts'
 import { letterHeader } from './records.ts'
 import { DEAD_LETTER_TOPIC, type SwarmQueue } from './swarm-queue.ts'
@@ -14,16 +15,19 @@ import type { Swarm } from './swarm.ts'
 export function observeQueue(swarm: Swarm, queue: SwarmQueue): void {
   const { cluster, recorder, world } = swarm
   const storedLocks: ObservedBroker['storedLocks'] = new Map()
+  const holds = new HoldObserver(swarm, queue.checkers)
   const observed = new WeakSet<object>()
   const isNew = (target: object) => !observed.has(target) && Boolean(observed.add(target))
   const observe = (name: string) => {
     const node = cluster.machines.get(name)
+    if (node?.kind === 'controller') holds.followMetadata()
     if (node?.broker === undefined) return
     if (isNew(node.broker)) observeShares({ swarm, queue, node, broker: node.broker, storedLocks })
     for (const replica of node.broker.replicas.partitions()) {
       const { index: partition, role, topic, topicId } = replica
-      const log = role === 'leader' ? recorder.logOf({ topicId, partition }) : undefined
-      if (log !== undefined) queue.checkers.dueTimes.leaderShows(log, node.clock.wallMs)
+      const log = recorder.logOf({ topicId, partition })
+      if (log !== undefined) holds.observe(node, replica, log)
+      if (log !== undefined && role === 'leader') queue.checkers.dueTimes.leaderShows(log, node.clock.wallMs)
       const hasLetters = topic === DEAD_LETTER_TOPIC || DEAD_JOBS_NAMES.includes(topic)
       if (hasLetters && isNew(replica.log)) observeLetters(swarm, queue, replica)
     }

@@ -5,19 +5,22 @@ import { coordinatorPartition } from '../../../../broker/coordinator/coordinator
 import { JOB_QUEUE_LEVEL } from '../../../../broker/group/share/delivery-state.ts'
 import { JOB_STATES } from '../../../../src/base/job-state.ts'
 import type { MetadataImage } from '../../../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_NAMES, OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import type { Random } from '../../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import type { CopiedLog } from '../checkers/copied-log.ts'
 import { inheritMirroredJobs, inheritRestoredJobs, type QueuePartition } from '../checkers/inherited-jobs.ts'
 import { JobHistories } from '../checkers/job-histories.ts'
+import type { JobLosses } from '../checkers/job-losses.ts'
 import { QueueCheckers } from '../checkers/queue-checkers.ts'
+import { findUnrecordedJobLoss } from '../checkers/verdicts.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
 import { CommitTimes } from './bucket/commit-times.ts'
 import type { CheckedPoint } from './bucket/point-observer.ts'
 import { catchUpClocks, correctSlowClocks, produceDelayedJobs, stepClocks } from './delayed-jobs.ts'
 import { Operator } from './operator.ts'
 import { QueueAudit } from './queue-audit.ts'
+import { QueueDrain } from './queue-drain.ts'
 import { observeQueue } from './queue-observer.ts'
 import {
   drawQueuePlan,
@@ -47,8 +50,8 @@ export class Queue {
   #hasJobFeatures = false
   #hasDeadLetterTopic = false
 
-  /** `source` is the queue in another cluster that this one will continue. */
-  constructor(swarm: Swarm, source?: Queue) {
+  /** `source` is the queue in another cluster that this one will continue. See `DataLosses` for `lossy`. */
+  constructor(swarm: Swarm, lossy: ReadonlySet<string>, source?: Queue) {
     const plan = source === undefined ? drawQueuePlan(swarm.plan) : source.#plan
     const jobs = new JobHistories(
       swarm.recorder.logs,
@@ -56,6 +59,7 @@ export class Queue {
       () => swarm.world.nowMs,
       (what) => swarm.fail(what)
     )
+    jobs.lossy = lossy
     this.#swarm = swarm
     this.#plan = plan
     this.#source = source
@@ -69,6 +73,27 @@ export class Queue {
     observeQueue(swarm, this.#queue)
   }
 
+  get losses(): JobLosses {
+    return this.#queue.checkers.losses
+  }
+
+  /** True if the partition with the delivery state, or one with dead letters, has lost committed records. */
+  get hasLostState(): boolean {
+    const location = coordinatorPartition(this.#swarm.cluster.image!, OFFSETS_TOPIC, GROUP)
+    return [...this.#queue.checkers.jobs.lossy].some(
+      (name) =>
+        name === `${OFFSETS_TOPIC}-${location?.partition}` ||
+        [DEAD_LETTER_TOPIC, ...DEAD_JOBS_NAMES].some((topic) => name.startsWith(`${topic}-`))
+    )
+  }
+
+  /** Finishes or cancels every job. The members must be closed. */
+  async drain(): Promise<void> {
+    const swarm = this.#swarm
+    const hasRun = this.#hasJobFeatures && swarm.goals.has(GROUP) && swarm.recorder.liveLogs.length > 0
+    if (hasRun && swarm.plan.script.take('drain 0')) await new QueueDrain(swarm, this.#queue).run()
+  }
+
   start(): void {
     this.#swarm.start('queue-admin', () => this.#operate())
     this.#swarm.start('queue', () => this.#consume())
@@ -79,10 +104,11 @@ export class Queue {
     const source = this.#source!
     const location = coordinatorPartition(source.#swarm.cluster.image!, OFFSETS_TOPIC, GROUP)
     const cutMs = source.#commits.cutMs(point, location?.partition ?? 0)
+    const { publishedMs } = point
     for (const [log, deletedEnd] of point.startOffsets) {
       const restored = this.#swarm.recorder.logOf(log.identity)
       if (restored !== undefined)
-        inheritRestoredJobs(source.#partition(log), this.#partition(restored), { cutMs, deletedEnd })
+        inheritRestoredJobs(source.#partition(log), this.#partition(restored), { cutMs, deletedEnd, publishedMs })
     }
   }
 
@@ -157,7 +183,7 @@ export class Queue {
     const { census, history } = this.#queue.checkers
     // Letters from before the upgrade are not listed as jobs.
     const listsAllJobs = this.#plan.upgraded === 'at first' || !this.#plan.hasDeadLetterTopic
-    return (listsAllJobs ? census.missing() : undefined) ?? history.unfinished()
+    return (listsAllJobs ? census.missing() : undefined) ?? history.unfinished() ?? findUnrecordedJobLoss({ jobs: this.losses })
   }
 
   #firstSettings(random: Random): Record<string, string> {
@@ -203,7 +229,8 @@ export class Queue {
       produceDelayedJobs(swarm, this.#queue),
       random.below(3) === 0 ? stepClocks(swarm) : undefined,
       random.below(2) === 0 ? this.#changeJobs(operator) : undefined,
-      random.below(2) === 0 ? this.#restrict(operator) : undefined
+      random.below(2) === 0 ? this.#restrict(operator) : undefined,
+      random.below(5) === 0 ? this.#suspendHolds(operator) : undefined
     ])
     correctSlowClocks(swarm)
     await operator.repeatUndoCommands()
@@ -223,6 +250,16 @@ export class Queue {
       const set = drawRestriction(random)
       world.note('admin', step, JSON.stringify(set))
       return operator.withSettings(SETTINGS, set, () => world.sleep(random.below(3_000)))
+    })
+  }
+
+  #suspendHolds(operator: Operator): Promise<void> {
+    const { topics, world } = this.#swarm
+    return this.#swarm.repeat('holds-off', 8_000, (random, step) => {
+      const name = pick(random, topics)
+      world.note('admin', step, name)
+      const set = { 'queue.hold.enable': 'false' }
+      return operator.withSettings({ scope: 'topic', name }, set, () => world.sleep(random.below(3_000)))
     })
   }
 

@@ -147,8 +147,8 @@ async function runPhases(source: CheckedCluster, nemesis: Nemesis, onRecovered: 
   await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await resumeAll(cluster)
   swarm.phase = 'draining'
-  await new DiskRecovery(cluster, nemesis.disks, losses).run()
-  if (swarm.isExempt) return checkSpared(swarm, losses)
+  const isHealed = await new DiskRecovery(cluster, nemesis.disks, losses).run()
+  if (swarm.isExempt) return checkSpared(swarm, losses, isHealed && source.checksQueue ? queue?.losses : undefined)
   onRecovered()
   swarm.writes.check()
   await source.expectOperationsFinished()

@@ -80,6 +80,7 @@ export function drawSwarmPlan(seed: number, script: Steps, totalMs: number, forc
   const access = features.has('ACLs') ? { 'super.users': 'User:admin', 'allow.everyone.if.no.acl.found': 'true' } : {}
   const weights = base.weights.filter(([fault]) => !OMITTED_FAULTS.has(fault))
   if (features.has('disk faults')) weights.push(['brokerDisk', 15])
+  if (features.has('queues')) weights.push(['fullDisk', 4])
   const hosts = features.has('shared hosts') ? pick(script.randomFor('hosts'), HOST_LAYOUTS) : undefined
   if (hosts !== undefined) weights.push(['hostFailure', 8])
   const levels =

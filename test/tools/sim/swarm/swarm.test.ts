@@ -6,7 +6,7 @@ import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
 
 import { buildBatch, buildControlBatch } from '../../../../src/records/builder.ts'
-import { FEATURES, FeatureTable, parseFeatures, ROLE_FEATURES } from './features.ts'
+import { FEATURES, FeatureTable, HOLD_CASES, holdLabel, parseFeatures, ROLE_FEATURES } from './features.ts'
 import { applyFetchRules } from './fetch-rules.ts'
 import { simulateSwarm } from './simulate-swarm.ts'
 
@@ -93,6 +93,8 @@ describe('feature table', () => {
     table.add([FEATURES, ['mirror target', 'tiering']])
     expect(table.emptyCells).to.include('mirror target × queues').and.not.include('mirror target × tiering')
     table.add(Object.entries(ROLE_FEATURES).map(([role, features]) => [role, ...features]))
+    expect(table.emptyCells).to.include('queue hold × tiering')
+    table.add([HOLD_CASES.map(holdLabel)])
     expect(String(table)).to.match(/\n0 empty cells$/)
   })
 })

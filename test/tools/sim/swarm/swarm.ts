@@ -11,9 +11,12 @@ import { SimCluster } from '../cluster.ts'
 import { KafkaResponseError } from '../group-coordinator-client.ts'
 import type { SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
-import type { Feature, FeatureUse } from './features.ts'
+import { holdLabel, type Feature, type FeatureUse, type HoldCase } from './features.ts'
 import { LogRecorder } from './log-recorder.ts'
 import { pick, type SwarmPlan } from './swarm-plan.ts'
+
+/** Without this limit, the cluster would idle after the faults until a rare operation finds that they have ended. */
+const SLEEP_MS_MAX = 3_000
 
 /** Creates the cluster of `plan` without starting it. It shares the network of `source`, from which it gets records. */
 export function createSwarm(world: World, plan: SwarmPlan, source?: Swarm): Swarm {
@@ -48,6 +51,7 @@ export class Swarm {
   readonly running = new Set<string>()
   /** The clusters into which this one is mirrored or restored. */
   readonly targets: Swarm[] = []
+  readonly holdCases = new Set<HoldCase>()
   readonly errors = new Map<string, number>()
   /** In the `draining` phase, clients write no new records, and SDK programs neither stall nor close. */
   phase: 'running' | 'draining' | 'stopping' = 'running'
@@ -82,7 +86,7 @@ export class Swarm {
   }
   get featureUse(): FeatureUse {
     const own = [...this.#used.values()].map((features) => [this.plan.role, ...features])
-    return [...own, ...this.targets.flatMap(({ featureUse }) => featureUse)]
+    return [...own, Array.from(this.holdCases, holdLabel), ...this.targets.flatMap(({ featureUse }) => featureUse)]
   }
 
   has(feature: Feature): boolean {
@@ -92,6 +96,10 @@ export class Swarm {
   /** Marks the feature as having had an effect on `topic`, or on all topics if `topic` is omitted. */
   used(feature: Feature, topic?: string): void {
     for (const name of topic === undefined ? this.topics : [topic]) this.#used.get(name)?.add(feature)
+  }
+
+  hasUsed(feature: Feature, topic: string): boolean {
+    return this.#used.get(topic)?.has(feature) === true
   }
 
   fail(what: string): void {
@@ -173,7 +181,9 @@ export class Swarm {
     for (let round = 0; this.isRunning; round++) {
       const step = `${client} ${round}`
       const random = script.randomFor(step)
-      await this.world.sleep(meanMs / 5 + random.below(1.6 * meanMs))
+      for (let leftMs = meanMs / 5 + random.below(1.6 * meanMs); leftMs > 0 && this.isRunning; leftMs -= SLEEP_MS_MAX) {
+        await this.world.sleep(Math.min(leftMs, SLEEP_MS_MAX))
+      }
       if (this.isRunning && script.take(step)) await act(random, step).catch(this.note)
     }
   }

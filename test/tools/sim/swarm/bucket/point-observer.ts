@@ -26,6 +26,7 @@ import { BucketContents, splitBatches } from './bucket-contents.ts'
 
 export interface CheckedPoint extends RestorePoint {
   readonly markerKey: string
+  readonly publishedMs: number
   /** The objects that the point reaches. */
   readonly keys: ReadonlySet<string>
   /** The partitions of the swarm's topics that are not excluded. */
@@ -99,7 +100,7 @@ export class PointObserver {
     if (split !== undefined) world.fail('bucket', `O7: restore point ${point.sequence} splits a transaction: ${split}`)
     world.coverage.reached('bucket: a restore point is checked')
     const startOffsets = new Map(Array.from(cuts.keys(), (log) => [log, log.startOffset]))
-    this.#points.push({ ...point, markerKey, keys: contents.keys, cuts, startOffsets })
+    this.#points.push({ ...point, markerKey, publishedMs: world.nowMs, keys: contents.keys, cuts, startOffsets })
   }
 }
 

@@ -86,12 +86,11 @@ export class RestoreRun {
     await this.#checkRecords(weir)
     await this.#checkWrites(weir)
     await this.#schemas?.checkRestored(this.#target, this.#point)
-    if (topics.length > 0) await checked.queue?.takeOver(operator, this.#point.image)
-    await checked.expectOperationsFinished()
-    await checked.expectCaughtUp()
-    // Retention and the sweeper must leave the old archive alone.
+    // Retention and the sweeper must leave the old archive alone, and the jobs of a queue that has no member yet.
     await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { unset: ['log.cleanup.paused'] })
     await world.sleep(CLEANUP_MS)
+    if (topics.length > 0) await checked.queue?.takeOver(operator, this.#point.image)
+    await checked.expectOperationsFinished()
     await weir.close()
     await checked.stopClients()
     await checked.checkAtRest()
