@@ -5,6 +5,7 @@ import { COORDINATOR_MUTANTS } from './coordinator-mutants.ts'
 import { DIFFERENTIAL_MUTANTS } from './differential-mutants.ts'
 import { DISK_FAULT_MUTANTS } from './disk-fault-mutants.ts'
 import { FUZZ_MUTANTS } from './fuzz-mutants.ts'
+import { HOLD_MUTANTS } from './hold-mutants.ts'
 import { JOURNAL_MUTANTS } from './journal-mutants.ts'
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts'
 import { ROLLBACK_MUTANTS } from './rollback-mutants.ts'
@@ -535,6 +536,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DISK_FAULT_MUTANTS,
   ...OPERATOR_MUTANTS,
   ...SWARM_MUTANTS,
+  ...HOLD_MUTANTS,
   ...MIRROR_MUTANTS,
   ...BUCKET_MUTANTS,
   ...SCHEMA_MUTANTS,

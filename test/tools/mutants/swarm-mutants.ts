@@ -294,20 +294,6 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     ]
   },
   {
-    id: 120,
-    title: 'retention deletes a scheduled job without a dead letter',
-    breaks: 'Q8',
-    tool: 'swarm',
-    budget: 100,
-    edits: [
-      {
-        file: 'broker/share/schedule/expiry.ts',
-        find: 'kill(parking.restore(record), RECORD_DELETED)',
-        replace: 'parking.remove(record)'
-      }
-    ]
-  },
-  {
     id: 130,
     title: 'placement ignores broker.host.id',
     breaks: 'B6',

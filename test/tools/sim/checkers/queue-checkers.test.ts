@@ -107,6 +107,15 @@ describe('queue checkers', () => {
       expectFailure(/^Q6: .* t-0@0 after offset 1/)
     })
 
+    it('detects a successor of a dead job that blocks its key, until that is canceled', () => {
+      checkers = new QueueCheckers(checkers.jobs, true, true)
+      die(0)
+      release(1)
+      expectFailure(/^Q6: .* offset 0 was neither accepted nor canceled/)
+      checkers.history.canceling(log, 0)
+      release(1)
+    })
+
     it('allows a successor after a dead job, which a redrive may then return', () => {
       release(0)
       die(0)

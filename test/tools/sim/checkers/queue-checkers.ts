@@ -21,14 +21,14 @@ export class QueueCheckers {
   readonly keyHolders: KeyHolders | undefined
   readonly #keyOrder: KeyOrder | undefined
 
-  constructor(jobs: JobHistories, isOrdered: boolean) {
+  constructor(jobs: JobHistories, isOrdered: boolean, blocksOnDead = false) {
     this.jobs = jobs
     this.history = new QueueHistory(jobs)
     this.dueTimes = new DueTimes(jobs)
     this.census = new JobCensus(jobs, this.dueTimes)
     this.losses = new JobLosses(jobs)
     this.keyHolders = isOrdered ? new KeyHolders(jobs) : undefined
-    this.#keyOrder = isOrdered ? new KeyOrder(jobs) : undefined
+    this.#keyOrder = isOrdered ? new KeyOrder(jobs, blocksOnDead) : undefined
   }
 
   /** Reports an operator's retry, which can take effect until the returned function is called. */

@@ -93,6 +93,7 @@ export class QueueAudit {
     const { liveLogs } = recorder
     const states = new Map<JobHistory, JobHistory['listedAs']>()
     const deferred: JobPosition[] = []
+    const blocking: JobPosition[] = []
     for (const listed of [...(await listAll(admin, 'scheduled')), ...(await listAll(admin, 'dead'))]) {
       const { content, offset, partition, topic } = listed
       const log = liveLogs.find(({ isDeleted, name }) => !isDeleted && name === `${topic}-${partition}`)
@@ -101,6 +102,8 @@ export class QueueAudit {
       const job = jobs.of(log, offset)
       if (listed.state === 'dead') {
         states.set(job, 'dead')
+        const hasSuccessor = log.withKey(record.key).at(-1) !== record
+        if (this.#queue.plan.blocksOnDead && hasSuccessor) blocking.push({ topic, partition, offset })
         const isNew = job.mayBeDead && this.#reported.get(job) !== job.lastLetterMs
         const isReadable = content !== undefined || !jobs.isRequired(log, record)
         const isInternal = !this.#queue.plan.hasDeadLetterTopic || this.#withheld.has(job)
@@ -115,6 +118,10 @@ export class QueueAudit {
     census.listed(states)
     // A job that a worker has deferred beyond the run blocks its key.
     await Promise.all(deferred.map((job) => admin.retryJob(GROUP, job).catch(this.#swarm.note)))
+    if (blocking.length > 0) this.#swarm.holdCases.add('blocked key')
+    await Promise.all(
+      blocking.map((job) => admin[job.offset % 3 === 0 ? 'cancelJob' : 'retryJob'](GROUP, job).catch(this.#swarm.note))
+    )
   }
 }
 

@@ -1,7 +1,7 @@
 // The last phase of a swarm simulation's queue. One worker is saturated with jobs that keep deferring, and must still
 // start all others (Q12). An operator cancels the jobs that would outlast the run, and the disks must then shrink (Q13).
 
-import type { ActiveJob, Admin, Weir } from '../../../../src/client/types.ts'
+import type { ActiveJob, Admin, JobState, Weir } from '../../../../src/client/types.ts'
 import type { Random } from '../../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
@@ -100,10 +100,11 @@ export class QueueDrain {
     const { note, world } = this.#swarm
     if (world.nowMs < this.#nextCancelMs) return
     this.#nextCancelMs = world.nowMs + CANCEL_EVERY_MS
-    const scheduled = (await listAll(admin, 'scheduled').catch(note)) ?? []
-    const distant = scheduled.filter(({ dueAt }) => isAfterRun(this.#swarm, dueAt))
+    const list = async (state: JobState) => (await listAll(admin, state).catch(note)) ?? []
+    const distant = (await list('scheduled')).filter(({ dueAt }) => isAfterRun(this.#swarm, dueAt))
+    const blocking = this.#queue.plan.blocksOnDead ? await list('dead') : []
     await Promise.all(
-      distant.map(({ offset, partition, topic }) => admin.cancelJob(GROUP, { topic, partition, offset }).catch(note))
+      [...distant, ...blocking].map(({ offset, partition, topic }) => admin.cancelJob(GROUP, { topic, partition, offset }).catch(note))
     )
   }
 }

@@ -20,6 +20,8 @@ export interface QueuePlan {
   readonly leaver: MemberKind | undefined
   readonly isolation: 'read_committed' | 'read_uncommitted'
   readonly isOrdered: boolean
+  /** True if a dead job blocks its key, which needs feature level 4. */
+  readonly blocksOnDead: boolean
   readonly hasDeadLetterTopic: boolean
   /** True if one partition receives enough delayed jobs at once to fill several pages. */
   readonly hasBurst: boolean
@@ -33,7 +35,7 @@ export function drawQueuePlan({ controllerConfig, features, script }: SwarmPlan)
   const upgraded = !startsAtLevelTwo ? 'at first' : features.has('finalized upgrade') ? 'later' : 'never'
   const hasOnlyWorkers = random.below(3) === 0
   const canKeepDeadJobs = upgraded === 'at first' || (upgraded === 'later' && hasOnlyWorkers)
-  return {
+  const plan = {
     upgraded,
     isMirrored: features.has('mirrors'),
     hasOnlyWorkers,
@@ -42,7 +44,9 @@ export function drawQueuePlan({ controllerConfig, features, script }: SwarmPlan)
     isOrdered: random.below(2) === 0 && upgraded === 'at first',
     hasDeadLetterTopic: random.below(2) === 0 || !canKeepDeadJobs,
     hasBurst: random.below(3) === 0 && upgraded !== 'never' && !SLOW_FEATURES.some((name) => features.has(name))
-  }
+  } as const
+  const canBlock = plan.isOrdered && controllerConfig['initial.feature.level'] === '0'
+  return { ...plan, blocksOnDead: canBlock && random.below(3) > 0 }
 }
 
 /** Returns settings for a share group, including both ends of each range. A backoff never exceeds a few seconds. */

@@ -66,7 +66,7 @@ export class Queue {
     this.#commits = new CommitTimes(swarm, OFFSETS_TOPIC)
     this.#queue = {
       plan,
-      checkers: new QueueCheckers(jobs, plan.isOrdered),
+      checkers: new QueueCheckers(jobs, plan.isOrdered, plan.blocksOnDead),
       hasJobFeatures: () => this.#hasJobFeatures
     }
     swarm.world.note('admin', 'queue', JSON.stringify(plan))
@@ -187,7 +187,7 @@ export class Queue {
   }
 
   #firstSettings(random: Random): Record<string, string> {
-    const { hasDeadLetterTopic, hasOnlyWorkers, isolation, isOrdered } = this.#plan
+    const { blocksOnDead, hasDeadLetterTopic, hasOnlyWorkers, isolation, isOrdered } = this.#plan
     const forKafka = {
       'share.isolation.level': isolation,
       'share.auto.offset.reset': pick(random, ['earliest', 'earliest', 'by_duration:P1D']),
@@ -197,6 +197,7 @@ export class Queue {
       ...drawQueueSettings(this.#plan, random),
       ...(!hasOnlyWorkers && forKafka),
       ...(isOrdered && { 'share.ordering': 'key' }),
+      ...(blocksOnDead && { 'share.ordering.block.on.dead': 'true' }),
       ...(hasDeadLetterTopic && { 'errors.deadletterqueue.topic.name': DEAD_LETTER_TOPIC })
     }
   }
