@@ -11,7 +11,7 @@ function mutant(id: number, title: string, breaks: string, feature: string, edit
 }
 
 export const HOLD_MUTANTS: readonly Mutant[] = [
-  mutant(140, "a follower applies retention without waiting for its leader", 'Q11', 'retention', {
+  mutant(140, 'a follower applies retention without waiting for its leader', 'Q11', 'retention', {
     file: HOLDS,
     find: 'return [AWAITS_LEADER, {',
     replace: 'return [{'

@@ -28,7 +28,8 @@ export function inheritRestoredJobs(
     const wasLost = offset < deletedEnd && (hold.isGivenUp(offset) || !source.jobs.isProtected(source.log, record))
     const isCleaned = offset < target.log.startOffset || target.log.identity.mayBeCompacted
     const wasSettled = Math.min(old.firstFinishMs, old.firstLetterMs) < publishedMs
-    job.mayBeCanceled = old.firstFinishMs < cutMs || (wasLost && (old.firstLetterMs >= cutMs || old.lastRequeuedMs >= 0))
+    job.mayBeCanceled =
+      old.firstFinishMs < cutMs || (wasLost && (old.firstLetterMs >= cutMs || old.lastRequeuedMs >= 0))
     job.wasReleased = wasLost || (wasSettled && isCleaned) || old.firstLetterMs < hold.sinceMs
     job.lastRequeuedMs = old.lastRequeuedMs
     job.lastRetriedMs = old.lastRetriedMs

@@ -67,7 +67,11 @@ describe('verdict checker', () => {
   })
 
   it('expects a record and a health problem for lost jobs, and a cause for each record', () => {
-    const { brokers, partition, replication: { losses } } = settled()
+    const {
+      brokers,
+      partition,
+      replication: { losses }
+    } = settled()
     const at = { topic: 't', topicId: 'T', partition: 0, group: 'g', fromOffset: 0, toOffset: 1 }
     const { key, name, value } = storeJobLossRecord({ ...at, cause: 'deleted', acknowledged: false })
     const configs = { ...partition.image.configs, brokers: new Map([[Number(name), new Map([[key, value!]])]]) }

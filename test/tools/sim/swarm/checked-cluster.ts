@@ -38,7 +38,9 @@ export class CheckedCluster {
     this.checkers = new ClusterCheckers(swarm.cluster)
     this.#observeEvents()
     this.bucket = swarm.plan.brokerConfig['remote.storage.url'] ? new BucketRun(swarm) : undefined
-    this.queue = swarm.has('queues') ? new Queue(swarm, this.checkers.replication.losses.lossy, source?.queue) : undefined
+    this.queue = swarm.has('queues')
+      ? new Queue(swarm, this.checkers.replication.losses.lossy, source?.queue)
+      : undefined
     this.schemas = swarm.has('schemas') ? new SchemaWorkload(swarm) : undefined
   }
 

@@ -62,7 +62,16 @@ const LABELS: readonly string[] = [...FEATURES, ...Object.keys(ROLE_FEATURES)]
 
 /** What the hold of a queue must meet in a batch of seeds. The simulator's README defines each case. */
 export const HOLD_CASES = [
-  'retention', 'compaction', 'tiering', 'full disk', 'restore', 'bucket restore', 'holds off', 'recorded loss', 'blocked key', 'shrinking'
+  'retention',
+  'compaction',
+  'tiering',
+  'full disk',
+  'restore',
+  'bucket restore',
+  'holds off',
+  'recorded loss',
+  'blocked key',
+  'shrinking'
 ] as const
 export type HoldCase = (typeof HOLD_CASES)[number]
 

@@ -104,7 +104,9 @@ export class QueueDrain {
     const distant = (await list('scheduled')).filter(({ dueAt }) => isAfterRun(this.#swarm, dueAt))
     const blocking = this.#queue.plan.blocksOnDead ? await list('dead') : []
     await Promise.all(
-      [...distant, ...blocking].map(({ offset, partition, topic }) => admin.cancelJob(GROUP, { topic, partition, offset }).catch(note))
+      [...distant, ...blocking].map(({ offset, partition, topic }) =>
+        admin.cancelJob(GROUP, { topic, partition, offset }).catch(note)
+      )
     )
   }
 }

@@ -183,7 +183,11 @@ export class Queue {
     const { census, history } = this.#queue.checkers
     // Letters from before the upgrade are not listed as jobs.
     const listsAllJobs = this.#plan.upgraded === 'at first' || !this.#plan.hasDeadLetterTopic
-    return (listsAllJobs ? census.missing() : undefined) ?? history.unfinished() ?? findUnrecordedJobLoss({ jobs: this.losses })
+    return (
+      (listsAllJobs ? census.missing() : undefined) ??
+      history.unfinished() ??
+      findUnrecordedJobLoss({ jobs: this.losses })
+    )
   }
 
   #firstSettings(random: Random): Record<string, string> {
