@@ -66,6 +66,7 @@ export const HOLD_CASES = [
   'compaction',
   'tiering',
   'full disk',
+  'rejected writes',
   'restore',
   'bucket restore',
   'holds off',

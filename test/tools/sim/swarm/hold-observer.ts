@@ -14,6 +14,7 @@ import type { Swarm } from './swarm.ts'
 
 /** Longer than the intervals of retention and compaction, so that both run between two samples. */
 const SAMPLE_EVERY_MS = 2_100
+const REJECTING = 'low disk space, rejecting writes to a held partition'
 
 export class HoldObserver {
   readonly #swarm: Swarm
@@ -46,7 +47,7 @@ export class HoldObserver {
     const { holdCases, recorder } = this.#swarm
     const hold = this.#checkers.jobs.holdOf(log)
     hold.trimmed(recorder.logStarts.trimmedEnd(log.name))
-    if (replica.config['queue.hold.enable'] === false) {
+    if (!replica.config['queue.hold.enable']) {
       hold.suspended()
       if (this.#kept.has(log)) holdCases.add('holds off')
     }
@@ -61,6 +62,7 @@ export class HoldObserver {
     this.#sampledMs = swarm.world.nowMs
     this.#due = new Map()
     this.#kept.clear()
+    if (swarm.cluster.brokers.some((node) => node.loggedProblems.has(REJECTING))) swarm.holdCases.add('rejected writes')
     if (image.configs.cluster.get('log.cleanup.paused') === 'true') return
     for (const log of swarm.isExempt ? [] : jobs.checkedLogs) {
       const leader = swarm.leaderOf(log)
