@@ -164,7 +164,8 @@ export class DeadRecords {
         // A job may have been canceled, retried or discarded during the write.
         const entries = written.filter(({ offset }) => states.runAt(offset)?.isDead === true)
         this.#deps.metrics.count('weir_queue_dead_letters_total', written.length)
-        this.jobs.add(entries, isIndexed)
+        // If the share partition has closed meanwhile, its successor writes the letters again.
+        if (owner.states() !== undefined) this.jobs.add(entries, isIndexed)
       },
       onGaps: (offsets) => {
         states.finishDead(offsets.map((offset) => ({ first: offset, last: offset })))

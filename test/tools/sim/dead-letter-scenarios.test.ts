@@ -45,6 +45,22 @@ describe('a simulated dead-letter topic', () => {
       }))
   }
 
+  // The swarm found an internal error here, which fails the scenario.
+  it('may confirm a letter after the share partition has closed', () =>
+    jobScenario(1, async ({ alter, cluster, leader, send, weir, work, world }) => {
+      await alter({ 'errors.deadletterqueue.topic.name': 't' })
+      const { log } = leader().broker!.replicas.partition(cluster.image!.topicIdByName.get('t')!, 0)!
+      await send(1)
+      work({}, (job) => job.reject())
+      await world.until(() => log.logEndOffset > 0, 5_000, 0.1)
+      for (const { disk } of cluster.brokers) disk.stall(500)
+      const deletion = weir.admin.deleteTopic('jobs')
+      await world.until(() => !cluster.image!.topicIdByName.has('jobs'), 5_000)
+      expect(log.highWatermark).to.equal(0)
+      await Promise.all([deletion, world.sleep(1_000)])
+      expect(log.highWatermark).to.equal(1)
+    }))
+
   it('takes letters that are larger than its segment.bytes, unlike records from clients', () =>
     jobScenario(1, async ({ alter, weir, work, world }) => {
       await weir.admin.createTopic({ name: 'dead', partitions: 1, configs: { 'segment.bytes': '1024' } })
