@@ -66,7 +66,7 @@ describe('verdict checker', () => {
     expect(judge(fixture)).to.equal(undefined)
   })
 
-  it('expects a record and a health problem for lost jobs, and a cause for each record', () => {
+  it('expects a record and a health notice for lost jobs, and a cause for each record', () => {
     const {
       brokers,
       partition,

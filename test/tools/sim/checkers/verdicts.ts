@@ -19,7 +19,7 @@ export interface Evidence {
   readonly jobs?: Pick<JobLosses, 'findUnrecorded' | 'wasPossible'> | undefined
   /** Absent if faults may still be active. */
   readonly settled?: {
-    readonly health: Pick<HealthReport, 'healthy' | 'problems'>
+    readonly health: Pick<HealthReport, 'healthy' | 'problems'> & Partial<Pick<HealthReport, 'notices'>>
     /** The names of the partitions in which a reader has missed a record that was acknowledged with acks=all. */
     readonly incomplete: ReadonlySet<string>
   }
@@ -53,7 +53,7 @@ function findUnreportedLoss({ image, losses, settled }: Evidence): string | unde
 
 function findFalseHealth({ brokers, image, settled }: Evidence): string | undefined {
   if (settled === undefined) return undefined
-  const { healthy, problems } = settled.health
+  const { healthy, notices = [], problems } = settled.health
   const replicas = brokers.flatMap(({ broker }) => [...(broker?.replicas.partitions() ?? [])])
   const truths = {
     'data-loss': dataLosses(image).some(({ acknowledged }) => !acknowledged),
@@ -61,8 +61,10 @@ function findFalseHealth({ brokers, image, settled }: Evidence): string | undefi
     leaderless: partitionsOf(image).some(({ state }) => state.leader === -1),
     'records-corrupt': replicas.some(({ log }) => (log.corruptRanges?.length ?? 0) > 0)
   }
+  // Lost jobs do not make a cluster unhealthy.
+  const findings = [...(healthy ? [] : problems), ...notices.filter(({ code }) => code === 'job-loss')]
   for (const [code, isTrue] of Object.entries(truths)) {
-    const isReported = !healthy && problems.some((problem) => problem.code === code)
+    const isReported = findings.some((finding) => finding.code === code)
     if (isTrue && !isReported) return `V1: the health check does not report ${code}`
     if (isReported && !isTrue) return `V2: the health check reports ${code} without a cause`
   }
