@@ -99,9 +99,12 @@ export class ReplicaLogReader {
       this.#uncommitted = []
       this.#epoch = -1
     }
-    this.#scanner.advance(end, (batch) => {
-      this.#addBatch(batch)
-    })
+    const add = (batch: BatchView) => this.#addBatch(batch)
+    this.#scanner.advance(end, add)
+    if (this.#scanner.next < start) {
+      this.#scanner.skipDeleted(start)
+      this.#scanner.advance(end, add)
+    }
     if (this.#isFirst) this.#checkRecovered(end)
     let count = 0
     for (; count < this.#uncommitted.length && this.#uncommitted[count]!.next <= highWatermark; count++) {

@@ -67,6 +67,14 @@ export class LogScanner {
     }
   }
 
+  /** Passes over the segments that end before the log start offset. A copied directory can have outdated ones. */
+  skipDeleted(logStartOffset: number): void {
+    const name = this.#names().findLast((one) => Number.parseInt(one, 10) <= logStartOffset)
+    if (name === undefined || name <= this.#name) return
+    this.#mark = undefined
+    this.#enter(name)
+  }
+
   /** The number of unread bytes in the current file, or 0 if only preallocated space remains. */
   get rest(): number {
     const rest = new Uint8Array((this.#file?.size ?? 0) - this.#position)

@@ -23,6 +23,8 @@ export interface PartitionHistory {
   readonly followerEpochs: Map<number, number>
   /** The flushed offset of each replica, keyed by broker id. A restart must not lose any record below this offset. */
   readonly flushedOffsets: Map<number, { readonly offset: number; readonly partitionEpoch: number }>
+  /** The last log start offset of each replica, keyed by broker id. */
+  readonly logStarts: Map<number, number>
   /** The partition epoch in which each broker was last removed from the replica set, which deletes its log. */
   readonly removalEpochs: Map<number, number>
   /** The ISR size in each partition epoch that was observed in the committed metadata, except during a reassignment. */
@@ -92,6 +94,7 @@ export class PartitionHistories {
         leaders: new Map(),
         followerEpochs: new Map(),
         flushedOffsets: new Map(),
+        logStarts: new Map(),
         removalEpochs: new Map(),
         knownBatches,
         isrSizes: new Map(),
@@ -166,6 +169,9 @@ export class PartitionHistories {
     }
     durable.advance(offset)
     if (Math.max(durable.next, this.copyStartOf(partition)) >= offset) return
+    durable.skipDeleted(this.of(partition).logStarts.get(node.id) ?? 0)
+    durable.advance(offset)
+    if (durable.next >= offset) return
     // The broker may not have learned of an undelete yet.
     const retained = new LogScanner(node.disk, `${node.dir}/${retainedDirName({ topic, topicId, partition: index })}`)
     retained.advance(offset)
