@@ -92,6 +92,8 @@ export interface GroupAdmission {
 export class GroupCoordinator {
   /** A reset of a share group responds only after this has resolved. */
   onShareReset: ((topics: readonly StoredTopic[]) => Promise<void>) | undefined
+  /** Precedes a reset or a deletion of a share group's states, and prevents it by resolving with an error. */
+  beforeShareDiscard: ((topics: readonly StoredTopic[]) => Promise<Fault | undefined>) | undefined
   readonly #runtime: CoordinatorRuntime<GroupRecord, GroupShard>
   readonly #access: Access
   readonly #timers: Timers
@@ -332,7 +334,11 @@ export class GroupCoordinator {
     if (!found.ok) return found
     const faults = positions.map(({ topic }) => this.#access.authorize(principal, 'fetch', topic))
     const allowed = positions.filter((_position, index) => faults[index] === undefined)
-    const reset = await callShardAsync(found, ({ shares }) => shares.reset(groupId, allowed), errFrom)
+    const preparing = this.#prepareDiscard(groupId)
+    const refusal = preparing && (await preparing)
+    const reset = refusal
+      ? errFrom(refusal)
+      : await callShardAsync(found, ({ shares }) => shares.reset(groupId, allowed), errFrom)
     if (reset.ok)
       await this.onShareReset?.(
         callShard(
@@ -354,7 +360,11 @@ export class GroupCoordinator {
     if (!found.ok) return found
     const faults = topics.map((topic) => this.#access.authorize(principal, 'fetch', topic))
     const allowed = topics.filter((_topic, index) => faults[index] === undefined)
-    const deleted = await callShardAsync(found, ({ shares }) => shares.deleteStates(groupId, allowed), errFrom)
+    const preparing = this.#prepareDiscard(groupId)
+    const refusal = preparing && (await preparing)
+    const deleted = refusal
+      ? errFrom(refusal)
+      : await callShardAsync(found, ({ shares }) => shares.deleteStates(groupId, allowed), errFrom)
     await this.#auditEach(
       principal,
       'DeleteOffsets',
@@ -365,6 +375,19 @@ export class GroupCoordinator {
     return deleted.ok
       ? ok(mergeDenials(topics, faults, deleted.value, (topic, error) => ({ topic, fault: error })))
       : deleted
+  }
+
+  /** Returns undefined unless the group is a share group that has states and no members. */
+  #prepareDiscard(groupId: string): Promise<Fault | undefined> | undefined {
+    const topics = callShard(
+      this.#findShard(groupId),
+      ({ shares }) => {
+        const found = shares.find(groupId)
+        return found.ok && found.value.isEmpty ? shares.topicsOf(groupId) : []
+      },
+      () => []
+    )
+    return topics.length === 0 ? undefined : this.beforeShareDiscard?.(topics)
   }
 
   /** `topicId` is that of the dead-letter topic. The caller authorizes the redrive. */
@@ -536,7 +559,9 @@ export class GroupCoordinator {
   async delete(groupId: string, principal: Principal): Promise<Fault | undefined> {
     const found = this.#authorizeAndFindShard(principal, 'deleteGroup', groupId, true)
     if (!found.ok) return found.fault
-    const failure = await callShardAsync(found, (shard) => shard.delete(groupId), asFault)
+    const preparing = this.#prepareDiscard(groupId)
+    const failure =
+      (preparing && (await preparing)) ?? (await callShardAsync(found, (shard) => shard.delete(groupId), asFault))
     this.#audit(principal, 'DeleteGroups', groupId, failure)
     return failure
   }

@@ -64,6 +64,9 @@ export interface DeadRange extends AcquiredRange {
 /** `requeue` adds no runs beyond this number, which keeps the stored state within one record batch. */
 export const RUNS_MAX = 10_000
 
+/** After this many retries without a backoff, a job goes behind the other ready jobs, so that it cannot starve them. */
+const PROMPT_RETRIES_MAX = 4
+
 export class RecordStates<Holder> {
   /** In offset order. */
   #runs: Run<Holder>[]
@@ -310,7 +313,8 @@ export class RecordStates<Holder> {
         run.wasAbandoned = false
         run.worker = workerName(lock)
         const waitMs = run.isDead ? 0 : (delayMs ?? rules.backoffMs(run.failures))
-        if (waitMs > 0) run.notBeforeMs = nowMs + waitMs
+        const losesPlace = this.isWorkerQueue && !run.isDead && run.failures > PROMPT_RETRIES_MAX
+        if (waitMs > 0 || losesPlace) run.notBeforeMs = nowMs + waitMs
       }
     }
     this.#normalize()

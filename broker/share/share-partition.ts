@@ -291,9 +291,10 @@ export class SharePartition {
     if (this.isClosed) return
     if (!states.ok) return this.close(states.fault)
     this.#states = states.value
+    const hadDelays = this.#settings.isDelayEnabled
     this.#states.isWorkerQueue ||= protocol === 'grpc'
     for (const holder of this.#holders) this.attach(holder)
-    this.#schedule.start(states.value)
+    this.#schedule.start(states.value, hadDelays)
     this.#dead.start(states.value)
     this.#locks.restore()
     this.#afterChange(true)

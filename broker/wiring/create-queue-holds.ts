@@ -8,6 +8,7 @@ import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { QueueHolds } from '../share/hold/queue-holds.ts'
 import { QueueMarks } from '../share/hold/queue-marks.ts'
 import { createJobLossRecorder } from '../share/job-loss-recorder.ts'
+import { recordStoredLosses } from '../share/queue/unrecorded-losses.ts'
 import type { ShareManager } from '../share/share-manager.ts'
 import { HoldLimiter } from '../share/space/hold-limiter.ts'
 import type { ClusterMembership } from './membership.ts'
@@ -19,8 +20,10 @@ export function createQueueHolds(
   { brokerCalls, brokerEpoch, brokerId, image, lifecycle, link, metadata }: ClusterMembership,
   parts: { readonly groups: GroupCoordinator; readonly replicas: ReplicaManager; readonly shares: ShareManager }
 ): { readonly queueHolds: QueueHolds; readonly queueMarks: QueueMarks } {
-  const deps = { ...ports, ...parts, brokerCalls, image }
-  const queueMarks = new QueueMarks({ ...deps, settingsOf: createShareSettings(config, image) })
+  const recordJobLoss = createJobLossRecorder({ brokerEpoch, brokerId, link })
+  const deps = { ...ports, ...parts, brokerCalls, image, recordJobLoss, settingsOf: createShareSettings(config, image) }
+  const queueMarks = new QueueMarks(deps)
+  parts.groups.beforeShareDiscard = (topics) => recordStoredLosses(deps, topics)
   parts.groups.onShareReset = (topics) => queueMarks.onReset(topics)
   metadata.subscribe((_delta, previous, next) => {
     if (previous.featureLevel !== next.featureLevel || previous.configs.groups !== next.configs.groups)
@@ -32,7 +35,6 @@ export function createQueueHolds(
     queueHolds: new QueueHolds({
       ...deps,
       isMetadataCurrent: () => lifecycle.isConnected,
-      recordJobLoss: createJobLossRecorder({ brokerEpoch, brokerId, link }),
       abandonedAfterMs: () => config['offsets.retention.minutes'] * 60_000
     })
   }

@@ -19,6 +19,7 @@ export function createShareSettings(
   config: BrokerConfig,
   image: () => MetadataImage
 ): (groupId: string, isWorkerQueue?: boolean) => ShareMembershipSettings {
+  let checked: MetadataImage | undefined
   let inherited: readonly unknown[] = []
   let cache = new WeakMap<ConfigEntries, Record<'kafka' | 'worker', ShareMembershipSettings>>()
   const resolveFor = (groupId: string, isWorkerQueue: boolean) => {
@@ -27,11 +28,14 @@ export function createShareSettings(
     return toSettings(values, isWorkerQueue, config['group.share.max.size'])
   }
   return (groupId, isWorkerQueue = false) => {
-    if (INHERITED.some((name, index) => config[name] !== inherited[index])) {
+    const current = image()
+    // The broker's settings change only with the image, and this runs many times for each acquisition.
+    if (current !== checked && INHERITED.some((name, index) => config[name] !== inherited[index])) {
       inherited = INHERITED.map((name) => config[name])
       cache = new WeakMap()
     }
-    const entries = image().configs.groups.get(groupId) ?? NO_CONFIGS
+    checked = current
+    const entries = current.configs.groups.get(groupId) ?? NO_CONFIGS
     let resolved = cache.get(entries)
     if (resolved === undefined) {
       resolved = { kafka: resolveFor(groupId, false), worker: resolveFor(groupId, true) }

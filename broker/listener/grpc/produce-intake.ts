@@ -199,6 +199,7 @@ export class ProduceIntake {
         principal,
         origin:
           forwarded !== undefined && (principal.type === 'Node' || !this.#deps.access.isEnforced) ? 'broker' : 'client',
+        canWait: request.canWait,
         acks: acksOf(request),
         partitions,
         timeoutMs: timeoutOf(request),

@@ -371,6 +371,11 @@ export class Segment {
     return this.newestMs < 0 && this.sizeBytes > 0
   }
 
+  async lastWriteMs(nowMs: number): Promise<number> {
+    if (this.#lastWriteMs < 0) await this.loadWriteTime(nowMs)
+    return this.#lastWriteMs
+  }
+
   /** Loads the last write time from the file's mtime. Uses `nowMs` if the disk does not track modification times. */
   async loadWriteTime(nowMs: number): Promise<void> {
     const modifiedMs = (await this.#options.files.disk.modifiedMs?.(this.#content.file.path)) ?? nowMs

@@ -61,6 +61,8 @@ export interface ProduceRequest {
   readonly clientId?: string
   /** Default: 'client'. It is 'broker' for dead letters. */
   readonly origin?: AppendOrigin
+  /** True for dead letters that a held partition may reject. */
+  readonly canWait?: boolean | undefined
   /** A producer id whose epoch fences the batches, in addition to that of their own producer. */
   readonly fencingId?: number | undefined
   readonly acks: number
@@ -343,9 +345,11 @@ function appendToLeader(append: Append): StageResult {
   const notReplicable = request.acks === -1 ? checkCanReplicate(append) : undefined
   const error = notReplicable ?? checkFirstSequence(request, partition, batch) ?? checkFenced(request, partition, batch)
   if (error !== undefined) return error
-  // Rejecting a dead letter would keep its job unfinished, and so hold even more.
-  if (partition.heldWrites !== undefined && request.origin !== 'broker') {
-    const showsQueue = deps.access.isAuthorized(request.principal, 'describeGroup', partition.heldWrites.hold.name)
+  if (partition.heldWrites !== undefined && (request.origin !== 'broker' || request.canWait === true)) {
+    // The error of a dead letter is shown to the users of another queue.
+    const showsQueue =
+      request.origin !== 'broker' &&
+      deps.access.isAuthorized(request.principal, 'describeGroup', partition.heldWrites.hold.name)
     return heldWritesFault(partition, partition.heldWrites, showsQueue)
   }
   const endBefore = partition.log.logEndOffset

@@ -131,6 +131,15 @@ export class DeadJobs {
     return this.#indexed === 0
   }
 
+  /** True if one of the first redriven jobs is ready, or has died again and needs a new letter. */
+  get hasActiveRedrive(): boolean {
+    const { jobs } = this.#owner.schedule()
+    return this.redriven.offsetsFrom(0, STEP_JOBS).some((offset) => {
+      const state = jobs.find(offset)?.state
+      return state === 'ready' || state === 'dead'
+    })
+  }
+
   /** Call this as soon as the state is loaded. */
   start(states: RecordStates<unknown>): void {
     this.#unindexed = Math.max(states.deadLetters - this.#indexed, 0)

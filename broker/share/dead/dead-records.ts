@@ -160,6 +160,8 @@ export class DeadRecords {
       deadLetterTopic,
       copiesRecords,
       isIndexed,
+      // A redriven job that waited for these letters could never release its own.
+      canWait: !this.jobs.hasActiveRedrive,
       onWritten: (written) => {
         // A job may have been canceled, retried or discarded during the write.
         const entries = written.filter(({ offset }) => states.runAt(offset)?.isDead === true)

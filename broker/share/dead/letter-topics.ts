@@ -48,6 +48,8 @@ export interface LetterTarget extends PartitionId {
   readonly topic: string
   /** A single letter may exceed this by `DEAD_LETTER_ALLOWANCE_BYTES`. */
   readonly bytesMax: number
+  /** If true, the partition rejects the letters while a hold on it fills a disk. */
+  readonly canWait?: boolean
 }
 
 export interface StoredLetter {
@@ -82,6 +84,8 @@ const NAME_TAKEN = fault(
 export class LetterTopics {
   readonly #deps: LetterTopicsDependencies
   #cache: readonly (PartitionId & { readonly leaderEpoch: number; readonly batch: Uint8Array })[] = []
+  /** The internal partitions that have rejected letters for lack of space. The others are tried first. */
+  readonly #full = new Set<number>()
   /** The memory that the letter indexes of all share partitions on this broker use. */
   readonly indexMemory = { bytes: 0 }
 
@@ -108,7 +112,10 @@ export class LetterTopics {
       throw new WeirError(image.topicIdByName.has(deadJobsTopicName(image)) ? NAME_TAKEN : NOT_CREATED)
     const inSync = topic.partitions.map(({ isr, leader }) => (leader < 0 ? 0 : isr.length))
     const usual = (partitionOfId(groupId, inSync.length) + partition) % inSync.length
-    return this.#target(topic, [...inSync, ...inSync].indexOf(Math.max(...inSync), usual))
+    const most = Math.max(...inSync)
+    const best = inSync.map((_, step) => (usual + step) % inSync.length).filter((index) => inSync[index] === most)
+    if (best.every((index) => this.#full.has(index))) this.#full.clear()
+    return this.#target(topic, best.find((index) => !this.#full.has(index))!)
   }
 
   isInternal({ topicId }: PartitionId): boolean {
@@ -152,7 +159,7 @@ export class LetterTopics {
 
   /** Resolves with the offset of the first record, once all in-sync replicas have the batch. */
   async append(target: LetterTarget, batch: Uint8Array): Promise<number> {
-    const { bytesMax, partition, topic } = target
+    const { bytesMax, canWait = false, partition, topic } = target
     if (batch.length > bytesMax + DEAD_LETTER_ALLOWANCE_BYTES) {
       const problem = `a dead letter of ${batch.length} bytes exceeds the limit of ${bytesMax} bytes for topic ${topic}`
       throw weirError('MESSAGE_TOO_LARGE', problem, 'raise max.message.bytes or max.request.bytes')
@@ -160,9 +167,11 @@ export class LetterTopics {
     const { partitions } = await this.#deps.brokerCalls.call(
       this.#locate(target).leader,
       methods.data.produce,
-      { acks: -1, timeoutMs: TIMEOUT_MS, partitions: [{ topic, partition, batch }] },
+      { acks: -1, timeoutMs: TIMEOUT_MS, canWait, partitions: [{ topic, partition, batch }] },
       CALLER
     )
+    if (partitions[0]!.status?.code === ErrorCode.KAFKA_STORAGE_ERROR && this.isInternal(target))
+      this.#full.add(partition)
     throwIf(faultOf(partitions[0]!.status))
     return partitions[0]!.baseOffset
   }

@@ -42,6 +42,8 @@ export interface DeadLetterTask {
   readonly copiesRecords: boolean
   /** True if the letters are added to the index, without which nothing can be found in the internal topic. */
   readonly isIndexed: boolean
+  /** See `LetterTarget.canWait`. */
+  readonly canWait: boolean
   onWritten(entries: readonly IndexEntry[]): void
   /** Called with offsets whose records compaction has removed, perhaps before any delivery. They get no letter. */
   onGaps(offsets: readonly number[]): void
@@ -121,7 +123,9 @@ export class DeadLetterWriter {
 
   #namedTarget(): LetterTarget | undefined {
     const name = this.#task.deadLetterTopic
-    return name === '' ? undefined : this.#deps.letters.namedTarget(name, this.#source)
+    return name === ''
+      ? undefined
+      : { ...this.#deps.letters.namedTarget(name, this.#source), canWait: this.#task.canWait }
   }
 
   /** Handles the dead offsets from index `from` to the end of one source batch, and returns the next index. */
@@ -203,7 +207,7 @@ export class DeadLetterWriter {
 
   async #sendInternally(letters: readonly Letter[]): Promise<readonly IndexEntry[]> {
     const { clock, letters: topics } = this.#deps
-    const target = await topics.internalTarget(this.#source)
+    const target = { ...(await topics.internalTarget(this.#source)), canWait: this.#task.canWait }
     return this.#send(target, letters, async (letter) => {
       const content = await topics.appendParts(target, letter.content, clock.wallMs())
       return this.#send(target, [{ ...letter, content, state: 'split' }])

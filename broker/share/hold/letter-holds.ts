@@ -8,6 +8,7 @@ import { deadJobsTopicName } from '../../../src/metadata/coordinator-topic.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { Timers } from '../../../src/ports.ts'
 import type { DelayingQueue } from '../../../src/rpc/messages.ts'
+import { PageKind, totalsOf, type DeliveryState } from '../../group/share/delivery-state.ts'
 import { heldLettersOf, type HeldLetter } from '../../group/share/held-letters.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import { stateOf, type StoredTopic } from '../../group/share/stored-states.ts'
@@ -32,13 +33,15 @@ const summaries = new WeakMap<StateRecord, ReturnType<typeof summarize>>()
 export async function listHeldLetters(deps: LetterListingDependencies, stored: readonly StoredTopic[]) {
   const image = deps.image()
   const pace = pacer(deps.timers)
-  const listed: Pick<DelayingQueue, 'group' | 'letters' | 'topicId'>[] = []
-  for (const { group, records, topicId: sourceId } of stored) {
+  const listed: Pick<DelayingQueue, 'group' | 'isIdle' | 'letters' | 'topicId'>[] = []
+  for (const { group, isIdle: isGroupIdle, records, topicId: sourceId } of stored) {
+    let isIdle = isGroupIdle === true
     const held = await pace(
       records.filter((record): record is StateRecord => record !== undefined && record.state.length > 0),
       (record) => {
-        const { isWorkerQueue, letters } = getOrCreate(summaries, record, () => summarize(record))
+        const { isWorkerQueue, letters, mayWait } = getOrCreate(summaries, record, () => summarize(record))
         if (letters?.length === 0) return letters
+        isIdle &&= !mayWait
         const { deadLetterTopic, isHoldEnabled } = deps.settingsOf(group, isWorkerQueue)
         if (!isHoldEnabled || !topicSetting(image, sourceId, 'queue.hold.enable')) return []
         return letters ?? [deadJobsTopicName(image), deadLetterTopic].flatMap((name) => allLetters(image, name))
@@ -46,14 +49,25 @@ export async function listHeldLetters(deps: LetterListingDependencies, stored: r
       (record) => 1 + record.state.length / STATE_BYTES_PER_ITEM
     )
     for (const [topicId, letters] of groupByKey(held.flat(), (letter) => letter.topicId))
-      listed.push({ group, topicId, letters })
+      listed.push({ group, topicId, letters, isIdle })
   }
   return listed
 }
 
 function summarize(record: StateRecord) {
   const state = stateOf(record)
-  return { isWorkerQueue: state?.isWorkerQueue !== false, letters: state && heldLettersOf(state) }
+  return {
+    isWorkerQueue: state?.isWorkerQueue !== false,
+    letters: state && heldLettersOf(state),
+    mayWait: !state || hasWaitingJobs(state)
+  }
+}
+
+/** The totals do not say which jobs are not due, or block their keys, so any of them may be a redriven one. */
+function hasWaitingJobs(state: DeliveryState): boolean {
+  const [scheduled = 0, retrying = 0] = totalsOf(state, PageKind.parked)?.counts ?? []
+  if (scheduled + retrying > 0 || totalsOf(state, PageKind.blockedKeys) !== undefined) return true
+  return state.unfinished.some(({ notBeforeMs }) => notBeforeMs > 0)
 }
 
 function allLetters(image: MetadataImage, name: string): readonly HeldLetter[] {

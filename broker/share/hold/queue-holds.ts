@@ -38,7 +38,7 @@ interface Report {
   readonly holds: readonly Hold[]
   readonly letters: readonly Hold[]
   readonly needsSearch: boolean
-  readonly idleGroups: readonly string[]
+  readonly listed: readonly DelayingQueue[]
   /** In a mirrored topic, these queues are copies of the source's. */
   readonly unmovedGroups: readonly string[]
   /** A deleted queue has finished the jobs before this offset. */
@@ -99,7 +99,7 @@ export class QueueHolds implements HoldSource {
     const { holds, letters, needsSearch, version } = led.report
     if (version !== this.#deps.shares.loadedHolds.versionOf(replica)) return [...holds, ...letters, UNKNOWN]
     const ofJobs = needsSearch ? led.search.holds(jobsEnd(this.#deps, hosted)) : holds
-    return [...letters, ...led.abandonment.withoutLost(ofJobs)]
+    return led.abandonment.withoutLost([...letters, ...ofJobs])
   }
 
   /** See `Abandonment.release`. */
@@ -158,7 +158,7 @@ export class QueueHolds implements HoldSource {
     if (isOutdated) report = await this.#fetchReport(replica)
     led.report = report
     if (report === undefined) return
-    led.abandonment.setIdle(report.idleGroups)
+    led.abandonment.setQueues(report.listed)
     if (report.needsSearch) await led.search.advance(report.finishedEnd, Math.min(end, jobsEnd(this.#deps, hosted)))
   }
 
@@ -199,13 +199,9 @@ export class QueueHolds implements HoldSource {
       offsets,
       ([name, offset]): Hold => ({ kind: 'queue', name, offset, blocks: RECORD_REMOVAL })
     )
-    // Loading a queue without a position would give it one.
-    const idleGroups = queues
-      .filter(({ isIdle, partitions }) => isIdle === true && partitions.includes(replica.index))
-      .map(({ group }) => group)
     return {
       version,
-      idleGroups,
+      listed,
       unmovedGroups: queues.filter(({ hasMoved }) => hasMoved !== true).map(({ group }) => group),
       finishedEnd: Math.max(0, ...deleted.map((queue) => finishedEndOf(replica, queue))),
       holds,

@@ -24,9 +24,9 @@ export async function measureBacklog(view: JobView, forecast: Forecast | undefin
 
 /**
  * Returns `QueueCounts.oldest_ms`. Only the first job of each state is read. Blocked jobs do not count, because each
- * waits for an earlier job, which may not be due.
+ * waits for an earlier job, which may not be due. Nor do the jobs from offset `end` on.
  */
-export async function measureAge(view: JobView, bucketWaitMs: () => number): Promise<number> {
+export async function measureAge(view: JobView, bucketWaitMs: () => number, end = Infinity): Promise<number> {
   const { schedule, states } = view
   // Jobs that have just become due can precede others that have waited for longer.
   const undelayed = states.runs.find((run) => isAvailable(run) && !run.isScheduled)?.first ?? states.endOffset
@@ -36,7 +36,7 @@ export async function measureAge(view: JobView, bucketWaitMs: () => number): Pro
   ]
   const ages: number[] = []
   for (const entry of new Map(entries.map((one) => [one?.offset, one])).values()) {
-    if (entry === undefined) continue
+    if (entry === undefined || entry.offset >= end) continue
     const read = () => ageOf(view, entry).catch(unknownAge)
     const isLocal = entry.offset >= view.partition.log.localLogStartOffset
     ages.push((await (isLocal ? read() : unlessBucketFails(view.timers, read, bucketWaitMs()))) ?? -1)

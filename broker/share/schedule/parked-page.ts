@@ -147,8 +147,8 @@ export class ParkedPage {
     this.#counted = undefined
   }
 
-  setKey(index: number, keyHash: number): void {
-    this.#cells[index * STRIDE + KEY] = keyHash
+  setKey(index: number, keyHash: number | undefined): void {
+    this.#cells[index * STRIDE + KEY] = keyHash ?? -1
   }
 
   setTurn(index: number, turn: Turn): void {

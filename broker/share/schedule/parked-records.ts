@@ -139,6 +139,15 @@ export class ParkedRecords {
     }
   }
 
+  /** Forgets the keys of the records that have no due time. */
+  forgetUntimedKeys(): void {
+    for (const { page } of this.#slots) {
+      for (let index = 0; index < page.size; index++)
+        if (page.waitAt(index) === Wait.none) page.setKey(index, undefined)
+      this.#onChanged(page.number)
+    }
+  }
+
   forgetTurns(): void {
     for (const [position, { page }] of this.#slots.entries()) {
       for (let index = 0; index < page.size; index++) page.setTurn(index, Turn.unknown)

@@ -183,6 +183,22 @@ export class Parking<Holder> {
     for (const run of this.states.within({ first: offset, last: offset })) run.keyHash = keyHash
   }
 
+  /** Has the waiting records read again before any is delivered, also by a new leader. Call `setOrdered` afterward. */
+  forgetKeys(): void {
+    this.setOrdered(false, false)
+    this.parked.forgetUntimedKeys()
+    for (const run of this.states.runs) if (isAvailable(run)) run.keyHash = undefined
+    this.states.commit()
+  }
+
+  /** Does nothing unless the record is parked without a due time, and has never failed. */
+  setDueTime(offset: number, dueMs: number): void {
+    const [record] = this.parked.select(offset, 1)
+    if (record?.offset !== offset || record.wait !== Wait.none || record.history.failures > 0) return
+    this.remove(record)
+    this.park({ ...record, wait: Wait.header, dueMs })
+  }
+
   /** Parks the available records whose turn it may not be, and passes each free key on to its next record. */
   #enforceOrder(keys: KeyIndex): void {
     const { parked, states } = this

@@ -81,6 +81,8 @@ export class Schedule<Holder> {
   #readFault: Fault | undefined
   /** False until a consumer is known to have used the partition. The first worker changes its default settings. */
   #hasBeenUsed = false
+  /** True if records may have been scanned for their keys alone. */
+  #ignoredDueTimes = false
   #isClosed = false
 
   constructor(deps: ScheduleDependencies, owner: ScheduledPartition) {
@@ -101,8 +103,10 @@ export class Schedule<Holder> {
     })
   }
 
-  start(states: RecordStates<Holder>): void {
+  /** `hadDelays` is false if delays were off for the consumers that used the stored state. */
+  start(states: RecordStates<Holder>, hadDelays: boolean): void {
     const { log } = this.#owner.partition
+    this.#ignoredDueTimes = !hadDelays
     this.#parking = new Parking(states, this.#parked)
     this.#arrivals = new Arrivals(this.#owner.readableEnd(), this.#deps.clock.monotonicMs())
     this.#order = new ReadyOrder(this.#parking, this.#arrivals)
@@ -186,8 +190,8 @@ export class Schedule<Holder> {
 
   /** The offset before which available records may be acquired. */
   get deliverableEnd(): number {
-    const [settings, { indexedEnd, isOrdered, states }] = [this.#owner.settings(), this.#parking]
-    if (isOrdered !== this.#isOrdered(settings)) return 0
+    const [settings, { indexedEnd, states }] = [this.#owner.settings(), this.#parking]
+    if (this.#isOutdated(settings)) return 0
     return Math.min(this.#owner.readableEnd(), indexedEnd, this.#scans(settings) ? states.endOffset : Infinity)
   }
 
@@ -208,6 +212,8 @@ export class Schedule<Holder> {
     const settings = this.#owner.settings()
     if (!this.#owner.writer.pages.isEnabled) return
     if (this.#parking.states.nextDeadlineMs < Infinity) this.#rejectLongDeferrals()
+    if (this.#needsDueTimes(settings)) this.#parking.forgetKeys()
+    this.#ignoredDueTimes = !settings.isDelayEnabled
     this.#parking.setOrdered(this.#isOrdered(settings), this.#owner.hasRedriven())
     this.#passUnreadable()
     this.#parking.settle(() => this.#fullness(settings) < 1)
@@ -221,7 +227,7 @@ export class Schedule<Holder> {
     const [settings, parking] = [this.#owner.settings(), this.#parking]
     const { states } = parking
     this.#hasBeenUsed = true
-    if (parking.isOrdered !== this.#isOrdered(settings)) this.settle()
+    if (this.#isOutdated(settings)) this.settle()
     if (this.#work === undefined && this.#canScan(settings, demand)) {
       const isShort =
         !this.#parked.hasBacklog(this.#now()) && states.available(rules, this.#toScan.first, demand) < demand
@@ -298,7 +304,7 @@ export class Schedule<Holder> {
     this.#checkClock(now)
     this.#owner.boundary.spawn(this.catchUp())
     this.wake(now)
-    const isOutdated = this.#parking.isOrdered !== this.#isOrdered(this.#owner.settings())
+    const isOutdated = this.#isOutdated(this.#owner.settings())
     if (isOutdated || this.#parked.untilReadyMs(now) === 0) this.#owner.onChanged(false)
     const error = this.limitFault?.message
     if (error !== undefined) this.#owner.warn('too many waiting jobs, not reading new jobs of a queue', { error })
@@ -345,7 +351,7 @@ export class Schedule<Holder> {
   async #scan(demand: number): Promise<boolean> {
     const [owner, parking] = [this.#owner, this.#parking]
     const { states } = parking
-    if (parking.isOrdered !== this.#isOrdered(owner.settings())) owner.onChanged(false)
+    if (this.#isOutdated(owner.settings())) owner.onChanged(false)
     const { first: from, last } = this.#toScan
     const readsKeys = parking.isOrdered
     const { topic } = owner.partition
@@ -395,17 +401,22 @@ export class Schedule<Holder> {
     let index = 0
     if (offsets.length > 0) {
       const first = offsets[0]!
+      const nowMs = this.#deps.clock.wallMs()
       const read = await scan(owner.reader, first, offsets.at(-1)!, {
         readsKeys: true,
         defersDownload: true,
-        delay: undefined
+        delay: { topic: owner.partition.topic, maxMs: Infinity, nowMs }
       })
       if (this.#isClosed || !this.#checkRead(read.fault)) return false
-      const keys = new Map(read.records.map(({ keyHash, offset }) => [offset, keyHash]))
+      const { isDelayEnabled } = owner.settings()
+      const found = new Map(read.records.map((record) => [record.offset, record]))
       const end = read.fault === undefined ? read.nextOffset : owner.partition.log.logStartOffset
       for (const offset of offsets) {
-        if (offset >= end || (offset > first && !keys.has(offset) && owner.isRevived(offset))) break
-        parking.setKey(offset, keys.get(offset) ?? NO_KEY)
+        if (offset >= end || (offset > first && !found.has(offset) && owner.isRevived(offset))) break
+        const { dueMs = 0, keyHash = NO_KEY } = found.get(offset) ?? {}
+        // A redrive has already decided whether its job waits.
+        if (isDelayEnabled && dueMs > nowMs && !owner.isRevived(offset)) parking.setDueTime(offset, dueMs)
+        parking.setKey(offset, keyHash)
         index++
       }
       parking.states.commit()
@@ -437,6 +448,15 @@ export class Schedule<Holder> {
 
   #isOrdered(settings: ShareGroupSettings): boolean {
     return settings.ordering === 'key' && this.#owner.writer.pages.isEnabled
+  }
+
+  /** True until `settle` has applied a change of the settings. */
+  #isOutdated(settings: ShareGroupSettings): boolean {
+    return this.#parking.isOrdered !== this.#isOrdered(settings) || this.#needsDueTimes(settings)
+  }
+
+  #needsDueTimes(settings: ShareGroupSettings): boolean {
+    return this.#ignoredDueTimes && settings.isDelayEnabled && this.#isOrdered(settings)
   }
 
   #scans(settings: ShareGroupSettings): boolean {

@@ -1,17 +1,19 @@
 // Lets the holds of one partition's abandoned queues yield. A hold moves only past offsets whose loss is committed, and
 // returns as soon as its coordinator no longer reports the queue as idle. An instance serves one leader epoch.
 
-import { StringMap, StringSet } from '../../../src/base/string-map.ts'
-import type { Logger } from '../../../src/ports.ts'
+import { groupByKey } from '../../../src/base/maps.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
+import type { Ports } from '../../../src/ports.ts'
+import type { DelayingQueue } from '../../../src/rpc/messages.ts'
 import type { Hold } from '../../log/cleanup/hold.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { ignoreFault } from '../hold/queue-table.ts'
 import type { RecordJobLoss } from '../job-loss-recorder.ts'
 import { measureAge } from '../jobs/backlog.ts'
 import type { JobView, JobViews } from '../jobs/job-view.ts'
+import { LogAge } from './log-age.ts'
 
-export interface AbandonmentDependencies {
-  readonly logger: Logger
+export interface AbandonmentDependencies extends Pick<Ports, 'clock' | 'logger' | 'timers'> {
   readonly shares: Pick<JobViews, 'openView'>
   readonly recordJobLoss: RecordJobLoss
   /** Returns offsets.retention.minutes, in ms. */
@@ -25,20 +27,25 @@ const BUCKET_WAIT_MS = 1_000
 export class Abandonment {
   readonly #deps: AbandonmentDependencies
   readonly #partition: Partition
-  #idle = new StringSet()
+  readonly #age: LogAge
+  /** A queue has two entries if it both reads the topic and holds letters in it. */
+  #idle = new StringMap<readonly DelayingQueue[]>()
   /** Has an entry for each abandoned queue: the offset before which its loss is committed. */
   readonly #lostEnds = new StringMap<number>()
 
   constructor(deps: AbandonmentDependencies, partition: Partition) {
     this.#deps = deps
     this.#partition = partition
+    this.#age = new LogAge(deps.timers, partition)
     this.#lostEnds.set(NO_QUEUE, 0)
   }
 
-  /** Sets the queues that are not paused, and have had no member for offsets.retention.minutes. */
-  setIdle(groups: readonly string[]): void {
-    this.#idle = new StringSet()
-    for (const group of [NO_QUEUE, ...groups]) this.#idle.add(group)
+  /** An idle queue is not paused, and has had no member for offsets.retention.minutes. */
+  setQueues(listed: readonly DelayingQueue[]): void {
+    this.#idle = new StringMap()
+    this.#idle.set(NO_QUEUE, [])
+    for (const [group, entries] of groupByKey(listed, (one) => one.group))
+      if (entries.every(({ isIdle }) => isIdle === true)) this.#idle.set(group, entries)
     for (const group of [...this.#lostEnds.keys()]) if (!this.#idle.has(group)) this.#lostEnds.delete(group)
   }
 
@@ -52,13 +59,18 @@ export class Abandonment {
   /** Gives up the records that only abandoned queues keep. Call this only while a replica is low on space. */
   async release(): Promise<void> {
     const { index: partition, leader, log, topic, topicId } = this.#partition
+    const oldEnd = await this.#age.arrivedEnd(this.#deps.clock.wallMs(), this.#deps.abandonedAfterMs())
+    if (!log.isOpen) return
     for (const { kind, localBytes, name } of log.cleanup.plan.holds) {
-      if (kind === 'queue' && localBytes > 0 && this.#idle.has(name) && !this.#lostEnds.has(name))
-        await this.#checkAbandoned(name)
+      if (kind !== 'queue' || localBytes === 0 || !this.#idle.has(name) || this.#lostEnds.has(name)) continue
+      if ((await this.#hasOverdueJob(name, oldEnd)) && this.#idle.has(name)) this.#lostEnds.set(name, 0)
     }
     if (!log.isOpen || this.#partition.leader !== leader) return
     const { holds } = log.cleanup.plan
     const others = holds.filter((hold) => this.#lostEndOf(hold) === undefined)
+    // A forwarded job can be long overdue when it arrives.
+    const unread = holds.find((hold) => groupOf(hold) === NO_QUEUE)
+    if (unread !== undefined) others.push({ ...unread, offset: Math.max(unread.offset, oldEnd) })
     const { compactionEnd, logStartOffset } = log.cleanup.planWithSources(others)
     const toOffset = Math.max(compactionEnd, logStartOffset)
     for (const hold of holds) {
@@ -73,13 +85,20 @@ export class Abandonment {
   }
 
   /** A queue needs no worker while none of its jobs is due, so being idle is not enough. */
-  async #checkAbandoned(group: string): Promise<void> {
+  async #hasOverdueJob(group: string, oldEnd: number): Promise<boolean> {
     const { index: partition, topicId } = this.#partition
+    const limitMs = this.#deps.abandonedAfterMs()
+    const reader = this.#idle.get(group)!.find(({ letters }) => letters.length === 0)
+    // A holder of letters is idle only if its redriven jobs are ready.
+    if (reader === undefined) return true
+    // Loading a queue without a position would give it one.
+    if (!reader.partitions.includes(partition))
+      return this.#age.hasDueRecord(this.#deps.clock.wallMs() - limitMs, oldEnd)
     const ageMs = await this.#deps.shares
       .openView(group, { topicId, partition })
-      .then(measureReadyMs)
+      .then((view) => measureReadyMs(view, oldEnd))
       .catch(ignoreFault)
-    if ((ageMs ?? 0) >= this.#deps.abandonedAfterMs() && this.#idle.has(group)) this.#lostEnds.set(group, 0)
+    return (ageMs ?? 0) >= limitMs
   }
 
   #lostEndOf(hold: Hold): number | undefined {
@@ -89,8 +108,8 @@ export class Abandonment {
 }
 
 /** Due times always count, because a queue that was created by a reset applies them only once a worker has joined. */
-function measureReadyMs(view: JobView): Promise<number> {
-  return measureAge({ ...view, settings: { ...view.settings, isDelayEnabled: true } }, () => BUCKET_WAIT_MS)
+function measureReadyMs(view: JobView, end: number): Promise<number> {
+  return measureAge({ ...view, settings: { ...view.settings, isDelayEnabled: true } }, () => BUCKET_WAIT_MS, end)
 }
 
 function groupOf({ kind, name }: Hold): string | undefined {

@@ -2,6 +2,11 @@
 
 import { expect } from 'chai'
 
+import { valueOf } from '../../../src/base/error-code.ts'
+import { NODE } from '../../../src/base/principal.ts'
+import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/keys.ts'
+import { topicByName } from '../../../src/metadata/image.ts'
+import { DEAD_JOBS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { bucketScenario } from './bucket-scenario.ts'
 import { hang, jobScenario, type JobScenario } from './job-scenario.ts'
 
@@ -16,14 +21,16 @@ const value = 'x'.repeat(20_000)
 /** Creates a queue without a worker, whose backlog is beyond retention. */
 async function withBacklog(
   { cluster, weir, world }: Pick<JobScenario, 'cluster' | 'weir' | 'world'>,
-  { delayMs = 0, hasQueue = true } = {}
+  { delayMs = 0, hasQueue = true, idleMs = 0 } = {}
 ) {
   const { admin } = weir
   const set = { 'log.retention.check.interval.ms': '3600000', 'offsets.retention.minutes': '1' }
   await admin.alterConfigs({ scope: 'broker', name: '' }, { set })
   if (hasQueue) await admin.resetQueue('q', 'start', { partitions: [JOBS], execute: true })
   const producer = weir.producer({ deliveryTimeoutMs: 1_000 })
-  for (let count = 0; count < BACKLOG; count++) await producer.send({ ...JOBS, value, ...(delayMs > 0 && { delayMs }) })
+  await world.sleep(idleMs)
+  const job = { ...JOBS, value, ...(idleMs > 0 && { timestamp: 1 }), ...(delayMs > 0 && { delayMs }) }
+  for (let count = 0; count < BACKLOG; count++) await producer.send(job)
   await admin.alterConfigs({ scope: 'topic', name: 'jobs' }, { set: { 'retention.ms': '1' } })
   const topicId = cluster.image!.topicIdByName.get('jobs')!
   const leader = cluster.node(`b${cluster.image!.topics.get(topicId)!.partitions[0]!.leader}`)
@@ -39,6 +46,12 @@ async function withBacklog(
     losses: async () =>
       (await admin.listJobLosses()).losses.map((one) => `${one.group} ${one.cause} ${one.fromOffset}-${one.toOffset}`)
   }
+}
+
+/** Only Kafka's protocol can reset a queue to -1. */
+async function clearPosition({ cluster }: JobScenario): Promise<void> {
+  const groups = cluster.brokers.map(({ broker }) => broker!.groups).find((one) => one.describeShareGroup('q', NODE).ok)
+  valueOf(await groups!.resetShareStates('q', [{ ...JOBS, offset: -1 }], NODE))
 }
 
 describe('a held topic on a small disk', () => {
@@ -168,6 +181,26 @@ describe('an abandoned queue', () => {
       expect(topic.starts()).to.deep.equal([BACKLOG, BACKLOG, BACKLOG])
     }))
 
+  it('counts from the arrival of old events, not from their timestamps', () =>
+    jobScenario(1, async (scenario) => {
+      const topic = await withBacklog(scenario, { idleMs: IDLE_MS })
+      await topic.fillDisks()
+      expect(await topic.losses()).to.deep.equal([])
+      await scenario.world.sleep(IDLE_MS)
+      expect(await topic.losses()).to.deep.equal([`q abandoned 0-${BACKLOG}`])
+    }))
+
+  it('yields without a position, once a job has been due for long enough', () =>
+    jobScenario(1, async (scenario) => {
+      const topic = await withBacklog(scenario, { delayMs: 20_000 })
+      await clearPosition(scenario)
+      await scenario.world.sleep(IDLE_MS)
+      await topic.fillDisks()
+      expect(await topic.losses()).to.deep.equal([])
+      await scenario.world.sleep(20_000)
+      expect(await topic.losses()).to.deep.equal([`q abandoned 0-${BACKLOG}`])
+    }))
+
   it('is not one that is paused, has a worker or no due job, or was just resumed, reset or redriven', () =>
     jobScenario(1, async (scenario) => {
       const { weir, work, world } = scenario
@@ -197,7 +230,91 @@ describe('an abandoned queue', () => {
     }))
 })
 
+describe('held dead letters on a small disk', () => {
+  const reject = (job: { reject(): void }) => job.reject()
+
+  /** Queue q holds its expired letters, because their jobs were redriven. */
+  async function withLetters(scenario: JobScenario, name: string) {
+    const { admin } = scenario.weir
+    const topic = await withBacklog(scenario)
+    if (name !== DEAD_JOBS_TOPIC) {
+      await admin.createTopic({ name, partitions: 1 })
+      for (const group of ['q', 'u'])
+        await admin.alterConfigs({ scope: 'group', name: group }, { set: { [DEAD_LETTER_TOPIC_KEY]: name } })
+    }
+    const worker = scenario.work({}, reject)
+    await scenario.untilStarted(BACKLOG)
+    await worker.close()
+    await scenario.world.sleep(1_000)
+    await admin.trimPartition(JOBS, 'end')
+    await admin.redriveQueue('q')
+    await admin.alterConfigs({ scope: 'topic', name }, { set: { 'retention.ms': '1' } })
+    await topic.fillDisks(undefined, 900_000)
+    const { id, partitions } = topicByName(scenario.cluster.image!, name)!
+    const logs = partitions.map((_, index) => topic.leader.broker!.replicas.partition(id, index)!.log)
+    return { ...topic, logs, held: logs.find(({ logEndOffset }) => logEndOffset > 0)! }
+  }
+
+  /** In the internal topic, queue u prefers the same partition as queue q. */
+  async function killAnotherJob({ weir, work, world }: JobScenario): Promise<void> {
+    await weir.producer().send({ topic: 't', partition: 0, value: 'v' })
+    work({ group: 'u', topics: ['t'] }, reject)
+    await world.sleep(5_000)
+  }
+
+  it('make other letters wait, but not those that end the hold', () =>
+    jobScenario(1, async (scenario) => {
+      const { held } = await withLetters(scenario, 'letters')
+      await killAnotherJob(scenario)
+      expect(held.logEndOffset).to.equal(BACKLOG)
+      const { partitions } = await scenario.weir.admin.describeQueue('u')
+      expect(partitions[0]!.deadLetterError?.message).to.include('jobs of a queue')
+      scenario.work({}, reject)
+      await scenario.world.sleep(15_000)
+      expect(held.logEndOffset).to.equal(2 * BACKLOG + 1)
+    }))
+
+  it('send other letters to another internal partition, and yield once their queue is abandoned', () =>
+    jobScenario(1, async (scenario) => {
+      const { held, logs, losses } = await withLetters(scenario, DEAD_JOBS_TOPIC)
+      await killAnotherJob(scenario)
+      expect(logs.map(({ logEndOffset }) => logEndOffset)).to.have.members([0, 0, 1, BACKLOG])
+      expect(held.logStartOffset).to.equal(0)
+      await scenario.world.sleep(IDLE_MS)
+      expect(await losses()).to.include(`q abandoned 0-${BACKLOG}`)
+      expect(held.logStartOffset).to.equal(BACKLOG)
+    }))
+})
+
 describe('a loss of jobs', () => {
+  const CHANGES: Record<string, (scenario: JobScenario) => Promise<unknown>> = {
+    'a reset': ({ weir }) => weir.admin.resetQueue('q', 'end', { execute: true }),
+    'a reset to -1': clearPosition,
+    'a deletion': ({ weir }) => weir.admin.deleteQueue('q')
+  }
+  for (const [name, change] of Object.entries(CHANGES)) {
+    it(`outlasts ${name} of its queue`, () =>
+      jobScenario(1, async (scenario) => {
+        const topic = await withBacklog(scenario)
+        await scenario.weir.admin.trimPartition(JOBS, 8)
+        await change(scenario)
+        expect(await topic.losses()).to.deep.equal(['q deleted 0-8'])
+      }))
+  }
+
+  it('outlasts an attempt to clear its queue without a controller', () =>
+    jobScenario(1, async (scenario) => {
+      const { cluster, weir, world } = scenario
+      const topic = await withBacklog(scenario)
+      for (const node of cluster.controllers) node.kill()
+      await weir.admin.trimPartition(JOBS, 8)
+      await world.sleep(15_000)
+      expect(await clearPosition(scenario).then(() => 'cleared', String)).to.include('has lost jobs')
+      for (const node of cluster.controllers) node.start()
+      await world.sleep(10_000)
+      expect(await topic.losses()).to.deep.equal(['q deleted 0-8'])
+    }))
+
   it('does not stop the queue without a controller, and is recorded although the leader crashes', () =>
     jobScenario(1, async (scenario) => {
       const { cluster, untilStarted, weir, work, world } = scenario

@@ -65,6 +65,7 @@ describe('DeadLetterWriter', () => {
         deadLetterTopic: 'dlq',
         copiesRecords: true,
         isIndexed: true,
+        canWait: true,
         onWritten: (entries) => done.push(...entries.map(({ offset }) => offset)),
         onGaps: () => expect.fail('a record was not found'),
         onMissing: () => undefined,

@@ -8,7 +8,9 @@ export interface ProduceRequest {
   'timeoutMs'?: (number);
   'partitions'?: (_weir_v1_ProducePartition)[];
   'transaction'?: (_weir_v1_Transaction | null);
+  'canWait'?: (boolean);
   '_transaction'?: "transaction";
+  '_canWait'?: "canWait";
 }
 
 export interface ProduceRequest__Output {
@@ -16,5 +18,7 @@ export interface ProduceRequest__Output {
   'timeoutMs': (number);
   'partitions': (_weir_v1_ProducePartition__Output)[];
   'transaction'?: (_weir_v1_Transaction__Output | null);
+  'canWait'?: (boolean);
   '_transaction'?: "transaction";
+  '_canWait'?: "canWait";
 }

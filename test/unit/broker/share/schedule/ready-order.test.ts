@@ -48,6 +48,25 @@ describe('the order of ready jobs', () => {
     })
   }
 
+  it('reaches a job after one that keeps failing without a backoff', async () => {
+    await using queue = await VirtualQueue.start()
+    await queue.add(repeat(2, {}))
+    for (let run = 0; run < 5; run++) await queue.settle(await queue.take(1), 'release')
+    expect(await work(queue, 2)).to.deep.equal([1, 0])
+  })
+
+  it('applies due times to the keyed records that were scanned before delays were enabled', async () => {
+    await using queue = await VirtualQueue.start({ ordering: 'key', isDelayEnabled: false })
+    await queue.add([{}, ...keyed(40).map((job) => ({ ...job, delayMs: 5_000 })), { key: 'k0' }, {}])
+    await work(queue, 1)
+    queue.settings = { ...queue.settings, isDelayEnabled: true }
+    expect(await work(queue, 3)).to.deep.equal([42])
+    await queue.failOver()
+    expect(await work(queue, 2)).to.deep.equal([])
+    await queue.time.advance(5_000)
+    expect(await work(queue, 41)).to.have.length(41)
+  })
+
   it('merges due times, the ends of backoffs and arrivals', async () => {
     await using queue = await VirtualQueue.start()
     await queue.add([{}, { delayMs: 3_000 }, { delayMs: 1_000 }, { delayMs: 2_000 }, {}])
