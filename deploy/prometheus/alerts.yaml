@@ -396,7 +396,7 @@ groups:
         annotations:
           summary: Records were deleted before a queue had processed them.
           description: Queues on {{ $labels.instance }} have lost {{ $value | humanize }} unfinished jobs in 15 minutes.
-          next_step: Find the queue in the broker's log. Add workers, or raise the topic's retention.
+          next_step: Find the queue in the broker's log. Unless the topic was trimmed, turn on `share.hold.enable` and `queue.hold.enable`, or add workers.
           runbook: docs/operating-queues.md#retention
 
       - alert: WeirCoordinatorsUnavailable

@@ -50,6 +50,11 @@ export function replayText(count: number | undefined): string {
   return `up to ${count.toLocaleString('en-US')} finished or dead job${count === 1 ? '' : 's'} will run again`
 }
 
+/** Says what the deletion of a queue means for the jobs that it holds. */
+export function releaseText(unfinished: number): string {
+  return `cleanup can remove its ${unfinished.toLocaleString('en-US')} unfinished job${unfinished === 1 ? '' : 's'}`
+}
+
 /** Returns the name by which messages, the command line and the console identify a job. */
 export function jobName({ offset, partition, topic }: TopicPartition & { readonly offset: number }): string {
   return `${topic}:${partition}:${offset}`

@@ -5,8 +5,8 @@ import { printable } from '../base/printable.ts'
 import type { UnfinishedJobs } from '../client/types.ts'
 import type { CommandRun } from './command-run.ts'
 
-export function jobWarning(run: CommandRun, unfinishedJobs: UnfinishedJobs) {
-  const text = jobCountText(unfinishedJobs)
+export function jobWarning(run: CommandRun, unfinishedJobs: UnfinishedJobs, records?: string) {
+  const text = jobCountText(unfinishedJobs, records)
   return {
     /** The line to append to the prompt. */
     prompt: text === undefined ? '' : `\n${printable(text)}`,

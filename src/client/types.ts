@@ -285,7 +285,7 @@ export interface RetentionPreview {
   readonly topics: readonly TopicRetentionPreview[]
   /** The brokers whose replicas are not included, because they are down or run release 0.2. */
   readonly missingBrokers: readonly number[]
-  /** For a change of one topic, the unfinished jobs that it would delete. Absent if there are none. */
+  /** For a change of one topic or group, the unfinished jobs that it would delete. Absent if there are none. */
   readonly unfinishedJobs?: UnfinishedJobs
 }
 
@@ -423,7 +423,7 @@ export interface Admin
   alterConfigs(resource: ConfigResource, change: ConfigChange): Promise<void>
   /** Lists all topics, all brokers, or the groups that have settings. */
   listConfigResources(scope: ConfigResource['scope']): Promise<readonly ConfigResource[]>
-  /** Returns the records that a change to the settings of a topic or of brokers would delete. Changes nothing. */
+  /** Returns the records that a change of settings would delete, or for a group its jobs. Changes nothing. */
   previewRetention(resource: ConfigResource, change: ConfigChange): Promise<RetentionPreview>
   /** Returns the brokers, the controllers and the number of unhealthy partitions. */
   describeCluster(): Promise<ClusterDescription>

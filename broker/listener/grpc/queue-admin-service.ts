@@ -5,6 +5,7 @@ import { ErrorCode, throwIf, valueOf, weirError } from '../../../src/base/error-
 import { NODE } from '../../../src/base/principal.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { unary, type Caller, type Handler, type Method } from '../../../src/ports.ts'
+import { topicByName } from '../../../src/metadata/image.ts'
 import type {
   CountUnfinishedJobsRequest,
   CountUnfinishedJobsResponse,
@@ -110,16 +111,18 @@ async function countJobs(
 ): Promise<CountUnfinishedJobsResponse> {
   checkPartitionCount(request.before)
   valueOf(findTopic(deps.access, caller.principal, deps.image(), request.topic))
-  if (checkShareGroupsEnabled(deps.image()) !== undefined) return { queues: [] }
-  const local = async (): Promise<CountUnfinishedJobsResponse> => ({
-    queues: await countUnfinishedJobs(deps, request, caller)
-  })
+  if (checkShareGroupsEnabled(deps.image()) !== undefined) return { queues: [], lacksQueue: false }
+  const local = () => countUnfinishedJobs(deps, request, caller)
   if (caller.forwarded !== undefined) return local()
   const call = { method: methods.queues.countUnfinishedJobs, request, local }
   const lists = await routing.retry(caller, (callFor) =>
     Promise.all(routing.coordinators().map((id) => routing.at(id, call, callFor)))
   )
-  return { queues: sumByQueue(lists.flatMap(({ queues }) => queues)) }
+  return {
+    queues: sumByQueue(lists.flatMap(({ queues }) => queues)),
+    lacksQueue:
+      lists.every(({ lacksQueue }) => lacksQueue) && topicByName(deps.image(), request.topic)?.hasJobs === true
+  }
 }
 
 function checkPartitionCount({ length }: readonly unknown[]): void {

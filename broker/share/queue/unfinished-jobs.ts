@@ -3,7 +3,12 @@
 import { ErrorCode, valueOf, WeirError } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
 import { NODE } from '../../../src/base/principal.ts'
-import type { CountUnfinishedJobsRequest, QueueJobCount, ShareInspection } from '../../../src/rpc/messages.ts'
+import type {
+  CountUnfinishedJobsRequest,
+  CountUnfinishedJobsResponse,
+  QueueJobCount,
+  ShareInspection
+} from '../../../src/rpc/messages.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import { PageKind, startOffsetOf, totalsOf, type DeliveryState } from '../../group/share/delivery-state.ts'
 import { countListed, countRedriven } from './queue-counts.ts'
@@ -15,7 +20,7 @@ export async function countUnfinishedJobs(
   deps: QueueDescriptionDependencies,
   { before, topic }: CountUnfinishedJobsRequest,
   { principal, timeoutMs }: BrokerCaller
-): Promise<QueueJobCount[]> {
+): Promise<CountUnfinishedJobsResponse> {
   const groupIds = valueOf(deps.groups.listShareGroups(NODE)).map(({ groupId }) => groupId)
   const queues = (await readQueues(deps, groupIds, NODE)).flatMap((found) => {
     if (found.ok) return [found.value]
@@ -54,9 +59,11 @@ export async function countUnfinishedJobs(
     if (deps.settingsOf(group).deadLetterTopic !== topic) continue
     counts.push({ group, jobs: partitions.reduce((sum, { state }) => sum + countRedriven(state), 0), exact: false })
   }
-  return sumByQueue(counts).map((one) =>
+  const visible = sumByQueue(counts).map((one) =>
     deps.access.isAuthorized(principal, 'describeGroup', one.group) ? one : { ...one, group: '' }
   )
+  const isRead = queues.some(({ partitions }) => partitions.some((one) => one.topic === topic))
+  return { queues: visible, lacksQueue: !isRead }
 }
 
 function countStored(

@@ -2,8 +2,11 @@
 
 import type { Command } from 'commander'
 
-import { countUnfinished, replayText } from '../../base/job-state.ts'
+import { countUnfinished, releaseText, replayText } from '../../base/job-state.ts'
+import { groupByKey } from '../../base/maps.ts'
+import { jobsOfQueue } from '../../client/admin/queue-admin.ts'
 import { command, count } from '../../client/diagnosis/wording.ts'
+import type { Admin, GroupReset, UnfinishedJobs } from '../../client/types.ts'
 import {
   errorDocument,
   option,
@@ -12,6 +15,7 @@ import {
   type CommandRun,
   type ExitCode
 } from '../command-run.ts'
+import { jobWarning } from '../job-warning.ts'
 import { startProgress, type ProgressDisplay } from '../output/progress-bar.ts'
 import { queueListText, queueText, redriveText } from '../output/queue-text.ts'
 import { collectText, parseInteger, parseResetTarget, parseTopicOrPartition } from '../parse.ts'
@@ -107,16 +111,33 @@ async function reset(
 ): Promise<ExitCode | void> {
   const { admin } = await run.connect()
   const selection = { partitions: (topic ?? []).map(parseTopicOrPartition) }
-  const done = await resetIfValid(run, execute, (step) => admin.resetQueue(name, to, { ...step, ...selection }))
+  let skipped: UnfinishedJobs = { queues: [] }
+  const done = await resetIfValid(run, execute, async (step) => {
+    const result = await admin.resetQueue(name, to, { ...step, ...selection })
+    if (!step.execute) skipped = await countSkipped(admin, name, result)
+    return result
+  })
+  const jobs = jobWarning(run, skipped, 'the skipped records')
   const { members: workers, partitions, replayed } = done
   const document = { group: name, execute: done.execute, workers, replayed, partitions: partitions.map(withError) }
   const failure = partitions.find(({ error }) => error !== undefined)?.error
   if (failure !== undefined) return failWith(run, failure, document, resetText(done))
-  await run.print(document, () => resetText(done))
+  await run.print({ ...document, ...jobs.fields }, () => resetText(done))
+  jobs.note()
   run.note(`after this reset, ${replayText(replayed)}`)
   if (execute) return
   run.note('dry run, no offsets were changed; add --execute to apply them')
   if (workers.length > 0) run.note('the queue must have no workers for a reset; `weir queue describe` lists them')
+}
+
+async function countSkipped(admin: Admin, name: string, { partitions }: GroupReset): Promise<UnfinishedJobs> {
+  const advancing = partitions.filter(({ newOffset, oldOffset }) => oldOffset >= 0 && newOffset > oldOffset)
+  const counts: UnfinishedJobs[] = []
+  for (const [topic, ofTopic] of groupByKey(advancing, (one) => one.topic)) {
+    const ends = ofTopic.map(({ newOffset, partition }) => ({ partition, offset: newOffset }))
+    counts.push(await admin.countUnfinishedJobs(topic, ends))
+  }
+  return jobsOfQueue(name, counts)
 }
 
 async function redrive(
@@ -160,11 +181,12 @@ async function remove(run: CommandRun, name: string, { yes }: Confirmable): Prom
   const queue = await admin.describeQueue(name)
   const unfinished = countUnfinished(queue)
   const records = `${count(unfinished, 'unfinished record')} and ${count(queue.dead, 'dead job')}`
-  const replay = `if its workers restart, ${replayText(queue.replayedIfDeleted)}`
-  if (!(await run.confirm(`this deletes queue ${name}, which has ${records}; ${replay}`, yes))) return
+  const release = unfinished === 0 ? '' : `without the queue, ${releaseText(unfinished)}; `
+  const effects = `${release}if its workers restart, ${replayText(queue.replayedIfDeleted)}`
+  if (!(await run.confirm(`this deletes queue ${name}, which has ${records}; ${effects}`, yes))) return
   await admin.deleteQueue(name)
   await run.print({ group: name, unfinished, replayed: queue.replayedIfDeleted }, () => `deleted queue ${name}\n`)
-  run.note(replay)
+  run.note(effects)
   if (!queue.paused) return
   const unset = command('config alter group', name, '--unset share.paused')
   run.note(`its settings remain, so a new queue with this name is paused until you run ${unset}`)

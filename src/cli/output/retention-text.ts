@@ -22,7 +22,11 @@ export function retentionText(preview: RetentionPreview, isDryRun: boolean, chan
   return deletionText(preview, isDryRun, cause) + lines.map((line) => `${printable(line)}\n`).join('')
 }
 
-function deletionText({ topics, missingBrokers }: RetentionPreview, isDryRun: boolean, cause: string): string {
+function deletionText(
+  { topics, missingBrokers, unfinishedJobs }: RetentionPreview,
+  isDryRun: boolean,
+  cause: string
+): string {
   const missing =
     missingBrokers.length === 0
       ? ''
@@ -30,6 +34,8 @@ function deletionText({ topics, missingBrokers }: RetentionPreview, isDryRun: bo
   if (topics.length === 0) return missing
   const losing = topics.filter(({ records }) => records > 0).sort((a, b) => b.sizeBytes - a.sizeBytes)
   const subject = `${cause} of ${topics.length === 1 ? topics[0]!.topic : `${topics.length} topics`}`
+  // Compaction can remove jobs although retention deletes nothing.
+  if (losing.length === 0 && unfinishedJobs !== undefined) return missing
   if (losing.length === 0) return `${subject} ${isDryRun ? 'would delete' : 'deletes'} no records yet\n${missing}`
   const total = (field: 'records' | 'sizeBytes') => losing.reduce((sum, topic) => sum + topic[field], 0)
   return [

@@ -15,7 +15,7 @@ import { canStop } from './can-stop.ts'
 import { toClusterDescription } from './cluster-description.ts'
 import { call, mutate, singleResult, deadlineOf, throwIfFailed, type AdminPart } from './admin-caller.ts'
 import { asWeirError } from '../errors.ts'
-import { previewRetention } from './retention-preview.ts'
+import { previewGroupChange, previewRetention } from './retention-preview.ts'
 import { groupAdmin } from './group-admin.ts'
 import { assessHealth } from './health-assessment.ts'
 import { HealthObserver } from './health-observer.ts'
@@ -216,10 +216,10 @@ function configAdmin(cluster: ClusterClient) {
       return names.map((name) => ({ scope, name }))
     },
 
-    async previewRetention(resource, change) {
+    async previewRetention(resource, change): ReturnType<Admin['previewRetention']> {
       // JavaScript callers may omit the name of the cluster.
       const [scope, name] = [resource.scope, (resource as Partial<ConfigResource>).name ?? '']
-      if (scope === 'group') return { topics: [], missingBrokers: [] }
+      if (scope === 'group') return previewGroupChange(cluster, configAdmin(cluster), name, change)
       if (scope === 'topic' && name === '') throw weirError('INVALID_TOPIC_EXCEPTION', 'the topic name is empty')
       const thisBroker = scope !== 'topic' && name !== ''
       const brokers = await cluster.fetchBrokers(deadlineOf(cluster))

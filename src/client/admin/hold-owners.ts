@@ -19,7 +19,10 @@ const OWNERS: Readonly<Record<string, Owner>> = {
           `To release them, finish or cancel its oldest jobs, which ${command('queue jobs', group)} lists. ` +
             `If it is no longer needed, run ${command('queue delete', group)}. ${turnOff(topic)}`
         ],
-  'delayed-job': (topic) => ['A delayed job that no queue has read', `Start a worker for the topic. ${turnOff(topic)}`],
+  'delayed-job': (topic) => [
+    'A delayed job that no queue has read',
+    `Start a worker for the topic, and let the job run or cancel it. ${turnOff(topic)}`
+  ],
   'job-search': () => [
     'An unfinished search for delayed jobs',
     `It continues while the records are readable. ${CHECK_HEALTH}`

@@ -59,13 +59,25 @@ export async function countUnfinishedJobs(
   if (before?.length === 0) return { queues: [] }
   const deadlineMs = cluster.nowMs + Math.min(cluster.timeoutMs, COUNT_TIMEOUT_MS)
   try {
-    return await cluster.callBroker(methods.queues.countUnfinishedJobs, { topic, before: before ?? [] }, deadlineMs)
+    const request = { topic, before: before ?? [] }
+    const { lacksQueue, queues } = await cluster.callBroker(methods.queues.countUnfinishedJobs, request, deadlineMs)
+    if (!lacksQueue || queues.length > 0) return { queues }
+    return { queues, unknown: 'the topic may have delayed jobs, but has no queue that counts them' }
   } catch (caught) {
     cluster.lifetime.throwIfEnded()
     const error = asWeirError(caught)
     if (!(error instanceof WeirError)) throw error
     return { queues: [], unknown: failureReason(error) }
   }
+}
+
+/** Adds up the jobs of one queue in several topics. */
+export function jobsOfQueue(group: string, counts: readonly UnfinishedJobs[]): UnfinishedJobs {
+  const failed = counts.find(({ unknown }) => unknown !== undefined)
+  if (failed !== undefined) return failed
+  const own = counts.flatMap(({ queues }) => queues).filter((one) => one.group === group)
+  const jobs = own.reduce((sum, one) => sum + one.jobs, 0)
+  return { queues: jobs === 0 ? [] : [{ group, jobs, exact: own.every(({ exact }) => exact) }] }
 }
 
 export async function deleteQueue(cluster: ClusterClient, group: string): Promise<void> {

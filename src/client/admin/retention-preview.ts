@@ -7,12 +7,14 @@ import type { PreviewRetentionRequest, ReplicaRetention } from '../../rpc/messag
 import { methods } from '../../rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError } from '../errors.ts'
-import type { RetentionPreview, TopicRetentionPreview, UnfinishedJobs } from '../types.ts'
+import type { Admin, ConfigChange, RetentionPreview, TopicRetentionPreview, UnfinishedJobs } from '../types.ts'
 import { describeHold } from './hold-owners.ts'
-import { countUnfinishedJobs } from './queue-admin.ts'
+import { countUnfinishedJobs, describeQueue, jobsOfQueue } from './queue-admin.ts'
 
 /** A broker that takes longer is reported as missing. */
 const BROKER_TIMEOUT_MS = 5_000
+
+const GROUP_HOLD = 'share.hold.enable'
 
 /** The errors that concern the request itself, and not the broker that returned them. */
 const REQUEST_ERRORS: ReadonlySet<number> = new Set([
@@ -21,9 +23,11 @@ const REQUEST_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED
 ])
 
-/** Returns true for the topic and broker settings that determine what retention deletes. */
+/** Returns true for the settings that determine what retention deletes. */
 export function affectsRetention(key: string): boolean {
-  return key === 'queue.hold.enable' || /^(log\.)?(retention\.\w+|cleanup\.(policy|paused))$/.test(key)
+  return (
+    key === 'queue.hold.enable' || key === GROUP_HOLD || /^(log\.)?(retention\.\w+|cleanup\.(policy|paused))$/.test(key)
+  )
 }
 
 export async function previewRetention(
@@ -54,6 +58,41 @@ export async function previewRetention(
   }
 }
 
+/** Counts the jobs that a queue would lose without its hold. This is an upper bound, because other queues may hold them. */
+export async function previewGroupChange(
+  cluster: ClusterClient,
+  admin: Pick<Admin, 'describeConfigs' | 'previewRetention'>,
+  group: string,
+  { set, unset }: ConfigChange
+): Promise<RetentionPreview> {
+  const nothing = { topics: [], missingBrokers: [] }
+  const value = set?.[GROUP_HOLD]
+  if (value === undefined && unset?.includes(GROUP_HOLD) !== true) return nothing
+  const hold = (await admin.describeConfigs({ scope: 'group', name: group })).find(({ key }) => key === GROUP_HOLD)
+  if (!/false/i.test(value ?? hold?.defaultValue ?? '')) return nothing
+  const queue = await describeQueue(cluster, group).catch(errorAsResponse)
+  if (queue instanceof WeirError) {
+    if (queue.code === ErrorCode.GROUP_ID_NOT_FOUND) return nothing
+    throw queue
+  }
+  const previews: RetentionPreview[] = []
+  for (const name of queue.topics)
+    previews.push(await admin.previewRetention({ scope: 'topic', name }, { set: { 'queue.hold.enable': 'false' } }))
+  const jobs = jobsOfQueue(
+    group,
+    previews.flatMap(({ unfinishedJobs }) => unfinishedJobs ?? [])
+  )
+  return {
+    topics: [],
+    missingBrokers: [...new Set(previews.flatMap(({ missingBrokers }) => missingBrokers))],
+    ...((jobs.queues.length > 0 || jobs.unknown !== undefined) && { unfinishedJobs: asUpperBound(jobs) })
+  }
+}
+
+function asUpperBound(jobs: UnfinishedJobs): UnfinishedJobs {
+  return { ...jobs, queues: jobs.queues.map((one) => ({ ...one, exact: false })) }
+}
+
 async function countDeletedJobs(
   cluster: ClusterClient,
   topic: string,
@@ -72,7 +111,7 @@ async function countDeletedJobs(
   if (jobs.queues.length === 0) return jobs.unknown === undefined ? undefined : jobs
   // Compaction spares the last job of each key.
   const compacts = replicas.some(({ compactionEnd }) => typeof compactionEnd === 'number')
-  return compacts ? { queues: jobs.queues.map((one) => ({ ...one, exact: false })) } : jobs
+  return compacts ? asUpperBound(jobs) : jobs
 }
 
 function errorAsResponse(error: unknown): WeirError {

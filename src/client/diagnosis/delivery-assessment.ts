@@ -10,7 +10,7 @@ const LONG_RUNNING_MS = 60_000
 export function assessDelivery(queue: QueueDescription): Finding[] {
   const { blocked, group, inFlight, partitions, paused, ready, workerCount } = queue
   if (paused) {
-    const message = `The queue is paused, so it does not deliver its ${count(ready, 'ready job')}.`
+    const message = `The queue is paused, so it does not deliver ${ready === 0 ? 'jobs' : `its ${count(ready, 'ready job')}`}.`
     return [{ code: 'queue-paused', severity: 'info', message, nextStep: `Run ${command('queue resume', group)}.` }]
   }
   if (workerCount === 0) return []

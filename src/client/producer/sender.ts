@@ -437,7 +437,9 @@ export class Sender {
       'REQUEST_TIMED_OUT',
       `records for ${queue.topic}-${queue.partition} were not acknowledged within deliveryTimeoutMs=` +
         `${this.#options.deliveryTimeoutMs}: ${state}${reason}`,
-      'run `weir partition list --unhealthy` to see leaderless and under-replicated partitions'
+      batch.lastFault?.code === ErrorCode.KAFKA_STORAGE_ERROR
+        ? 'run `weir cluster health` to see full disks, held topics and failed replicas'
+        : 'run `weir partition list --unhealthy` to see leaderless and under-replicated partitions'
     )
   }
 }

@@ -2,6 +2,8 @@
 
 import { expect } from 'chai'
 
+import { addConfig } from '../../../src/cli/commands/config.ts'
+import { addQueue } from '../../../src/cli/commands/queue.ts'
 import { addTopic } from '../../../src/cli/commands/topic.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { FakeWeir, run } from '../../unit/src/cli/fake-process.ts'
@@ -11,8 +13,16 @@ const HOUR_MS = 3_600_000
 
 describe('the unfinished jobs that a command deletes', () => {
   const fixture = useCluster({ controllers: 1, brokers: 1 })
-  const topic = (line: string) =>
-    run([addTopic], ['topic', ...line.split(' ')], { weir: new FakeWeir(fixture.weir.admin) })
+  const weir = (line: string) =>
+    run([addConfig, addQueue, addTopic], line.split(' '), { weir: new FakeWeir(fixture.weir.admin) })
+  const topic = (line: string) => weir(`topic ${line}`)
+  /** Creates a queue that has 6 of 10 expired jobs left. */
+  const createBacklog = async (group: string) => {
+    const queue = await new TestQueue(fixture.weir, group).create()
+    await queue.produce(10, { ageMs: HOUR_MS })
+    await weir(`queue reset ${group} --topic ${queue.topic} --to 4 --execute`)
+    await topic(`alter ${queue.topic} --set retention.ms=1000`)
+  }
 
   it('are counted for each queue by trim and delete', async () => {
     const queue = await new TestQueue(fixture.weir, 'mail', 'jobs').create()
@@ -53,5 +63,38 @@ describe('the unfinished jobs that a command deletes', () => {
     expect((await topic(release)).err)
       .to.contain('would delete 10 records')
       .and.contain('include 6 unfinished jobs of queue late')
+  })
+
+  it('are counted when a queue turns off its own hold', async () => {
+    await createBacklog('own')
+    const alter = async (line: string) => (await weir(`config alter group ${line}`)).err
+    expect(await alter('own --set share.hold.enable=false --dry-run')).to.contain(
+      'up to 6 unfinished jobs of queue own'
+    )
+    expect(await alter('own --set share.hold.enable=true')).to.equal('')
+    expect(await alter('own --unset share.hold.enable')).to.equal('')
+    expect(await alter('future --set share.hold.enable=false')).not.to.contain('cannot tell')
+  })
+
+  it('are counted when a reset skips them, or their queue is deleted', async () => {
+    await createBacklog('skip')
+    await weir('queue reset other --topic skip-jobs --to 0 --execute')
+    expect((await weir('queue reset skip --to start')).err).not.to.contain('unfinished')
+    expect((await weir('queue reset skip --to 6 --execute')).err).to.contain(
+      'the skipped records include 2 unfinished jobs of queue skip\n'
+    )
+    for (const line of ['queue delete skip', 'queue delete skip --yes'])
+      expect((await weir(line)).err).to.contain('cleanup can remove its 4 unfinished jobs')
+  })
+
+  it('are unknown if no queue reads the delayed jobs', async () => {
+    const queue = await new TestQueue(fixture.weir, 'later').create()
+    await queue.produce(1)
+    const trim = 'trim later-jobs --partition 0 --before end --dry-run'
+    expect((await topic(trim)).err).to.equal('')
+    await fixture.weir.producer().send({ topic: queue.topic, value: '1', delayMs: HOUR_MS })
+    expect((await topic(trim)).err).to.contain('is unknown: the topic may have delayed jobs')
+    await weir('queue reset later --topic later-jobs --to end --execute')
+    expect((await topic(trim)).err).to.equal('')
   })
 })

@@ -14,7 +14,15 @@ describe('weir queue', () => {
   const fixture = useCluster({ controllers: 1, brokers: 1 })
   const weir = (...args: string[]) => {
     const { admin } = fixture.weir
-    const names = ['listQueues', 'describeQueue', 'resetQueue', 'redriveQueue', 'deleteQueue', 'explain'] as const
+    const names = [
+      'countUnfinishedJobs',
+      'listQueues',
+      'describeQueue',
+      'resetQueue',
+      'redriveQueue',
+      'deleteQueue',
+      'explain'
+    ] as const
     const fake = new FakeWeir(Object.fromEntries(names.map((name) => [name, admin[name].bind(admin)])))
     return run([addQueue, addExplain], args, { weir: fake })
   }

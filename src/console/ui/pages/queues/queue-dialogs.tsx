@@ -3,7 +3,7 @@
 import { useLocation } from 'preact-iso/router'
 import { useState } from 'preact/hooks'
 
-import { countUnfinished, replayText } from '../../../../base/job-state.ts'
+import { countUnfinished, releaseText, replayText } from '../../../../base/job-state.ts'
 import type { QueueOverview, RedriveOutcome } from '../../../api/queues.ts'
 import { ConfirmDialog, FormDialog } from '../../components/dialog.tsx'
 import { TextField } from '../../components/form.tsx'
@@ -78,6 +78,9 @@ export function DeleteDialog({ queue, onClose }: Props) {
         {formatCount(countUnfinished(queue), 'unfinished job')} and {formatCount(queue.dead, 'dead job')}. Its topics
         and settings are not changed.
       </p>
+      {countUnfinished(queue) > 0 && (
+        <Notice tone="warn">Without the queue, {releaseText(countUnfinished(queue))}.</Notice>
+      )}
       <Notice tone={queue.replayedIfDeleted === 0 ? 'info' : 'warn'}>
         If its workers restart, {replayText(queue.replayedIfDeleted)}.
       </Notice>

@@ -4,8 +4,10 @@ import type { QueueJobCount as _weir_v1_QueueJobCount, QueueJobCount__Output as 
 
 export interface CountUnfinishedJobsResponse {
   'queues'?: (_weir_v1_QueueJobCount)[];
+  'lacksQueue'?: (boolean);
 }
 
 export interface CountUnfinishedJobsResponse__Output {
   'queues': (_weir_v1_QueueJobCount__Output)[];
+  'lacksQueue': (boolean);
 }
