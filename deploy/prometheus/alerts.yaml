@@ -177,7 +177,7 @@ groups:
           summary: Unfinished jobs were lost.
           description: '{{ $value }} losses of jobs in {{ $labels.job }} have not been acknowledged.'
           next_step: Run `weir loss list`, send the jobs again if they are needed, and run `weir loss acknowledge`.
-          runbook: docs/troubleshooting.md#lost-jobs
+          runbook: docs/operating-queues.md#lost-jobs
 
       - alert: WeirLogConflict
         expr: max by (job) (weir_cluster_log_conflicts) > 0
