@@ -2,6 +2,7 @@
 
 import type { TopicMirror } from '../../../src/metadata/mirror.ts'
 import type { Ports } from '../../../src/ports.ts'
+import { firstHeld } from '../../log/cleanup/plan.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { FetchedBatches } from './fetched-batches.ts'
@@ -191,6 +192,7 @@ export class PartitionCopy {
     const sinceMs = atMs - this.#caughtUpMs
     // The latest response of an idle source is up to two long polls old.
     const isCurrent = state === 'copying' && log.logEndOffset >= this.#sourceEndOffset && sinceMs < FRESH_MS
+    const heldOffset = firstHeld(log.cleanup.plan.holds.filter(({ kind }) => kind === 'queue'), 'logStart')
     return {
       topicId,
       topic,
@@ -199,6 +201,7 @@ export class PartitionCopy {
       state,
       reason,
       logStartOffset: log.logStartOffset,
+      ...(heldOffset < Infinity && { heldOffset }),
       logEndOffset: log.logEndOffset,
       highWatermark: log.highWatermark,
       lastStableOffset: log.lastStableOffset,

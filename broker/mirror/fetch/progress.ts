@@ -19,6 +19,8 @@ export interface PartitionProgress {
   /** Explains the states `retrying` and `stopped`. Otherwise it is empty. */
   readonly reason: string
   readonly logStartOffset: number
+  /** The first offset that a local queue keeps, even if the source has deleted it. */
+  readonly heldOffset?: number
   readonly logEndOffset: number
   readonly highWatermark: number
   readonly lastStableOffset: number

@@ -122,6 +122,23 @@ describe('simulated mirrors: queues', () => {
       expect(await start()).to.equal(1)
     }))
 
+  for (const isHeld of [true, false]) {
+    it(`are promoted ${isHeld ? 'with the trimmed records that a queue holds' : 'without those that it has released'}`, () =>
+      mirrorScenario({}, async (scenario) => {
+        const { source, target, world } = scenario
+        const { admin } = target.weir
+        const partitions = [{ topic: 't', partition: 0 }]
+        await mirrorJobs(scenario)
+        await admin.waitForMirror('m', WAIT)
+        await admin.resetQueue('local', 'start', { partitions, execute: true })
+        await source.weir.admin.trimPartition(partitions[0]!, 'end')
+        await world.sleep(3_000)
+        if (!isHeld) await admin.deleteQueue('local')
+        await admin.promoteMirror('m')
+        expect((await admin.offsets('t', 'start'))[0]!.offset).to.equal(isHeld ? 0 : 1)
+      }))
+  }
+
   it('warn of the dead jobs that stay at the source', () =>
     mirrorScenario({}, async (scenario) => {
       const { source, target, until } = scenario

@@ -17,6 +17,8 @@ export interface InspectedCopy {
   'lagMs'?: (number | string | Long);
   'bytesPerSecond'?: (number | string | Long);
   'offsetsPerSecond'?: (number | string | Long);
+  'heldOffset'?: (number | string | Long);
+  '_heldOffset'?: "heldOffset";
 }
 
 export interface InspectedCopy__Output {
@@ -34,4 +36,6 @@ export interface InspectedCopy__Output {
   'lagMs': (number);
   'bytesPerSecond': (number);
   'offsetsPerSecond': (number);
+  'heldOffset'?: (number);
+  '_heldOffset'?: "heldOffset";
 }
