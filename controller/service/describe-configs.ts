@@ -10,6 +10,7 @@ import { describeBroker, describeGroup, describeTopic, findBroker } from '../../
 import type { CONTROLLER_KEYS } from '../../src/config/keys.ts'
 import type { LiveConfig } from '../../src/config/live-config.ts'
 import { clusterLayers, publishedLayers } from '../../src/config/resolver.ts'
+import type { WorkerUse } from '../../src/config/group-config.ts'
 import { findWorkerQueues } from '../../src/config/worker-queue-lookup.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { type BrokerImage, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
@@ -62,7 +63,7 @@ async function valuesOf(
   deps: ConfigDependencies,
   image: MetadataImage,
   resource: AdminResource,
-  isWorkerQueue: (group: string) => boolean | undefined
+  isWorkerQueue: (group: string) => WorkerUse | undefined
 ): Promise<Result<DescribedValue[]>> {
   if (resource.scope === 'group') {
     const inherited = publishedLayers(image, coordinatorOf(image, resource.name))

@@ -10,7 +10,7 @@ import {
   kafkaBrokerValues,
   type DescribedValue
 } from './admin-keys.ts'
-import { groupKeys } from './group-config.ts'
+import { groupKeys, type WorkerUse } from './group-config.ts'
 import { brokerLayers, groupLayers, publishedLayers, topicLayers, type Layer } from './resolver.ts'
 
 export function describeTopic(image: MetadataImage, name: string): Result<DescribedValue[]> {
@@ -29,11 +29,11 @@ export function describeGroup(
   image: MetadataImage,
   name: string,
   inherited: readonly Layer[],
-  isWorkerQueue: boolean | undefined
+  isWorkerQueue: WorkerUse | undefined
 ): Result<DescribedValue[]> {
   if (name === '') return err('INVALID_REQUEST', 'the group id is empty')
   const layers = groupLayers(image, name, inherited)
-  const keys = groupKeys(layers, isWorkerQueue === true)
+  const keys = groupKeys(layers, isWorkerQueue ?? false)
   return ok(
     describeValues(keys, layers).filter(
       ({ key, source }) => isWorkerQueue !== undefined || source !== 'default' || keys[key]!.workerDefault === undefined

@@ -8,6 +8,7 @@ import type { MetadataImage } from '../metadata/image.ts'
 import { partitionOfId } from '../metadata/partition-of-id.ts'
 import { OFFSETS_TOPIC } from '../metadata/topic-name.ts'
 import { NetworkError } from '../ports.ts'
+import type { WorkerUse } from './group-config.ts'
 
 const TIMEOUT_MS = 2_000
 const GROUPS_AT_ONCE = 50
@@ -24,14 +25,14 @@ type DescribeQueue = (
   brokerId: number,
   request: { readonly group: string; readonly kindOnly: true },
   timeoutMs: number
-) => Promise<{ readonly workerQueue?: boolean | undefined }>
+) => Promise<{ readonly workerQueue?: boolean | undefined; readonly unclaimed?: boolean | undefined }>
 
 /** Resolves with a function that tells whether a group is a worker queue, or returns undefined if that is unknown. */
 export async function findWorkerQueues(
   image: MetadataImage,
   groups: readonly string[],
   describe: DescribeQueue
-): Promise<(group: string) => boolean | undefined> {
+): Promise<(group: string) => WorkerUse | undefined> {
   const partitions = coordinatorTopic(image, OFFSETS_TOPIC)?.partitions
   if (partitions === undefined) return () => false
   const byCoordinator = new Map<number, string[]>()
@@ -39,10 +40,11 @@ export async function findWorkerQueues(
     const { leader } = partitions[partitionOfId(group, partitions.length)]!
     if (leader >= 0) getOrCreate(byCoordinator, leader, () => []).push(group)
   }
-  const found = new StringMap<boolean>()
+  const found = new StringMap<WorkerUse>()
   const ask = async (brokerId: number, group: string) => {
     try {
-      found.set(group, (await describe(brokerId, { group, kindOnly: true }, TIMEOUT_MS)).workerQueue === true)
+      const { unclaimed, workerQueue } = await describe(brokerId, { group, kindOnly: true }, TIMEOUT_MS)
+      found.set(group, unclaimed === true ? 'unclaimed' : workerQueue === true)
     } catch (error) {
       if (!(error instanceof WeirError || error instanceof NetworkError)) throw error
       if (error instanceof WeirError && NOT_A_QUEUE.has(error.code)) found.set(group, false)

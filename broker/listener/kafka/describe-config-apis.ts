@@ -8,6 +8,7 @@ import { ADMIN_KEYS, describeValues, type DescribedValue } from '../../../src/co
 import { resourceNames, wireResource } from '../../../src/config/admin-resources.ts'
 import { describeBroker, describeGroup, describeTopic, findBroker } from '../../../src/config/describe-resources.ts'
 import { defaultSynonymOf } from '../../../src/config/kafka-broker-keys.ts'
+import type { WorkerUse } from '../../../src/config/group-config.ts'
 import { brokerLayers, clusterLayers } from '../../../src/config/resolver.ts'
 import { describeConfigs, listConfigResources } from '../../../src/kafka/messages/config-messages.ts'
 import type { BrokerImage } from '../../../src/metadata/image.ts'
@@ -171,7 +172,7 @@ function describeResource(
     isWorkerQueue
   }: {
     readonly brokers: ReadonlyMap<number, Description>
-    readonly isWorkerQueue: (group: string) => boolean | undefined
+    readonly isWorkerQueue: (group: string) => WorkerUse | undefined
   }
 ): Description {
   const { resourceType, resourceName } = resource

@@ -49,7 +49,9 @@ export async function describeKind(
 ): Promise<DescribeQueueResponse> {
   const partitions = valueOf(await groups.readShareStates(groupId, principal))
   const group = valueOf(groups.describeShareGroup(groupId, principal))
-  return { summary: null, workers: [], partitions: [], workerQueue: isUsedByWorkers({ ...group, partitions }) }
+  const workerQueue = isUsedByWorkers({ ...group, partitions })
+  const unclaimed = !workerQueue && partitions.some(({ isUnclaimed }) => isUnclaimed)
+  return { summary: null, workers: [], partitions: [], workerQueue, unclaimed }
 }
 
 /** A worker whose topics do not exist yet has left no mark in any partition. */

@@ -49,6 +49,8 @@ for (const [name, upgradedBrokers] of [
       await rollNodes(weir, [...cluster.controllers, ...brokers.slice(upgradedBrokers)])
       await admin.finalizeUpgrade()
       await expectKept(weir)
+      const settings = await admin.describeConfigs({ scope: 'group', name: QUEUE.group })
+      expect(settings.find(({ key }) => key === 'share.hold.enable')?.value).to.equal('true')
 
       const jobs: string[] = []
       const worker = weir.worker(QUEUE, (job) => jobs.push(job.text()))

@@ -227,6 +227,26 @@ function mayHavePosition({ history, kafkaParents: [topic], request }: Difference
 export const SHARE_DIFFERENCES: readonly IntendedDifference[] = [
   {
     here:
+      'Retention and compaction of a topic that may have jobs wait for its leader and the group coordinators. Without a ' +
+      'controller, or below feature level 3, that is every topic',
+    kafka: 'Each replica cleans its log by itself',
+    why: 'No replica may delete an unfinished job',
+    cost: 'Records expire late during an outage. `queue.hold.enable=false` exempts a topic'
+  },
+  {
+    here: 'A partition that a queue holds rejects Produce with `KAFKA_STORAGE_ERROR` while a replica is low on disk space',
+    kafka: 'Retention deletes the unprocessed records of share groups',
+    why: 'A hold must not fill the disk',
+    cost: 'Producers retry until the queue has caught up. Share groups without workers have no hold by default'
+  },
+  {
+    here: "While a group's coordinator is unavailable, DescribeConfigs omits the defaults that differ for workers",
+    kafka: 'Returns every setting',
+    why: 'Only the coordinator knows whether a group has workers',
+    cost: 'An unset `share.isolation.level` or `share.auto.offset.reset` is missing from that response'
+  },
+  {
+    here:
       'DescribeShareGroupOffsets for all topics lists every partition of the topics that the group subscribes to or ' +
       'has a position in. DeleteShareGroupOffsets returns `UNKNOWN_TOPIC_OR_PARTITION` for a topic that has never ' +
       'been fetched or reset',

@@ -13,10 +13,12 @@ export interface DescribeQueueResponse {
   'keepsDeadJobs'?: (boolean);
   'workerQueue'?: (boolean);
   'replayedIfDeleted'?: (number | string | Long);
+  'unclaimed'?: (boolean);
   '_deadLetterTopic'?: "deadLetterTopic";
   '_keepsDeadJobs'?: "keepsDeadJobs";
   '_workerQueue'?: "workerQueue";
   '_replayedIfDeleted'?: "replayedIfDeleted";
+  '_unclaimed'?: "unclaimed";
 }
 
 export interface DescribeQueueResponse__Output {
@@ -27,8 +29,10 @@ export interface DescribeQueueResponse__Output {
   'keepsDeadJobs'?: (boolean);
   'workerQueue'?: (boolean);
   'replayedIfDeleted'?: (number);
+  'unclaimed'?: (boolean);
   '_deadLetterTopic'?: "deadLetterTopic";
   '_keepsDeadJobs'?: "keepsDeadJobs";
   '_workerQueue'?: "workerQueue";
   '_replayedIfDeleted'?: "replayedIfDeleted";
+  '_unclaimed'?: "unclaimed";
 }
