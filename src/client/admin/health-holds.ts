@@ -5,12 +5,15 @@ import { groupByKey } from '../../base/maps.ts'
 import { bytesText } from '../../base/quantities.ts'
 import { command } from '../../base/shell-word.ts'
 import type { ClusterDescription, HealthFinding, NodeProbe } from '../types.ts'
-import { heldTopicName } from './hold-owners.ts'
 
 export interface HoldWarning {
   readonly code: 'hold-rejects-writes' | 'hold-large' | 'hold-unknown'
   readonly topic: string
   readonly text: string
+}
+
+export function heldTopicName(topic: string): string {
+  return topic === '' ? 'a topic that this user may not describe' : `topic ${topic}`
 }
 
 export function rejectionWarning(topic: string): HoldWarning {

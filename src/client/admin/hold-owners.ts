@@ -2,6 +2,7 @@
 
 import { bytesText } from '../../base/quantities.ts'
 import { command } from '../../base/shell-word.ts'
+import { heldTopicName } from './health-holds.ts'
 import type { CleanupHold } from './hold-types.ts'
 
 export const RESUME_CLEANUP =
@@ -17,6 +18,7 @@ const OWNERS: Readonly<Record<string, Owner>> = {
       : [
           `Queue ${group}`,
           `To release them, finish or cancel its oldest jobs, which ${command('queue jobs', group)} lists. ` +
+            'If it no longer reads this topic, see "Retention" in the guide to operating queues. ' +
             `If it is no longer needed, run ${command('queue delete', group)}. ${turnOff(topic)}`
         ],
   'delayed-job': (topic) => [
@@ -44,10 +46,6 @@ const OWNERS: Readonly<Record<string, Owner>> = {
 
 function turnOff(topic: string): string {
   return `To let cleanup delete unfinished jobs, run ${command('topic alter', topic || 'TOPIC', '--set queue.hold.enable=false')}. Below feature level 4, trim the topic instead.`
-}
-
-export function heldTopicName(topic: string): string {
-  return topic === '' ? 'a topic that this user may not describe' : `topic ${topic}`
 }
 
 export function describeHold(

@@ -31,6 +31,7 @@ describe('loading the SDK on demand', () => {
       'admin-arguments',
       'bucket-arguments',
       'health-assessment',
+      'health-holds',
       'mirror-arguments',
       'upgrade-status'
     ])
