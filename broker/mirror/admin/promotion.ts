@@ -180,7 +180,9 @@ function checkSettled(
   const starts = allStarts.get(name)!
   if (!starts.ok) return [problemOf('source', starts.fault, name)]
   // A local queue can hold such records for as long as its jobs are delayed.
-  if (partitions.some((one, index) => one!.logStartOffset < Math.min(starts.value[index]!, one!.heldOffset ?? Infinity))) {
+  if (
+    partitions.some((one, index) => one!.logStartOffset < Math.min(starts.value[index]!, one!.heldOffset ?? Infinity))
+  ) {
     return found('lag', 'records that the source has deleted are not deleted here yet')
   }
   return checkLag(topic)

@@ -192,7 +192,10 @@ export class PartitionCopy {
     const sinceMs = atMs - this.#caughtUpMs
     // The latest response of an idle source is up to two long polls old.
     const isCurrent = state === 'copying' && log.logEndOffset >= this.#sourceEndOffset && sinceMs < FRESH_MS
-    const heldOffset = firstHeld(log.cleanup.plan.holds.filter(({ kind }) => kind === 'queue'), 'logStart')
+    const heldOffset = firstHeld(
+      log.cleanup.plan.holds.filter(({ kind }) => kind === 'queue'),
+      'logStart'
+    )
     return {
       topicId,
       topic,

@@ -95,7 +95,9 @@ function RetentionNotice(props: { readonly retention: Retention; readonly compac
   if (sum('records') === 0) {
     if ((props.compacts || props.retention.unfinishedJobs) && !missing) return null
     if (topics.some(({ holds }) => holds !== undefined))
-      return <Notice tone="warn">With this change, retention deletes records once these holds release them.{missing}</Notice>
+      return (
+        <Notice tone="warn">With this change, retention deletes records once these holds release them.{missing}</Notice>
+      )
     return (
       <Notice tone={missing ? 'warn' : 'ok'}>
         With this change, retention deletes no records that are stored now.{missing}
@@ -114,7 +116,11 @@ const HOLDS_SHOWN = 5
 
 function Holds({ retention }: { readonly retention: Retention }) {
   const holds = retention.topics.flatMap((topic) => topic.holds ?? []).sort((a, b) => b.sizeBytes - a.sizeBytes)
-  return <Findings findings={holds.slice(0, HOLDS_SHOWN).map((hold) => ({ ...hold, code: 'records-held', severity: 'info' }))} />
+  return (
+    <Findings
+      findings={holds.slice(0, HOLDS_SHOWN).map((hold) => ({ ...hold, code: 'records-held', severity: 'info' }))}
+    />
+  )
 }
 
 function EditDialog(props: { readonly resource: Resource; readonly setting: Setting; readonly onClose: () => void }) {
@@ -127,7 +133,8 @@ function EditDialog(props: { readonly resource: Resource; readonly setting: Sett
   const retention = previewed?.value === change.value ? previewed.retention : undefined
   const needsPreview = setting.affectsRetention && retention === undefined
   const compacts = startsCompaction(setting, change.value)
-  const deletes = compacts || retention?.unfinishedJobs !== undefined || retention?.topics.some(({ records }) => records > 0)
+  const deletes =
+    compacts || retention?.unfinishedJobs !== undefined || retention?.topics.some(({ records }) => records > 0)
   // The preview has its own button, so that a double click cannot delete records unseen.
   const preview = useAction(async () => {
     setPreviewed({ ...(await api.post<SettingPreview>('/settings/preview', change)), value: change.value })
@@ -187,7 +194,9 @@ function EditDialog(props: { readonly resource: Resource; readonly setting: Sett
         </Notice>
       )}
       {retention && <RetentionNotice retention={retention} compacts={compacts} />}
-      {retention?.unfinishedJobs && <JobsNotice jobs={retention.unfinishedJobs} records="the records that cleanup removes" />}
+      {retention?.unfinishedJobs && (
+        <JobsNotice jobs={retention.unfinishedJobs} records="the records that cleanup removes" />
+      )}
       {retention && <Holds retention={retention} />}
     </FormDialog>
   )

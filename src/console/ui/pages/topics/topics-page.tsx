@@ -23,7 +23,10 @@ const FILTERS: readonly (readonly [TopicFilter, string])[] = [
   ['unhealthy', 'Unhealthy']
 ]
 
-export function topicStatus({ leaderless, rejectsWrites, underReplicated }: TopicCondition): { tone: Tone; children: string } {
+export function topicStatus({ leaderless, rejectsWrites, underReplicated }: TopicCondition): {
+  tone: Tone
+  children: string
+} {
   if (leaderless > 0) return { tone: 'danger', children: `${formatNumber(leaderless)} without a leader` }
   if (rejectsWrites === true) return { tone: 'danger', children: 'Rejects writes' }
   if (underReplicated > 0) return { tone: 'warn', children: `${formatNumber(underReplicated)} under-replicated` }
