@@ -1,6 +1,6 @@
 // A partition log together with the topic, partition and directory that identify it.
 
-import type { Cleanup, Hold } from './cleanup/hold.ts'
+import type { Cleanup, Hold, RemovedRecords } from './cleanup/hold.ts'
 import type { PartitionLog } from './partition-log.ts'
 
 export interface HostedLog {
@@ -19,6 +19,11 @@ export interface HoldSource {
    * a deadline and must not reject: whatever it fails to learn must be reported as a hold.
    */
   refresh?(hosted: HostedLog, cleanup: Cleanup, end: number): Promise<void>
+  /**
+   * Runs after compaction has rewritten segments, and must also have a deadline and not reject. Its result is called
+   * just before the swap, unless that is abandoned.
+   */
+  prepareRemoval?(hosted: HostedLog, removed: RemovedRecords): Promise<() => void>
   /** Called for every plan, including at the moment of each deletion and segment swap. It must not read the plan. */
   holds(hosted: HostedLog): readonly Hold[]
 }

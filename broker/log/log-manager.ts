@@ -430,6 +430,8 @@ export class LogManager {
       holdSources: {
         refresh: (cleanup, end) =>
           Promise.all(this.#holdSources.flatMap((one) => one.refresh?.(hosted, cleanup, end) ?? [])),
+        prepareRemoval: (removed) =>
+          Promise.all(this.#holdSources.flatMap((one) => one.prepareRemoval?.(hosted, removed) ?? [])),
         holds: () => this.#holdSources.flatMap((source) => source.holds(hosted))
       },
       space: this.#opened.space,

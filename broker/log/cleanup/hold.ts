@@ -26,3 +26,9 @@ export interface Hold {
   /** If true, the hold is ignored while the disk is full and the hold keeps local bytes. */
   readonly yields?: boolean
 }
+
+/** The offsets of the first and the last record that a compaction removes, other than markers and aborted records. */
+export interface RemovedRecords {
+  readonly first: number
+  readonly last: number
+}

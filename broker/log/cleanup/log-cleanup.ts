@@ -4,7 +4,7 @@ import type { LogConfig } from '../log-config.ts'
 import type { LogCore } from '../log-core.ts'
 import type { LogTier } from '../tier/log-tier.ts'
 import { searchRemote } from '../tier/tiered-reads.ts'
-import type { Cleanup, Hold } from './hold.ts'
+import type { Cleanup, Hold, RemovedRecords } from './hold.ts'
 import { firstHeld, planCleanup, type CleanupPlan, type PlannedLog, type TierExpiry } from './plan.ts'
 import { findTierExpiry, NOT_SEARCHED, type SearchableTier } from './tier-expiry.ts'
 
@@ -82,6 +82,14 @@ export class LogCleanup {
     const checked = Math.min(end, firstHeld(config.holds ?? [], cleanup === 'retention' ? 'logStart' : 'compaction'))
     if (checked > this.startOf(cleanup)) await deps.holdSources?.refresh(cleanup, checked)
     return checked
+  }
+
+  /** See `HoldSource.prepareRemoval`. */
+  async prepareRemoval(removed: RemovedRecords): Promise<() => void> {
+    const callbacks = (await this.#core.deps.holdSources?.prepareRemoval?.(removed)) ?? []
+    return () => {
+      for (const callback of callbacks) callback()
+    }
   }
 
   /** Moves the hold of a mirror to the log start offset of its source, and refreshes the other holds up to there. */

@@ -70,6 +70,8 @@ export class BatchRetention implements RecordFilter {
   purgedOffset = 0
   /** The offsets of the retained abort markers. */
   readonly abortMarkers = new Set<number>()
+  /** See `RemovedRecords`. `last` is -1 if there are none. */
+  readonly removed = { first: Infinity, last: -1 }
   readonly #pass: CompactionPass
   readonly #rules: RetentionRules
   readonly #producerEnds: ReadonlySet<number>
@@ -154,9 +156,15 @@ export class BatchRetention implements RecordFilter {
   /** Retains a record if it is the latest one for its key. Records without a key are removed. */
   keeps({ bytes, hasValue, keyFrom, keyLength, offset }: RecordKeyWalker): boolean {
     if (offset >= this.#pass.mapEnd) return true
-    if (keyLength < 0 || offset < this.#pass.map.get(bytes, keyFrom, keyLength)) return false
+    if (keyLength < 0 || offset < this.#pass.map.get(bytes, keyFrom, keyLength)) return this.#remove(offset)
     if (hasValue || !this.#canPurge) return true
     this.purgedOffset = offset + 1
+    return this.#remove(offset)
+  }
+
+  #remove(offset: number): false {
+    this.removed.first = Math.min(this.removed.first, offset)
+    this.removed.last = Math.max(this.removed.last, offset)
     return false
   }
 }

@@ -6,6 +6,7 @@ import { noop } from '../../../src/base/async.ts'
 import { DiskError, type Clock, type Logger } from '../../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/storage/file-names.ts'
 import type { LogOffsets } from '../../../src/storage/replica-state.ts'
+import type { RemovedRecords } from '../cleanup/hold.ts'
 import { firstHeld, type CleanupPlan } from '../cleanup/plan.ts'
 import { cleanableRange, groupSegments, type CleanableRange } from './cleanable.ts'
 import type { FilePool } from '../segment/file-pool.ts'
@@ -40,6 +41,7 @@ export interface LogCompactionDependencies
 export interface CompactionPlanner {
   readonly plan: CleanupPlan
   refresh(cleanup: 'compaction', end: number): Promise<number>
+  prepareRemoval(removed: RemovedRecords): Promise<() => void>
 }
 
 /** The operations that compaction needs from the partition log. */
@@ -359,7 +361,7 @@ export class LogCompaction {
     const { compaction, indexIntervalBytes } = this.#log.config()
     const endOffset = group.at(-1)!.nextOffset
     const { aborted, lastOffsets, markerEpochs } = this.#producers
-    const { abortMarkers, purgedOffset } = await cleaning.rewrite(
+    const { abortMarkers, purgedOffset, removed } = await cleaning.rewrite(
       {
         ...this.#log.source(),
         segments: group.map((segment) => segment.baseOffset),
@@ -377,6 +379,7 @@ export class LogCompaction {
     )
     assert(purgedOffset <= endOffset, () => `compaction must not purge beyond offset ${endOffset}: ${purgedOffset}`)
     const cleanup = this.#log.cleanup()
+    const onRemoving = removed && (await cleanup.prepareRemoval(removed))
     const neededEnd = Math.max(passEnd, endOffset)
     // The planned end can also fall without a hold, because a rewritten segment may count as new.
     const isHeld = () => firstHeld(cleanup.plan.holds, 'compaction') < neededEnd
@@ -390,7 +393,8 @@ export class LogCompaction {
     const swap = this.replace(
       group,
       () => !signal.aborted && !isHeld(),
-      () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
+      () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers),
+      onRemoving
     )
     this.swapInProgress = swap.then(noop, noop)
     const sizeBytes = await swap.finally(() => (this.swapInProgress = undefined))
@@ -445,7 +449,8 @@ export class LogCompaction {
   async replace(
     group: readonly Segment[],
     isStillValid: () => boolean,
-    onReplaced?: () => Promise<void>
+    onReplaced?: () => Promise<void>,
+    onReplacing?: () => void
   ): Promise<number> {
     const { dir, files } = this.#deps
     const { fileDeleteDelayMs, indexIntervalBytes } = this.#log.config()
@@ -472,6 +477,7 @@ export class LogCompaction {
       await cleaned.inheritWriteTime(group, this.#deps.clock.wallMs())
       // A hold may have appeared while the write time was set.
       if (!isStillValid()) return
+      onReplacing?.()
       isReplaced = true
       this.#log.evictBefore(cleaned.nextOffset)
       await this.#segments.replace(group, cleaned, fileDeleteDelayMs)

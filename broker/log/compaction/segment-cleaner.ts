@@ -11,6 +11,7 @@ import { RecordKeyWalker } from '../../../src/records/record-key-walker.ts'
 import { LOG_SUFFIX, offsetFileName } from '../../../src/storage/file-names.ts'
 import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 import type { EpochStart } from '../../../src/storage/checkpoint-format.ts'
+import type { RemovedRecords } from '../cleanup/hold.ts'
 import { AbortedBatches } from './aborted-batches.ts'
 import { scanBatches, type ScanRequest } from '../segment/batch-scan.ts'
 import { BatchRetention, type CompactionPass, type RetentionRules } from './batch-retention.ts'
@@ -59,6 +60,7 @@ export interface RewriteResult {
   readonly purgedOffset: number
   /** The offsets of the abort markers in the new segment. */
   readonly abortMarkers: ReadonlySet<number>
+  readonly removed: RemovedRecords | undefined
 }
 
 /** Performs the file I/O of a compaction pass. Methods reject with DiskError, or with the abort reason of `signal`. */
@@ -134,7 +136,8 @@ export class SegmentCleaner implements SegmentCleaning {
       await cleaned.remove()
       throw error
     }
-    return { purgedOffset: retention.purgedOffset, abortMarkers: retention.abortMarkers }
+    const { abortMarkers, purgedOffset, removed } = retention
+    return { purgedOffset, abortMarkers, removed: removed.last < 0 ? undefined : removed }
   }
 
   end(): void {

@@ -15,6 +15,7 @@ import { PageKind } from '../../group/share/delivery-state.ts'
 import { redrivenCounts } from '../../group/share/held-letters.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { kill } from '../record-runs.ts'
 import type { RecordStates } from '../record-states.ts'
 import { isKey } from '../schedule/active-keys.ts'
 import { NO_HISTORY, Wait } from '../schedule/parked-page.ts'
@@ -387,7 +388,13 @@ export class DeadJobs {
       if (entry !== undefined) this.redriven.add(entry)
       this.#remove(offset)
       if (unfinished.has(offset) || (dueMs === 0 && keyHash === undefined)) continue
+      const problem = due.problems?.get(offset)
       for (const run of parking.states.within({ first: offset, last: offset })) {
+        if (problem !== undefined) {
+          run.keyHash = keyHash
+          kill(run, problem)
+          continue
+        }
         run.isFinished = true
         parking.park({ offset, wait: dueMs === 0 ? Wait.none : Wait.header, dueMs, keyHash, history: NO_HISTORY })
       }

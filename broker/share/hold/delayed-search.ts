@@ -57,6 +57,12 @@ export class DelayedSearch {
     this.#hosted = hosted
   }
 
+  /** The ascending offsets that are known to have jobs. There may be others between and after them. */
+  get found(): readonly number[] {
+    const offsets = this.abandoned === undefined ? [] : [this.abandoned.first, this.abandoned.end - 1]
+    return this.#dueMs === undefined ? offsets : [...offsets, this.#offset]
+  }
+
   /** `jobsEnd` is the offset from which the log is known to have no jobs. */
   holds(jobsEnd: number): readonly Hold[] {
     const hold = (name: string, offset: number): Hold => ({ kind: 'delayed-job', name, offset, blocks: RECORD_REMOVAL })

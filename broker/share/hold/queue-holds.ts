@@ -1,7 +1,7 @@
 // Keeps every unfinished job in the log, on every replica. A leader holds from the committed first unfinished offset of
 // each queue, and a follower removes only what its leader has removed. Whatever is unknown is held.
 
-import { Semaphore } from '../../../src/base/async.ts'
+import { noop, Semaphore } from '../../../src/base/async.ts'
 import { throwIf } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
@@ -10,17 +10,19 @@ import { isMirrored } from '../../../src/metadata/mirror.ts'
 import type { AllowCompactionRequest, DelayingQueue } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { DELETED_QUEUES } from '../../group/share/deleted-queues.ts'
-import { RECORD_REMOVAL, type Cleanup, type Hold } from '../../log/cleanup/hold.ts'
+import { RECORD_REMOVAL, type Cleanup, type Hold, type RemovedRecords } from '../../log/cleanup/hold.ts'
 import type { HoldSource, HostedLog } from '../../log/hosted-log.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { ShareManager } from '../share-manager.ts'
 import { Abandonment, type AbandonmentDependencies } from '../space/abandonment.ts'
+import { prepareLosses } from './compacted-jobs.ts'
 import { DelayedSearch } from './delayed-search.ts'
 import { isLetterTopic, jobsEnd, mayHaveJobs, type JobLogDependencies } from './job-logs.ts'
 import { letterHolds } from './letter-holds.ts'
 import { CALLER, ignoreFault, QueueTable, type QueueTableDependencies } from './queue-table.ts'
+import { watchTrims } from './trimmed-jobs.ts'
 
 export interface QueueHoldsDependencies
   extends AbandonmentDependencies,
@@ -123,6 +125,21 @@ export class QueueHolds implements HoldSource {
     }
   }
 
+  async prepareRemoval(hosted: HostedLog, removed: RemovedRecords): Promise<() => void> {
+    const replica = this.#deps.replicas.partition(hosted.topicId, hosted.partition)
+    if (replica?.leader === undefined || !this.#isMarked(hosted)) return noop
+    try {
+      // Without holds there is no report, and compaction does not wait for an unavailable coordinator.
+      const listed = mayHaveJobs(this.#deps, hosted)
+        ? this.#led.get(replica.leader)?.report?.listed
+        : await this.#table.queuesOf(hosted.topicId)
+      return await prepareLosses(this.#deps.shares, replica, listed?.filter(isReader) ?? [], removed)
+    } catch (error) {
+      this.#boundary.fail(error)
+      return noop
+    }
+  }
+
   /** A follower only repeats its leader's compaction, so it keeps every record that the leader can still deliver. */
   allowCompaction({ endOffset, partition, topicId }: AllowCompactionRequest): number {
     const replica = this.#deps.replicas.partition(topicId, partition)
@@ -163,7 +180,7 @@ export class QueueHolds implements HoldSource {
   }
 
   #lead(hosted: HostedLog, replica: Partition): LedLog {
-    const { clock, replicas } = this.#deps
+    const { clock, recordJobLoss, replicas } = this.#deps
     const { leader } = replica
     const search = new DelayedSearch(
       {
@@ -176,7 +193,18 @@ export class QueueHolds implements HoldSource {
       },
       hosted
     )
-    return { report: undefined, search, abandonment: new Abandonment(this.#deps, replica) }
+    const abandonment = new Abandonment(this.#deps, replica)
+    // The source of a mirror accounts for the jobs that it deletes.
+    const foundJobs = () =>
+      isMirrored(this.#deps.image().topics.get(hosted.topicId))
+        ? []
+        : search.found.filter((offset) => offset >= abandonment.unreadLostEnd)
+    const fetchUnreadStart = async () => {
+      const report = await this.#fetchReport(replica)
+      return report && (report.needsSearch ? report.finishedEnd : Infinity)
+    }
+    watchTrims({ boundary: this.#boundary, recordJobLoss, foundJobs, fetchUnreadStart }, replica)
+    return { report: undefined, search, abandonment }
   }
 
   async #fetchReport(replica: Partition): Promise<Report | undefined> {
@@ -187,7 +215,7 @@ export class QueueHolds implements HoldSource {
     for (const [group, offset] of loadedHolds.offsetsIn(replica)) offsets.set(group, offset)
     const listed = await this.#table.queuesOf(replica.topicId)
     if (listed === undefined) return undefined
-    const queues = listed.filter((one) => one.letters.length === 0 && one.group !== DELETED_QUEUES)
+    const queues = listed.filter(isReader)
     const deleted = listed.filter(({ group }) => group === DELETED_QUEUES)
     const letters = await letterHolds(this.#deps.shares.letters, replica, listed)
     const lower = async (queue: DelayingQueue) => {
@@ -230,6 +258,10 @@ export class QueueHolds implements HoldSource {
   #hasOnlyLetters(replica: Partition): boolean {
     return !this.#isMarked(replica) && isLetterTopic(this.#deps.image(), replica.topic)
   }
+}
+
+function isReader({ group, letters }: DelayingQueue): boolean {
+  return letters.length === 0 && group !== DELETED_QUEUES
 }
 
 /** After an unclean election, new jobs may have taken the offsets of finished ones. */

@@ -79,7 +79,7 @@ function scanBatch(batch: Uint8Array, first: number, last: number, rules: ScanRu
   }
 }
 
-function scanRecord(walker: RecordWalker, { delay, readsKeys }: ScanRules): ScannedRecord {
+export function scanRecord(walker: RecordWalker, { delay, readsKeys }: ScanRules): ScannedRecord {
   const { headerCount, keyEnd, keyStart, offset } = walker
   const keyHash = !readsKeys ? undefined : keyStart < 0 ? NO_KEY : hashKey(walker.bytes, keyStart, keyEnd)
   const dueMs = delay === undefined || headerCount === 0 ? 0 : readDueTime(walker)

@@ -49,6 +49,11 @@ export class Abandonment {
     for (const group of [...this.#lostEnds.keys()]) if (!this.#idle.has(group)) this.#lostEnds.delete(group)
   }
 
+  /** The offset before which the loss of the jobs that no queue has read is committed. */
+  get unreadLostEnd(): number {
+    return this.#lostEnds.get(NO_QUEUE)!
+  }
+
   withoutLost(holds: readonly Hold[]): readonly Hold[] {
     return holds.map((hold) => {
       const offset = this.#lostEndOf(hold) ?? 0

@@ -516,6 +516,70 @@ describe('a delayed job in a topic whose queue has never run', () => {
     }))
 })
 
+describe('the loss of unread jobs', () => {
+  async function losses({ weir, world }: JobScenario): Promise<readonly string[]> {
+    await world.sleep(1_500)
+    const listed = await weir.admin.listJobLosses()
+    return listed.losses.map(({ cause, fromOffset, group, toOffset }) => `${group}:${cause} ${fromOffset}-${toOffset}`)
+  }
+
+  for (const isLoaded of [true, false]) {
+    it(`is recorded when compaction passes a paused queue that is ${isLoaded ? '' : 'not '}loaded`, () =>
+      jobScenario(1, async (scenario) => {
+        const topic = await withIdleQueue(scenario)
+        await scenario.weir.admin.pauseQueue('q')
+        if (isLoaded) scenario.work()
+        else await topic.changeLeader()
+        await scenario.send(20, 'key')
+        await topic.configure({ 'queue.hold.enable': 'false' })
+        await topic.compact()
+        await topic.checkEvery(100)
+        expect(await losses(scenario)).to.deep.equal(['q:compacted 1-20'])
+      }))
+  }
+
+  it('does not include finished jobs, markers, aborted records, or gaps from before a start or a reset', () =>
+    jobScenario(1, async (scenario) => {
+      const { weir, work } = scenario
+      const topic = await withIdleQueue(scenario)
+      const abort = weir.producer({ transactionalId: 'x' }).transaction(async (transaction) => {
+        await transaction.send({ ...JOBS, key: 'k', value: 'aborted' })
+        throw new Error('abort')
+      })
+      expect(await abort.catch(String)).to.equal('Error: abort')
+      await topic.configure({ 'queue.hold.enable': 'false', 'delete.retention.ms': '0' })
+      await topic.compact()
+      await topic.checkEvery(100)
+      expect(await topic.remaining()).to.deep.equal(['last'])
+      await weir.admin.resetQueue('q', 'start', { execute: true })
+      for (const key of ['a', 'b']) await scenario.send(1, key).then(() => scenario.world.sleep(500))
+      work({ group: 'new' })
+      expect(await runJobs(scenario)).to.have.length(6)
+      expect(await losses(scenario)).to.deep.equal([])
+    }))
+
+  for (const job of ['waiting', 'abandoned', 'finished']) {
+    it(`is ${job === 'finished' ? 'not ' : ''}recorded when a trim deletes a delayed job that is ${job}`, () =>
+      jobScenario(1, async (scenario) => {
+        const { send, weir, world } = scenario
+        const topic = await withTopic(scenario)
+        await send(1)
+        await topic.schedule(['a'], 100)
+        await send(1)
+        if (job === 'abandoned') jumpClocks(scenario, 40 * DAY_MS)
+        await topic.expire()
+        await topic.checkEvery(100)
+        await world.sleep(1_000)
+        await topic.checkEvery(HOUR_MS)
+        if (job === 'finished') expect(await runJobs(scenario)).to.include('a')
+        await weir.admin.trimPartition(JOBS, 1)
+        expect(await losses(scenario)).to.deep.equal([])
+        for (const offset of [2, 3]) await weir.admin.trimPartition(JOBS, offset)
+        expect(await losses(scenario)).to.deep.equal(job === 'finished' ? [] : [':deleted 1-2'])
+      }))
+  }
+})
+
 describe('a delayed job that was appended to an unmarked topic', () => {
   const JOB = { ...JOBS, value: 'a', headers: [dueTimeHeader(1)] }
 

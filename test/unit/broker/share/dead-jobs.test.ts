@@ -78,6 +78,30 @@ describe('dead jobs of a share partition', () => {
     })
   }
 
+  for (const source of ['record', 'letter', 'ordered record']) {
+    it(`are dead again after a redrive if their ${source} has a due time in microseconds`, async () => {
+      await start(
+        { isDelayEnabled: true, ...(source === 'ordered record' && { ordering: 'key', blocksKeyOnDead: true }) },
+        4
+      )
+      await queue.add([{ key: 'k', delayMs: 1.8e15 }])
+      await queue.time.advance(200)
+      const reason = async () => (await queue.time.result((await queue.view()).dead.letterOf(0)))?.headers.message
+      const original = await reason()
+      if (source === 'letter') await queue.trimTo(1)
+      if (source === 'ordered record') await queue.add([{ key: 'k' }])
+      await queue.redrive(10)
+      await queue.time.advance(200)
+      expect(queue.status).to.include({ scheduled: 0, deadLetters: 1 })
+      expect(await reason())
+        .to.equal(original)
+        .and.include('10 years')
+      expect(await queue.take(2)).to.deep.equal([])
+      await queue.time.result(retryShareJob(await queue.view(), 0))
+      expect(await queue.take(2)).to.deep.equal([0])
+    })
+  }
+
   it('run before their due time if an operator retries them', async () => {
     await rejectEarly()
     await queue.time.result(retryShareJob(await queue.view(), 0))
