@@ -196,8 +196,11 @@ export const CONSUMER_REMEDIES: readonly SimulatedRemedy[] = [
     values: { N: String(100 * HOUR_MS) }
   },
   {
-    state: 'a new queue',
-    stage: idleQueue,
+    state: 'a queue that discards dead jobs',
+    stage: (sim) =>
+      idleQueue(sim).then(() =>
+        sim.admin.alterConfigs({ scope: 'group', name: 'q' }, { set: { 'share.dead.jobs.keep': 'false' } })
+      ),
     ask: QUEUE,
     code: 'no-dead-letter-topic',
     fix: ['queue: config alter group'],
