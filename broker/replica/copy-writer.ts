@@ -33,6 +33,7 @@ export class CopyWriter {
   #canCopy: boolean
   #mustAbort: boolean
   #followAtMs = -Infinity
+  #targetStart = 0
 
   constructor(partition: CopiedPartition, ports: Pick<Ports, 'clock' | 'logger'>, onAppended: OnAppended) {
     const { leaderEpoch, log } = partition
@@ -67,10 +68,16 @@ export class CopyWriter {
 
   /** Advances the log start offset to that of the mirror's source, but not beyond the high watermark or a hold. */
   async followSourceStart(sourceStart: number): Promise<void> {
+    this.#targetStart = Math.min(sourceStart, this.#partition.log.highWatermark)
+    if (this.#ports.clock.monotonicMs() >= this.#followAtMs) await this.advanceLogStart()
+  }
+
+  /** Repeats `followSourceStart` now, so that a hold that was released since the last attempt no longer counts. */
+  async advanceLogStart(): Promise<void> {
     const { log } = this.#partition
-    const start = Math.min(sourceStart, log.highWatermark)
     const { clock } = this.#ports
-    if (!this.#canCopy || start <= log.logStartOffset || clock.monotonicMs() < this.#followAtMs) return
+    const start = this.#targetStart
+    if (!this.#canCopy || start <= log.logStartOffset) return
     this.#followAtMs = Infinity
     await log.cleanup.followSource(start)
     if (!this.#canCopy || !log.isOpen) return

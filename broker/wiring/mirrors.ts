@@ -69,7 +69,7 @@ export function createMirrors(
   return {
     forClients: mirrorService({ ...deps, access, managers }),
     forBrokers: [
-      unary(methods.replica.inspectCopies, ({ mirror }) => Promise.resolve({ partitions: fetchers.progress(mirror) }))
+      unary(methods.replica.inspectCopies, async ({ mirror }) => ({ partitions: await fetchers.inspect(mirror) }))
     ],
     close: () => {
       managers.close()

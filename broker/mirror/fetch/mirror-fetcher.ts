@@ -114,6 +114,10 @@ export class MirrorFetcher {
     this.#parts.throttle.setRate((mirror.settings.bytesPerSecond || Infinity) / Math.max(copyingBrokers.size, 1))
   }
 
+  async advanceLogStarts(): Promise<void> {
+    await Promise.all([...this.#copies.keys()].flatMap(({ copies }) => copies?.advanceLogStart() ?? []))
+  }
+
   progress(): PartitionProgress[] {
     return [...this.#copies.values()]
       .filter(({ leader, partition }) => partition.leader === leader)

@@ -46,6 +46,12 @@ export class MirrorFetchers implements CopyProgress {
     return this.#fetchers.get(mirror)?.progress() ?? []
   }
 
+  /** Like `progress`, but checks the holds first. An outdated one would let a promotion keep trimmed records. */
+  async inspect(mirror: string): Promise<readonly PartitionProgress[]> {
+    await this.#fetchers.get(mirror)?.advanceLogStarts()
+    return this.progress(mirror)
+  }
+
   close(): void {
     this.#isClosed = true
     for (const fetcher of this.#fetchers.values()) fetcher.close()

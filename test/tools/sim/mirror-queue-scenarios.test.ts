@@ -135,7 +135,7 @@ describe('simulated mirrors: queues', () => {
         await world.sleep(3_000)
         if (!isHeld) await admin.deleteQueue('local')
         await admin.promoteMirror('m')
-        expect((await admin.offsets('t', 'start'))[0]!.offset).to.equal(isHeld ? 0 : 1)
+        expect((await admin.offsets('t', 'start'))[0]!.offset).to.equal(isHeld ? 0 : 3)
       }))
   }
 
