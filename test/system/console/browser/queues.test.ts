@@ -40,6 +40,7 @@ describe('console in a browser: queues', () => {
     await images.reject(5)
     await images.produce(1_200, { from: 5, ageMs: 9 * HOUR_MS })
     await weir.admin.resetQueue(ODD_ID, 'end', { partitions: [{ topic: mail.topic }], execute: true })
+    await weir.admin.alterConfigs({ scope: 'group', name: ODD_ID }, { set: { 'share.dead.jobs.keep': 'false' } })
   })
   after(async () => {
     stop.abort()
