@@ -12,6 +12,8 @@ SMOKE := dist/test/system/e2e/failover.test.js dist/test/system/docs/manual.test
 SUITE = $(filter-out $(LONG),$(sort $(shell find dist/test -name '*.test.js')))
 FAST_FILES = $(SMOKE) $(filter-out $(SLOW_DIRS),$(SUITE))
 SLOW_FILES = $(filter-out $(FAST_FILES),$(SUITE))
+SAMPLE_DIRS := $(patsubst %,dist/test/system/%/%,console diagnosis package queue records registry worker) \
+	dist/test/tools/mutants/% dist/test/tools/sim/checkers/%
 # The number of test files that run in parallel: two per core, because many tests spend their time waiting for clusters.
 TEST_JOBS ?= $(shell node -p 'Math.min(2 * os.availableParallelism(), 12)')
 PARALLEL_MOCHA = $(MOCHA) --parallel --jobs $(TEST_JOBS)
@@ -57,7 +59,7 @@ DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller p
 TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
-.PHONY: build test test-slow e2e lint verify fix proto proto-check proto-breaking demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
+.PHONY: build test test-slow test-sample release-check e2e lint verify fix proto proto-check proto-breaking demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
 	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas bench-grpc schema-verdicts
 
@@ -91,6 +93,15 @@ test-slow: build
 	@$(PARALLEL_MOCHA) --fgrep @slow $(SUITE); status=$$?; \
 	$(PARALLEL_MOCHA) --fgrep @slow --invert $(SLOW_FILES) && exit $$status
 
+# Runs the part of `make test-slow` that CI runs for every commit, including all compatibility tests.
+test-sample: build
+	@$(PARALLEL_MOCHA) $(filter dist/test/system/compat/%,$(SUITE)); status=$$?; \
+	$(PARALLEL_MOCHA) --fgrep @slow --invert $(filter $(SAMPLE_DIRS),$(SUITE)) && exit $$status
+
+# Runs all checks that a release must pass. ONLY="slow sim" selects some of the jobs in .ci/run.
+release-check:
+	@env -u ONLY -u MAKEFLAGS .ci/run $(or $(ONLY),all)
+
 $(C8):
 	npm install --prefix .cache/c8-$(C8_VERSION) --no-save --no-package-lock --no-audit --no-fund c8@$(C8_VERSION)
 
@@ -101,9 +112,10 @@ coverage: build $(C8)
 		--include 'dist/src/**' --include 'dist/broker/**' --include 'dist/controller/**' \
 		$(MOCHA) --exit $(or $(FILES),--fgrep @slow --invert $(FAST_FILES))
 
-# Tests the console in the Chromium on PATH. SCREENSHOTS=dir saves a picture of every view.
+# Tests the console in the Chromium on PATH. SCREENSHOTS=dir saves a picture of every view, and ONLY=queues selects
+# a file.
 test-console: build
-	@$(MOCHA) 'dist/test/system/console/browser/**/*.test.js'
+	@$(MOCHA) 'dist/test/system/console/browser/**/$(or $(ONLY),*).test.js'
 
 # Overloads one broker with connections, stalled consumers and large requests. Needs an open file limit of 20,000.
 test-memory: build
