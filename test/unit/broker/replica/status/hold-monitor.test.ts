@@ -26,7 +26,10 @@ function monitorOf(topics: Record<string, ReturnType<typeof hold>[]>) {
     metrics,
     replicas: {
       partitions: () =>
-        Object.entries(topics).map(([topic, holds]) => ({ topic, log: { ...log, cleanup: { plan: { holds } } } }))
+        Object.entries(topics).map(([topic, holds]) => ({
+          topic,
+          log: { ...log, cleanup: { hasHolds: true, plan: { holds } } }
+        }))
     },
     timers: new FakeTime()
   } as unknown as HoldMonitorDependencies)
