@@ -73,6 +73,7 @@ export class BackupStatus {
       retentionMs: config['remote.backup.retention.ms'],
       problems: [...(coordinator?.problems ?? this.#whyNotStarted(image)), ...problems],
       earlierArchives,
+      damage: [],
       leftOut: archive ? leftOut(image, newestImage ?? image) : []
     }
   }

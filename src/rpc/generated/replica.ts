@@ -10,6 +10,7 @@ import type { AnnounceJobsResponse as _weir_v1_AnnounceJobsResponse, AnnounceJob
 import type { AppendPublishedRequest as _weir_v1_AppendPublishedRequest, AppendPublishedRequest__Output as _weir_v1_AppendPublishedRequest__Output } from './weir/v1/AppendPublishedRequest.ts';
 import type { AppendPublishedResponse as _weir_v1_AppendPublishedResponse, AppendPublishedResponse__Output as _weir_v1_AppendPublishedResponse__Output } from './weir/v1/AppendPublishedResponse.ts';
 import type { AssignedPartition as _weir_v1_AssignedPartition, AssignedPartition__Output as _weir_v1_AssignedPartition__Output } from './weir/v1/AssignedPartition.ts';
+import type { BackupDamage as _weir_v1_BackupDamage, BackupDamage__Output as _weir_v1_BackupDamage__Output } from './weir/v1/BackupDamage.ts';
 import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as _weir_v1_BackupProblem__Output } from './weir/v1/BackupProblem.ts';
 import type { BackupsClient as _weir_v1_BackupsClient, BackupsDefinition as _weir_v1_BackupsDefinition } from './weir/v1/Backups.ts';
 import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_v1_BrokerUsage__Output } from './weir/v1/BrokerUsage.ts';
@@ -157,6 +158,7 @@ import type { RestoreClusterRequest as _weir_v1_RestoreClusterRequest, RestoreCl
 import type { RestoreClusterResponse as _weir_v1_RestoreClusterResponse, RestoreClusterResponse__Output as _weir_v1_RestoreClusterResponse__Output } from './weir/v1/RestoreClusterResponse.ts';
 import type { RestoreDelay as _weir_v1_RestoreDelay, RestoreDelay__Output as _weir_v1_RestoreDelay__Output } from './weir/v1/RestoreDelay.ts';
 import type { RestorePointSummary as _weir_v1_RestorePointSummary, RestorePointSummary__Output as _weir_v1_RestorePointSummary__Output } from './weir/v1/RestorePointSummary.ts';
+import type { RestoreTopicRequest as _weir_v1_RestoreTopicRequest, RestoreTopicRequest__Output as _weir_v1_RestoreTopicRequest__Output } from './weir/v1/RestoreTopicRequest.ts';
 import type { RestoredPartitions as _weir_v1_RestoredPartitions, RestoredPartitions__Output as _weir_v1_RestoredPartitions__Output } from './weir/v1/RestoredPartitions.ts';
 import type { RestoredTopic as _weir_v1_RestoredTopic, RestoredTopic__Output as _weir_v1_RestoredTopic__Output } from './weir/v1/RestoredTopic.ts';
 import type { Settlement as _weir_v1_Settlement, Settlement__Output as _weir_v1_Settlement__Output } from './weir/v1/Settlement.ts';
@@ -175,6 +177,8 @@ import type { TransactionMarker as _weir_v1_TransactionMarker, TransactionMarker
 import type { UnlistedPartition as _weir_v1_UnlistedPartition, UnlistedPartition__Output as _weir_v1_UnlistedPartition__Output } from './weir/v1/UnlistedPartition.ts';
 import type { UploadBackupRequest as _weir_v1_UploadBackupRequest, UploadBackupRequest__Output as _weir_v1_UploadBackupRequest__Output } from './weir/v1/UploadBackupRequest.ts';
 import type { UploadBackupResponse as _weir_v1_UploadBackupResponse, UploadBackupResponse__Output as _weir_v1_UploadBackupResponse__Output } from './weir/v1/UploadBackupResponse.ts';
+import type { VerifyBackupRequest as _weir_v1_VerifyBackupRequest, VerifyBackupRequest__Output as _weir_v1_VerifyBackupRequest__Output } from './weir/v1/VerifyBackupRequest.ts';
+import type { VerifyBackupResponse as _weir_v1_VerifyBackupResponse, VerifyBackupResponse__Output as _weir_v1_VerifyBackupResponse__Output } from './weir/v1/VerifyBackupResponse.ts';
 import type { WorkOpen as _weir_v1_WorkOpen, WorkOpen__Output as _weir_v1_WorkOpen__Output } from './weir/v1/WorkOpen.ts';
 import type { WorkRequest as _weir_v1_WorkRequest, WorkRequest__Output as _weir_v1_WorkRequest__Output } from './weir/v1/WorkRequest.ts';
 import type { WorkResponse as _weir_v1_WorkResponse, WorkResponse__Output as _weir_v1_WorkResponse__Output } from './weir/v1/WorkResponse.ts';
@@ -199,6 +203,7 @@ export interface ProtoGrpcType {
       AppendPublishedRequest: MessageTypeDefinition<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedRequest__Output>
       AppendPublishedResponse: MessageTypeDefinition<_weir_v1_AppendPublishedResponse, _weir_v1_AppendPublishedResponse__Output>
       AssignedPartition: MessageTypeDefinition<_weir_v1_AssignedPartition, _weir_v1_AssignedPartition__Output>
+      BackupDamage: MessageTypeDefinition<_weir_v1_BackupDamage, _weir_v1_BackupDamage__Output>
       BackupProblem: MessageTypeDefinition<_weir_v1_BackupProblem, _weir_v1_BackupProblem__Output>
       Backups: SubtypeConstructor<typeof grpc.Client, _weir_v1_BackupsClient> & { service: _weir_v1_BackupsDefinition }
       BrokerUsage: MessageTypeDefinition<_weir_v1_BrokerUsage, _weir_v1_BrokerUsage__Output>
@@ -348,6 +353,7 @@ export interface ProtoGrpcType {
       RestoreClusterResponse: MessageTypeDefinition<_weir_v1_RestoreClusterResponse, _weir_v1_RestoreClusterResponse__Output>
       RestoreDelay: MessageTypeDefinition<_weir_v1_RestoreDelay, _weir_v1_RestoreDelay__Output>
       RestorePointSummary: MessageTypeDefinition<_weir_v1_RestorePointSummary, _weir_v1_RestorePointSummary__Output>
+      RestoreTopicRequest: MessageTypeDefinition<_weir_v1_RestoreTopicRequest, _weir_v1_RestoreTopicRequest__Output>
       RestoredPartitions: MessageTypeDefinition<_weir_v1_RestoredPartitions, _weir_v1_RestoredPartitions__Output>
       RestoredTopic: MessageTypeDefinition<_weir_v1_RestoredTopic, _weir_v1_RestoredTopic__Output>
       Settlement: MessageTypeDefinition<_weir_v1_Settlement, _weir_v1_Settlement__Output>
@@ -366,6 +372,8 @@ export interface ProtoGrpcType {
       UnlistedPartition: MessageTypeDefinition<_weir_v1_UnlistedPartition, _weir_v1_UnlistedPartition__Output>
       UploadBackupRequest: MessageTypeDefinition<_weir_v1_UploadBackupRequest, _weir_v1_UploadBackupRequest__Output>
       UploadBackupResponse: MessageTypeDefinition<_weir_v1_UploadBackupResponse, _weir_v1_UploadBackupResponse__Output>
+      VerifyBackupRequest: MessageTypeDefinition<_weir_v1_VerifyBackupRequest, _weir_v1_VerifyBackupRequest__Output>
+      VerifyBackupResponse: MessageTypeDefinition<_weir_v1_VerifyBackupResponse, _weir_v1_VerifyBackupResponse__Output>
       WorkOpen: MessageTypeDefinition<_weir_v1_WorkOpen, _weir_v1_WorkOpen__Output>
       WorkRequest: MessageTypeDefinition<_weir_v1_WorkRequest, _weir_v1_WorkRequest__Output>
       WorkResponse: MessageTypeDefinition<_weir_v1_WorkResponse, _weir_v1_WorkResponse__Output>

@@ -10,6 +10,9 @@ import type { ProbeBucketRequest as _weir_v1_ProbeBucketRequest, ProbeBucketRequ
 import type { ProbeBucketResponse as _weir_v1_ProbeBucketResponse, ProbeBucketResponse__Output as _weir_v1_ProbeBucketResponse__Output } from '../../weir/v1/ProbeBucketResponse.ts';
 import type { RestoreClusterRequest as _weir_v1_RestoreClusterRequest, RestoreClusterRequest__Output as _weir_v1_RestoreClusterRequest__Output } from '../../weir/v1/RestoreClusterRequest.ts';
 import type { RestoreClusterResponse as _weir_v1_RestoreClusterResponse, RestoreClusterResponse__Output as _weir_v1_RestoreClusterResponse__Output } from '../../weir/v1/RestoreClusterResponse.ts';
+import type { RestoreTopicRequest as _weir_v1_RestoreTopicRequest, RestoreTopicRequest__Output as _weir_v1_RestoreTopicRequest__Output } from '../../weir/v1/RestoreTopicRequest.ts';
+import type { VerifyBackupRequest as _weir_v1_VerifyBackupRequest, VerifyBackupRequest__Output as _weir_v1_VerifyBackupRequest__Output } from '../../weir/v1/VerifyBackupRequest.ts';
+import type { VerifyBackupResponse as _weir_v1_VerifyBackupResponse, VerifyBackupResponse__Output as _weir_v1_VerifyBackupResponse__Output } from '../../weir/v1/VerifyBackupResponse.ts';
 
 export interface BackupsClient extends grpc.Client {
   DescribeBackup(argument: _weir_v1_DescribeBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeBackupResponse__Output>): grpc.ClientUnaryCall;
@@ -48,6 +51,24 @@ export interface BackupsClient extends grpc.Client {
   restoreCluster(argument: _weir_v1_RestoreClusterRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
   restoreCluster(argument: _weir_v1_RestoreClusterRequest, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
   
+  RestoreTopic(argument: _weir_v1_RestoreTopicRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  RestoreTopic(argument: _weir_v1_RestoreTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  RestoreTopic(argument: _weir_v1_RestoreTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  RestoreTopic(argument: _weir_v1_RestoreTopicRequest, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  restoreTopic(argument: _weir_v1_RestoreTopicRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  restoreTopic(argument: _weir_v1_RestoreTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  restoreTopic(argument: _weir_v1_RestoreTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  restoreTopic(argument: _weir_v1_RestoreTopicRequest, callback: grpc.requestCallback<_weir_v1_RestoreClusterResponse__Output>): grpc.ClientUnaryCall;
+  
+  VerifyBackup(argument: _weir_v1_VerifyBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_VerifyBackupResponse__Output>): grpc.ClientUnaryCall;
+  VerifyBackup(argument: _weir_v1_VerifyBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_VerifyBackupResponse__Output>): grpc.ClientUnaryCall;
+  VerifyBackup(argument: _weir_v1_VerifyBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_VerifyBackupResponse__Output>): grpc.ClientUnaryCall;
+  VerifyBackup(argument: _weir_v1_VerifyBackupRequest, callback: grpc.requestCallback<_weir_v1_VerifyBackupResponse__Output>): grpc.ClientUnaryCall;
+  verifyBackup(argument: _weir_v1_VerifyBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_VerifyBackupResponse__Output>): grpc.ClientUnaryCall;
+  verifyBackup(argument: _weir_v1_VerifyBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_VerifyBackupResponse__Output>): grpc.ClientUnaryCall;
+  verifyBackup(argument: _weir_v1_VerifyBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_VerifyBackupResponse__Output>): grpc.ClientUnaryCall;
+  verifyBackup(argument: _weir_v1_VerifyBackupRequest, callback: grpc.requestCallback<_weir_v1_VerifyBackupResponse__Output>): grpc.ClientUnaryCall;
+  
 }
 
 export interface BackupsHandlers extends grpc.UntypedServiceImplementation {
@@ -59,6 +80,10 @@ export interface BackupsHandlers extends grpc.UntypedServiceImplementation {
   
   RestoreCluster: grpc.handleUnaryCall<_weir_v1_RestoreClusterRequest__Output, _weir_v1_RestoreClusterResponse>;
   
+  RestoreTopic: grpc.handleUnaryCall<_weir_v1_RestoreTopicRequest__Output, _weir_v1_RestoreClusterResponse>;
+  
+  VerifyBackup: grpc.handleUnaryCall<_weir_v1_VerifyBackupRequest__Output, _weir_v1_VerifyBackupResponse>;
+  
 }
 
 export interface BackupsDefinition extends grpc.ServiceDefinition {
@@ -66,4 +91,6 @@ export interface BackupsDefinition extends grpc.ServiceDefinition {
   DescribeRestore: MethodDefinition<_weir_v1_DescribeRestoreRequest, _weir_v1_DescribeRestoreResponse, _weir_v1_DescribeRestoreRequest__Output, _weir_v1_DescribeRestoreResponse__Output>
   ProbeBucket: MethodDefinition<_weir_v1_ProbeBucketRequest, _weir_v1_ProbeBucketResponse, _weir_v1_ProbeBucketRequest__Output, _weir_v1_ProbeBucketResponse__Output>
   RestoreCluster: MethodDefinition<_weir_v1_RestoreClusterRequest, _weir_v1_RestoreClusterResponse, _weir_v1_RestoreClusterRequest__Output, _weir_v1_RestoreClusterResponse__Output>
+  RestoreTopic: MethodDefinition<_weir_v1_RestoreTopicRequest, _weir_v1_RestoreClusterResponse, _weir_v1_RestoreTopicRequest__Output, _weir_v1_RestoreClusterResponse__Output>
+  VerifyBackup: MethodDefinition<_weir_v1_VerifyBackupRequest, _weir_v1_VerifyBackupResponse, _weir_v1_VerifyBackupRequest__Output, _weir_v1_VerifyBackupResponse__Output>
 }

@@ -3,6 +3,7 @@
 import type { RestorePointSummary as _weir_v1_RestorePointSummary, RestorePointSummary__Output as _weir_v1_RestorePointSummary__Output } from '../../weir/v1/RestorePointSummary.ts';
 import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as _weir_v1_BackupProblem__Output } from '../../weir/v1/BackupProblem.ts';
 import type { EarlierArchive as _weir_v1_EarlierArchive, EarlierArchive__Output as _weir_v1_EarlierArchive__Output } from '../../weir/v1/EarlierArchive.ts';
+import type { BackupDamage as _weir_v1_BackupDamage, BackupDamage__Output as _weir_v1_BackupDamage__Output } from '../../weir/v1/BackupDamage.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface DescribeBackupResponse {
@@ -17,6 +18,11 @@ export interface DescribeBackupResponse {
   'problems'?: (_weir_v1_BackupProblem)[];
   'earlierArchives'?: (_weir_v1_EarlierArchive)[];
   'ageMeasured'?: (boolean);
+  'existenceVerifiedMs'?: (number | string | Long);
+  'contentVerifiedMs'?: (number | string | Long);
+  'damage'?: (_weir_v1_BackupDamage)[];
+  '_existenceVerifiedMs'?: "existenceVerifiedMs";
+  '_contentVerifiedMs'?: "contentVerifiedMs";
 }
 
 export interface DescribeBackupResponse__Output {
@@ -31,4 +37,9 @@ export interface DescribeBackupResponse__Output {
   'problems': (_weir_v1_BackupProblem__Output)[];
   'earlierArchives': (_weir_v1_EarlierArchive__Output)[];
   'ageMeasured': (boolean);
+  'existenceVerifiedMs'?: (number);
+  'contentVerifiedMs'?: (number);
+  'damage': (_weir_v1_BackupDamage__Output)[];
+  '_existenceVerifiedMs'?: "existenceVerifiedMs";
+  '_contentVerifiedMs'?: "contentVerifiedMs";
 }

@@ -2,7 +2,9 @@
 
 
 export interface DescribeRestoreRequest {
+  'topic'?: (string);
 }
 
 export interface DescribeRestoreRequest__Output {
+  'topic': (string);
 }

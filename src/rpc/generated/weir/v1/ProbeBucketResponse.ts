@@ -4,9 +4,11 @@
 export interface ProbeBucketResponse {
   'url'?: (string);
   'error'?: (string);
+  'versioned'?: (boolean);
 }
 
 export interface ProbeBucketResponse__Output {
   'url': (string);
   'error': (string);
+  'versioned': (boolean);
 }

@@ -8,6 +8,8 @@ export interface RestoreClusterRequest {
   'topics'?: (string)[];
   'atMs'?: (number | string | Long);
   'dryRun'?: (boolean);
+  'acceptLoss'?: (boolean);
+  'downloadedTopics'?: (string)[];
   '_atMs'?: "atMs";
 }
 
@@ -17,5 +19,7 @@ export interface RestoreClusterRequest__Output {
   'topics': (string)[];
   'atMs'?: (number);
   'dryRun': (boolean);
+  'acceptLoss': (boolean);
+  'downloadedTopics': (string)[];
   '_atMs'?: "atMs";
 }

@@ -3,6 +3,7 @@
 import type { RestorePointSummary as _weir_v1_RestorePointSummary, RestorePointSummary__Output as _weir_v1_RestorePointSummary__Output } from '../../weir/v1/RestorePointSummary.ts';
 import type { RestoredTopic as _weir_v1_RestoredTopic, RestoredTopic__Output as _weir_v1_RestoredTopic__Output } from '../../weir/v1/RestoredTopic.ts';
 import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as _weir_v1_BackupProblem__Output } from '../../weir/v1/BackupProblem.ts';
+import type { BackupDamage as _weir_v1_BackupDamage, BackupDamage__Output as _weir_v1_BackupDamage__Output } from '../../weir/v1/BackupDamage.ts';
 
 export interface RestoreClusterResponse {
   'archiveId'?: (string);
@@ -12,6 +13,7 @@ export interface RestoreClusterResponse {
   'users'?: (number);
   'acls'?: (number);
   'warnings'?: (_weir_v1_BackupProblem)[];
+  'damage'?: (_weir_v1_BackupDamage)[];
 }
 
 export interface RestoreClusterResponse__Output {
@@ -22,4 +24,5 @@ export interface RestoreClusterResponse__Output {
   'users': (number);
   'acls': (number);
   'warnings': (_weir_v1_BackupProblem__Output)[];
+  'damage': (_weir_v1_BackupDamage__Output)[];
 }
