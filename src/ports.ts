@@ -219,6 +219,8 @@ export interface ObjectListRequest {
 /** Keys have no order, neither within a page nor between pages. Only the last page has no `nextToken`. */
 export interface ObjectPage {
   readonly keys: readonly string[]
+  /** The bytes of each object, in the order of `keys`. A shallow listing needs none. */
+  readonly sizes?: readonly number[]
   readonly nextToken: string | undefined
 }
 

@@ -2,7 +2,14 @@
 // Every method rejects with ObjectStoreError within remote.storage.timeout.ms for each request.
 
 import { backoffMs, sleep, withTimeout } from '../base/async.ts'
-import { ObjectStoreError, type ObjectFaultCode, type ObjectRange, type ObjectStore, type Ports } from '../ports.ts'
+import {
+  ObjectStoreError,
+  type ObjectFaultCode,
+  type ObjectPage,
+  type ObjectRange,
+  type ObjectStore,
+  type Ports
+} from '../ports.ts'
 
 const ATTEMPTS_MAX = 4
 const DELETED_KEYS_MAX = 1_000
@@ -75,21 +82,13 @@ export class Bucket {
 
   /** Yields the keys under `prefix` in pages, in no order. See `ObjectListRequest`. */
   async *list(prefix: string, { isShallow = false } = {}): AsyncGenerator<readonly string[]> {
-    let token: string | undefined
-    let emptyPages = 0
-    do {
-      const request = { prefix, isShallow, token }
-      const isLastChance = emptyPages >= EMPTY_PAGES_MAX
-      const { keys, nextToken } = await this.#request('list', prefix, async (store, signal) => {
-        const page = await store.list(request, signal)
-        if (page.nextToken !== undefined && (page.nextToken === request.token || isLastChance))
-          throw new ObjectStoreError('corrupt', 'the listing does not advance')
-        return page
-      })
-      token = nextToken
-      emptyPages = keys.length === 0 ? emptyPages + 1 : 0
-      yield keys.filter((key) => key.startsWith(prefix))
-    } while (token !== undefined)
+    for await (const { keys } of this.#pages(prefix, isShallow)) yield keys.filter((key) => key.startsWith(prefix))
+  }
+
+  /** Like `list`, with the bytes of each object, or -1 if the store does not report them. */
+  async *listSizes(prefix: string): AsyncGenerator<ReadonlyMap<string, number>> {
+    for await (const { keys, sizes } of this.#pages(prefix, false))
+      yield new Map(keys.map((key, at) => [key, sizes?.[at] ?? -1] as const).filter(([key]) => key.startsWith(prefix)))
   }
 
   async delete(keys: readonly string[]): Promise<void> {
@@ -103,6 +102,24 @@ export class Bucket {
   close(): void {
     this.#store?.close()
     this.#store = undefined
+  }
+
+  async *#pages(prefix: string, isShallow: boolean): AsyncGenerator<ObjectPage> {
+    let token: string | undefined
+    let emptyPages = 0
+    do {
+      const request = { prefix, isShallow, token }
+      const isLastChance = emptyPages >= EMPTY_PAGES_MAX
+      const listed = await this.#request('list', prefix, async (store, signal) => {
+        const page = await store.list(request, signal)
+        if (page.nextToken !== undefined && (page.nextToken === request.token || isLastChance))
+          throw new ObjectStoreError('corrupt', 'the listing does not advance')
+        return page
+      })
+      token = listed.nextToken
+      emptyPages = listed.keys.length === 0 ? emptyPages + 1 : 0
+      yield listed
+    } while (token !== undefined)
   }
 
   async #request<T>(operation: BucketOperation, key: string, send: Send<T>): Promise<T> {

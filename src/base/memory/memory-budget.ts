@@ -10,24 +10,32 @@ import { MemoryPool, type MemoryDependencies } from './memory-pool.ts'
 /** The shares in 32nds. With a budget of 512 MiB, two requests of 100 MiB fit. */
 const SHARES = { requests: 4, largeRequests: 13, unauthenticated: 1, responses: 8, tailCache: 4, fetchSessions: 2 }
 export const REMOTE_CACHE_BYTES_MAX = 192 * 1024 * 1024
+const REMOTE_TRANSFER_BYTES_MAX = 256 * 1024 * 1024
 
 export class MemoryBudget {
   readonly bytes: number
   readonly pools: Pools
   /** The cache for remote reads. A broker with a bucket takes it from the share for responses. */
   readonly remoteCacheBytes: number
+  /**
+   * The buffers of backup, tiering, verification and restore, a quarter each. An upload counts twice, because the store
+   * copies it. A broker with a bucket takes this from the share for large requests.
+   */
+  readonly remoteTransferBytes: number
   readonly #onEvicted: (peer: string) => void
 
   constructor(deps: MemoryDependencies, bytes: number, onEvicted: (peer: string) => void, hasBucket = false) {
     this.bytes = bytes
     this.remoteCacheBytes = Math.min(Math.floor(this.shareOf('responses') / 2), REMOTE_CACHE_BYTES_MAX)
+    this.remoteTransferBytes = Math.min(Math.floor((bytes * 6) / 32), REMOTE_TRANSFER_BYTES_MAX)
     this.#onEvicted = onEvicted
-    const pool = (name: keyof Pools) => new MemoryPool(deps, this.shareOf(name))
+    const pool = (name: keyof Pools, remoteBytes = 0) =>
+      new MemoryPool(deps, this.shareOf(name) - (hasBucket ? remoteBytes : 0))
     this.pools = {
       requests: pool('requests'),
-      largeRequests: pool('largeRequests'),
+      largeRequests: pool('largeRequests', this.remoteTransferBytes),
       unauthenticated: pool('unauthenticated'),
-      responses: new MemoryPool(deps, this.shareOf('responses') - (hasBucket ? this.remoteCacheBytes : 0))
+      responses: pool('responses', this.remoteCacheBytes)
     }
   }
 

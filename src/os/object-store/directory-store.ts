@@ -79,9 +79,14 @@ export class DirectoryStore implements StoreCalls {
   list({ isShallow, prefix, token }: ObjectListRequest): ObjectPage {
     return withStoreErrors(() => {
       const keys: string[] = []
-      for (const key of this.#keysAfter(token ?? '', prefix, isShallow))
-        if (keys.push(key) === this.#pageKeys) return { keys, nextToken: key }
-      return { keys, nextToken: undefined }
+      const sizes: number[] = []
+      for (const key of this.#keysAfter(token ?? '', prefix, isShallow)) {
+        const size = isShallow ? 0 : unlessMissing(() => statSync(join(this.#root, key)).size)
+        if (size === undefined) continue
+        sizes.push(size)
+        if (keys.push(key) === this.#pageKeys) return { keys, sizes, nextToken: key }
+      }
+      return { keys, sizes, nextToken: undefined }
     })
   }
 

@@ -73,11 +73,14 @@ export class S3Store implements StoreCalls {
     if (page.IsTruncated === undefined || (page.IsTruncated && !page.NextContinuationToken))
       throw new ObjectStoreError('corrupt', 'the listing is incomplete')
     // Some servers list their directories as objects.
-    const objects = (page.Contents ?? []).map(({ Key = '' }) => Key).filter((name) => !name.endsWith('/'))
+    const objects = (page.Contents ?? []).filter(({ Key = '' }) => !Key.endsWith('/'))
+    const entries = [
+      ...objects.map(({ Key = '', Size = -1 }) => ({ name: Key, size: Size })),
+      ...(page.CommonPrefixes ?? []).map(({ Prefix = '' }) => ({ name: Prefix, size: 0 }))
+    ].filter(({ name }) => name.startsWith(this.#prefix))
     return {
-      keys: [...objects, ...(page.CommonPrefixes ?? []).map(({ Prefix = '' }) => Prefix)]
-        .filter((name) => name.startsWith(this.#prefix))
-        .map((name) => name.slice(this.#prefix.length)),
+      keys: entries.map(({ name }) => name.slice(this.#prefix.length)),
+      sizes: entries.map(({ size }) => size),
       nextToken: page.IsTruncated ? page.NextContinuationToken : undefined
     }
   }

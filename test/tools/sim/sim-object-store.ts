@@ -159,6 +159,7 @@ export class SimObjectStore {
     })
     const rest = [...new Set(names)].filter((key) => token === undefined || key < token)
     const keys = rest.slice(-1 - this.#random.below(this.pageSize))
-    return { keys, nextToken: keys.length < rest.length ? keys[0] : undefined }
+    const sizes = keys.map((key) => this.objects.get(base + key)?.length ?? 0)
+    return { keys, sizes, nextToken: keys.length < rest.length ? keys[0] : undefined }
   }
 }
