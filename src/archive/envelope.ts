@@ -8,6 +8,7 @@ import { corruptObject, getObject, type ObjectRef, type ObjectSource } from './o
 const MAGIC = 0x57454952
 const CRC_AT = 4
 const CRC_FROM = 8
+const UPGRADE = 'upgrade Weir'
 
 export interface ObjectFormat<T> {
   /** A short name, such as `segment-index`. */
@@ -40,13 +41,18 @@ export function decodeObject<T>(format: ObjectFormat<T>, bytes: Uint8Array): T {
   const version = reader.int16()
   if (version < 1 || version > format.version) {
     throw corruptObject(
-      `it has format version ${version}, but this release supports up to ${format.version}; upgrade Weir`
+      `it has format version ${version}, but this release supports up to ${format.version}; ${UPGRADE}`
     )
   }
   const value = format.read(reader, version)
   if (reader.remaining > 0) reader.fail(`${reader.remaining} unexpected bytes`)
   if (reader.fault !== undefined) throw corruptObject(reader.fault)
   return value
+}
+
+/** True if the object is intact, but a later release wrote it. */
+export function isNewerFormat(error: Error): boolean {
+  return error.message.endsWith(UPGRADE)
 }
 
 /** Rejects with ObjectStoreError. */

@@ -1,0 +1,143 @@
+// Checks the objects that a walk reaches, and distinguishes damage from a bucket that does not respond.
+
+import { getOrCreate } from '../base/maps.ts'
+import { ObjectStoreError } from '../ports.ts'
+import type { Bucket } from './bucket.ts'
+import { isNewerFormat } from './envelope.ts'
+import { archiveIdOf } from './keys.ts'
+import { verifyBytes, type ObjectSource } from './object-ref.ts'
+
+/** An object, and the records that need it. Unknown numbers are -1, and an unknown topic id is empty. */
+export interface ObjectSpan {
+  readonly key: string
+  readonly topicId: string
+  readonly partition: number
+  readonly fromOffset: number
+  /** Exclusive. */
+  readonly toOffset: number
+}
+
+export interface Damage extends ObjectSpan {
+  readonly code: 'missing' | 'corrupt'
+}
+
+/** A byte range of an object. */
+export interface Needed extends ObjectSpan {
+  readonly position: number
+  readonly bytes: number
+  readonly damage?: Damage
+}
+
+export interface Batches extends Needed {
+  readonly crc: number
+}
+
+export interface Walk {
+  bucketOf(archiveId: string): Pick<Bucket, 'get' | 'listSizes'>
+  /**
+   * How batches are checked: not at all, by the sizes of their objects, or by checksums. `downloads` means existence for
+   * tiers, and content otherwise. Whatever refers to other objects is always read.
+   */
+  readonly depth: 'structure' | 'existence' | 'downloads' | 'content'
+  /** Called once for each request. A rejection ends the walk. */
+  pace(): Promise<void>
+  /** Called between slices of decoding. */
+  readonly pause?: () => Promise<void>
+  readonly topicIds?: ReadonlySet<string>
+  /** Selects packs and tier objects to leave out, together with what they refer to. */
+  skips?(key: string): boolean
+  /** The keys whose content is checked at any depth. */
+  readonly suspects?: ReadonlySet<string>
+}
+
+/** Returns undefined unless `error` says that an object is damaged. */
+export function damageCodeOf(error: unknown): Damage['code'] | undefined {
+  if (!(error instanceof ObjectStoreError) || isNewerFormat(error)) return undefined
+  return error.code === 'missing' || error.code === 'corrupt' ? error.code : undefined
+}
+
+function damaged(needed: Needed, code: Damage['code']): Needed {
+  const { fromOffset, key, partition, toOffset, topicId } = needed
+  return { ...needed, damage: { code, key, topicId, partition, fromOffset, toOffset } }
+}
+
+function codeOrThrow(error: unknown): Damage['code'] {
+  const code = damageCodeOf(error)
+  if (code === undefined) throw error
+  return code
+}
+
+/** Lists each directory at most once, so an instance must not outlive its walk. */
+export class ObjectChecks implements ObjectSource {
+  readonly walk: Walk
+  readonly #listings = new Map<string, ReadonlyMap<string, number>>()
+
+  constructor(walk: Walk) {
+    this.walk = walk
+  }
+
+  readonly get: Bucket['get'] = async (key, decode, range) => {
+    await this.walk.pace()
+    return await this.walk.bucketOf(archiveIdOf(key)).get(key, decode, range)
+  }
+
+  /** Yields `needed`, and returns the result of `load`, or undefined after damage. */
+  async *read<T>(needed: Needed, load: () => Promise<T>): AsyncGenerator<Needed, T | undefined> {
+    let value: T
+    try {
+      value = await load()
+    } catch (error) {
+      yield damaged(needed, codeOrThrow(error))
+      return undefined
+    }
+    yield needed
+    return value
+  }
+
+  /** Yields the ranges with their damage. Those of one object cost one request, unless it is corrupt. */
+  async *check(ranges: readonly Batches[]): AsyncGenerator<Needed> {
+    const byKey = new Map<string, Batches[]>()
+    for (const range of ranges) getOrCreate(byKey, range.key, () => []).push(range)
+    for (const ofObject of byKey.values()) yield* this.#bisect(ofObject)
+  }
+
+  async *#bisect(ranges: readonly Batches[]): AsyncGenerator<Needed> {
+    const code = await this.#findDamage(ranges)
+    if (code === undefined) yield* ranges
+    else if (code === 'missing' || ranges.length === 1) yield* ranges.map((range) => damaged(range, code))
+    else {
+      yield* this.#bisect(ranges.slice(0, ranges.length >> 1))
+      yield* this.#bisect(ranges.slice(ranges.length >> 1))
+    }
+  }
+
+  async #findDamage(ranges: readonly Batches[]): Promise<Damage['code'] | undefined> {
+    const { key } = ranges[0]!
+    const depth = this.walk.suspects?.has(key) ? 'content' : this.walk.depth
+    if (depth === 'structure') return undefined
+    const end = ranges.reduce((max, { bytes, position }) => Math.max(max, position + bytes), 0)
+    if (depth === 'existence') {
+      if ((await this.#listedBytes(key)) >= end) return undefined
+      // A listing can lag behind an upload.
+      return await this.get(key, () => undefined, { position: end - 1, length: 1 }).catch(codeOrThrow)
+    }
+    const start = ranges.reduce((min, { position }) => Math.min(min, position), end)
+    const verify = (bytes: Uint8Array): undefined => {
+      for (const range of ranges) verifyBytes(bytes.subarray(range.position - start).subarray(0, range.bytes), range)
+    }
+    return await this.get(key, verify, { position: start, length: end - start }).catch(codeOrThrow)
+  }
+
+  async #listedBytes(key: string): Promise<number> {
+    const prefix = key.slice(0, key.lastIndexOf('/') + 1)
+    if (!this.#listings.has(prefix)) {
+      const sizes = new Map<string, number>()
+      for await (const page of this.walk.bucketOf(archiveIdOf(key)).listSizes(prefix)) {
+        for (const [listed, bytes] of page) sizes.set(listed, bytes)
+        await this.walk.pace()
+      }
+      this.#listings.set(prefix, sizes)
+    }
+    return this.#listings.get(prefix)!.get(key) ?? -1
+  }
+}
