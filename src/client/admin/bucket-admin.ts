@@ -2,11 +2,23 @@
 
 import { bucketUrlFault } from '../../base/bucket-url.ts'
 import { throwIf, weirError } from '../../base/error-code.ts'
+import { topicNameFault } from '../../metadata/topic-name.ts'
+import type { Method } from '../../ports.ts'
+import type { RestoreClusterResponse } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { NO_TOPIC, type ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError, failureReason, isRetriableError } from '../errors.ts'
 import { callBroker, deadlineOf } from './admin-caller.ts'
-import type { BucketAdmin, BucketProbe, PartitionTier, RestoreStatus, WaitForRestoreOptions } from './bucket-types.ts'
+import { verifyBackup } from './backup-verification.ts'
+import type {
+  BucketAdmin,
+  BucketProbe,
+  PartitionTier,
+  RestorePlan,
+  RestoreStatus,
+  RestoreTopicOptions,
+  WaitForRestoreOptions
+} from './bucket-types.ts'
 import { attempts, durationOption } from './polling.ts'
 import { leaderReport } from './replica-description.ts'
 import { observeReplicas } from './replica-observer.ts'
@@ -17,6 +29,8 @@ const RESTORE_ATTEMPT_MS = 120_000
 const PROBE_TIMEOUT_MS = 7_000
 /** How long an upload may take before the backup counts as late. */
 const UPLOAD_MS = 10_000
+/** A leader reports damage until its next attempt, even if the object is back or the loss has been accepted. */
+const DAMAGE_GRACE_MS = 10_000
 
 export function bucketAdmin(cluster: ClusterClient): BucketAdmin {
   const { backups } = methods
@@ -29,13 +43,20 @@ export function bucketAdmin(cluster: ClusterClient): BucketAdmin {
     },
     describeTier: (topic) => describeTier(cluster, topic),
     probeBucket: () => probeBucket(cluster),
-    restoreCluster: async ({ archiveId = '', atMs, from, topics = [], validateOnly = false }) => {
+    verifyBackup: (options = {}) => verifyBackup(cluster, options),
+    restoreCluster: async (options) => {
+      const { archiveId = '', downloadedTopics = [], from, topics = [] } = options
       throwIf(bucketUrlFault(from))
-      const request = { url: from, archiveId, topics, atMs, dryRun: validateOnly }
-      const plan = await cluster.callBroker(backups.restoreCluster, request, deadlineOf(cluster), RESTORE_ATTEMPT_MS)
-      return { ...plan, point: plan.point! }
+      const request = { url: from, archiveId, topics, downloadedTopics, ...restoreFields(options) }
+      return await startRestore(cluster, backups.restoreCluster, request)
     },
-    describeRestore: () => describeRestore(cluster),
+    restoreTopic: async (topic, options = {}) => {
+      const { newName = topic } = options
+      throwIf(topicNameFault(topic) ?? topicNameFault(newName))
+      return await startRestore(cluster, backups.restoreTopic, { topic, newName, ...restoreFields(options) })
+    },
+    // Earlier releases ignored the argument, which can be anything in `promise.then(admin.describeRestore)`.
+    describeRestore: (options) => describeRestore(cluster, typeof options?.topic === 'string' ? options.topic : ''),
     waitForRestore: (options = {}) => waitForRestore(cluster, options)
   }
 }
@@ -61,8 +82,8 @@ async function probeBucket(cluster: ClusterClient): Promise<BucketProbe[]> {
   const { brokers } = await callBroker(cluster, methods.data.getMetadata, { topics: [NO_TOPIC] })
   const probe = async (broker: number, address: string): Promise<BucketProbe[]> => {
     try {
-      const { error, url } = await cluster.callAt(address, methods.backups.probeBucket, {}, PROBE_TIMEOUT_MS)
-      return url === '' ? [] : [{ broker, url, ...(error !== '' && { error }) }]
+      const { error, url, versioned } = await cluster.callAt(address, methods.backups.probeBucket, {}, PROBE_TIMEOUT_MS)
+      return url === '' ? [] : [{ broker, url, ...(error !== '' && { error }), ...(versioned && { versioned }) }]
     } catch (caught) {
       const error = asWeirError(caught)
       if (!isRetriableError(error)) throw error
@@ -73,16 +94,30 @@ async function probeBucket(cluster: ClusterClient): Promise<BucketProbe[]> {
   return (await Promise.all(running.map(({ address, id }) => probe(id, address)))).flat()
 }
 
-async function describeRestore(cluster: ClusterClient): Promise<RestoreStatus> {
-  const { point, state, ...status } = await callBroker(cluster, methods.backups.describeRestore, {})
+function restoreFields({ acceptLoss = false, atMs, validateOnly = false }: RestoreTopicOptions) {
+  return { acceptLoss, atMs, dryRun: validateOnly }
+}
+
+async function startRestore<Req>(
+  cluster: ClusterClient,
+  method: Method<Req, RestoreClusterResponse>,
+  request: Req
+): Promise<RestorePlan> {
+  const plan = await cluster.callBroker(method, request, deadlineOf(cluster), RESTORE_ATTEMPT_MS)
+  return { ...plan, point: plan.point! }
+}
+
+async function describeRestore(cluster: ClusterClient, topic = ''): Promise<RestoreStatus> {
+  const { point, state, ...status } = await callBroker(cluster, methods.backups.describeRestore, { topic })
   return { state: state as RestoreStatus['state'], ...status, ...(point && { point }) }
 }
 
 async function waitForRestore(cluster: ClusterClient, options: WaitForRestoreOptions): Promise<RestoreStatus> {
   const timeoutMs = durationOption(cluster, 'timeoutMs', options.timeoutMs)
   let failure: unknown
+  let undamagedMs = cluster.nowMs
   for await (const _ of attempts(cluster, timeoutMs)) {
-    const status = await describeRestore(cluster).catch((error: unknown) => {
+    const status = await describeRestore(cluster, options.topic).catch((error: unknown) => {
       if (!isRetriableError(error)) throw error
       failure = error
     })
@@ -90,6 +125,11 @@ async function waitForRestore(cluster: ClusterClient, options: WaitForRestoreOpt
     options.onProgress?.(status)
     const { partitions, problems, restoredPartitions, state } = status
     if (state === 'done') return status
+    const damage = problems.find(({ code }) => code === 'damaged')
+    if (damage === undefined) undamagedMs = cluster.nowMs
+    else if (cluster.nowMs - undamagedMs >= DAMAGE_GRACE_MS) {
+      throw weirError('INVALID_REQUEST', `the restore has stopped: ${damage.message}`)
+    }
     // A broker with outdated metadata does not know the restore yet.
     const progress =
       state === 'none' ? 'none has started' : `${restoredPartitions} of ${partitions} partitions are done`

@@ -1,8 +1,8 @@
 // The validation rules for the arguments of the bucket methods. Unknown keys are rejected, because ignoring one could
 // start a restore in place of a dry run.
 
-import { BOOLEAN, CHECKED_ON_USE, FUNCTION, INTEGER, required, STRING } from '../arguments/argument-rules.ts'
-import type { RestoreOptions, WaitForRestoreOptions } from './bucket-types.ts'
+import { BOOLEAN, CHECKED_ON_USE, FUNCTION, INTEGER, oneOf, required, STRING } from '../arguments/argument-rules.ts'
+import type { RestoreOptions, RestoreTopicOptions, VerifyBackupOptions, WaitForRestoreOptions } from './bucket-types.ts'
 import { strict, TOPICS } from './mirror-arguments.ts'
 
 const RESTORE = strict<RestoreOptions>({
@@ -10,7 +10,24 @@ const RESTORE = strict<RestoreOptions>({
   archiveId: STRING,
   topics: TOPICS,
   atMs: INTEGER,
-  validateOnly: BOOLEAN
+  validateOnly: BOOLEAN,
+  acceptLoss: BOOLEAN,
+  downloadedTopics: TOPICS
+})
+const RESTORE_TOPIC = strict<RestoreTopicOptions>({
+  newName: STRING,
+  atMs: INTEGER,
+  validateOnly: BOOLEAN,
+  acceptLoss: BOOLEAN
+})
+const WAIT = { timeoutMs: CHECKED_ON_USE, onProgress: FUNCTION }
+const VERIFY = strict<VerifyBackupOptions>({
+  from: STRING,
+  archiveId: STRING,
+  topics: TOPICS,
+  atMs: INTEGER,
+  depth: oneOf('existence', 'downloads', 'content'),
+  ...WAIT
 })
 
 export const BUCKET_PARAMETERS = {
@@ -18,6 +35,11 @@ export const BUCKET_PARAMETERS = {
   describeTier: [['topic', required(STRING)]],
   probeBucket: [],
   restoreCluster: [['options', required(RESTORE)]],
-  describeRestore: [],
-  waitForRestore: [['options', strict<WaitForRestoreOptions>({ timeoutMs: CHECKED_ON_USE, onProgress: FUNCTION })]]
+  restoreTopic: [
+    ['topic', required(STRING)],
+    ['options', RESTORE_TOPIC]
+  ],
+  verifyBackup: [['options', VERIFY]],
+  describeRestore: [['options', CHECKED_ON_USE]],
+  waitForRestore: [['options', strict<WaitForRestoreOptions>({ topic: STRING, ...WAIT })]]
 } as const

@@ -3,6 +3,8 @@
 export interface BucketAdmin {
   /** Reports the newest restore point, what it leaves out, and what prevents the next one. */
   describeBackup(): Promise<BackupStatus>
+  /** Checks every object that a restore point needs. Damage does not reject the call, so check `intact`. */
+  verifyBackup(options?: VerifyBackupOptions): Promise<BackupVerification>
   /**
    * Reports which records of a topic are in the bucket. Omits partitions that are not tiered or whose leader does not
    * respond, and all of them without the DESCRIBE_CONFIGS permission.
@@ -12,11 +14,20 @@ export interface BucketAdmin {
   probeBucket(): Promise<readonly BucketProbe[]>
   /**
    * Starts to restore this cluster, which must be empty, from a bucket. The restore continues without this client, and
-   * the call is safe to repeat. It needs the ALL permission on the cluster.
+   * the call is safe to repeat. It needs the ALL permission on the cluster. It rejects a point that lacks an object,
+   * but does not read the records: use `verifyBackup` first to find corrupt ones while the cluster is still empty.
    */
   restoreCluster(options: RestoreOptions): Promise<RestorePlan>
-  describeRestore(): Promise<RestoreStatus>
-  /** Resolves when the restore is done. Rejects with REQUEST_TIMED_OUT, which does not cancel it. */
+  /**
+   * Starts to restore one topic from this cluster's backup, as a new topic with unlimited retention. It needs the READ
+   * permission on the original and CREATE on the new name. Follow it with `waitForRestore({ topic })`.
+   */
+  restoreTopic(topic: string, options?: RestoreTopicOptions): Promise<RestorePlan>
+  describeRestore(options?: DescribeRestoreOptions): Promise<RestoreStatus>
+  /**
+   * Resolves when the restore is done. Rejects with INVALID_REQUEST if it has stopped at a missing or corrupt object,
+   * or with REQUEST_TIMED_OUT. Neither cancels it.
+   */
   waitForRestore(options?: WaitForRestoreOptions): Promise<RestoreStatus>
 }
 
@@ -33,6 +44,21 @@ export interface BackupProblem {
   readonly message: string
   /** Empty unless the problem concerns one topic. */
   readonly topic: string
+}
+
+/** An object that is missing or corrupt, and the records of one partition that need it. */
+export interface BackupDamage {
+  /** `missing` or `corrupt`. */
+  readonly code: string
+  /** Relative to the bucket's URL. */
+  readonly key: string
+  /** Both are empty if the object belongs to no single topic, or if the caller may not describe the topic. */
+  readonly topic: string
+  readonly topicId: string
+  /** These are -1 if they are unknown. `toOffset` is exclusive. */
+  readonly partition: number
+  readonly fromOffset: number
+  readonly toOffset: number
 }
 
 export interface BackupStatus {
@@ -56,6 +82,48 @@ export interface BackupStatus {
   /** The archives that the cluster used before. `needed` is false once none of its tiers and points can need one. */
   readonly earlierArchives: readonly { readonly archiveId: string; readonly url: string; readonly needed: boolean }[]
   readonly problems: readonly BackupProblem[]
+  /**
+   * When the last complete background checks began, in milliseconds since the Unix epoch. Each is absent until the
+   * broker that now coordinates the backup has completed one.
+   */
+  readonly existenceVerifiedMs?: number | undefined
+  readonly contentVerifiedMs?: number | undefined
+  /** What the newest point, the tiers and the oldest point lack, up to 1,000 entries. */
+  readonly damage: readonly BackupDamage[]
+}
+
+/**
+ * `existence` compares the sizes of the objects, and `content` reads them and verifies their checksums. `downloads`
+ * reads what a restore of the cluster downloads, and checks only the existence of tiered records.
+ */
+export type VerificationDepth = 'existence' | 'downloads' | 'content'
+
+export interface VerifyBackupOptions extends Pick<RestoreOptions, 'archiveId' | 'atMs'> {
+  /** The `remote.storage.url` of another cluster. It needs the ALL permission. Default: this cluster's backup. */
+  readonly from?: string | undefined
+  /** Checks only what a restore of these topics needs. */
+  readonly topics?: readonly string[] | undefined
+  /** Default: `existence`. */
+  readonly depth?: VerificationDepth | undefined
+  /** Default: the `timeoutMs` of the connection. */
+  readonly timeoutMs?: number | undefined
+  readonly onProgress?: ((checked: Pick<BackupVerification, 'objects' | 'bytes'>) => void) | undefined
+}
+
+export interface BackupVerification {
+  /** True if the check found no damage at its depth. */
+  readonly intact: boolean
+  readonly archiveId: string
+  readonly point: RestorePoint
+  readonly depth: VerificationDepth
+  /** What was checked. */
+  readonly objects: number
+  readonly bytes: number
+  /** Up to 1,000 entries. `omittedDamage` counts the others. */
+  readonly damage: readonly BackupDamage[]
+  readonly omittedDamage: number
+  /** With damage, an earlier point that passes the same check, if one was found. */
+  readonly earlierPoint?: RestorePoint
 }
 
 export interface PartitionTier {
@@ -77,6 +145,8 @@ export interface BucketProbe {
   readonly url: string
   /** Which request failed, and why. Absent if all succeeded. */
   readonly error?: string
+  /** Present if the bucket keeps the versions of deleted objects. */
+  readonly versioned?: true
 }
 
 export interface RestoreOptions {
@@ -90,6 +160,15 @@ export interface RestoreOptions {
   readonly atMs?: number | undefined
   /** Resolves with the plan without changing anything. */
   readonly validateOnly?: boolean | undefined
+  /** Skips the records of missing and corrupt objects, also in a running restore. `listDataLosses` reports them. */
+  readonly acceptLoss?: boolean | undefined
+  /** The topics whose tiered records are downloaded, instead of being served from the old archive. */
+  readonly downloadedTopics?: readonly string[] | undefined
+}
+
+export interface RestoreTopicOptions extends Pick<RestoreOptions, 'atMs' | 'validateOnly' | 'acceptLoss'> {
+  /** The name of the new topic, which must not exist. Default: the original name. */
+  readonly newName?: string | undefined
 }
 
 export interface RestorePlan {
@@ -101,6 +180,8 @@ export interface RestorePlan {
   readonly acls: number
   /** What will differ from the old cluster, such as a lower replication factor. */
   readonly warnings: readonly BackupProblem[]
+  /** The known damage that `acceptLoss` accepts. */
+  readonly damage: readonly BackupDamage[]
 }
 
 export interface RestoredTopic {
@@ -123,7 +204,12 @@ export interface RestoreStatus {
   readonly problems: readonly BackupProblem[]
 }
 
-export interface WaitForRestoreOptions {
+export interface DescribeRestoreOptions {
+  /** A topic that `restoreTopic` created. Default: the restore of the cluster. */
+  readonly topic?: string | undefined
+}
+
+export interface WaitForRestoreOptions extends DescribeRestoreOptions {
   /** Default: the `timeoutMs` of the connection. */
   readonly timeoutMs?: number | undefined
   readonly onProgress?: ((status: RestoreStatus) => void) | undefined
