@@ -156,6 +156,8 @@ class ChangeList {
       case 'internalTopic':
       case 'restore':
       case 'topicRestore':
+      case 'topicSource':
+      case 'restoreGap':
       case 'producerIds':
       case 'schemaIdSkips':
       case 'jobTopic':

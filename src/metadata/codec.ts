@@ -23,6 +23,7 @@ import type {
   UnverifiedElection
 } from './records.ts'
 import type { StoredRef, TierHead } from './remote.ts'
+import type { RestoreOptions } from './restore.ts'
 
 /**
  * Thrown when metadata cannot be read because it is corrupt or was written by a newer release. The node cannot continue
@@ -101,6 +102,13 @@ const ids: MetadataFieldCodec<readonly number[]> = {
     for (let index = 0; index < count; index++) read[index] = from.varint()
     return read
   }
+}
+const restoreOptions: MetadataFieldCodec<RestoreOptions> = {
+  write: (to, { acceptsLoss, downloadedTopics }) => {
+    flag.write(to, acceptsLoss)
+    listOf(text).write(to, downloadedTopics)
+  },
+  read: (from) => ({ acceptsLoss: flag.read(from), downloadedTopics: listOf(text).read(from) })
 }
 const uncleanElection: MetadataFieldCodec<UncleanElection> = {
   write: (to, { leaderEpoch, overruled }) => {
@@ -487,7 +495,7 @@ const SCHEMAS: Schemas = {
   restore: {
     number: 44,
     version: 0,
-    level: 3,
+    level: ({ options }) => (options === undefined ? 3 : 4),
     fields: {
       url: text,
       archiveId: text,
@@ -496,7 +504,8 @@ const SCHEMAS: Schemas = {
       topics: listOf(text),
       state: named({ metadata: 0, records: 1, done: 2 }),
       steps: int,
-      epochBase: offset
+      epochBase: offset,
+      options: extended(restoreOptions)
     }
   },
   topicRestore: {
@@ -504,6 +513,26 @@ const SCHEMAS: Schemas = {
     version: 0,
     level: 3,
     fields: { topicId, leaderEpoch: int, startOffsets: listOf(offset), endOffsets: listOf(offset) }
+  },
+  topicSource: {
+    number: 52,
+    version: 0,
+    level: 4,
+    fields: {
+      topicId,
+      sourceTopicId: text,
+      archiveId: text,
+      pointSequence: offset,
+      pointTimeMs: offset,
+      acceptsLoss: flag,
+      isDone: flag
+    }
+  },
+  restoreGap: {
+    number: 53,
+    version: 0,
+    level: 4,
+    fields: { topicId, partition: int, fromOffset: offset, toOffset: offset }
   },
   schemaIdSkips: { number: 48, version: 0, level: 3, fields: { count: int } },
   history: {

@@ -42,7 +42,7 @@ import type {
   TopicMirrorRecord
 } from './records.ts'
 import { remoteDifference, RemoteDraft } from './remote-records.ts'
-import type { RestoreImage, RestoreRecord, TopicRestore } from './restore.ts'
+import type { RestoreGap, RestoreImage, RestoreRecord, TopicRestore, TopicSource } from './restore.ts'
 
 /** Limits on the request deduplication cache: the number of requests, and the total length of their ids and replies. */
 const REQUESTS_MAX = 1_000
@@ -60,6 +60,8 @@ interface TopicDraft {
   firstCheckedEpochs?: readonly number[]
   mirror?: TopicMirror
   restored?: TopicRestore
+  source?: TopicSource
+  gaps?: readonly RestoreGap[]
 }
 
 /**
@@ -153,6 +155,8 @@ export class MetadataDelta {
         return
       case 'restore':
       case 'topicRestore':
+      case 'topicSource':
+      case 'restoreGap':
         return this.#setRestore(record)
       case 'jobTopic':
         this.#draft(record.topicId).hasJobs = true
@@ -313,6 +317,13 @@ export class MetadataDelta {
     if (record.kind === 'restore') {
       const { kind: _kind, ...restore } = record
       this.#restore = restore
+    } else if (record.kind === 'topicSource') {
+      const { kind: _kind, topicId, ...source } = record
+      this.#draft(topicId).source = source
+    } else if (record.kind === 'restoreGap') {
+      const { kind: _kind, topicId, ...gap } = record
+      const draft = this.#draft(topicId)
+      draft.gaps = [...(draft.gaps ?? []), gap]
     } else {
       const { kind: _kind, topicId, ...restored } = record
       this.#draft(topicId).restored = restored
@@ -647,6 +658,10 @@ function* topicDifference(old: TopicImage | undefined, next: TopicImage): Genera
     yield { kind: 'checkedEpochs', topicId: next.id, epochs: next.firstCheckedEpochs }
   }
   if (next.restored && !old.restored) yield { kind: 'topicRestore', topicId: next.id, ...next.restored }
+  if (next.source && JSON.stringify(next.source) !== JSON.stringify(old.source)) {
+    yield { kind: 'topicSource', topicId: next.id, ...next.source }
+  }
+  for (const gap of next.gaps?.slice(old.gaps?.length) ?? []) yield { kind: 'restoreGap', topicId: next.id, ...gap }
   if (next.isInternal && !old.isInternal) yield { kind: 'internalTopic', topicId: next.id }
   if (next.hasJobs && !old.hasJobs) yield { kind: 'jobTopic', topicId: next.id }
   for (const [partition, image] of next.partitions.entries()) {

@@ -24,7 +24,7 @@ import type {
 } from './records.ts'
 import { remoteRecords } from './remote-records.ts'
 import { NO_REMOTE, type RemoteImage } from './remote.ts'
-import type { RestoreImage, TopicRestore } from './restore.ts'
+import type { RestoreGap, RestoreImage, TopicRestore, TopicSource } from './restore.ts'
 
 export type { PartitionImage } from './records.ts'
 
@@ -72,6 +72,9 @@ export interface TopicImage {
   readonly mirror?: TopicMirror
   /** Set if a restore from a bucket created the topic. */
   readonly restored?: TopicRestore
+  /** Set if that restore was one of this topic alone. */
+  readonly source?: TopicSource
+  readonly gaps?: readonly RestoreGap[]
 }
 
 /** A topic that clients no longer see, as it was when it was deleted. */
@@ -336,6 +339,8 @@ export function topicRecords(topic: TopicImage): MetadataRecord[] {
   for (const marker of topic.missedMarkers ?? []) records.push({ kind: 'missedMarker', topicId: topic.id, ...marker })
   if (topic.mirror) records.push({ kind: 'topicMirror', topicId: topic.id, ...topic.mirror })
   if (topic.restored) records.push({ kind: 'topicRestore', topicId: topic.id, ...topic.restored })
+  if (topic.source) records.push({ kind: 'topicSource', topicId: topic.id, ...topic.source })
+  for (const gap of topic.gaps ?? []) records.push({ kind: 'restoreGap', topicId: topic.id, ...gap })
   if (topic.firstCheckedEpochs)
     records.push({ kind: 'checkedEpochs', topicId: topic.id, epochs: topic.firstCheckedEpochs })
   if (topic.isInternal) records.push({ kind: 'internalTopic', topicId: topic.id })

@@ -1,4 +1,9 @@
-// The metadata of a cluster that is restored from a bucket. See docs/internals/restore.md.
+// The metadata of a cluster or a topic that is restored from a bucket. See docs/internals/restore.md.
+
+import { currentArchive, type RemoteImage } from './remote.ts'
+
+/** The level that adds `TopicSource`, `RestoreGap` and the options of a restore. */
+export const TOPIC_RESTORE_LEVEL = 4
 
 /** What a cluster is restored from. Every broker derives the same steps from it. */
 export interface RestoreSource {
@@ -17,6 +22,14 @@ export interface RestoreImage extends RestoreSource {
   readonly steps: number
   /** See `epochCeiling`. */
   readonly epochBase: number
+  /** Absent if every option has its default. */
+  readonly options?: RestoreOptions
+}
+
+export interface RestoreOptions {
+  readonly acceptsLoss: boolean
+  /** The names of the topics whose tiered records are downloaded instead of being served from the old archive. */
+  readonly downloadedTopics: readonly string[]
 }
 
 /** The end offset of a partition about which the restore point says nothing. It starts again at offset 0. */
@@ -30,10 +43,27 @@ export interface TopicRestore {
   readonly endOffsets: readonly number[]
 }
 
-/** Sets `MetadataImage.restore` or `TopicImage.restored`. Needs feature level 3. */
+/** The origin of a single topic that was restored into a running cluster, under a new id. */
+export interface TopicSource extends Pick<RestoreSource, 'archiveId' | 'pointSequence' | 'pointTimeMs'> {
+  readonly sourceTopicId: string
+  readonly acceptsLoss: boolean
+  readonly isDone: boolean
+}
+
+/** Offsets that a restore has given up. Every leader skips them, even if their object has returned. */
+export interface RestoreGap {
+  readonly partition: number
+  readonly fromOffset: number
+  /** Exclusive. */
+  readonly toOffset: number
+}
+
+/** Sets `MetadataImage.restore`, `TopicImage.restored` or `TopicImage.source`, or adds to `TopicImage.gaps`. */
 export type RestoreRecord =
   | ({ readonly kind: 'restore' } & RestoreImage)
   | ({ readonly kind: 'topicRestore'; readonly topicId: string } & TopicRestore)
+  | ({ readonly kind: 'topicSource'; readonly topicId: string } & TopicSource)
+  | ({ readonly kind: 'restoreGap'; readonly topicId: string } & RestoreGap)
 
 interface MaybeRestored {
   readonly offset: number
@@ -55,4 +85,17 @@ export function epochCeiling({ offset, restore }: MaybeRestored): number {
 export function isSameSource(a: RestoreSource, b: RestoreSource): boolean {
   const isSamePoint = a.url === b.url && a.archiveId === b.archiveId && a.pointSequence === b.pointSequence
   return isSamePoint && a.topics.join() === b.topics.join()
+}
+
+/** Returns the oldest point of the current archive that a topic is still being restored from, or Infinity. */
+export function pinnedSequence(image: {
+  readonly remote: RemoteImage
+  readonly topics: ReadonlyMap<string, { readonly source?: TopicSource }>
+}): number {
+  const archiveId = currentArchive(image)?.id
+  let oldest = Infinity
+  for (const { source } of image.topics.values()) {
+    if (source?.isDone === false && source.archiveId === archiveId) oldest = Math.min(oldest, source.pointSequence)
+  }
+  return oldest
 }

@@ -95,9 +95,20 @@ function recoverySamples(random: () => number) {
       topics: [text()],
       state: flag() ? 'metadata' : 'done',
       steps: int(),
-      epochBase: offset()
+      epochBase: offset(),
+      ...(flag() && { options: { acceptsLoss: flag(), downloadedTopics: [text()] } })
     }),
     topicRestore: () => ({ topicId: text(), leaderEpoch: int(), startOffsets: [offset()], endOffsets: [offset()] }),
+    topicSource: () => ({
+      topicId: text(),
+      sourceTopicId: text(),
+      archiveId: text(),
+      pointSequence: offset(),
+      pointTimeMs: offset(),
+      acceptsLoss: flag(),
+      isDone: flag()
+    }),
+    restoreGap: () => ({ topicId: text(), partition: int(), fromOffset: offset(), toOffset: offset() }),
     retainTopic: () => ({
       topicId: text(),
       deletedOffset: int(),
@@ -361,6 +372,17 @@ export const EACH_KIND: readonly MetadataRecord[] = [
     epochBase: 9
   },
   { kind: 'topicRestore', topicId: 't1', leaderEpoch: 1, startOffsets: [0, 2], endOffsets: [4, 2] },
+  {
+    kind: 'topicSource',
+    topicId: 't1',
+    sourceTopicId: 't0',
+    archiveId: 'a',
+    pointSequence: 3,
+    pointTimeMs: 5,
+    acceptsLoss: true,
+    isDone: false
+  },
+  { kind: 'restoreGap', topicId: 't1', partition: 0, fromOffset: 1, toOffset: 3 },
   { kind: 'checkedEpochs', topicId: 't1', epochs: [1, 4] },
   { kind: 'jobTopic', topicId: 't1' },
   { kind: 'internalTopic', topicId: 't1' },
