@@ -11,6 +11,7 @@ import {
 } from '../../../src/archive/backup/point.ts'
 import { encodeObject } from '../../../src/archive/envelope.ts'
 import { putObject } from '../../../src/archive/object-ref.ts'
+import type { Damage } from '../../../src/archive/walk.ts'
 import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isRestoring } from '../../../src/metadata/restore.ts'
@@ -28,7 +29,8 @@ export class Rounds {
   published: RoundRef | undefined
   /** Set if the latest round has lost an object. The next round then uploads everything. */
   isDamaged = false
-  sparsePacks: readonly string[] = []
+  /** What the next round repairs. The round empties it, unless it has been replaced meanwhile. */
+  repairs: { readonly sparsePacks: readonly string[]; readonly damage: readonly Damage[] } = { sparsePacks: [], damage: [] }
   readonly #deps: BackupDependencies
   /** The last round that this broker committed. */
   #last: { readonly key: string; readonly round: Round; readonly image: MetadataImage } | undefined
@@ -57,7 +59,8 @@ export class Rounds {
       const image = await attempt.cut()
       const endTimeMs = Math.floor(clock.wallMs()) + 1
       if (isRestoring(image)) return [RESTORING]
-      const uploads = await attempt.upload(image, { ...target, previousKey, sparsePacks: this.sparsePacks })
+      const damage = this.repairs.damage.map((one) => ({ ...one, topic: '' }))
+      const uploads = await attempt.upload(image, { ...target, ...this.repairs, previousKey, damage })
       const problems = uploads.flatMap((upload) => upload.problems).slice(0, PROBLEMS_MAX)
       if (problems.length > 0 && uploads.every(({ uploadedBytes }) => uploadedBytes === 0)) return problems
       const indexes = uploads.map((one) => ({ key: one.indexKey, bytes: one.indexBytes, crc: one.indexCrc }))

@@ -95,13 +95,14 @@ export class BackupSweeper {
       const exists = await unlessLost(this.#deps, id, () => bucket.get(key, () => true, { position: 0, length: 1 }))
       if (exists === undefined) return this.#reportDamage(state.latest)
     }
-    this.#rounds.sparsePacks = [...current]
+    const sparsePacks = [...current]
       .filter(
         ([, { bytes, isMovable, usedBytes }]) =>
           isMovable && bytes - usedBytes >= Math.max(UNUSED_BYTES_MIN, 3 * usedBytes)
       )
       .slice(0, SPARSE_PACKS_MAX)
       .map(([key]) => key)
+    this.#rounds.repairs = { sparsePacks, damage: [] }
   }
 
   async #reportDamage(round: RoundRef): Promise<void> {

@@ -78,11 +78,13 @@ export class Uploader {
       await archives.verify(archive.id)
       this.#own = { ref, entries }
     }
+    const complete = new Set(uploads.flatMap(({ entry, isComplete }) => (isComplete ? partitionKey(entry) : [])))
     return {
       indexKey: ref.key,
       indexBytes: ref.bytes,
       indexCrc: ref.crc,
       uploadedBytes: packs.totalBytes,
+      failed: assignments.flatMap(({ isExcluded, key }) => (isExcluded || complete.has(key) ? [] : key)),
       problems: [...unfinished, ...problems].slice(0, PROBLEMS_MAX)
     }
   }

@@ -32,10 +32,13 @@ export interface PartitionBackup extends Chain {
   readonly isExcluded: boolean
   /** An unfinished copy of a compacted log, which later rounds continue until it can replace the chain. */
   readonly rewrite: Chain | undefined
+  /** True if a partial point repeats this entry from an earlier point. It is empty at offset 0 if there was none. */
+  readonly isStale?: boolean
 }
 
 const EXCLUDED = 1
 const HAS_REWRITE = 2
+const STALE = 4
 
 /** One slice of an index; see `encodeSliced`. */
 export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
@@ -45,7 +48,7 @@ export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
     const writeExtents = extentWriter(writer)
     let topicId = ''
     writeList(writer, partitions, (one) => {
-      writer.int8((one.isExcluded ? EXCLUDED : 0) | (one.rewrite ? HAS_REWRITE : 0))
+      writer.int8((one.isExcluded ? EXCLUDED : 0) | (one.rewrite ? HAS_REWRITE : 0) | (one.isStale ? STALE : 0))
       writer.string(one.topicId === topicId ? '' : one.topicId)
       topicId = one.topicId
       writer.uvarint(one.partition)
@@ -75,6 +78,7 @@ export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
         lastEpoch: reader.varint(),
         purgedOffset: reader.varlong(),
         isExcluded: (flags & EXCLUDED) !== 0,
+        ...((flags & STALE) !== 0 && { isStale: true }),
         ...readChain(),
         rewrite: flags & HAS_REWRITE ? readChain() : undefined
       }

@@ -273,7 +273,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Replica/InspectShares': of({ partitions: [] }),
   'Replica/InspectRestore': of({}),
   'Replica/CutBackup': of({ attempt: '', step: 'cancel', metadataOffset: 0 }),
-  'Replica/UploadBackup': of({ attempt: '', archiveId: '', sequence: 0, previousKey: '', topics: [], sparsePacks: [] }),
+  'Replica/UploadBackup': of({ attempt: '', archiveId: '', sequence: 0, previousKey: '', topics: [], sparsePacks: [], damage: [] }),
   'Replica/InspectCopies': of({ mirror: 'gone' }),
   'Replica/ListShareJobs': of({ group: 'hidden-gone', ...partition, topicId: '', offset: 0, state: '', limit: 1 }),
   'Replica/AlterShareJob': of({ group: 'hidden-gone', ...partition, topicId: '', offset: 0, cancel: false }),

@@ -1,6 +1,7 @@
 // Original file: src/proto/weir/v1/internal/replica.proto
 
 import type { TopicToBackUp as _weir_v1_TopicToBackUp, TopicToBackUp__Output as _weir_v1_TopicToBackUp__Output } from '../../weir/v1/TopicToBackUp.ts';
+import type { BackupDamage as _weir_v1_BackupDamage, BackupDamage__Output as _weir_v1_BackupDamage__Output } from '../../weir/v1/BackupDamage.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface UploadBackupRequest {
@@ -10,6 +11,7 @@ export interface UploadBackupRequest {
   'previousKey'?: (string);
   'topics'?: (_weir_v1_TopicToBackUp)[];
   'sparsePacks'?: (string)[];
+  'damage'?: (_weir_v1_BackupDamage)[];
 }
 
 export interface UploadBackupRequest__Output {
@@ -19,4 +21,5 @@ export interface UploadBackupRequest__Output {
   'previousKey': (string);
   'topics': (_weir_v1_TopicToBackUp__Output)[];
   'sparsePacks': (string)[];
+  'damage': (_weir_v1_BackupDamage__Output)[];
 }

@@ -9,6 +9,7 @@ export interface UploadBackupResponse {
   'indexCrc'?: (number);
   'uploadedBytes'?: (number | string | Long);
   'problems'?: (_weir_v1_BackupProblem)[];
+  'failed'?: (string)[];
 }
 
 export interface UploadBackupResponse__Output {
@@ -17,4 +18,5 @@ export interface UploadBackupResponse__Output {
   'indexCrc': (number);
   'uploadedBytes': (number);
   'problems': (_weir_v1_BackupProblem__Output)[];
+  'failed': (string)[];
 }
