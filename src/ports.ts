@@ -191,16 +191,27 @@ export function isOutOfSpace(error: unknown): error is DiskError & { readonly co
 /**
  * The objects under one URL. An object appears whole or not at all. Every call may hang, or fail with an
  * `ObjectStoreError`, and a failed or aborted change may still take effect later. Use it through src/archive/bucket.ts.
+ * A call reports with `onProgress` that bytes have moved, which postpones its timeout.
  */
 export interface ObjectStore {
   /** Durably stores the concatenation of `parts`. It keeps no reference to them after it has returned. */
-  put(key: string, parts: readonly Uint8Array[], signal: AbortSignal): Promise<void>
+  put(
+    key: string,
+    parts: readonly Uint8Array[],
+    signal: AbortSignal,
+    onProgress?: () => void
+  ): Promise<StoredObject | void>
   /** The caller owns the result, which may be short or corrupt. */
-  get(key: string, range: ObjectRange | undefined, signal: AbortSignal): Promise<Uint8Array>
-  list(request: ObjectListRequest, signal: AbortSignal): Promise<ObjectPage>
+  get(key: string, range: ObjectRange | undefined, signal: AbortSignal, onProgress?: () => void): Promise<Uint8Array>
+  list(request: ObjectListRequest, signal: AbortSignal, onProgress?: () => void): Promise<ObjectPage>
   /** Deletes up to 1,000 objects. Missing objects are ignored. */
-  delete(keys: readonly string[], signal: AbortSignal): Promise<void>
+  delete(keys: readonly string[], signal: AbortSignal, onProgress?: () => void): Promise<void>
   close(): void
+}
+
+export interface StoredObject {
+  /** True if the store keeps the object's content after it is deleted. */
+  readonly isVersioned: boolean
 }
 
 export interface ObjectRange {
@@ -230,6 +241,9 @@ export interface ObjectStoreLocation {
   /** Empty for the AWS default, like `region`. */
   readonly endpoint: string
   readonly region: string
+  /** The server-side encryption of uploads. Absent or empty for the bucket's default, like `kmsKeyId`. */
+  readonly encryption?: string | undefined
+  readonly kmsKeyId?: string | undefined
 }
 
 export type ObjectFaultCode = 'missing' | 'corrupt' | 'denied' | 'no-bucket' | 'timeout' | 'unavailable'

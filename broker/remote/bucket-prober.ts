@@ -29,10 +29,11 @@ export function bucketProber(
   return async () => {
     running ??= findError().finally(() => (running = undefined))
     try {
-      return { url, error: await withTimeout(ports.timers, running, TIMEOUT_MS, timeout) }
+      const error = await withTimeout(ports.timers, running, TIMEOUT_MS, timeout)
+      return { url, error, versioned: archives.own?.isVersioned === true }
     } catch (error) {
       if (!(error instanceof ObjectStoreError)) throw error
-      return { url, error: error.message }
+      return { url, error: error.message, versioned: false }
     }
   }
 }

@@ -1,7 +1,7 @@
 // All access to an object store. It adds deadlines, retries and paging, and remembers what currently fails.
-// Every method rejects with ObjectStoreError within remote.storage.timeout.ms for each request.
+// Every method rejects with ObjectStoreError once a request has made no progress for remote.storage.timeout.ms.
 
-import { backoffMs, sleep, withTimeout } from '../base/async.ts'
+import { backoffMs, sleep } from '../base/async.ts'
 import {
   ObjectStoreError,
   type ObjectFaultCode,
@@ -15,6 +15,9 @@ const ATTEMPTS_MAX = 4
 const DELETED_KEYS_MAX = 1_000
 /** A listing fails after this many empty pages in a row, because a faulty store could return them forever. */
 const EMPTY_PAGES_MAX = 10_000
+const MIB = 1024 * 1024
+/** Linux's default limit for the send buffer of a socket. */
+const SEND_BUFFER_MIB = 4
 
 export type BucketOperation = 'put' | 'get' | 'list' | 'delete'
 export type BucketPorts = Pick<Ports, 'clock' | 'timers' | 'random' | 'metrics' | 'openObjectStore'>
@@ -23,6 +26,8 @@ export interface BucketConfig {
   readonly 'remote.storage.endpoint': string
   readonly 'remote.storage.region': string
   readonly 'remote.storage.timeout.ms': number
+  readonly 'remote.storage.encryption'?: string
+  readonly 'remote.storage.kms.key.id'?: string
 }
 
 export interface BucketFault {
@@ -40,6 +45,7 @@ export class Bucket {
   readonly #config: BucketConfig
   readonly #faults = new Map<BucketOperation, BucketFault>()
   #store: ObjectStore | undefined
+  #isVersioned = false
 
   /** Performs no I/O. `url` must have passed `bucketUrlFault`. */
   constructor(ports: BucketPorts, config: BucketConfig, url: string) {
@@ -49,7 +55,9 @@ export class Bucket {
     this.#store = ports.openObjectStore?.({
       url: this.url,
       endpoint: config['remote.storage.endpoint'],
-      region: config['remote.storage.region']
+      region: config['remote.storage.region'],
+      encryption: config['remote.storage.encryption'],
+      kmsKeyId: config['remote.storage.kms.key.id']
     })
   }
 
@@ -58,11 +66,19 @@ export class Bucket {
     return this.#faults.values().next().value
   }
 
+  /** True if the latest upload showed that deleted objects remain as noncurrent versions. */
+  get isVersioned(): boolean {
+    return this.#isVersioned
+  }
+
   /** `key` must never get other content. The caller must not modify `content` until the promise settles. */
   async put(key: string, content: Uint8Array | readonly Uint8Array[]): Promise<void> {
     const parts = content instanceof Uint8Array ? [content] : content
-    await this.#request('put', key, (store, signal) => store.put(key, parts, signal))
     const bytes = parts.reduce((sum, part) => sum + part.length, 0)
+    // Bytes leave the send buffer without visible progress, so each MiB that may be there adds half a timeout.
+    const timeouts = 1 + Math.min(Math.floor(bytes / MIB), SEND_BUFFER_MIB) / 2
+    const stored = await this.#request('put', key, (store, ...call) => store.put(key, parts, ...call), timeouts)
+    this.#isVersioned = stored?.isVersioned === true
     this.#ports.metrics.count('weir_remote_written_bytes_total', bytes)
   }
 
@@ -71,8 +87,8 @@ export class Bucket {
    * verify them, and throw an ObjectStoreError with the code `corrupt` to repeat the download.
    */
   get<T>(key: string, decode: (bytes: Uint8Array) => T, range?: ObjectRange): Promise<T> {
-    return this.#request('get', key, async (store, signal) => {
-      const bytes = await store.get(key, range, signal)
+    return this.#request('get', key, async (store, ...call) => {
+      const bytes = await store.get(key, range, ...call)
       this.#ports.metrics.count('weir_remote_read_bytes_total', bytes.length)
       if (range !== undefined && bytes.length !== range.length)
         throw new ObjectStoreError('corrupt', `got ${bytes.length} instead of ${range.length} bytes`)
@@ -94,7 +110,7 @@ export class Bucket {
   async delete(keys: readonly string[]): Promise<void> {
     for (let at = 0; at < keys.length; at += DELETED_KEYS_MAX) {
       const some = keys.slice(at, at + DELETED_KEYS_MAX)
-      await this.#request('delete', some[0]!, (store, signal) => store.delete(some, signal))
+      await this.#request('delete', some[0]!, (store, ...call) => store.delete(some, ...call))
     }
   }
 
@@ -110,8 +126,8 @@ export class Bucket {
     do {
       const request = { prefix, isShallow, token }
       const isLastChance = emptyPages >= EMPTY_PAGES_MAX
-      const listed = await this.#request('list', prefix, async (store, signal) => {
-        const page = await store.list(request, signal)
+      const listed = await this.#request('list', prefix, async (store, ...call) => {
+        const page = await store.list(request, ...call)
         if (page.nextToken !== undefined && (page.nextToken === request.token || isLastChance))
           throw new ObjectStoreError('corrupt', 'the listing does not advance')
         return page
@@ -122,17 +138,10 @@ export class Bucket {
     } while (token !== undefined)
   }
 
-  async #request<T>(operation: BucketOperation, key: string, send: Send<T>): Promise<T> {
-    const { clock, timers } = this.#ports
-    const timeoutMs = this.#config['remote.storage.timeout.ms']
-    const aborter = new AbortController()
-    const failures: string[] = []
+  async #request<T>(operation: BucketOperation, key: string, send: Send<T>, timeouts = 1): Promise<T> {
+    const { clock } = this.#ports
     try {
-      const result = await withTimeout(timers, this.#retry(send, aborter.signal, failures), timeoutMs, () => {
-        aborter.abort()
-        const cause = failures.length === 0 ? '' : `; before that: ${failures.at(-1)}`
-        return new ObjectStoreError('timeout', `timed out after remote.storage.timeout.ms=${timeoutMs}${cause}`)
-      })
+      const result = await this.#untilStalled(send, timeouts)
       this.#faults.delete(operation)
       return result
     } catch (error) {
@@ -150,13 +159,38 @@ export class Bucket {
     }
   }
 
-  async #retry<T>(send: Send<T>, signal: AbortSignal, failures: string[]): Promise<T> {
+  /** After its first progress, a request may stall for `timeouts` times the configured timeout. */
+  #untilStalled<T>(send: Send<T>, timeouts: number): Promise<T> {
+    const { timers } = this.#ports
+    const timeoutMs = this.#config['remote.storage.timeout.ms']
+    const aborter = new AbortController()
+    const failures: string[] = []
+    return new Promise((resolve, reject) => {
+      const expire = () => {
+        aborter.abort()
+        const cause = failures.length === 0 ? '' : `; before that: ${failures.at(-1)}`
+        const message = `timed out after remote.storage.timeout.ms=${timeoutMs} without progress${cause}`
+        reject(new ObjectStoreError('timeout', message))
+      }
+      let timer = timers.after(timeoutMs, expire)
+      const onProgress = () => {
+        if (aborter.signal.aborted) return
+        timers.cancel(timer)
+        timer = timers.after(timeouts * timeoutMs, expire)
+      }
+      void this.#retry(send, aborter.signal, onProgress, failures)
+        .then(resolve, reject)
+        .finally(() => timers.cancel(timer))
+    })
+  }
+
+  async #retry<T>(send: Send<T>, signal: AbortSignal, onProgress: () => void, failures: string[]): Promise<T> {
     const { metrics, random, timers } = this.#ports
     for (let attempt = 0; ; attempt++) {
       if (this.#store === undefined || signal.aborted) throw new ObjectStoreError('unavailable', 'the bucket is closed')
       metrics.count('weir_remote_requests_total')
       try {
-        return await send(this.#store, signal)
+        return await send(this.#store, signal, onProgress)
       } catch (error) {
         if (!isTemporary(error) || attempt + 1 === ATTEMPTS_MAX) throw error
         failures.push(error.message)
@@ -166,7 +200,7 @@ export class Bucket {
   }
 }
 
-type Send<T> = (store: ObjectStore, signal: AbortSignal) => Promise<T>
+type Send<T> = (store: ObjectStore, signal: AbortSignal, onProgress: () => void) => Promise<T>
 
 function isTemporary(error: unknown): error is ObjectStoreError {
   return error instanceof ObjectStoreError && (error.code === 'unavailable' || error.code === 'corrupt')

@@ -49,6 +49,20 @@ export const REMOTE_KEYS = {
     expected: 'a region such as eu-west-1',
     doc: 'The region of the bucket. If empty, it comes from AWS_REGION or the AWS profile, or is us-east-1'
   },
+  'remote.storage.encryption': {
+    type: 'text',
+    default: '',
+    form: /^(|AES256|aws:kms|aws:kms:dsse)$/,
+    expected: 'AES256, aws:kms or aws:kms:dsse',
+    doc: "The server-side encryption that uploads to S3 request. If empty, the bucket's default applies"
+  },
+  'remote.storage.kms.key.id': {
+    type: 'text',
+    default: '',
+    form: /^[\w:/.-]{0,2048}$/,
+    expected: 'the id, ARN or alias of a KMS key',
+    doc: 'The KMS key for uploads, which implies `aws:kms`. If empty, `aws:kms` uses the AWS managed key `aws/s3`'
+  },
   'remote.storage.generation': {
     type: 'int',
     unit: '',
@@ -70,6 +84,8 @@ export const REMOTE_KEYS = {
     default: 30_000,
     dynamic: true,
     featureLevel: 3,
-    doc: 'The time limit for one request to the bucket, including its retries'
+    doc:
+      'How long a request to the bucket, including its retries, may make no progress. An upload that has begun gets ' +
+      'half as much again for each of its first 4 MiB, which socket buffers may hold'
   }
 } as const satisfies KeyTable

@@ -8,7 +8,7 @@ import { parentPort, Worker, workerData } from 'node:worker_threads'
 import { DiskError } from '../ports.ts'
 
 export type ThreadFunctions<Name extends string> = Readonly<
-  Record<Name, (request: never, signal: AbortSignal) => Promise<unknown>>
+  Record<Name, (request: never, signal: AbortSignal, onProgress: () => void) => Promise<unknown>>
 >
 
 interface WorkerRequest {
@@ -25,6 +25,10 @@ interface WorkerReply {
   readonly value?: unknown
   readonly failure?: SerializedError
 }
+interface WorkerProgress {
+  readonly id: number
+  readonly progress: true
+}
 /** The serializable form of an error. An Error loses its class and custom fields when it is posted between threads. */
 interface SerializedError {
   readonly message: string
@@ -34,6 +38,7 @@ interface SerializedError {
 interface PendingWorkerCall {
   readonly resolve: (value: unknown) => void
   readonly reject: (reason: unknown) => void
+  readonly onProgress: (() => void) | undefined
 }
 
 /** The result of a function whose `buffer` moves to the caller's thread instead of being copied. */
@@ -62,8 +67,9 @@ export class WorkerClient {
       workerData: { serves: module },
       ...(hasInputType && { execArgv: [] })
     })
-    this.#worker.on('message', (reply: WorkerReply) => {
-      this.#settle(reply)
+    this.#worker.on('message', (reply: WorkerReply | WorkerProgress) => {
+      if ('progress' in reply) this.#waiting.get(reply.id)?.onProgress?.()
+      else this.#settle(reply)
     })
     this.#worker.on('error', (error) => {
       this.#fail(error)
@@ -84,7 +90,13 @@ export class WorkerClient {
    * Runs a function on the worker thread with a copy of `request`. Rejects with the error that the function throws, or
    * with `signal.reason` if the call is aborted. The buffer `moved` is not copied, and becomes empty in this thread.
    */
-  async call(name: string, request: unknown, signal?: AbortSignal, moved?: ArrayBuffer): Promise<unknown> {
+  async call(
+    name: string,
+    request: unknown,
+    signal?: AbortSignal,
+    moved?: ArrayBuffer,
+    onProgress?: () => void
+  ): Promise<unknown> {
     signal?.throwIfAborted()
     if (this.#exitError !== undefined) throw this.#exitError
     const id = ++this.#lastId
@@ -94,7 +106,7 @@ export class WorkerClient {
     signal?.addEventListener('abort', abort, { once: true })
     try {
       return await new Promise((resolve, reject) => {
-        this.#waiting.set(id, { resolve, reject })
+        this.#waiting.set(id, { resolve, reject, onProgress })
         this.#worker.postMessage({ id, name, request } satisfies WorkerRequest, moved && [moved])
       })
     } catch (error) {
@@ -138,7 +150,8 @@ export function serveThread<Name extends string>(module: string, functions: () =
     const { id, name, request } = message
     const aborter = new AbortController()
     running.set(id, aborter)
-    served[name as Name](request as never, aborter.signal)
+    const onProgress = () => port.postMessage({ id, progress: true } satisfies WorkerProgress)
+    served[name as Name](request as never, aborter.signal, onProgress)
       .then(
         (value) => {
           if (value instanceof Moved) port.postMessage({ id, value: value.value } satisfies WorkerReply, [value.buffer])

@@ -1,6 +1,6 @@
 // Opens real object stores in tests.
 
-import { Bucket } from '../../src/archive/bucket.ts'
+import { Bucket, type BucketConfig } from '../../src/archive/bucket.ts'
 import { openObjectStore } from '../../src/os/object-store/threaded-store.ts'
 import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
 import { ObjectStoreError } from '../../src/ports.ts'
@@ -16,7 +16,10 @@ export const BUCKET_PORTS = {
 }
 
 /** Sets dummy credentials for each test of the suite. Returns a function that opens a bucket until the test ends. */
-export function useBuckets(): (location: { readonly url: string; readonly endpoint: string }) => Bucket {
+export function useBuckets(): (
+  location: { readonly url: string; readonly endpoint: string },
+  settings?: Partial<BucketConfig>
+) => Bucket {
   const buckets: Bucket[] = []
   let saved: NodeJS.ProcessEnv
   beforeEach(() => {
@@ -28,11 +31,14 @@ export function useBuckets(): (location: { readonly url: string; readonly endpoi
     for (const name of Object.keys(process.env)) if (!(name in saved)) Reflect.deleteProperty(process.env, name)
     Object.assign(process.env, saved)
   })
-  return ({ endpoint, url }) => {
+  return ({ endpoint, url }, settings = {}) => {
     const config = {
       'remote.storage.endpoint': endpoint,
       'remote.storage.region': '',
-      'remote.storage.timeout.ms': 120_000
+      ...settings,
+      get 'remote.storage.timeout.ms'() {
+        return settings['remote.storage.timeout.ms'] ?? 120_000
+      }
     }
     buckets.push(new Bucket(BUCKET_PORTS, config, url))
     return buckets.at(-1)!

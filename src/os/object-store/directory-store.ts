@@ -18,16 +18,18 @@ import {
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
+import { noop } from '../../base/async.ts'
 import { free } from '../../base/free.ts'
 import { ObjectStoreError, type ObjectListRequest, type ObjectPage } from '../../ports.ts'
 import { errnoOf, tryRead, unlessMissing } from '../disk-error.ts'
-import { checkedKey, checkedSize, type GetRequest, type PutRequest, type StoreCalls } from './store-calls.ts'
+import { checkedKey, checkedSize, chunksOf, type GetRequest, type PutRequest, type StoreCalls } from './store-calls.ts'
 
 /** Holds the files that are being written. No key starts with a dot. */
 const UPLOADS = '.uploads'
 const ABANDONED_AFTER_MS = 3_600_000
 /** A backup contains every record and the users' credentials. */
 const DIRECTORY_MODE = 0o770
+const CHUNK_BYTES = 1024 * 1024
 const DENIED = new Set(['EACCES', 'EPERM', 'EROFS'])
 
 export class DirectoryStore implements StoreCalls {
@@ -40,14 +42,18 @@ export class DirectoryStore implements StoreCalls {
     this.#pageKeys = pageKeys
   }
 
-  put({ key, bytes }: PutRequest): void {
+  put({ key, bytes }: PutRequest, _signal?: AbortSignal, onProgress = noop): void {
     checkedSize(bytes.length)
     const [path, upload] = [this.#pathOf(key), join(this.#root, UPLOADS, randomUUID())]
+    const write = (fd: number) => {
+      for (const chunk of chunksOf(bytes, CHUNK_BYTES, onProgress)) writeFileSync(fd, chunk)
+      fsyncSync(fd)
+    }
     withStoreErrors(() => {
       const created = mkdirSync(dirname(upload), { recursive: true, mode: DIRECTORY_MODE })
       this.#removeAbandoned(dirname(upload))
       try {
-        writeFileSync(upload, bytes, { flush: true })
+        withFile(upload, write, 'w')
         mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE })
         renameSync(upload, path)
       } finally {
@@ -62,12 +68,14 @@ export class DirectoryStore implements StoreCalls {
     })
   }
 
-  get({ key, range }: GetRequest): Uint8Array {
+  get({ key, range }: GetRequest, _signal?: AbortSignal, onProgress = noop): Uint8Array {
     const read = (fd: number) => {
       const bytes = Buffer.allocUnsafeSlow(checkedSize(range?.length ?? fstatSync(fd).size))
       let at = 0
-      for (let got = -1; got !== 0 && at < bytes.length; at += got)
-        got = readSync(fd, bytes, at, bytes.length - at, (range?.position ?? 0) + at)
+      for (let got = -1; got !== 0 && at < bytes.length; at += got) {
+        got = readSync(fd, bytes, at, Math.min(bytes.length - at, CHUNK_BYTES), (range?.position ?? 0) + at)
+        onProgress()
+      }
       return bytes.subarray(0, at)
     }
     const bytes = withStoreErrors(() => unlessMissing(() => withFile(this.#pathOf(key), read)))
@@ -76,7 +84,7 @@ export class DirectoryStore implements StoreCalls {
   }
 
   /** The token is the last key of the previous page. */
-  list({ isShallow, prefix, token }: ObjectListRequest): ObjectPage {
+  list({ isShallow, prefix, token }: ObjectListRequest, _signal?: AbortSignal, onProgress = noop): ObjectPage {
     return withStoreErrors(() => {
       const keys: string[] = []
       const sizes: number[] = []
@@ -84,16 +92,20 @@ export class DirectoryStore implements StoreCalls {
         const size = isShallow ? 0 : unlessMissing(() => statSync(join(this.#root, key)).size)
         if (size === undefined) continue
         sizes.push(size)
+        onProgress()
         if (keys.push(key) === this.#pageKeys) return { keys, sizes, nextToken: key }
       }
       return { keys, sizes, nextToken: undefined }
     })
   }
 
-  delete(keys: readonly string[]): void {
+  delete(keys: readonly string[], _signal?: AbortSignal, onProgress = noop): void {
     withStoreErrors(() => {
       const paths = keys.map((key) => this.#pathOf(key))
-      for (const path of paths) rmSync(path, { force: true })
+      for (const path of paths) {
+        rmSync(path, { force: true })
+        onProgress()
+      }
       for (const dir of new Set(paths.map((path) => dirname(path)))) {
         unlessMissing(() => withFile(dir, fsyncSync))
         tryRead(() => this.#removeEmpty(dir))
@@ -131,8 +143,8 @@ export class DirectoryStore implements StoreCalls {
   }
 }
 
-function withFile<T>(path: string, use: (fd: number) => T): T {
-  const fd = openSync(path, 'r')
+function withFile<T>(path: string, use: (fd: number) => T, flags = 'r'): T {
+  const fd = openSync(path, flags)
   try {
     return use(fd)
   } finally {

@@ -8,7 +8,25 @@ type Meaning = readonly [ObjectFaultCode, string]
 const WRONG_CREDENTIALS: Meaning = ['denied', 'the AWS credentials are wrong']
 const EXPIRED: Meaning = ['denied', 'the AWS credentials have expired']
 const WRONG_REGION: Meaning = ['no-bucket', 'the bucket is in another region; set remote.storage.region']
-const NOT_ALLOWED: Meaning = ['denied', 'access is denied; allow s3:GetObject, PutObject, DeleteObject and ListBucket']
+/** S3 does not always say that KMS or a missing encryption header is the reason. */
+const NOT_ALLOWED: Meaning = [
+  'denied',
+  'access is denied; allow s3:GetObject, PutObject, DeleteObject and ListBucket, and with a KMS key also ' +
+    'kms:GenerateDataKey and kms:Decrypt; set remote.storage.encryption if the bucket policy requires it'
+]
+const KEY_DENIED: Meaning = [
+  'denied',
+  'access to the KMS key is denied; allow kms:GenerateDataKey and kms:Decrypt in the IAM policy and the key policy'
+]
+const KEY_UNUSABLE: Meaning = [
+  'denied',
+  "the KMS key cannot be used; check remote.storage.kms.key.id, and that the key is enabled in the bucket's region"
+]
+const KMS_BUSY: Meaning = ['unavailable', 'KMS is failing or limiting requests; an S3 Bucket Key reduces them']
+const ENCRYPTION_REJECTED: Meaning = [
+  'denied',
+  'the server rejects the encryption; check remote.storage.encryption, its KMS, and that the endpoint uses https'
+]
 const UNREACHABLE: Meaning = ['unavailable', 'the connection failed; check remote.storage.endpoint and the server']
 const UNTRUSTED: Meaning = [
   'unavailable',
@@ -43,6 +61,7 @@ const MEANINGS = new Map<string, Meaning>([
 
 interface SdkError {
   readonly name?: string
+  readonly message?: string
   readonly code?: unknown
   readonly syscall?: string
   readonly $metadata?: { readonly httpStatusCode?: number }
@@ -50,14 +69,24 @@ interface SdkError {
 
 export function asStoreError(error: unknown): ObjectStoreError {
   if (error instanceof ObjectStoreError) return error
-  const { name = '', code: errno, syscall, $metadata } = error as SdkError
+  const { name = '', message = '', code: errno, syscall, $metadata } = error as SdkError
   const status = $metadata?.httpStatusCode
   const isSystemError = typeof errno === 'string'
   const fallback =
     status === 401 || status === 403 ? NOT_ALLOWED : isSystemError ? systemMeaning(errno, syscall) : FAILED
-  const [code, text] = MEANINGS.get(name) ?? fallback
-  const label = /^\w{1,60}$/.exec(isSystemError ? errno : name)?.[0] ?? 'unknown error'
+  const [code, text] = encryptionMeaning(name, message) ?? MEANINGS.get(name) ?? fallback
+  const label = /^[\w.:]{1,60}$/.exec(isSystemError ? errno : name)?.[0] ?? 'unknown error'
   return new ObjectStoreError(code, `${text} (${label}${status === undefined ? '' : `, HTTP ${status}`})`)
+}
+
+function encryptionMeaning(name: string, message: string): Meaning | undefined {
+  if (/^kms[.:]/i.test(name)) {
+    if (/Denied|NotAuthorized/.test(name)) return KEY_DENIED
+    return /Throttl|Internal|Timeout|Unavailable/.test(name) ? KMS_BUSY : KEY_UNUSABLE
+  }
+  if (name === 'AccessDenied' && /\bkms:[A-Z]|customer master key/.test(message)) return KEY_DENIED
+  const isRejected = ['InvalidArgument', 'InvalidRequest', 'NotImplemented'].includes(name)
+  return isRejected && /\bKMS\b|encryption/i.test(message) ? ENCRYPTION_REJECTED : undefined
 }
 
 function systemMeaning(errno: string, syscall: string | undefined): Meaning {

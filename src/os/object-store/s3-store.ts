@@ -6,20 +6,29 @@ import {
   ListObjectsV2Command,
   PutObjectCommand,
   S3Client,
-  type S3ClientConfig
+  type S3ClientConfig,
+  type ServerSideEncryption
 } from '@aws-sdk/client-s3'
 import { createHash } from 'node:crypto'
-import { addAbortSignal, type Readable } from 'node:stream'
+import { addAbortSignal, Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 
 import { deferred } from '../../base/async.ts'
-import { ObjectStoreError, type ObjectListRequest, type ObjectPage, type ObjectStoreLocation } from '../../ports.ts'
+import {
+  ObjectStoreError,
+  type ObjectListRequest,
+  type ObjectPage,
+  type ObjectStoreLocation,
+  type StoredObject
+} from '../../ports.ts'
 import { asStoreError } from './s3-errors.ts'
-import { checkedKey, checkedSize, type GetRequest, type PutRequest, type StoreCalls } from './store-calls.ts'
+import { checkedKey, checkedSize, chunksOf, type GetRequest, type PutRequest, type StoreCalls } from './store-calls.ts'
 
 const DEFAULT_REGION = 'us-east-1'
 /** An idle connection closes after `timeout`, also that of a replaced client. */
 const AGENT = { keepAlive: true, maxSockets: 128, timeout: 5_000 }
+/** Less does not count as progress, so that a server cannot hold a request forever by sending single bytes. */
+const CHUNK_BYTES = 64 * 1024
 
 export class S3Store implements StoreCalls {
   readonly #location: ObjectStoreLocation
@@ -34,17 +43,32 @@ export class S3Store implements StoreCalls {
     this.#prefix = path.map((part) => `${part}/`).join('')
   }
 
-  async put({ key, bytes }: PutRequest, abortSignal: AbortSignal): Promise<void> {
-    const input = {
+  async put({ key, bytes }: PutRequest, abortSignal: AbortSignal, onProgress: () => void): Promise<StoredObject> {
+    const { encryption, kmsKeyId } = this.#location
+    const command = new PutObjectCommand({
       Bucket: this.#bucket,
       Key: this.#nameOf(key),
       Body: bytes,
-      ContentLength: checkedSize(bytes.length)
-    }
-    await this.#withClient(abortSignal, (client) => client.send(new PutObjectCommand(input), { abortSignal }))
+      ContentLength: checkedSize(bytes.length),
+      ServerSideEncryption: (encryption || (kmsKeyId ? 'aws:kms' : undefined)) as ServerSideEncryption | undefined,
+      SSEKMSKeyId: kmsKeyId || undefined
+    })
+    // Only a stream shows progress. It replaces the bytes last, because hashing and a region redirect read them too.
+    command.middlewareStack.add(
+      (next) => (call) => {
+        const body = Readable.from(chunksOf(bytes, CHUNK_BYTES, onProgress), { objectMode: false })
+        return next({ ...call, request: { ...(call.request as object), body } })
+      },
+      { step: 'deserialize', priority: 'low' }
+    )
+    const { VersionId: version } = await this.#withClient(abortSignal, (client) =>
+      client.send(command, { abortSignal })
+    )
+    // While versioning is suspended, an object gets the version "null", which a deletion removes.
+    return { isVersioned: Boolean(version) && version !== 'null' }
   }
 
-  get({ key, range }: GetRequest, abortSignal: AbortSignal): Promise<Uint8Array> {
+  get({ key, range }: GetRequest, abortSignal: AbortSignal, onProgress: () => void): Promise<Uint8Array> {
     const span = range && `${range.position}-${range.position + range.length - 1}`
     const input = { Bucket: this.#bucket, Key: this.#nameOf(key), Range: span && `bytes=${span}` }
     return this.#withClient(abortSignal, async (client) => {
@@ -54,7 +78,7 @@ export class S3Store implements StoreCalls {
         const isWhole = range?.position === 0 && range.length === response.ContentLength && !response.ContentRange
         if (span !== undefined && !isWhole && response.ContentRange?.startsWith(`bytes ${span}/`) !== true)
           throw new ObjectStoreError('corrupt', `the response does not contain the requested range ${span}`)
-        return await readBody(body, response.ContentLength ?? range?.length)
+        return await readBody(body, response.ContentLength ?? range?.length, onProgress)
       } finally {
         body.destroy()
       }
@@ -149,10 +173,21 @@ async function createClient({ endpoint, region }: ObjectStoreLocation): Promise<
   return client
 }
 
-async function readBody(body: Readable, expectedBytes: number | undefined): Promise<Uint8Array> {
+async function readBody(
+  body: Readable,
+  expectedBytes: number | undefined,
+  onProgress: () => void
+): Promise<Uint8Array> {
   if (expectedBytes === undefined) throw new ObjectStoreError('corrupt', 'the response has no Content-Length')
   const bytes = Buffer.allocUnsafeSlow(checkedSize(expectedBytes))
   let length = 0
-  await finished(body.on('data', (chunk: Buffer) => (length += chunk.copy(bytes, length))))
+  let reported = 0
+  body.on('data', (chunk: Buffer) => {
+    length += chunk.copy(bytes, length)
+    if (length - reported < CHUNK_BYTES) return
+    reported = length
+    onProgress()
+  })
+  await finished(body)
   return bytes.subarray(0, length)
 }

@@ -1,6 +1,12 @@
 // The interface between the thread of an object store and its two implementations.
 
-import { ObjectStoreError, type ObjectListRequest, type ObjectPage, type ObjectRange } from '../../ports.ts'
+import {
+  ObjectStoreError,
+  type ObjectListRequest,
+  type ObjectPage,
+  type ObjectRange,
+  type StoredObject
+} from '../../ports.ts'
 
 const OBJECT_BYTES_MAX = 256 * 1024 * 1024
 
@@ -16,10 +22,18 @@ export interface GetRequest {
 
 /** See `ObjectStore`. */
 export interface StoreCalls {
-  put(request: PutRequest, signal: AbortSignal): Promise<void> | void
-  get(request: GetRequest, signal: AbortSignal): Promise<Uint8Array> | Uint8Array
-  list(request: ObjectListRequest, signal: AbortSignal): Promise<ObjectPage> | ObjectPage
-  delete(keys: readonly string[], signal: AbortSignal): Promise<void> | void
+  put(request: PutRequest, signal: AbortSignal, onProgress: () => void): Promise<StoredObject> | void
+  get(request: GetRequest, signal: AbortSignal, onProgress: () => void): Promise<Uint8Array> | Uint8Array
+  list(request: ObjectListRequest, signal: AbortSignal, onProgress: () => void): Promise<ObjectPage> | ObjectPage
+  delete(keys: readonly string[], signal: AbortSignal, onProgress: () => void): Promise<void> | void
+}
+
+/** Yields `bytes` in views of `size` bytes, and reports progress whenever the caller has used one. */
+export function* chunksOf(bytes: Uint8Array, size: number, onProgress: () => void): Generator<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += size) {
+    yield bytes.subarray(at, at + size)
+    onProgress()
+  }
 }
 
 /** Applies to uploads too, so that every stored object can be read. */

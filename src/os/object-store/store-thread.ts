@@ -16,6 +16,9 @@ interface StoreCall {
   readonly request: never
 }
 
+/** Limits the messages to the main thread. It is well below the lowest remote.storage.timeout.ms. */
+const PROGRESS_INTERVAL_MS = 20
+
 let store: Promise<StoreCalls> | undefined
 
 async function open(location: ObjectStoreLocation): Promise<StoreCalls> {
@@ -24,9 +27,19 @@ async function open(location: ObjectStoreLocation): Promise<StoreCalls> {
   return new S3Store(location)
 }
 
-async function call({ location, name, request }: StoreCall, signal: AbortSignal): Promise<StoreReply | Moved> {
+async function call(
+  { location, name, request }: StoreCall,
+  signal: AbortSignal,
+  report: () => void
+): Promise<StoreReply | Moved> {
+  let reportedMs = -Infinity
+  const onProgress = () => {
+    if (performance.now() - reportedMs < PROGRESS_INTERVAL_MS) return
+    reportedMs = performance.now()
+    report()
+  }
   try {
-    const value = await (await (store ??= open(location)))[name](request, signal)
+    const value = await (await (store ??= open(location)))[name](request, signal, onProgress)
     return value instanceof Uint8Array ? new Moved({ value }, value.buffer as ArrayBuffer) : { value }
   } catch (error) {
     if (!(error instanceof ObjectStoreError)) throw error

@@ -41,6 +41,9 @@ describeOnStores('a bucket', (server, kind) => {
     await forEachYielding(BUCKET_PORTS.timers, [...keys, 'many/top', 'many-more/x'], 8, put)
     expect(await keysOf(bucket, 'many/')).to.deep.equal([...keys, 'many/top'])
     expect(await keysOf(bucket, 'many/', true)).to.deep.equal(['many/a-b/', 'many/a/', 'many/b/', 'many/top'])
+    const sizes: [string, number][] = []
+    for await (const page of bucket.listSizes('many/')) sizes.push(...page)
+    expect(new Map(sizes)).to.deep.equal(new Map([...keys, 'many/top'].map((key) => [key, key.length])))
     await bucket.delete([...keys, 'many/never/stored'])
     expect(await keysOf(bucket, 'many/')).to.deep.equal(['many/top'])
     expect(await keysOf(bucket, 'none/')).to.deep.equal([])

@@ -1,14 +1,23 @@
 // Runs the S3 store against a server that misbehaves.
 
 import { expect } from 'chai'
-import { createHash } from 'node:crypto'
+import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
-import { createServer, type Server, type ServerResponse } from 'node:http'
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse
+} from 'node:http'
 import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
 
 import type { Bucket } from '../../../src/archive/bucket.ts'
-import { deferred } from '../../../src/base/async.ts'
+import { deferred, noop } from '../../../src/base/async.ts'
 import { openObjectStore } from '../../../src/os/object-store/threaded-store.ts'
 import { PortReservations } from '../../../src/os/port-reservations.ts'
 import { DUMMY_AWS_ENV } from '../../support/object-servers.ts'
@@ -31,6 +40,11 @@ const page = (keys: string[], token = '') =>
   )
 const cutShort: Reply = (response) =>
   response.writeHead(200, { 'content-length': 5 }).write('wh', () => response.destroy())
+
+async function* throttled(chunks: AsyncIterable<Buffer> | Iterable<Buffer>): AsyncGenerator<Buffer> {
+  const bytesPerMs = 7_000
+  for await (const chunk of chunks) yield await sleep(chunk.length / bytesPerMs, chunk)
+}
 
 describe('the S3 store with a faulty server', () => {
   const open = useBuckets()
@@ -99,6 +113,86 @@ describe('the S3 store with a faulty server', () => {
     }
     replies = [reply(200, '<DeleteResult><Error><Key>p/k</Key><Code>AccessDenied</Code></Error></DeleteResult>')]
     expect(await storeFailure(bucket.delete(['k']))).to.match(/^denied/)
+  })
+
+  it('signs the encryption headers of uploads, and sends none with downloads', async () => {
+    const seen: IncomingHttpHeaders[] = []
+    replies = [(response) => seen.push(response.end().req.headers)]
+    const header = 'x-amz-server-side-encryption'
+    for (const [encryption, keyId, expected] of [
+      ['', '', [undefined, undefined]],
+      ['AES256', '', ['AES256', undefined]],
+      ['', 'alias/weir', ['aws:kms', 'alias/weir']]
+    ] as const) {
+      const own = open(location, { 'remote.storage.encryption': encryption, 'remote.storage.kms.key.id': keyId })
+      await own.put('k', Buffer.from('content'))
+      await own.get('k', String)
+      const [put, get] = seen.splice(0)
+      expect([put![header], put![`${header}-aws-kms-key-id`]]).to.deep.equal(expected)
+      expect(put!.authorization!.includes(header)).to.equal(expected[0] !== undefined)
+      expect(get).not.to.have.property(header)
+    }
+  })
+
+  it('stores nothing with other encryption than was asked for', async () => {
+    const directory = open(
+      { url: pathToFileURL(newDir()).href, endpoint: '' },
+      { 'remote.storage.encryption': 'AES256' }
+    )
+    expect(await storeFailure(directory.put('k', []))).to.match(/^denied: .*needs an s3:/)
+    replies = [reply(200)]
+    const mixed = open(location, { 'remote.storage.encryption': 'AES256', 'remote.storage.kms.key.id': 'key' })
+    expect(await storeFailure(mixed.put('k', []))).to.match(/^denied: .*needs remote.storage.encryption=aws:kms/)
+  })
+
+  it('tells a denial by KMS from one by S3', async () => {
+    for (const [status, code, text, expected] of [
+      [
+        403,
+        'AccessDenied',
+        'is not authorized to perform: kms:GenerateDataKey',
+        /^denied: .*KMS key is denied; allow kms:/
+      ],
+      [403, 'AccessDenied', 'The ciphertext refers to a customer master key', /^denied: .*KMS key is denied/],
+      [403, 'AccessDenied', 'role/kms is not authorized to perform: s3:PutObject', /s3:GetObject.*storage.encryption/],
+      [400, 'KMS.DisabledException', '', /^denied: .*kms.key.id.*\(KMS.DisabledException/],
+      [400, 'KMS.ThrottlingException', '', /^unavailable: .*Bucket Key/],
+      [501, 'NotImplemented', 'KMS is not configured', /^denied: .*remote.storage.encryption/]
+    ] as const) {
+      replies = [reply(status, `<Error><Code>${code}</Code><Message>dummy ${text}</Message></Error>`)]
+      expect(await storeFailure(bucket.put('k', Buffer.from('x'))))
+        .to.match(expected)
+        .and.not.include('dummy')
+    }
+  })
+
+  it('learns from each upload whether the bucket keeps versions', async () => {
+    const found: boolean[] = []
+    for (const headers of [{}, { 'x-amz-version-id': 'v1' }, { 'x-amz-version-id': 'null' }]) {
+      replies = [reply(200, '', headers)]
+      await bucket.put('k', Buffer.from('x'))
+      found.push(bucket.isVersioned)
+    }
+    expect(found).to.deep.equal([false, true, false])
+  })
+
+  it('completes an upload and a download that take longer than the timeout', async () => {
+    const content = randomBytes(24 * 2 ** 20)
+    const settings = { 'remote.storage.timeout.ms': 120_000 }
+    const slow = open(location, settings)
+    // The first request loads the SDK.
+    replies = [reply(200)]
+    await slow.put('first', Buffer.from('x'))
+    settings['remote.storage.timeout.ms'] = 1_000
+    const stored: Buffer[] = []
+    const serve = async (request: IncomingMessage, response: ServerResponse) => {
+      for await (const chunk of throttled(request)) stored.push(chunk)
+      if (request.method === 'PUT') response.end()
+      else await pipeline(throttled(stored), response.writeHead(200, { 'content-length': content.length }))
+    }
+    server.removeAllListeners('request').on('request', (request, response) => void serve(request, response).catch(noop))
+    await slow.put('k', content)
+    expect(await slow.get('k', (bytes) => content.equals(bytes))).to.equal(true)
   })
 
   it('gives up on a hung credential provider, and asks it again', async () => {

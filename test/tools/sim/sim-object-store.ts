@@ -25,6 +25,7 @@ export const STORE_FAULTS = [
   'corrupt'
 ] as const
 export const STORE_OPERATIONS = ['put', 'get', 'list', 'delete'] as const
+const CHUNK_BYTES = 64 * 1024
 
 export interface StoreRequest {
   readonly host: string
@@ -50,6 +51,9 @@ export class SimObjectStore {
   downloadedBytes = 0
   latencyMs = 10
   pageSize = 50
+  /** The speed of the link, which all uploads and downloads share. */
+  bytesPerSecond = Infinity
+  #linkFreeMs = 0
   readonly #world: World
   readonly #random: Random
   readonly #faults = new Set<StoreFault>()
@@ -80,11 +84,19 @@ export class SimObjectStore {
       url: base + key
     })
     return {
-      put: (key, parts) => {
+      put: (key, parts, signal, onProgress) => {
         const [put, bytes] = [request('put', key), new Uint8Array(Buffer.concat(parts))]
-        return this.#send(lifetime, put, () => this.#put(put, bytes))
+        const send = () => this.#send(lifetime, put, () => this.#put(put, bytes))
+        return this.bytesPerSecond === Infinity
+          ? send()
+          : this.#transfer(lifetime, bytes, signal, onProgress).then(send)
       },
-      get: (key, range) => this.#send(lifetime, request('get', key), (fault) => this.#get(base + key, range, fault)),
+      get: (key, range, signal, onProgress) => {
+        const got = this.#send(lifetime, request('get', key), (fault) => this.#get(base + key, range, fault))
+        return this.bytesPerSecond === Infinity
+          ? got
+          : got.then((bytes) => this.#transfer(lifetime, bytes, signal, onProgress))
+      },
       list: (list) => this.#send(lifetime, request('list', list.prefix), () => this.#list(base, list)),
       delete: (keys) => {
         const deletes = keys.map((key) => request('delete', key))
@@ -95,6 +107,25 @@ export class SimObjectStore {
       },
       close: () => {}
     }
+  }
+
+  async #transfer(
+    lifetime: ProcessLifetime,
+    bytes: Uint8Array,
+    signal: AbortSignal,
+    onProgress?: () => void
+  ): Promise<Uint8Array> {
+    const world = this.#world
+    for (let left = bytes.length; left > 0; left -= CHUNK_BYTES) {
+      if (signal.aborted) throw new ObjectStoreError('unavailable', 'the request was aborted')
+      const durationMs = (1_000 * Math.min(left, CHUNK_BYTES)) / this.bytesPerSecond
+      this.#linkFreeMs = Math.max(this.#linkFreeMs, world.nowMs) + durationMs
+      await new Promise<void>(
+        (resolve) => void world.after(this.#linkFreeMs - world.nowMs, lifetime, 'object chunk', resolve)
+      )
+      onProgress?.()
+    }
+    return bytes
   }
 
   #send<T>(lifetime: ProcessLifetime, request: StoreRequest, apply: (fault?: StoreFault['kind']) => T): Promise<T> {

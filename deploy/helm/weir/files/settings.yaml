@@ -195,8 +195,10 @@ broker:
   - producer.id.expiration.ms
   - rack
   - remote.backup.retention.ms
+  - remote.storage.encryption
   - remote.storage.endpoint
   - remote.storage.generation
+  - remote.storage.kms.key.id
   - remote.storage.region
   - remote.storage.timeout.ms
   - remote.storage.url

@@ -31,12 +31,31 @@ describe('a bucket', () => {
     const config = { 'remote.storage.endpoint': '', 'remote.storage.region': '', 'remote.storage.timeout.ms': 500 }
     const bucket = new Bucket(ports, config, 's3://b/p/')
     expect(await time.result(storeFailure(bucket.put('k', [])))).to.equal(
-      'timeout: cannot put s3://b/p/k: timed out after remote.storage.timeout.ms=500'
+      'timeout: cannot put s3://b/p/k: timed out after remote.storage.timeout.ms=500 without progress'
     )
     expect(signals.map(({ aborted }) => aborted)).to.deep.equal([true])
     await bucket.delete(['k'])
     expect(bucket.fault).to.include({ operation: 'put', code: 'timeout' })
-    expect(await time.result(storeFailure(bucket.put('k', [])))).to.match(/^timeout: .*=500; .*HTTP 503$/)
+    expect(await time.result(storeFailure(bucket.put('k', [])))).to.match(
+      /^timeout: .*=500 without progress; .*HTTP 503$/
+    )
+  })
+
+  it('counts the timeout from the last progress, and allows for the bytes in socket buffers', async () => {
+    const time = new FakeTime()
+    const stall = (_key: string, _content: unknown, _signal: AbortSignal, onProgress = noop) => {
+      for (const delayMs of [400, 800, 1_200]) time.after(delayMs, onProgress)
+      return new Promise<never>(noop)
+    }
+    const store: Partial<ObjectStore> = { put: stall, get: stall }
+    const ports = { ...BUCKET_PORTS, clock: time, timers: time, openObjectStore: () => store as ObjectStore }
+    const config = { 'remote.storage.endpoint': '', 'remote.storage.region': '', 'remote.storage.timeout.ms': 500 }
+    const bucket = new Bucket(ports, config, 's3://b')
+    const failsAfterMs = (request: Promise<unknown>, startMs = time.monotonicMs()) =>
+      time.result(storeFailure(request).then(() => time.monotonicMs() - startMs))
+    expect(await failsAfterMs(bucket.get('k', String))).to.equal(1_700)
+    expect(await failsAfterMs(bucket.put('k', new Uint8Array(1_000)))).to.equal(1_700)
+    expect(await failsAfterMs(bucket.put('k', new Uint8Array(8 * 2 ** 20)))).to.equal(2_700)
   })
 
   it('does not blame the endpoint for a certificate or a token file', () => {
