@@ -1,57 +1,47 @@
-// `weir cluster backup` and `weir cluster restore`: show the backup in the bucket, and rebuild a cluster from one.
+// `weir cluster backup`: show and verify the backup in the bucket.
 
 import type { Command } from 'commander'
 
-import { count } from '../../client/diagnosis/wording.ts'
-import type { Admin, BackupStatus, RestoreStatus } from '../../client/types.ts'
-import { DEAD_JOBS_TOPIC, isReservedName } from '../../metadata/topic-name.ts'
+import type { BackupStatus } from '../../client/types.ts'
+import { BUCKET_TIMEOUT_MS, followVerification } from '../bucket-progress.ts'
 import { EXIT, option, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
-import { backupText, restorePlanText } from '../output/bucket-text.ts'
-import { startProgress } from '../output/progress-bar.ts'
+import { backupText, verificationText } from '../output/bucket-text.ts'
 import { parseBucketUrl } from '../parse-bucket.ts'
-import { collectText, parseDuration, parseTime } from '../parse.ts'
+import { parseDuration, parseTime } from '../parse.ts'
 import { pollCheck } from '../poll-check.ts'
-
-/** Exceeds remote.storage.timeout.ms, so that the broker can report why the bucket fails. */
-const RESTORE_TIMEOUT_MS = 120_000
 
 interface StatusOptions {
   readonly check?: boolean
   readonly wait?: number
 }
 
-interface RestoreOptions {
-  readonly from: string
+interface VerifyOptions {
+  readonly from?: string
   readonly archive?: string
-  readonly topic?: readonly string[]
   readonly at?: number
-  readonly dryRun?: boolean
-  readonly yes?: boolean
+  readonly content?: boolean
 }
 
 export function addBackup(cluster: Command, cli: CommandLine): void {
-  cluster
-    .command('backup')
-    .description('inspect the continuous backup in the bucket')
+  const backup = cluster.command('backup').description('inspect the continuous backup in the bucket')
+  backup
     .command('status')
-    .description('show the age of the newest restore point and what it leaves out')
-    .option('--check', 'exit with code 4 if the backup is missing, failing or late')
+    .description('show the age of the newest restore point, what it leaves out, and when it was verified')
+    .option('--check', 'exit with code 4 if the backup is missing, damaged, failing or late')
     .option(
       '--wait <duration>',
       'wait up to this long until the backup has everything written so far; implies --check',
       option(parseDuration)
     )
     .action(cli.action(status))
-  cluster
-    .command('restore')
-    .description('rebuild this cluster, which must be empty, from a bucket; run it again to follow its progress')
-    .requiredOption('--from <url>', 'remote.storage.url of the old cluster, or a directory on the brokers')
-    .option('--topic <name>', 'restore only this topic (repeatable)', option(collectText))
+  backup
+    .command('verify')
+    .description('check every object that a restore point needs; exit with code 4 if one is missing or corrupt')
+    .option('--content', 'read the objects and verify their checksums, instead of comparing their sizes')
     .option('--at <time>', 'use the newest restore point at or before this time', option(parseTime))
-    .option('--archive <id>', 'which cluster to restore, if several have used the URL')
-    .option('--dry-run', 'only show what would be restored')
-    .option('-y, --yes', 'skip the confirmation prompt')
-    .action(cli.action(restore))
+    .option('--from <url>', 'remote.storage.url of another cluster, or a directory on the brokers')
+    .option('--archive <id>', 'which cluster to verify, if several have used the URL')
+    .action(cli.action(verify))
 }
 
 async function status(run: CommandRun, { check, wait }: StatusOptions): Promise<ExitCode> {
@@ -73,45 +63,10 @@ async function status(run: CommandRun, { check, wait }: StatusOptions): Promise<
   return (check === true || wait !== undefined) && !isGood(found) ? EXIT.checkFailed : EXIT.success
 }
 
-async function restore(run: CommandRun, options: RestoreOptions): Promise<ExitCode> {
-  const { archive, at, dryRun = false, topic, yes } = options
-  const request = { from: parseBucketUrl(options.from), topics: topic, archiveId: archive, atMs: at }
-  const { admin } = await run.connect({ timeoutMs: run.timeoutOr(RESTORE_TIMEOUT_MS) })
-  const plan = await admin.restoreCluster({ ...request, validateOnly: true })
-  const { archiveId, point, state } = await admin.describeRestore()
-  if (state === 'done' && archiveId === plan.archiveId && point?.sequence === plan.point.sequence) {
-    run.note('this cluster has already been restored from that restore point')
-    await run.print({ ...plan, dryRun }, () => 'nothing was changed\n')
-    return EXIT.success
-  }
-  if (dryRun) {
-    await run.print({ ...plan, dryRun }, () => `${restorePlanText(plan)}dry run: nothing was changed\n`)
-    return EXIT.success
-  }
-  const topics = count(
-    plan.topics.filter(({ name }) => !isReservedName(name) && name !== DEAD_JOBS_TOPIC).length,
-    'topic'
-  )
-  run.io.note(restorePlanText(plan))
-  if (!(await run.confirm(`this restores ${topics} into this cluster`, yes))) return EXIT.failure
-  // The old cluster may still add restore points, so request the one that was confirmed.
-  await admin.restoreCluster({ ...request, archiveId: plan.archiveId, atMs: plan.point.timeMs })
-  run.note('the restore continues in the cluster if this command is interrupted')
-  await follow(run, admin)
-  await run.print({ ...plan, dryRun }, () => `restored ${topics}; run \`weir cluster health\` for what remains to do\n`)
-  return EXIT.success
-}
-
-async function follow(run: CommandRun, admin: Admin): Promise<void> {
-  const { isErrTerminal: terminal, note: write, nowMs } = run.io
-  const show = (done: number) => count(done, 'partition')
-  const display = await startProgress({ what: 'restored', total: undefined, show, terminal, nowMs, write })
-  let shown: string | undefined
-  const onProgress = ({ partitions, problems: [problem], restoredPartitions }: RestoreStatus) => {
-    display.update(restoredPartitions, `of ${partitions}`)
-    if (problem !== undefined && problem.message !== shown) run.note(`waiting: ${problem.message}`)
-    shown = problem?.message
-  }
-  const timeoutMs = run.timeoutOr(Number.MAX_SAFE_INTEGER)
-  await admin.waitForRestore({ timeoutMs, onProgress }).finally(() => display.stop())
+async function verify(run: CommandRun, { archive, at, content = false, from }: VerifyOptions): Promise<ExitCode> {
+  const point = { from: from === undefined ? undefined : parseBucketUrl(from), archiveId: archive, atMs: at }
+  const { admin } = await run.connect({ timeoutMs: run.timeoutOr(BUCKET_TIMEOUT_MS) })
+  const found = await followVerification(run, admin, { ...point, depth: content ? 'content' : 'existence' })
+  await run.print(found, () => verificationText(found))
+  return found.intact ? EXIT.success : EXIT.checkFailed
 }

@@ -12,6 +12,7 @@ import { pollCheck } from '../poll-check.ts'
 import { balance } from '../run-plan.ts'
 import { keyValueTable, table } from '../output/table.ts'
 import { addBackup } from './backup.ts'
+import { addClusterRestore } from './restore.ts'
 import { addUpgrade } from './upgrade.ts'
 
 interface HealthOptions {
@@ -34,6 +35,7 @@ export function addCluster(program: Command, cli: CommandLine): void {
     .action(cli.action(health))
   addUpgrade(cluster, cli)
   addBackup(cluster, cli)
+  addClusterRestore(cluster, cli)
   cluster
     .command('balance')
     .description('spread replicas, data and leaders evenly over the brokers (prints a plan unless --execute)')

@@ -14,6 +14,7 @@ import { keyValueTable, table } from '../output/table.ts'
 import { tierText } from '../output/bucket-text.ts'
 import { partitionCells, partitionHeaders } from '../output/partition-text.ts'
 import { addDeletedTopicCommands, listDeleted, noteUndelete, suggestUndelete } from './deleted-topic.ts'
+import { addTopicRestore } from './restore.ts'
 
 interface CreateOptions {
   readonly partitions?: number
@@ -79,6 +80,7 @@ export function addTopic(program: Command, cli: CommandLine): void {
     .option('--dry-run', 'show what would be deleted without deleting it')
     .action(cli.action(remove))
   addDeletedTopicCommands(topic, cli)
+  addTopicRestore(topic, cli)
   topic
     .command('alter')
     .argument('<name>')

@@ -1,13 +1,29 @@
-// Formats the status of the backup, the plan of a restore, and the tiers of a topic.
+// Formats the status and the verification of the backup, the plan of a restore, and the tiers of a topic.
 
-import { bytesText, durationText } from '../../client/diagnosis/wording.ts'
-import type { BackupProblem, BackupStatus, PartitionTier, RestorePlan, RestorePoint } from '../../client/types.ts'
+import { backupState, damagedOffsets } from '../../base/backup-text.ts'
+import { bytesText, count, durationText } from '../../client/diagnosis/wording.ts'
+import type {
+  BackupDamage,
+  BackupProblem,
+  BackupStatus,
+  BackupVerification,
+  PartitionTier,
+  RestorePlan,
+  RestorePoint
+} from '../../client/types.ts'
 import { keyValueTable, table } from './table.ts'
 
+const DEPTHS = {
+  existence: 'existence and size; --content also reads the records',
+  downloads: 'checksums, except those of tiered records, which --content also reads',
+  content: 'all checksums'
+}
+
 export function backupText(status: BackupStatus): string {
-  const { ageMs, archiveId, current, intervalMs, leftOut, newest, oldest, problems, retentionMs, url } = status
+  const { ageMs, archiveId, intervalMs, leftOut, newest, oldest, problems, retentionMs, url } = status
   if (url === '') return `there is no backup: set remote.storage.url on the brokers\n${lines('problem', problems)}`
-  const state = current ? 'current' : problems.length > 0 ? 'failing' : newest === undefined ? 'starting' : 'late'
+  const state = backupState(status)
+  const damaged = state === 'damaged' ? ', and the damaged records' : ''
   const omitted = leftOut.map(({ message, topic }) => [topic, message])
   const earlier = status.earlierArchives.map((one) => [`${one.url}/${one.archiveId}`, one.needed ? 'keep' : 'unused'])
   return (
@@ -17,25 +33,84 @@ export function backupText(status: BackupStatus): string {
       ['archive', archiveId === '' ? 'none' : archiveId],
       ['newest restore point', pointText(newest)],
       ['oldest restore point', pointText(oldest)],
-      ['a restore would lose', ageMs < 0 ? 'everything' : `the last ${durationText(ageMs)}`],
+      ['a restore would lose', ageMs < 0 ? 'everything' : `the last ${durationText(ageMs)}${damaged}`],
+      ['existence verified', verifiedText(status.existenceVerifiedMs)],
+      ['content verified', verifiedText(status.contentVerifiedMs)],
       ['schedule', `every ${durationText(intervalMs)}, kept for ${durationText(retentionMs)}`]
     ]) +
     (omitted.length === 0 ? '' : `\n${table(['topic left out', 'reason'], omitted)}`) +
     (earlier.length === 0 ? '' : `\n${table(['earlier archive', 'state'], earlier)}`) +
+    damageText(status) +
     lines('problem', problems)
   )
 }
 
-export function restorePlanText({
-  acls,
-  archiveId,
-  point,
-  sourceClusterId,
-  topics,
-  users,
-  warnings
-}: RestorePlan): string {
-  const rows = topics.map(({ downloadBytes, name, partitions, replicationFactor, tieredBytes }) => [
+function verifiedText(timeMs: number | undefined): string {
+  return timeMs === undefined ? 'not yet' : new Date(timeMs).toISOString()
+}
+
+export function verificationText(found: BackupVerification): string {
+  const { archiveId, earlierPoint, intact, point } = found
+  const earlier = earlierPoint
+    ? `an earlier point passes this check: --at ${pointText(earlierPoint)}`
+    : 'no earlier point was found that passes this check'
+  return (
+    keyValueTable([
+      ['result', intact ? 'passed' : 'damaged'],
+      ['archive', archiveId],
+      ['restore point', pointText(point)],
+      ['verified', checkedText(found)]
+    ]) + (intact ? '' : `${damageText(found)}${earlier}\n`)
+  )
+}
+
+function checkedText({ bytes, depth, objects }: BackupVerification): string {
+  return `${count(objects, 'object')} (${bytesText(bytes)}): ${DEPTHS[depth]}`
+}
+
+export function damageText({
+  damage,
+  omittedDamage = 0
+}: {
+  readonly damage: readonly BackupDamage[]
+  readonly omittedDamage?: number
+}): string {
+  if (damage.length === 0) return ''
+  const rows = damage.map((one) => [
+    one.topic || '-',
+    one.partition < 0 ? '-' : one.partition,
+    damagedOffsets(one),
+    one.code,
+    one.key
+  ])
+  const more = omittedDamage > 0 ? `and ${omittedDamage} more\n` : ''
+  return `\n${table(['topic', 'partition', 'offsets', 'damage', 'object'], rows)}${more}`
+}
+
+export function restorePlanText(plan: RestorePlan, found: BackupVerification | undefined): string {
+  return (
+    keyValueTable([
+      ['old cluster', plan.sourceClusterId],
+      ['archive', plan.archiveId],
+      ['restore point', pointText(plan.point)],
+      ...(found ? [['verified', checkedText(found)] as const] : []),
+      ['users', plan.users],
+      ['ACLs', plan.acls]
+    ]) + plannedTopicsText(plan)
+  )
+}
+
+export function topicPlanText(plan: RestorePlan): string {
+  return (
+    keyValueTable([
+      ['restore point', pointText(plan.point)],
+      ['ACLs', plan.acls]
+    ]) + plannedTopicsText(plan)
+  )
+}
+
+function plannedTopicsText(plan: RestorePlan): string {
+  const rows = plan.topics.map(({ downloadBytes, name, partitions, replicationFactor, tieredBytes }) => [
     name,
     partitions,
     replicationFactor,
@@ -43,15 +118,9 @@ export function restorePlanText({
     bytesText(tieredBytes)
   ])
   return (
-    keyValueTable([
-      ['old cluster', sourceClusterId],
-      ['archive', archiveId],
-      ['restore point', pointText(point)],
-      ['users', users],
-      ['ACLs', acls]
-    ]) +
     `\n${table(['topic', 'partitions', 'replicas', 'to download', 'stays in the bucket'], rows)}` +
-    lines('warning', warnings)
+    damageText(plan) +
+    lines('warning', plan.warnings)
   )
 }
 
@@ -69,7 +138,7 @@ export function tierText(partitions: readonly PartitionTier[]): string {
 }
 
 /** Keeps the milliseconds, so that the text selects this point when it is passed to --at. */
-function pointText(point: RestorePoint | undefined): string {
+export function pointText(point: RestorePoint | undefined): string {
   return point === undefined ? 'none' : new Date(point.timeMs).toISOString()
 }
 

@@ -1,5 +1,7 @@
-// Tells whether the brokers can use the bucket, and whether the backup is current. This module performs no I/O.
+// Tells whether the brokers can use the bucket, and whether the backup is current and intact. It performs no I/O.
 
+import { backupState } from '../../base/backup-text.ts'
+import { timeText } from '../../base/time-text.ts'
 import type { BackupStatus, Finding, HealthReport, PassedCheck } from '../types.ts'
 import type { BucketObservation } from './bucket-observer.ts'
 import { groupBy, type Assessment } from './findings.ts'
@@ -31,8 +33,26 @@ export function assessBucket({ bucket }: { readonly bucket?: BucketObservation |
       nextStep: "Check remote.storage.url, remote.storage.endpoint, and the brokers' credentials and permissions."
     })
   }
-  if (backup?.current) passed.push({ check: 'health', message: `The backup is ${durationText(backup.ageMs)} old.` })
+  for (const url of new Set(responses.filter(({ versioned }) => versioned).map((probe) => probe.url))) {
+    // The brokers may not read the lifecycle rules, so a warning could never be cleared.
+    findings.push({
+      code: 'bucket-versioned',
+      severity: 'info',
+      message: `The bucket of ${url} is versioned, so the objects that Weir deletes remain stored and readable.`,
+      nextStep: 'Check that a lifecycle rule expires noncurrent versions and delete markers, but no current version.'
+    })
+  }
+  if (backup?.current)
+    passed.push({
+      check: 'health',
+      message: `The backup is ${durationText(backup.ageMs)} old. ${verifiedText(backup)}`
+    })
   return { findings, passed }
+}
+
+function verifiedText({ contentVerifiedMs, existenceVerifiedMs }: BackupStatus): string {
+  if (contentVerifiedMs !== undefined) return `Its content was verified at ${timeText(contentVerifiedMs)}.`
+  return `${existenceVerifiedMs === undefined ? 'It' : 'Its content'} has not been verified yet.`
 }
 
 export function assessTopicBackup(
@@ -43,22 +63,36 @@ export function assessTopicBackup(
   const notices = (health?.notices ?? []).filter(({ code }) => code === 'bucket-failing' || code === 'restore-running')
   const findings = notices.map(warningFinding)
   const leftOut = bucket?.backup?.leftOut.find((one) => one.topic === topic && one.code !== 'mirrored')
-  if (leftOut === undefined) return [...findings, ...backupFindings(bucket?.backup)]
+  if (leftOut === undefined) return [...findings, ...backupFindings(bucket?.backup, topic)]
   const message = sentence(`The backup lacks the records of ${topic}: ${leftOut.message}`)
   return [...findings, { code: 'not-backed-up', severity: 'info', topic, message, nextStep: SEE_STATUS }]
 }
 
-function backupFindings(backup: BackupStatus | undefined): Finding[] {
-  if (backup === undefined || backup.current) return []
-  const {
-    ageMs,
-    problems: [problem]
-  } = backup
+function backupFindings(backup: BackupStatus | undefined, topic?: string): Finding[] {
+  return backup === undefined ? [] : [...damageFindings(backup, topic), ...ageFindings(backup)]
+}
+
+/** Damage is an error only for the cluster, because `explain` reports as errors what stops a topic's clients. */
+function damageFindings({ damage, problems }: BackupStatus, topic: string | undefined): Finding[] {
+  const isRelevant = (one: { readonly topic: string }) => topic === undefined || one.topic === '' || one.topic === topic
+  const problem = problems.find((one) => one.code === 'damaged' && isRelevant(one))
+  const first = damage.find(isRelevant)
+  const message = problem?.message ?? (first && `a restore point needs ${first.key}, which is ${first.code}`)
+  if (message === undefined) return []
+  const severity = problem !== undefined && topic === undefined ? 'error' : 'warning'
+  return [{ code: 'backup-damaged', severity, message: sentence(message), nextStep: SEE_STATUS }]
+}
+
+function ageFindings(backup: BackupStatus): Finding[] {
+  const { ageMs, current, problems } = backup
+  const problem = problems.find(({ code }) => code !== 'damaged')
+  if (current || (problem === undefined && problems.length > 0)) return []
+  const isStarting = ['starting', 'unverified'].includes(backupState(backup))
   const state = ageMs < 0 ? 'There is no restore point yet' : `A restore would lose the last ${durationText(ageMs)}`
   return [
     {
       code: 'backup-behind',
-      severity: ageMs < 0 && problem === undefined ? 'info' : 'warning',
+      severity: isStarting ? 'info' : 'warning',
       message: sentence(problem === undefined ? state : `${state}: ${problem.message}`),
       nextStep: SEE_STATUS
     }

@@ -3,7 +3,7 @@
 import type { BackupProblem, BackupStatus, RestoreStatus } from '../../client/types.ts'
 import type { Page } from './responses.ts'
 
-export type { BackupProblem, DeletedTopicListing } from '../../client/types.ts'
+export type { BackupDamage, BackupProblem, DeletedTopicListing } from '../../client/types.ts'
 
 /** `GET /backup`. The items are the topics that the backup leaves out. */
 export interface BackupView extends Page<BackupProblem> {

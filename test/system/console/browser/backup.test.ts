@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import type { BackupView } from '../../../../src/console/api/backup.ts'
 import { until } from '../../../support/ledger.ts'
 import { makeTempDir } from '../../../support/paths.ts'
 import { consoleCluster, type ConsoleCluster } from '../console-cluster.ts'
@@ -37,6 +38,24 @@ describe('console in a browser: backup', () => {
     await audit(page, 'backup')
     await page.goto(`${fixture.url}topics/events`)
     await page.getByText('0 B in the bucket').waitFor()
+  })
+
+  it('shows what damage costs, and what has not been verified', async () => {
+    const page = await browser.open(`${fixture.url}topics`)
+    const key = `${'a'.repeat(32)}/tier/${'b'.repeat(32)}/0/${'0'.repeat(66)}.0.part`
+    const damage = [
+      { code: 'corrupt', key, topic: 'orders', topicId: '', partition: 0, fromOffset: 100, toOffset: 200 }
+    ]
+    const problems = [{ code: 'damaged', topic: 'orders', message: `${key} is corrupt` }]
+    await page.route(/api.*\/backup/, async (route) => {
+      const view = (await (await route.fetch()).json()) as BackupView
+      const backup = { ...view.backup, current: false, contentVerifiedMs: undefined, damage, problems }
+      await route.fulfill({ json: { ...view, backup } })
+    })
+    await page.goto(`${fixture.url}backup`)
+    for (const text of ['Damaged', '100 to 199', 'Not yet']) await page.getByText(text, { exact: true }).waitFor()
+    await audit(page, 'backup-damaged')
+    await page.unrouteAll({ behavior: 'wait' })
   })
 
   it('undeletes one topic and purges another', async () => {

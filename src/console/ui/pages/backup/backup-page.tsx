@@ -1,9 +1,10 @@
 // The page that shows the backup in the bucket, a running restore, and the deleted topics.
 
-import type { BackupProblem, BackupView } from '../../../api/backup.ts'
+import { backupState, damagedOffsets } from '../../../../base/backup-text.ts'
+import type { BackupDamage, BackupProblem, BackupView } from '../../../api/backup.ts'
 import { Card, Facts, Page, Stat, Stats, Tabs } from '../../components/page.tsx'
 import { Empty, Loaded, Notice } from '../../components/states.tsx'
-import { ListTable, type Column } from '../../components/table.tsx'
+import { ListTable, Table, type Column } from '../../components/table.tsx'
 import { Ago, Command, Prose, shellQuote } from '../../components/text.tsx'
 import { useList } from '../../data/use-list.ts'
 import { formatCount, formatDuration, formatNumber, formatSentence, NO_VALUE } from '../../format.ts'
@@ -17,6 +18,13 @@ const TABS = [
 const COLUMNS: readonly Column<BackupProblem>[] = [
   { header: 'Topic', cell: ({ topic }) => <a href={paths.topic(topic)}>{topic}</a> },
   { header: 'Reason', wide: true, cell: ({ message }) => message }
+]
+const DAMAGE_COLUMNS: readonly Column<BackupDamage>[] = [
+  { header: 'Topic', cell: ({ topic }) => topic || NO_VALUE },
+  { header: 'Partition', numeric: true, cell: ({ partition }) => (partition < 0 ? NO_VALUE : partition) },
+  { header: 'Offsets', cell: damagedOffsets },
+  { header: 'Damage', cell: ({ code }) => code },
+  { header: 'Object', wide: true, secondary: true, cell: ({ key }) => key }
 ]
 
 export function BackupPage({ tab = '' }: { readonly tab?: string }) {
@@ -40,8 +48,8 @@ function BucketTab() {
               restored from {restore.url}.
             </Notice>
           )}
-          {[...restore.problems, ...backup.problems].map(({ message }) => (
-            <Notice key={message} tone="warn">
+          {[...restore.problems, ...backup.problems].map(({ code, message }) => (
+            <Notice key={message} tone={code === 'damaged' ? 'danger' : 'warn'}>
               <Prose text={formatSentence(message)} />
             </Notice>
           ))}
@@ -75,11 +83,22 @@ function NoBucket() {
 
 function Summary({ backup }: Pick<BackupView, 'backup'>) {
   const { ageMs, archiveId, current, intervalMs, newest, oldest, retentionMs, url } = backup
+  const state = backupState(backup)
+  const isDamaged = state === 'damaged'
+  const verified = (timeMs: number | undefined) => (timeMs === undefined ? 'Not yet' : <Ago timeMs={timeMs} />)
   return (
     <>
       <Stats>
-        <Stat label="State" value={current ? 'Current' : 'Behind'} tone={current ? 'ok' : 'warn'} />
-        <Stat label="A restore would lose" value={ageMs < 0 ? 'Everything' : formatDuration(ageMs)} />
+        <Stat
+          label="State"
+          value={state[0]!.toUpperCase() + state.slice(1)}
+          tone={current ? 'ok' : isDamaged ? 'danger' : 'warn'}
+        />
+        <Stat
+          label="A restore would lose"
+          value={ageMs < 0 ? 'Everything' : formatDuration(ageMs)}
+          detail={isDamaged && 'and the damaged records'}
+        />
         <Stat
           label="Newest restore point"
           value={newest ? <Ago timeMs={newest.timeMs} /> : NO_VALUE}
@@ -91,18 +110,38 @@ function Summary({ backup }: Pick<BackupView, 'backup'>) {
           detail={`kept for ${formatDuration(retentionMs)}`}
         />
       </Stats>
-      <Card title="Location">
+      {backup.damage.length > 0 && (
+        <Card flush title="Damage" description="The brokers upload these records again if a replica still has them.">
+          <Table
+            label="Damaged objects"
+            columns={DAMAGE_COLUMNS}
+            rows={backup.damage}
+            rowKey={(one) => JSON.stringify(one)}
+          />
+        </Card>
+      )}
+      <Card title="Bucket">
         <Facts
           facts={[
             ['URL', url],
-            ['Archive', archiveId || undefined]
+            ['Archive', archiveId || undefined],
+            ['Existence verified', verified(backup.existenceVerifiedMs)],
+            ['Content verified', verified(backup.contentVerifiedMs)]
           ]}
         />
       </Card>
       {newest && (
-        <Card title="Restoring" description="Start an empty cluster of any size, and run this against it.">
-          <Command text={`weir cluster restore --from ${shellQuote(url)} --archive ${archiveId}`} />
-        </Card>
+        <>
+          <Card title="Restoring a topic" description="This creates a new topic in this cluster.">
+            <Command text={`weir topic restore NAME --at ${new Date(newest.timeMs).toISOString()} --as NEW_NAME`} />
+          </Card>
+          <Card
+            title="Restoring the cluster"
+            description="Start an empty cluster of any size, and run this against it."
+          >
+            <Command text={`weir cluster restore --from ${shellQuote(url)} --archive ${archiveId}`} />
+          </Card>
+        </>
       )}
     </>
   )
