@@ -4,7 +4,7 @@
 import { assert } from '../../src/base/assert.ts'
 import { SerialQueue } from '../../src/base/async.ts'
 import type { Metrics } from '../../src/ports.ts'
-import type { StoredHead, TierRoot, TierState } from '../../src/storage/tier-state.ts'
+import type { StoredHead, TierState } from '../../src/storage/tier-state.ts'
 import type { Cleanup, Hold, RemovedRecords } from './cleanup/hold.ts'
 import { LogCompaction, type CompactionPlanner, type LogCompactionDependencies } from './compaction/log-compaction.ts'
 import type { FreeSpace } from './directory/free-space.ts'
@@ -24,7 +24,7 @@ import type { CorruptRange } from './segment/corruption.ts'
 import { SegmentList } from './segment/segment-list.ts'
 import { Segment } from './segment/segment.ts'
 import { TailCache, type TailBudget } from './tail-cache.ts'
-import type { OpenRemoteRecords, RemoteRecords } from './tier/remote-records.ts'
+import type { CheckRemote, OpenRemoteRecords, RemoteRecords } from './tier/remote-records.ts'
 
 export interface PartitionLogDependencies
   extends DurabilityDependencies,
@@ -36,7 +36,7 @@ export interface PartitionLogDependencies
   readonly tailBudget: TailBudget
   readonly remote?: {
     readonly openRemote: OpenRemoteRecords | undefined
-    readonly checkRemote?: (root: TierRoot) => Promise<void>
+    readonly checkRemote?: CheckRemote
   }
   /** Every `HoldSource` of the broker, bound to this log. */
   readonly holdSources?: {

@@ -116,7 +116,7 @@ export class LogMaintenance {
     this.#checking.add(hosted)
     try {
       const end = isTiered
-        ? await this.#tierChecks.run(async () => (log.isOpen ? await log.tier.confirm() : 0))
+        ? await this.#tierChecks.run(async () => (log.isOpen ? await log.tier.confirm(expiredOffset) : 0))
         : await log.cleanup.refresh('retention', expiredOffset)
       if (end > 0 && this.#all.has(hosted)) this.#checked.set(hosted, { end, isTiered })
     } finally {
@@ -140,9 +140,17 @@ export class LogMaintenance {
         // A check of the bucket is no check of the hold sources, and the reverse.
         if (hosted.log.retention.isTiered === isTiered) await act(hosted, end)
       })
+    const starts = new Map(checked.map(([hosted]) => [hosted, hosted.log.localLogStartOffset]))
     // A log saves its start offset before it deletes segments. This way, one checkpoint serves all logs.
     await forEach(({ log }, end) => log.retention.advanceStart(end))
     await forEach((hosted, end) => this.#apply(hosted, end))
+    // A tier is confirmed in steps, and the next one must not wait for the retention interval.
+    await forEachYielding(this.#ports.timers, [...starts], 1, ([hosted, start]) => {
+      const { isOpen, localLogStartOffset, retention } = hosted.log
+      if (!isOpen || !retention.isTiered || localLogStartOffset === start || this.#checking.has(hosted)) return
+      const { expiredOffset } = retention
+      if (expiredOffset !== undefined) void this.#checkHolds(hosted, expiredOffset)
+    })
   }
 }
 

@@ -14,7 +14,6 @@ import {
   type Timers
 } from '../../src/ports.ts'
 import { parsePartitionDir, partitionDirName } from '../../src/storage/file-names.ts'
-import type { TierRoot } from '../../src/storage/tier-state.ts'
 import { openDataDirectory, type DataDirectory } from './directory/data-directory.ts'
 import { isLogDir, type PartitionDirs } from './directory/partition-dirs.ts'
 import { maxOpenSegmentFiles } from './directory/file-budget.ts'
@@ -41,7 +40,7 @@ import type { StoredTopics } from './directory/stored-topics.ts'
 import { writeSummaries } from './directory/summary-file.ts'
 import { TailBudget } from './tail-cache.ts'
 import type { SearchBatches } from './segment/timestamp-search.ts'
-import type { OpenRemoteRecords } from './tier/remote-records.ts'
+import type { CheckRemote, OpenRemoteRecords } from './tier/remote-records.ts'
 
 const SPACE_CHECK_MS = 1_000
 /** The interval at which idle files are closed. A file is closed after one to two intervals without use. */
@@ -126,8 +125,7 @@ export class LogManager {
   onCorruption: ((hosted: HostedLog) => void) | undefined
   /** Gives the logs access to the bucket. */
   openRemote: OpenRemoteRecords | undefined
-  /** Reads a tier's root and its archive's identity, never from a cache. Rejects with ObjectStoreError. */
-  checkRemote: (root: TierRoot) => Promise<void> = () => Promise.resolve()
+  checkRemote: CheckRemote = ({ to }) => Promise.resolve(to)
 
   private constructor(options: LogManagerOptions, opened: DataDirectory) {
     const { names } = opened

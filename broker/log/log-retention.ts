@@ -9,7 +9,7 @@ import { NOT_SEARCHED, type SearchableTier } from './cleanup/tier-expiry.ts'
 import type { LogCore } from './log-core.ts'
 import { removeOldSnapshots } from './producer/producer-snapshots.ts'
 import { mirrorStartSnapshot } from './producer/start-snapshot.ts'
-import type { RetentionInput } from './retention.ts'
+import { localNewestMs, type RetentionInput } from './retention.ts'
 import type { LogTier } from './tier/log-tier.ts'
 
 export class LogRetention {
@@ -67,7 +67,10 @@ export class LogRetention {
       if (this.isTiered && checkedEnd > 0) await this.#tier.store()
       const nowMs = core.deps.clock.wallMs()
       core.producers.expire(nowMs - core.config.producerIdExpirationMs)
-      for (const segment of core.segments.all) if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
+      for (const segment of core.segments.all) {
+        const isNeededLocally = this.isTiered && segment.writtenMs < 0 && segment.sizeBytes > 0
+        if (segment.needsWriteTime || isNeededLocally) await segment.loadWriteTime(nowMs)
+      }
       const plan = this.#plan(checkedEnd)
       if (plan.deletedSegments > 0) await this.#retire(plan)
       this.#sealForUpload()
@@ -114,7 +117,8 @@ export class LogRetention {
     if (core.segments.hasRetired || isHeld) return 0
     const { localRetention, producerIdExpirationMs } = core.config
     const { retentionMs } = localRetention ?? core.config
-    const { newestMs } = core.segments.all[0]!
+    const first = core.segments.all[0]!
+    const newestMs = localRetention === undefined ? first.newestMs : localNewestMs(first)
     return Math.min(
       retentionMs < 0 || newestMs < 0 ? Infinity : newestMs + retentionMs,
       core.producers.oldestSeenMs + producerIdExpirationMs

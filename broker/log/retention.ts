@@ -6,6 +6,8 @@ export interface RetainedSegment {
   readonly sizeBytes: number
   /** See `Segment.newestMs`. If it is -1, time-based retention does not apply to the segment. */
   readonly newestMs: number
+  /** See `Segment.writtenMs`. */
+  readonly writtenMs?: number
   /** See `Segment.firstTimestamp`. It does not affect retention. */
   readonly firstTimestamp?: number | undefined
 }
@@ -43,6 +45,11 @@ export function segmentsToDelete(input: RetentionInput): number {
     count++
   }
   return count
+}
+
+/** The time that local retention and the copy lag use. They delete no records, so no timestamp may postpone them. */
+export function localNewestMs({ newestMs, writtenMs = -1 }: RetainedSegment): number {
+  return writtenMs < 0 ? newestMs : Math.min(newestMs, writtenMs)
 }
 
 /** The rule for local and remote segments alike. `bytesAfter` is the size of the log after the segment. */

@@ -1,10 +1,7 @@
 // Creates the components that use the bucket: tiered storage, backups and restores.
 
 import type { Access } from '../../src/access/authorizer.ts'
-import { readIdentity } from '../../src/archive/identity.ts'
-import { archiveIdOf } from '../../src/archive/keys.ts'
-import { readNode, type LoadNode } from '../../src/archive/manifest-node.ts'
-import { noop } from '../../src/base/async.ts'
+import type { LoadNode } from '../../src/archive/manifest-node.ts'
 import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
 import { isRestoring } from '../../src/metadata/restore.ts'
 import type { Handler, Ports } from '../../src/ports.ts'
@@ -53,12 +50,6 @@ export function createRemote(ports: Ports, membership: ClusterMembership, backen
   let opened: RemoteReader | undefined
   const reader = () => (opened ??= new RemoteReader({ ...ports, source: archives, search }, memory.remoteCacheBytes))
   logs.openRemote = (root) => reader().open(root)
-  logs.checkRemote = async (root) => {
-    const id = archiveIdOf(root.key)
-    // A fenced broker has not yet looked for the archive at its own URL.
-    if (archives.url !== '' && archives.writable === undefined) await archives.verify(id).catch(noop)
-    await Promise.all([readIdentity(archives.bucketOf(id), id), readNode(archives, root)])
-  }
   const loadNode: LoadNode = (ref) => reader().loadNode(ref)
   const reads = { problems: () => opened?.problems() ?? [], close: () => opened?.close() }
   const tiering = createTiering(ports, membership, { ...backends, loadNode })

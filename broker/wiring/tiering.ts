@@ -1,13 +1,18 @@
 // Creates the components of tiered storage. No task runs unless the broker or the cluster has a bucket.
 
 import type { LoadNode } from '../../src/archive/manifest-node.ts'
+import type { Damage } from '../../src/archive/walk.ts'
+import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
 import { currentArchive, isTieringEnabled, REMOTE_LEVEL } from '../../src/metadata/remote.ts'
 import type { Ports } from '../../src/ports.ts'
+import type { LogManager } from '../log/log-manager.ts'
 import { ArchiveKeeper } from '../remote/archive-keeper.ts'
 import type { Archives } from '../remote/archives.ts'
 import { tierPreparation } from '../remote/tier/head-recovery.ts'
 import { PointHeads } from '../remote/tier/point-heads.ts'
+import { tierConfirmation } from '../remote/tier/tier-confirmation.ts'
 import { TierManager } from '../remote/tier/tier-manager.ts'
+import { tierSlots } from '../remote/tier/transfer-slots.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
@@ -16,6 +21,8 @@ import type { ClusterMembership } from './membership.ts'
 const FAULT_INTERVALS = 2
 
 export interface Tiering {
+  /** Starts to repair the tier objects among `damage` whose records this broker has. */
+  repair(damage: readonly Damage[]): void
   problems(): readonly string[]
   warnings(): readonly string[]
   close(): void
@@ -25,20 +32,24 @@ interface TieringBackends {
   readonly archives: Archives
   readonly coordinators: Coordinators
   readonly loadNode: LoadNode
+  readonly logs: LogManager
+  readonly memory: MemoryBudget
   readonly replicas: ReplicaManager
 }
 
 export function createTiering(
   ports: Ports,
   { brokerEpoch, brokerId, image, link, live: { values: config }, metadata, peers }: ClusterMembership,
-  { archives, loadNode, replicas }: TieringBackends
+  { archives, loadNode, logs, memory, replicas }: TieringBackends
 ): Tiering {
   const points = new PointHeads(archives, ports.timers)
-  const context = { ...ports, archives, brokerEpoch, brokerId, config, image, link, loadNode, points }
+  const slots = tierSlots(memory.remoteTransferBytes / 4)
+  const context = { ...ports, archives, brokerEpoch, brokerId, config, image, link, loadNode, points, slots }
   const hasBucket = archives.url !== ''
   let keeper: ArchiveKeeper | undefined
   let manager: TierManager | undefined
   let isClosed = false
+  logs.checkRemote = tierConfirmation(context, replicas, () => manager?.repairs)
   replicas.preparations.all.unshift(tierPreparation(context))
   metadata.subscribe((delta, _previous, { configs, remote }) => {
     if (isClosed) return Promise.resolve()
@@ -56,6 +67,7 @@ export function createTiering(
   })
   ports.metrics.onScrape((samples) => manager?.sample(samples))
   return {
+    repair: (damage) => manager?.repairs.add(damage),
     problems: () => {
       const sinceMs = ports.clock.wallMs() - FAULT_INTERVALS * config['remote.upload.interval.ms']
       const tasks = [...(keeper?.fault.problems ?? []), ...(manager?.problems() ?? [])]

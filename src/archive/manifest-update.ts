@@ -1,4 +1,4 @@
-// Creates a new version of a manifest. Only the nodes on its left and right edges are written; the rest is shared.
+// Creates a new version of a manifest. Only the nodes above a changed segment are written; the rest is shared.
 
 import { assert } from '../base/assert.ts'
 import type { Random } from '../ports.ts'
@@ -18,7 +18,18 @@ export interface ManifestWriter {
   readonly nodeEntriesMax?: number
 }
 
+/** A segment or a node, which may be the root. */
+export type StoredRange = Pick<ManifestEntry, 'ref' | 'startOffset' | 'endOffset'>
+
+export interface Replacement {
+  /** It is not loaded, so it may be lost. */
+  readonly entry: StoredRange
+  /** Contiguous segments with the offsets of `entry`, of which those before the change's `startOffset` may be absent. */
+  readonly segments: readonly ManifestEntry[]
+}
+
 export interface ManifestChange {
+  readonly replace?: readonly Replacement[]
   /** Existing segments that end at or before this offset are dropped. */
   readonly startOffset?: number
   /** Contiguous segments. The first starts where the manifest ends, unless all existing segments are dropped. */
@@ -29,27 +40,36 @@ export interface ManifestChange {
 export async function updateManifest(
   writer: ManifestWriter,
   root: ObjectRef | undefined,
-  { startOffset = 0, append = [] }: ManifestChange
+  { startOffset = 0, append = [], replace = [] }: ManifestChange
 ): Promise<ManifestEntry | undefined> {
-  let entries = root === undefined ? append : await changedEntries(writer, root, startOffset, append)
+  let entries = root === undefined ? append : await changedEntries(writer, root, { startOffset, append, replace })
   while (entries.length > 1 || entries[0]?.level === 0) entries = await writeNodes(writer, entries)
   return entries[0]
 }
 
-/** Returns the entries of a node after the change. They may be too many for one node. */
+/** Returns the entries of a node after the change. They may be too many for one node, or have a lower level. */
 async function changedEntries(
   writer: ManifestWriter,
   node: ObjectRef,
-  startOffset: number,
-  append: readonly ManifestEntry[]
+  { append, replace, startOffset }: Required<ManifestChange>
 ): Promise<readonly ManifestEntry[]> {
-  const kept = (await writer.load(node)).filter((entry) => entry.endOffset > startOffset)
-  if (kept.every((entry) => entry.level === 0)) return [...kept, ...append]
+  const replacementOf = ({ key }: ObjectRef) => replace.find(({ entry }) => entry.ref.key === key)?.segments
+  const isKept = (entry: ManifestEntry) => entry.endOffset > startOffset
+  const kept = (replacementOf(node) ?? (await writer.load(node))).filter(isKept)
+  if (kept.every((entry) => entry.level === 0))
+    return [...kept.flatMap((entry) => replacementOf(entry.ref) ?? entry).filter(isKept), ...append]
   const entries: ManifestEntry[] = []
   for (const child of kept) {
     const added = child === kept.at(-1) ? append : []
-    if (added.length === 0 && child.startOffset >= startOffset) entries.push(child)
-    else entries.push(...(await writeNodes(writer, await changedEntries(writer, child.ref, startOffset, added))))
+    const within = replace.filter(
+      ({ entry }) => entry.startOffset < child.endOffset && entry.endOffset > child.startOffset
+    )
+    const isUnchanged = added.length + within.length === 0 && child.startOffset >= startOffset
+    let changed = isUnchanged
+      ? [child]
+      : await changedEntries(writer, child.ref, { startOffset, append: added, replace: within })
+    while (changed[0]!.level < child.level) changed = await writeNodes(writer, changed)
+    entries.push(...changed)
   }
   return entries
 }

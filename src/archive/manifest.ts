@@ -43,12 +43,17 @@ export function segmentAt(load: LoadNode, root: ObjectRef, offset: number): Prom
   return firstSegment(load, root, (entry) => entry.endOffset > offset)
 }
 
-/** True if the manifest needs the object. A key has its object's start offset, so only one path is searched. */
+/** True if the manifest needs the object. */
 export async function isReachable(load: LoadNode, root: ObjectRef, object: TierKey): Promise<boolean> {
-  if (root.key === object.ownerKey) return true
+  return root.key === object.ownerKey || (await entryOf(load, root, object)) !== undefined
+}
+
+/** Finds the entry of an object below `root`. A key has its object's start offset, so only one path is searched. */
+export async function entryOf(load: LoadNode, root: ObjectRef, object: TierKey): Promise<ManifestEntry | undefined> {
   const entry = (await load(root)).find(({ endOffset }) => endOffset > object.startOffset)
-  if (entry === undefined || entry.startOffset > object.startOffset) return false
-  return entry.level === 0 ? entry.ref.key === object.ownerKey : isReachable(load, entry.ref, object)
+  if (entry === undefined || entry.startOffset > object.startOffset) return undefined
+  if (entry.ref.key === object.ownerKey) return entry
+  return entry.level === 0 ? undefined : entryOf(load, entry.ref, object)
 }
 
 /** Adds the archives of the objects below `root` to `found`, as far as the manifest can be read. */

@@ -16,6 +16,11 @@ export const PART_BYTES_MAX = 8 * 1024 * 1024
 const BLOCK_BYTES_MAX = 1024 * 1024
 const UPLOADS_MAX = 2
 
+/** The memory that uploading a segment of `bytes` needs: one part is filled while the store has a copy of the others. */
+export function uploadMemory(bytes: number): number {
+  return Math.min(2 * bytes, (2 * UPLOADS_MAX + 1) * PART_BYTES_MAX)
+}
+
 export interface SegmentWriterOptions {
   readonly sink: ObjectSink
   readonly random: Random

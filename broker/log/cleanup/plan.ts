@@ -1,6 +1,6 @@
 // Decides what retention and compaction may remove from a log. Deletions, previews and reports all use this function.
 
-import { segmentsToDelete, type RetentionInput, type RetentionLimits } from '../retention.ts'
+import { localNewestMs, segmentsToDelete, type RetentionInput, type RetentionLimits } from '../retention.ts'
 import type { CleanupStep, Hold } from './hold.ts'
 
 /** How much of a remote tier is past the retention limits. */
@@ -61,7 +61,7 @@ export function planCleanup(
   space: { readonly isFull: boolean }
 ): CleanupPlan {
   const expiredEnd = Math.max(findExpiredEnd(log, policy), log.tier === undefined ? (policy.sourceStart ?? 0) : 0)
-  const copiesEnd = policy.localRetention ? localExpiredEnd(log, policy.localRetention, log.localStartOffset) : 0
+  const copiesEnd = policy.localRetention ? expiredCopiesEnd(log, policy.localRetention) : 0
   const { firstOffset: dirtyStart = 0, endOffset: cleanableEnd = 0 } = policy.cleanable ?? {}
   const boundsWith = (applied: readonly Hold[], checkedEnd = Infinity) => {
     const limit = (step: CleanupStep, end: number, maxEnd = Infinity) => {
@@ -115,6 +115,14 @@ function findExpiredEnd(log: PlannedLog, limits: RetentionLimits): number {
   if (limits.retentionMs < 0 && limits.retentionBytes < 0) return log.logStartOffset
   const start = Math.max(log.logStartOffset, Math.min(log.tier?.expiredBefore ?? 0, log.highWatermark))
   return log.tier?.isWhole === false ? start : localExpiredEnd(log, limits, start)
+}
+
+function expiredCopiesEnd(log: PlannedLog, limits: RetentionLimits): number {
+  const segments = log.segments.map((segment) => {
+    const { baseOffset, nextOffset, sizeBytes } = segment
+    return { baseOffset, nextOffset, sizeBytes, newestMs: localNewestMs(segment) }
+  })
+  return localExpiredEnd({ ...log, segments }, limits, log.localStartOffset)
 }
 
 function localExpiredEnd(log: PlannedLog, { retentionBytes, retentionMs }: RetentionLimits, start: number): number {

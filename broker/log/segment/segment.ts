@@ -361,6 +361,11 @@ export class Segment {
     return this.largestTimestamp < 0 ? this.#lastWriteMs : this.largestTimestamp
   }
 
+  /** The time of the last write, or -1 until `loadWriteTime` if this process has not written to the segment. */
+  get writtenMs(): number {
+    return this.#lastWriteMs
+  }
+
   recordWriteTime(nowMs: number): void {
     if (this.#firstWriteMs < 0) this.#firstWriteMs = nowMs
     this.#lastWriteMs = nowMs

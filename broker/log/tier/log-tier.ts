@@ -12,10 +12,14 @@ import { readUploaded } from './tiered-reads.ts'
 /** Other repairs wait for a copy. A slower download still finishes into the cache, for the next attempt. */
 const COPY_TIMEOUT_MS = 3_000
 const COPY_BYTES = 1024 * 1024
+/** A backlog is confirmed and deleted in steps, so that a failed request repeats little. */
+const CONFIRM_SEGMENTS = 32
+const CONFIRM_BYTES = 128 * 1024 * 1024
 
 export class LogTier {
   readonly #core: LogCore
-  #isUnreadable = false
+  /** The first offset that the last check could not confirm, or Infinity if it succeeded. */
+  #unreadableFrom = Infinity
 
   constructor(core: LogCore) {
     this.#core = core
@@ -109,25 +113,44 @@ export class LogTier {
   /** Keeps the local segments that the bucket cannot replace. */
   get holds(): readonly Hold[] {
     if (this.#core.config.localRetention === undefined) return []
-    return [{ kind: 'tier', name: '', offset: this.#isUnreadable ? 0 : this.replaceableEnd, blocks: ['localStart'] }]
+    return [
+      { kind: 'tier', name: '', offset: Math.min(this.#unreadableFrom, this.replaceableEnd), blocks: ['localStart'] }
+    ]
   }
 
-  /** Resolves with `uploadedEnd` if the bucket has the tier right now, and otherwise with 0. */
-  async confirm(): Promise<number> {
-    const { head, uploadedEnd } = this
-    if (uploadedEnd === 0) return 0
-    const { logger, partition, remote, topic } = this.#core.deps
+  /** Checks the bucket's copy of the first local segments before `end`. Resolves with the offset up to which it is intact. */
+  async confirm(end: number): Promise<number> {
+    const { deps, localStartOffset: from } = this.#core
+    const { bytes, to } = this.#nextStep(Math.min(end, this.uploadedEnd))
+    if (to <= from) return 0
+    let intactEnd = 0
+    let reason = 'an object is missing or corrupt'
     try {
-      await remote?.checkRemote?.(head!.root!)
-      this.#isUnreadable = false
-      return uploadedEnd
+      intactEnd = (await deps.remote?.checkRemote?.({ root: this.head!.root!, from, to, bytes })) ?? to
     } catch (error) {
       if (!(error instanceof ObjectStoreError)) throw error
-      const fields = { topic, partition, reason: error.message }
-      if (!this.#isUnreadable) logger.warn('keeping local segments, because their tier is unreadable', fields)
-      this.#isUnreadable = true
-      return 0
+      reason = error.message
     }
+    if (intactEnd < to && this.#unreadableFrom === Infinity) {
+      const fields = { topic: deps.topic, partition: deps.partition, offset: Math.max(from, intactEnd), reason }
+      deps.logger.warn('keeping local segments, because their tier is unreadable', fields)
+    }
+    this.#unreadableFrom = intactEnd < to ? intactEnd : Infinity
+    return intactEnd
+  }
+
+  #nextStep(end: number): { readonly to: number; readonly bytes: number } {
+    const { localStartOffset, segments } = this.#core
+    const step = { to: 0, bytes: 0 }
+    let count = 0
+    for (const [index, { nextOffset, sizeBytes }] of segments.all.entries()) {
+      const to = segments.all[index + 1]?.baseOffset ?? nextOffset
+      if (to <= localStartOffset) continue
+      if (to > end || count++ === CONFIRM_SEGMENTS || step.bytes >= CONFIRM_BYTES) break
+      step.to = to
+      step.bytes += sizeBytes
+    }
+    return step
   }
 
   /** Reads the bucket's copy of the first batches of a range, if it has one. Rejects with RemoteReadError. */

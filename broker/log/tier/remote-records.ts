@@ -31,6 +31,14 @@ export interface RemoteRecords {
 /** Opens the tier whose current root is `root()`. */
 export type OpenRemoteRecords = (root: () => TierRoot | undefined) => RemoteRecords
 
+/**
+ * Checks the objects of the offsets [from, to), which have about `bytes`. Resolves with the first offset whose objects are
+ * missing or corrupt, or with `to`. Rejects with ObjectStoreError.
+ */
+export type CheckRemote = (
+  range: Readonly<{ root: TierRoot; from: number; to: number; bytes: number }>
+) => Promise<number>
+
 /** An object is missing or corrupt. */
 export class UnreadableObjectError extends ObjectStoreError {
   /** The offset after the affected records. Undefined for the root of the manifest. */

@@ -3,9 +3,9 @@
 import { readIdentity } from '../../../src/archive/identity.ts'
 import { archiveIdOf, type TierTarget } from '../../../src/archive/keys.ts'
 import type { ManifestEntry } from '../../../src/archive/manifest-node.ts'
-import { updateManifest } from '../../../src/archive/manifest-update.ts'
+import { updateManifest, type Replacement } from '../../../src/archive/manifest-update.ts'
+import { uploadMemory } from '../../../src/archive/segment-writer.ts'
 import { assert } from '../../../src/base/assert.ts'
-import type { Semaphore } from '../../../src/base/async.ts'
 import { throwIf, weirError } from '../../../src/base/error-code.ts'
 import { NO_TIER, tierHeadOf, type HeadProposal, type TierHead } from '../../../src/metadata/remote.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
@@ -17,24 +17,25 @@ import type { HeadCommits } from './head-commits.ts'
 import { isDiscarded, needsRecovery, recoverHead } from './head-recovery.ts'
 import { uploadSegment } from './segment-upload.ts'
 import type { TierContext } from './tier-context.ts'
-import { dueSegments, type DueSegment } from './upload-plan.ts'
+import { TierReplacements, type Destination } from './tier-replacements.ts'
+import { dueSegments, isFullCommit, type DueSegment } from './upload-plan.ts'
 
-/** A head is committed once it has this many new segments or bytes. */
-const COMMIT_SEGMENTS = 32
-const COMMIT_BYTES = 128 * 1024 * 1024
-const SMALL_SEGMENT_BYTES = 2 * 1024 * 1024
 const SKIPPED_CHECKS_MAX = 8
 
 export interface LedTierDependencies extends TierContext {
   readonly commits: HeadCommits
-  /** These bound the memory of all uploads. Small ones are limited by latency, so more of them run at once. */
-  readonly slots: { readonly small: Semaphore; readonly large: Semaphore }
   isClosed(): boolean
+}
+
+interface Uploaded {
+  readonly append: readonly ManifestEntry[]
+  readonly replace: readonly Replacement[]
 }
 
 export class LedTier {
   readonly partition: Partition
   readonly fault: TaskFault
+  readonly replacements: TierReplacements
   /** The highest sequence that the sweeper has seen in a key. Orphans can only be swept once a head has reached it. */
   highestSequence = 0
   readonly #deps: LedTierDependencies
@@ -43,7 +44,7 @@ export class LedTier {
   /** A proposal whose outcome is unknown. It is sent again, so that a controller outage does not repeat uploads. */
   #pending: { readonly archiveId: string; readonly proposal: HeadProposal } | undefined
   /** The segments of a head whose manifest could not be written. Uploading them again would pile up orphans. */
-  #unlisted: { readonly target: TierTarget; readonly entries: readonly ManifestEntry[] } | undefined
+  #unlisted: (Uploaded & { readonly target: TierTarget }) | undefined
   /** The monotonic time at which each waiting segment was first due, keyed by its end offset. */
   #dueSinceMs = new Map<number, number>()
   #isUpdating = false
@@ -54,6 +55,7 @@ export class LedTier {
     this.partition = partition
     this.#leader = partition.leader!
     this.#leaderEpoch = partition.leaderEpoch
+    this.replacements = new TierReplacements(deps, partition.log)
     this.fault = new TaskFault(deps, 'update a remote tier', { topic: partition.topic, partition: partition.index })
   }
 
@@ -106,6 +108,7 @@ export class LedTier {
     if (!this.isLeader || this.#deps.archives.writable === undefined) return false
     if (needsRecovery(this.#deps.image(), partition) || head.sequence + 1 === this.highestSequence) return true
     if (head.root !== undefined && (this.#isDiscarded || partition.log.logStartOffset > head.startOffset)) return true
+    if (this.replacements.isDue(head)) return true
     return this.#uploadable.length > 0 || this.#nextOffset(head) < partition.log.localLogStartOffset
   }
 
@@ -117,7 +120,8 @@ export class LedTier {
       await this.fault.attempt(() => this.#commitNext(this.#deps.archives.writable!, before))
     } while (
       this.fault.count === 0 &&
-      (before === NO_TIER ? this.head !== before : this.head.endOffset > before.endOffset) &&
+      this.head !== before &&
+      (before === NO_TIER || this.head.endOffset > before.endOffset || this.replacements.isDue(this.head)) &&
       this.#hasWork
     )
     this.#checksToSkip = Math.min(this.fault.count - 1, SKIPPED_CHECKS_MAX)
@@ -129,6 +133,7 @@ export class LedTier {
     const { index: partition, topicId } = this.partition
     if (this.#pending?.archiveId !== archive.id || this.#pending.proposal.baseSequence !== base.sequence) {
       const isRecovered = needsRecovery(this.#deps.image(), this.partition)
+      if (isRecovered) this.replacements.reset()
       const head = await (isRecovered ? recoverHead(this.#deps, this.partition) : this.#nextHead(archive, base))
       if (head === undefined || !this.isLeader) return
       const proposal = {
@@ -154,36 +159,33 @@ export class LedTier {
   /** Resolves once all objects of the next head are durable, or with undefined if there is nothing to commit. */
   async #nextHead({ bucket: sink, id: archiveId }: WritableArchive, base: TierHead): Promise<TierHead | undefined> {
     const { index: partition, log, topicId } = this.partition
-    const { loadNode: load, random, slots } = this.#deps
+    const { loadNode: load, random } = this.#deps
     const sequence = base.sequence + 1
     const lostEnd = this.#isDiscarded && log.logStartOffset < log.localLogStartOffset ? log.localLogStartOffset : 0
     const empty = { ...NO_TIER, sequence, discardedOffset: Math.max(base.discardedOffset, base.endOffset, lostEnd) }
     // The first head is empty. It ensures that a purge of the topic also sweeps uploads that were never committed.
     if (base === NO_TIER || this.#isDiscarded) return empty
-    // A cached manifest must not carry the tier of a lost archive into the current one.
-    const source =
-      base.root !== undefined && base.endOffset > log.logStartOffset ? archiveIdOf(base.root.key) : archiveId
-    if (source !== archiveId) await readIdentity(this.#deps.archives.bucketOf(source), source)
     const target = { archiveId, topicId, partition, sequence }
     const earlier = this.#unlisted
     const isRetry = earlier?.target.archiveId === archiveId && earlier.target.sequence === sequence
-    const uploaded = isRetry ? earlier.entries : await this.#upload(sink, target, this.#nextOffset(base))
+    const uploaded = await this.#uploadChanges(this.#destination(sink, target), base, isRetry ? earlier : undefined)
+    const { replace } = uploaded
     this.#unlisted = undefined
     if (!this.isLeader) return undefined
     const startOffset = Math.max(log.logStartOffset, base.startOffset)
-    const append = uploaded.filter(({ endOffset }) => endOffset > startOffset)
+    const append = uploaded.append.filter(({ endOffset }) => endOffset > startOffset)
     // Once the head is committed, replicas delete their copies of these records.
     assert((append.at(-1)?.endOffset ?? 0) <= log.highWatermark, 'a tier must have only committed records')
-    if (append.length === 0 && (base.root === undefined || startOffset === base.startOffset)) {
+    if (append.length + replace.length === 0 && (base.root === undefined || startOffset === base.startOffset)) {
       return sequence === this.highestSequence ? { ...base, sequence } : undefined
     }
     // A manifest that has expired completely is not read, so that trimming also gets past lost objects.
     const kept = base.endOffset > startOffset ? base.root : undefined
-    const top = await slots.small
-      .run(() => updateManifest({ load, sink, random, target }, kept, { startOffset, append }))
+    const top = await this.#deps.slots.uploads
+      .run(0, () => updateManifest({ load, sink, random, target }, kept, { startOffset, append, replace }))
       .catch(async (error: unknown) => {
         if (!isRetry) await this.#deps.archives.verify(archiveId)
-        this.#unlisted = { target, entries: append }
+        this.#unlisted = { target, append, replace }
         throw error
       })
     assert(append.length === 0 || top?.endOffset === append.at(-1)!.endOffset, 'a head must end with its last upload')
@@ -192,33 +194,48 @@ export class LedTier {
     return { ...base, sequence, root, startOffset, endOffset, lastEpoch, bytes, maxTimestamp }
   }
 
-  async #upload(sink: WritableArchive['bucket'], target: TierTarget, from: number): Promise<ManifestEntry[]> {
+  #destination(sink: Destination['sink'], target: TierTarget): Destination {
+    const { log, topicId } = this.partition
+    const hasJobs = this.#deps.image().topics.get(topicId)?.hasJobs === true
+    const to = { sink, target, isLeader: () => this.isLeader }
+    const upload: Destination['upload'] = (startOffset, segment) =>
+      this.#deps.slots.uploads.run(uploadMemory(segment.sizeBytes), () =>
+        uploadSegment(this.#deps, { ...segment, ...to, hasJobs, log, startOffset })
+      )
+    return { ...to, upload }
+  }
+
+  /** A head has both kinds of change, so that neither a long copy nor a busy producer starves the other. */
+  async #uploadChanges(to: Destination, base: TierHead, earlier: Uploaded | undefined): Promise<Uploaded> {
+    // The earlier attempt may have failed because of a node that must be replaced.
+    const replace = await this.replacements.prepare(to, base, earlier?.replace ?? [])
+    try {
+      // A cached manifest must not carry the tier of a lost archive into the current one.
+      const isKept = base.root !== undefined && base.endOffset > this.partition.log.logStartOffset
+      const source = isKept ? archiveIdOf(base.root.key) : to.target.archiveId
+      if (source !== to.target.archiveId) await readIdentity(this.#deps.archives.bucketOf(source), source)
+      return { replace, append: earlier?.append ?? (await this.#upload(to, this.#nextOffset(base))) }
+    } catch (error) {
+      if (replace.length === 0) throw error
+      return { replace, append: [] }
+    }
+  }
+
+  async #upload(to: Destination, from: number): Promise<ManifestEntry[]> {
     const { log } = this.partition
     if (from < log.localLogStartOffset) {
       throw weirError(
         'KAFKA_STORAGE_ERROR',
         `data loss: offsets ${from} to ${log.localLogStartOffset - 1} are in neither tier; try another replica as the ` +
-          `leader, or ${trimAdvice(target, log.localLogStartOffset)}`
+          `leader, or ${trimAdvice(to.target, log.localLogStartOffset)}`
       )
     }
     const entries: ManifestEntry[] = []
-    let bytes = 0
     for (const segment of this.#uploadable) {
-      const upload = {
-        ...segment,
-        log,
-        sink,
-        target,
-        startOffset: entries.at(-1)?.endOffset ?? from,
-        hasJobs: this.#deps.image().topics.get(this.partition.topicId)?.hasJobs === true,
-        isLeader: () => this.isLeader
-      }
       try {
-        const slots = this.#deps.slots[segment.sizeBytes <= SMALL_SEGMENT_BYTES ? 'small' : 'large']
-        const entry = await slots.run(() => uploadSegment(this.#deps, upload))
-        if (entry === undefined) continue
-        bytes += entry.bytes
-        if (entries.push(entry) === COMMIT_SEGMENTS || bytes >= COMMIT_BYTES) break
+        const entry = await to.upload(entries.at(-1)?.endOffset ?? from, segment)
+        if (entry !== undefined) entries.push(entry)
+        if (isFullCommit(entries)) break
       } catch (error) {
         // Keep the progress. If the fault persists, the next head reports it.
         if (entries.length > 0) break

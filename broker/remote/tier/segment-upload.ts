@@ -75,7 +75,7 @@ export async function uploadSegment(
 }
 
 /** Each stored part earns one more retry, so that a large segment completes even if some requests keep failing. */
-function persistentSink(timers: Ports['timers'], sink: ObjectSink): ObjectSink {
+export function persistentSink(timers: Ports['timers'], sink: ObjectSink): ObjectSink {
   let retries = 0
   const put: ObjectSink['put'] = async (key, content) => {
     try {

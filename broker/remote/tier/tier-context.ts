@@ -8,6 +8,7 @@ import type { BrokerIdentity } from '../../cluster/admin-calls.ts'
 import type { ControllerLink } from '../../cluster/controller-link.ts'
 import type { Archives } from '../archives.ts'
 import type { PointHeads } from './point-heads.ts'
+import type { TierSlots } from './transfer-slots.ts'
 
 export interface TierContext
   extends BrokerIdentity,
@@ -17,5 +18,6 @@ export interface TierContext
   readonly link: Pick<ControllerLink, 'call'>
   readonly loadNode: LoadNode
   readonly points: PointHeads
+  readonly slots: TierSlots
   image(): MetadataImage
 }

@@ -1,11 +1,12 @@
-// Runs the uploads, the retention and the sweeps of the tiered partitions that this broker leads.
+// Runs the uploads, the retention and the sweeps of the tiered partitions that this broker leads, and all repairs.
 
 import { firstSegment } from '../../../src/archive/manifest.ts'
-import { forEachYielding, Semaphore } from '../../../src/base/async.ts'
+import { forEachYielding } from '../../../src/base/async.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MetricSamples } from '../../../src/ports.ts'
 import { PeriodicTask } from '../../log/periodic-task.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
+import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { TaskFault } from '../task-fault.ts'
 import { forEachTier } from './for-each-tier.ts'
@@ -13,13 +14,13 @@ import { HeadCommits } from './head-commits.ts'
 import { needsRecovery } from './head-recovery.ts'
 import { LedTier, type LedTierDependencies } from './led-tier.ts'
 import type { TierContext } from './tier-context.ts'
+import { TierRepairs } from './tier-repairs.ts'
 import { TierSweeper } from './tier-sweeper.ts'
 
 const CHECK_INTERVAL_MS_MAX = 2_000
-const SMALL_UPLOADS = 8
-const LARGE_UPLOADS = 2
 
 export class TierManager {
+  readonly repairs: TierRepairs
   readonly #deps: LedTierDependencies
   readonly #replicas: ReplicaManager
   readonly #isSpaceLow: () => boolean
@@ -30,10 +31,10 @@ export class TierManager {
 
   constructor(context: TierContext, replicas: ReplicaManager, isSpaceLow: () => boolean) {
     const { config, timers } = context
-    const slots = { small: new Semaphore(SMALL_UPLOADS), large: new Semaphore(LARGE_UPLOADS) }
-    this.#deps = { ...context, slots, commits: new HeadCommits(context), isClosed: () => this.#isClosed }
+    this.#deps = { ...context, commits: new HeadCommits(context), isClosed: () => this.#isClosed }
     this.#replicas = replicas
     this.#isSpaceLow = isSpaceLow
+    this.repairs = new TierRepairs(context, replicas, (partition) => this.#tierOf(partition))
     const sweeper = new TierSweeper(this.#deps)
     const uploadMs = () => config['remote.upload.interval.ms']
     const retentionMs = () => config['log.retention.check.interval.ms']
@@ -43,6 +44,7 @@ export class TierManager {
     )
     this.#repeat('apply retention to a remote tier', retentionMs, () => this.#applyRetention(this.#tiers))
     this.#repeat('free the space of a tiered log', checkMs, () => this.#applyRetention(this.#releasedTiers))
+    this.#repeat('repair the remote tiers', checkMs, () => this.repairs.run())
     this.#repeat('delete unused objects', uploadMs, () => sweeper.sweep(this.#tiers))
   }
 
@@ -54,7 +56,13 @@ export class TierManager {
   /** Partitions usually fail for the same reason, so only one is reported. */
   problems(): string[] {
     const ofTiers = this.#tiers.flatMap(({ fault }) => fault.problems)
-    return [...ofTiers.slice(0, 1), ...this.#faults.flatMap(({ problems }) => problems)]
+    const ofCopies = this.#tiers.flatMap(({ replacements }) => replacements.problems)
+    return [
+      ...this.repairs.problems,
+      ...ofTiers.slice(0, 1),
+      ...ofCopies.slice(0, 1),
+      ...this.#faults.flatMap(({ problems }) => problems)
+    ]
   }
 
   sample(samples: MetricSamples): void {
@@ -78,7 +86,11 @@ export class TierManager {
     return this.#replicas
       .partitions()
       .filter(({ leader, log }) => leader !== undefined && (log.retention.isTiered || log.tier.head !== undefined))
-      .map((partition) => getOrCreate(this.#byLeader, partition.leader!, () => new LedTier(this.#deps, partition)))
+      .map((partition) => this.#tierOf(partition))
+  }
+
+  #tierOf(partition: Partition): LedTier {
+    return getOrCreate(this.#byLeader, partition.leader!, () => new LedTier(this.#deps, partition))
   }
 
   /** While a broker is low on space, records that a hold has released must not wait for the retention interval. */

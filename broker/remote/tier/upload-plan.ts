@@ -1,7 +1,10 @@
 // Decides which local segments are due for upload.
 
 import type { TopicConfig } from '../../../src/config/keys.ts'
-import type { RetainedSegment } from '../../log/retention.ts'
+import { localNewestMs, type RetainedSegment } from '../../log/retention.ts'
+
+const COMMIT_SEGMENTS = 32
+const COMMIT_BYTES = 128 * 1024 * 1024
 
 export interface DueSegment {
   readonly endOffset: number
@@ -24,10 +27,16 @@ export function dueSegments(
     const [{ newestMs, sizeBytes }, next] = [segments[index]!, segments[index + 1]!]
     bytesAfter += next.sizeBytes
     // Segments are uploaded in order, so one that is due makes all earlier ones due.
-    const isDue = due.length > 0 || Math.max(nowMs - newestMs, 0) >= lagMs || bytesAfter >= lagBytes
+    const isDue =
+      due.length > 0 || Math.max(nowMs - localNewestMs(segments[index]!), 0) >= lagMs || bytesAfter >= lagBytes
     if (isDue && sizeBytes > 0) due.push({ endOffset: next.baseOffset, sizeBytes, newestMs })
   }
   return due.toReversed()
+}
+
+/** True if a head should be committed before more is uploaded. */
+export function isFullCommit(segments: readonly { readonly bytes: number }[]): boolean {
+  return segments.length >= COMMIT_SEGMENTS || segments.reduce((sum, { bytes }) => sum + bytes, 0) >= COMMIT_BYTES
 }
 
 /** A lag never exceeds the local retention, which can only delete what has been uploaded. */

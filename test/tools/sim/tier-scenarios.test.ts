@@ -8,6 +8,7 @@ import { currentArchive, tierHeadOf } from '../../../src/metadata/remote.ts'
 import { BUCKET_URL, bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
 import { drain, numbered } from './scenario-records.ts'
 import type { SimNode } from './sim-node.ts'
+import type { StoreRequest } from './sim-object-store.ts'
 import { replaceQuorum } from './swarm/restore.ts'
 
 const topic = 'tiered'
@@ -18,6 +19,9 @@ const CONFIGS = { 'remote.storage.enable': 'true', 'internal.segment.bytes': '40
 const ENABLE = { 'remote.storage.enable': 'true' }
 const DISABLE = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' }
 const BROKER_CONFIG = { 'remote.upload.interval.ms': '1000', 'remote.backup.retention.ms': '0' }
+const NEXT_GENERATION = { set: { 'remote.storage.generation': '1' } }
+
+const isTierPut = ({ operation, url }: StoreRequest) => operation === 'put' && url.includes('/tier/')
 
 async function withTopic(base: BucketScenario) {
   const { cluster, store, until, weir } = base
@@ -43,6 +47,18 @@ async function withTopic(base: BucketScenario) {
     offload: async (values: readonly string[] = []) => {
       await send(values)
       await until(() => logOf().localLogStartOffset === logOf().logEndOffset)
+    },
+    /** Sends records, and waits until the sealed segments are in both tiers. */
+    upload: async (values: readonly string[]) => {
+      await weir.admin.alterConfigs({ scope: 'topic', name: topic }, { set: { 'local.retention.bytes': '-2' } })
+      await send(values)
+      await until(() => head().endOffset === logOf().segments.all.at(-1)!.baseOffset)
+    },
+    restart: async () => {
+      for (const node of cluster.brokers) node.kill()
+      for (const node of cluster.brokers) node.start()
+      await until(() => cluster.isFullyUp)
+      await weir.admin.offsets(topic, 'end')
     },
     read: () => drain(weir.consumer({ topics: [topic], from: 'start', isolation: 'read_committed' })),
     set: (set: Record<string, string>) => weir.admin.alterConfigs({ scope: 'topic', name: topic }, { set }),
@@ -473,11 +489,9 @@ describe('a remote tier', () => {
 })
 
 describe('losses in a remote tier', () => {
-  const NEXT_GENERATION = { set: { 'remote.storage.generation': '1' } }
-
   it(
-    'stop local retention and fail the backup check, also in the next generation',
-    scenario(async ({ cluster, head, logOf, read, send, set, store, until, untilNotice, weir, world }) => {
+    'stop local retention until the next generation has the local records',
+    scenario(async ({ cluster, head, logOf, offload, read, send, set, store, until, untilNotice, weir, world }) => {
       await set({ 'local.retention.bytes': '-2' })
       await send(VALUES)
       await until(() => head().root !== undefined)
@@ -487,16 +501,27 @@ describe('losses in a remote tier', () => {
       await world.sleep(2_000)
       await set(CONFIGS)
       await world.sleep(3_000)
-      await weir.admin.alterConfigs(CLUSTER, NEXT_GENERATION)
-      await send(MORE)
-      cluster.node('b2').kill()
-      cluster.node('b2').start()
-      await world.sleep(20_000)
       for (const name of ['b1', 'b2']) expect(logOf(cluster.node(name)).localLogStartOffset).to.equal(0)
-      expect((await weir.admin.describeBackup()).problems.map((one) => one.topic)).to.deep.equal([topic])
-      await set(DISABLE)
+      await weir.admin.alterConfigs(CLUSTER, NEXT_GENERATION)
+      await offload(MORE)
       await until(async () => (await weir.admin.describeBackup()).current)
       expect(await read()).to.deep.equal([...VALUES, ...MORE])
+    })
+  )
+
+  it(
+    'fail the backup check in the next generation if no replica has the records',
+    scenario(async ({ offload, read, send, set, store, until, untilNotice, weir, world }) => {
+      await offload(VALUES)
+      store.objects.clear()
+      await untilNotice('lacks archive')
+      await weir.admin.alterConfigs(CLUSTER, NEXT_GENERATION)
+      await send(MORE)
+      await world.sleep(10_000)
+      expect((await weir.admin.describeBackup()).problems.map((one) => one.topic)).to.include(topic)
+      await set(DISABLE)
+      await until(async () => (await weir.admin.describeBackup()).current)
+      expect((await read()).slice(-MORE.length)).to.deep.equal(MORE)
     })
   )
 
@@ -529,24 +554,28 @@ describe('losses in a remote tier', () => {
 
   it(
     'cannot come from deleting an archive that the status calls unused',
-    scenario(async ({ offload, read, store, until, weir, world }) => {
+    scenario(async ({ objects, offload, read, store, until, weir, world }) => {
       const earlier = async () => (await weir.admin.describeBackup()).earlierArchives
       await offload(VALUES)
       const { archiveId } = await weir.admin.describeBackup()
+      // This keeps one segment from being copied.
+      const uncopied = objects('.part')[1]
+      const heal = store.inject({ kind: 'corrupt', affects: ({ url }) => url === uncopied })
       await weir.admin.alterConfigs(CLUSTER, NEXT_GENERATION)
       await world.sleep(3_000)
       await offload(MORE)
       await world.sleep(5_000)
       await weir.admin.alterConfigs(CLUSTER, { set: { 'remote.backup.retention.ms': '3600000' } })
-      await weir.admin.trimPartition(PARTITION, VALUES.length)
-      await world.sleep(5_000)
+      expect(await earlier()).to.deep.equal([{ archiveId, url: BUCKET_URL, needed: true }])
+      heal()
+      await world.sleep(20_000)
       expect(await earlier()).to.deep.equal([{ archiveId, url: BUCKET_URL, needed: true }])
       await weir.admin.alterConfigs(CLUSTER, { unset: ['remote.backup.retention.ms'] })
       await until(async () => !(await earlier())[0]!.needed)
       for (const url of store.urls(`${BUCKET_URL}/${archiveId}/`)) store.objects.delete(url)
       await until(async () => (await earlier()).length === 0)
       await offload(['last'])
-      expect(await read()).to.deep.equal([...MORE, 'last'])
+      expect(await read()).to.deep.equal([...VALUES, ...MORE, 'last'])
     })
   )
 
@@ -589,4 +618,151 @@ describe('losses in a remote tier', () => {
       { hasChangingQuorum: true }
     )
   )
+})
+
+describe('repair of a remote tier', () => {
+  const DAMAGE = {
+    removed: () => undefined,
+    flipped: (bytes: Uint8Array) => bytes.map((byte, at) => (at === 20 ? byte ^ 1 : byte)),
+    truncated: (bytes: Uint8Array) => bytes.slice(0, -1)
+  }
+
+  for (const [suffix, how] of [
+    ['.part', 'removed'],
+    ['.part', 'flipped'],
+    ['.part', 'truncated'],
+    ['.index', 'removed'],
+    ['.index', 'flipped'],
+    ['.node', 'removed']
+  ] as const) {
+    it(
+      `keeps the local copy until a ${how} ${suffix} is uploaded again`,
+      scenario(async (tiered) => {
+        const { logOf, objects, offload, read, restart, set, store, untilNotice, untilSwept, upload, world } = tiered
+        await upload(VALUES)
+        await untilSwept()
+        const url = objects(suffix).slice(0, 2).at(-1)!
+        const intact = store.objects.get(url)!
+        const start = Number(url.split('-').at(-2))
+        const heal = store.inject({ kind: 'denied', affects: isTierPut })
+        const damaged = DAMAGE[how](intact)
+        if (damaged === undefined) store.objects.delete(url)
+        else store.objects.set(url, damaged)
+        // No broker may have the node in its cache.
+        if (suffix === '.node') await restart()
+        await set(CONFIGS)
+        await world.sleep(3_000)
+        expect(logOf().localLogStartOffset).to.equal(start)
+        await untilNotice('local segments are kept')
+        heal()
+        await offload(['last'])
+        expect(await read()).to.deep.equal([...VALUES, 'last'])
+        if (suffix === '.part') expect(store.objects.get(url)).to.deep.equal(intact)
+        await untilNotice('local segments are kept', false)
+        await untilSwept()
+      })
+    )
+  }
+
+  it(
+    'uses a follower if the leader has deleted its copy',
+    scenario(async ({ cluster, objects, offload, read, set, store, until, upload }) => {
+      await upload(VALUES)
+      const heal = store.inject({ kind: 'denied', affects: ({ host, url }) => host === 'b2' && url.includes('/tier/') })
+      await set(CONFIGS)
+      await offload()
+      expect(cluster.leaderOf(topic).id).to.equal(1)
+      const url = objects('.part')[1]!
+      store.objects.delete(url)
+      heal()
+      await until(() => store.objects.has(url))
+      expect(await read()).to.deep.equal(VALUES)
+    })
+  )
+
+  it(
+    'confirms a backlog within one retention interval',
+    scenario(
+      async ({ head, logOf, set, until, upload }) => {
+        await set({ 'internal.segment.bytes': '100' })
+        await upload([...VALUES, ...MORE])
+        await set(CONFIGS)
+        await until(() => logOf().localLogStartOffset > 0)
+        await until(() => logOf().localLogStartOffset === head().endOffset, 3_000)
+      },
+      { brokerConfig: { ...BROKER_CONFIG, 'log.retention.check.interval.ms': '10000' } }
+    )
+  )
+
+  it(
+    'replaces a trimmed first segment',
+    scenario(async ({ objects, offload, read, set, store, upload, weir }) => {
+      await upload(VALUES)
+      await weir.admin.trimPartition(PARTITION, 2)
+      store.objects.delete(objects('.part')[0]!)
+      await set(CONFIGS)
+      await offload()
+      expect(await read()).to.deep.equal(VALUES.slice(2))
+    })
+  )
+})
+
+describe('segments in an earlier archive', () => {
+  it(
+    'are copied, so that a rescued topic outlives its original',
+    scenario(async ({ addCluster, objects, offload, until, weir, world }) => {
+      await offload(VALUES)
+      await world.sleep(3_000)
+      const originals = objects()
+      await weir.admin.alterConfigs(CLUSTER, { set: { 'remote.backup.retention.ms': '20000' } })
+      // The checkers have not seen the restored records being produced.
+      const side = await addCluster('x', { isChecked: false, brokerConfig: { 'remote.storage.url': 's3://side' } })
+      await side.weir.admin.restoreCluster({ from: BUCKET_URL })
+      await side.weir.admin.waitForRestore()
+      await weir.admin.deleteTopic(topic, { purge: true })
+      await until(() => !objects().some((url) => originals.includes(url)))
+      expect(objects('.part')).to.have.length(originals.filter((url) => url.endsWith('.part')).length)
+      expect(await drain(side.weir.consumer({ topics: [topic], from: 'start' }))).to.deep.equal(VALUES)
+    })
+  )
+
+  it(
+    'are copied around a missing one, which is reported until it returns',
+    scenario(async ({ objects, offload, read, store, untilNotice, weir }) => {
+      await offload(VALUES)
+      const originals = objects()
+      const parts = objects('.part')
+      const bytes = store.objects.get(parts[1]!)!
+      store.objects.delete(parts[1]!)
+      await weir.admin.alterConfigs(CLUSTER, NEXT_GENERATION)
+      await untilNotice('cannot be copied')
+      await offload(['last'])
+      expect(objects('.part').filter((url) => !parts.includes(url))).to.have.length(parts.length)
+      store.objects.set(parts[1]!, bytes)
+      await untilNotice('cannot be copied', false)
+      for (const url of originals) store.objects.delete(url)
+      expect(await read()).to.deep.equal([...VALUES, 'last'])
+    })
+  )
+})
+
+describe('a timestamp in the future', () => {
+  for (const isRestarted of [false, true]) {
+    it(
+      `delays neither the upload nor local retention${isRestarted ? ' after a restart' : ''}`,
+      scenario(async ({ offload, read, restart, send, set, weir }) => {
+        await set({
+          'local.retention.bytes': '-2',
+          'local.retention.ms': '10000',
+          'remote.copy.lag.ms': '5000',
+          'message.timestamp.after.max.ms': String(Number.MAX_SAFE_INTEGER)
+        })
+        await weir.producer().send({ ...PARTITION, value: 'future', timestamp: Date.UTC(2200, 0) })
+        if (isRestarted) await restart()
+        else await send(VALUES)
+        await offload()
+        expect(await read()).to.deep.equal(['future', ...(isRestarted ? [] : VALUES)])
+      })
+    )
+  }
 })

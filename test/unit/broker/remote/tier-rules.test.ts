@@ -5,8 +5,10 @@ import { expect } from 'chai'
 import { planCleanup } from '../../../../broker/log/cleanup/plan.ts'
 import { findTierExpiry } from '../../../../broker/log/cleanup/tier-expiry.ts'
 import { segmentsToDelete } from '../../../../broker/log/retention.ts'
+import { tierSlots } from '../../../../broker/remote/tier/transfer-slots.ts'
 import { dueSegments } from '../../../../broker/remote/tier/upload-plan.ts'
 import { firstSegment } from '../../../../src/archive/manifest.ts'
+import { deferred } from '../../../../src/base/async.ts'
 import { topicConfig } from '../../../../src/config/resolver.ts'
 import { NO_TIER } from '../../../../src/metadata/remote.ts'
 
@@ -53,6 +55,23 @@ describe('the rules of a tiered log', () => {
         }
       }
     }
+  })
+
+  it('limit transfers by memory, but hold up no small upload or check', async () => {
+    const { checks, uploads } = tierSlots(80e6)
+    const finished = deferred<void>()
+    const started: number[] = []
+    const large = [20e6, 30e6, 99e6, 5e6].map((bytes) =>
+      uploads.run(bytes, () => {
+        started.push(bytes)
+        return finished.promise
+      })
+    )
+    await uploads.run(1e6, () => checks.run(8e6, () => Promise.resolve()))
+    expect(started).to.deep.equal([20e6, 30e6])
+    finished.resolve()
+    await Promise.all(large)
+    expect(started).to.deep.equal([20e6, 30e6, 99e6, 5e6])
   })
 
   it('upload sealed segments once either lag has passed', () => {

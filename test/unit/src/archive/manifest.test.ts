@@ -59,6 +59,24 @@ describe('manifest of a remote tier', () => {
     expect(levelMax).to.be.within(4, 5)
   })
 
+  for (const level of [0, 1, 2, 3]) {
+    it(`replaces a lost entry of level ${level} during a trim and an append`, async () => {
+      for (const offset of [4, 20, 38]) {
+        const tier = new TierFixture()
+        const model = await segments(tier, 0, 20)
+        await tier.update({ append: model })
+        let entry = tier.root!
+        while (entry.level > level) entry = (await tier.load(entry.ref)).find(({ endOffset }) => endOffset > offset)!
+        tier.objects.delete(entry.ref.key)
+        const from = Math.max(entry.startOffset, 4)
+        const again = await segments(tier, from, (entry.endOffset - from) / 2)
+        const append = await segments(tier, 40, 2)
+        await tier.update({ startOffset: 4, append, replace: [{ entry, segments: again }] })
+        await expectContent(tier, [...model.toSpliced(from / 2, again.length, ...again).slice(2), ...append])
+      }
+    })
+  }
+
   it('reads and writes one node per level, and leaves the old version readable', async () => {
     const tier = new TierFixture()
     await tier.update({ append: await segments(tier, 0, 80) })

@@ -1,0 +1,53 @@
+// Keeps the buffers of a broker's tier transfers within their share of the memory budget.
+
+const TRANSFERS_MAX = 16
+const SMALL_UPLOAD_BYTES = 4 * 1024 * 1024
+
+export type TierSlots = Readonly<Record<'uploads' | 'checks', Pick<TransferSlots, 'run'>>>
+
+/** Divides `bytes`, so that neither the checks before a deletion nor small uploads wait for large uploads. */
+export function tierSlots(bytes: number): TierSlots {
+  const small = new TransferSlots(bytes / 8)
+  const large = new TransferSlots((bytes * 5) / 8)
+  return {
+    uploads: { run: (needed, transfer) => (needed <= SMALL_UPLOAD_BYTES ? small : large).run(needed, transfer) },
+    checks: new TransferSlots(bytes / 4)
+  }
+}
+
+/** Transfers start in the order of their arrival. Each task of a partition has at most one waiting. */
+class TransferSlots {
+  readonly #bytesMax: number
+  readonly #waiting = new Set<{ readonly bytes: number; start(): void }>()
+  #bytes = 0
+  #running = 0
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax
+  }
+
+  /** Runs `transfer` once there is room for its buffers of `bytes`. One transfer can always run. */
+  async run<T>(bytes: number, transfer: () => Promise<T>): Promise<T> {
+    await new Promise<void>((start) => {
+      this.#waiting.add({ bytes, start })
+      this.#admit()
+    })
+    try {
+      return await transfer()
+    } finally {
+      this.#bytes -= bytes
+      this.#running--
+      this.#admit()
+    }
+  }
+
+  #admit(): void {
+    for (const next of this.#waiting) {
+      if (this.#running === TRANSFERS_MAX || (this.#running > 0 && this.#bytes + next.bytes > this.#bytesMax)) return
+      this.#waiting.delete(next)
+      this.#bytes += next.bytes
+      this.#running++
+      next.start()
+    }
+  }
+}
