@@ -102,12 +102,17 @@ export class Archives {
   }
 
   /** Opens a bucket for the duration of `use`. Its faults do not affect the broker's health. */
-  async withBucket<T>(url: string, use: (bucket: Bucket) => Promise<T>): Promise<T> {
-    const bucket = new Bucket(this.#ports, this.#config, url)
+  withBucket<T>(url: string, use: (bucket: Bucket) => Promise<T>): Promise<T> {
+    return this.withBuckets((open) => use(open(url)))
+  }
+
+  /** Like `withBucket`, for URLs that are not known in advance. */
+  async withBuckets<T>(use: (open: (url: string) => Bucket) => Promise<T>): Promise<T> {
+    const opened = new Map<string, Bucket>()
     try {
-      return await use(bucket)
+      return await use((url) => getOrCreate(opened, url, () => new Bucket(this.#ports, this.#config, url)))
     } finally {
-      bucket.close()
+      for (const bucket of opened.values()) bucket.close()
     }
   }
 

@@ -1,19 +1,21 @@
 // Creates the components that back up the cluster. They are idle until the metadata has an archive.
 
-import type { LoadNode } from '../../src/archive/manifest-node.ts'
 import { yieldToEventLoop } from '../../src/base/async.ts'
 import { weirError } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { currentArchive } from '../../src/metadata/remote.ts'
 import { unary, type Ports } from '../../src/ports.ts'
+import type { VerifyBackupRequest } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { RoutedCaller } from '../cluster/coordinator-routing.ts'
 import { MetadataBarrier } from '../cluster/metadata-barrier.ts'
 import type { Archives } from '../remote/archives.ts'
 import { BackupCoordinator } from '../remote/backup/coordinator.ts'
 import { BackupParticipant, type ParticipantDependencies } from '../remote/backup/participant.ts'
+import { atBackupCoordinator } from '../remote/backup/routing.ts'
 import { backupCoordinatorOf } from '../remote/backup/selection.ts'
 import { BackupStatus } from '../remote/backup/status.ts'
+import { VerifyJobs } from '../remote/backup/verify-jobs.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
@@ -23,7 +25,6 @@ const COMMIT_TIMEOUT_MS = 10_000
 interface BackupBackends {
   readonly archives: Archives
   readonly coordinators: Coordinators
-  readonly loadNode: LoadNode
   readonly replicas: ReplicaManager
 }
 
@@ -32,7 +33,8 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
   let coordinator: BackupCoordinator | undefined
   let isClosed = false
   const participant = new BackupParticipant(deps)
-  const status = new BackupStatus(deps, backends.loadNode, () => coordinator)
+  const status = new BackupStatus(deps, () => coordinator)
+  const jobs = new VerifyJobs(deps, (key) => void coordinator?.maintenance.verifier.suspect(key))
   membership.metadata.subscribe((_delta, _previous, next) => {
     const archive = currentArchive(next)
     const archiveId = archive && !isClosed && backupCoordinatorOf(next) === deps.brokerId ? archive.id : undefined
@@ -52,13 +54,24 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
       unary(methods.replica.cutBackup, (request) => participant.step(request)),
       unary(methods.replica.uploadBackup, (request) => participant.upload(request))
     ],
-    describe: (caller: RoutedCaller) => status.describe(caller),
+    describe: (caller: RoutedCaller) => {
+      const local = () => status.describe()
+      if (currentArchive(deps.image()) === undefined) return local()
+      return atBackupCoordinator(deps, caller, { method: methods.backups.describeBackup, request: {}, local })
+    },
+    verify: (request: VerifyBackupRequest, caller: RoutedCaller) =>
+      atBackupCoordinator(deps, caller, {
+        method: methods.backups.verifyBackup,
+        request,
+        local: () => jobs.poll(request)
+      }),
     problems: () => coordinator?.healthProblems ?? [],
     warnings: () => coordinator?.healthWarnings ?? [],
     close: () => {
       isClosed = true
       coordinator?.close()
       participant.close()
+      jobs.close()
     }
   }
 }

@@ -54,13 +54,14 @@ export function createRemote(ports: Ports, membership: ClusterMembership, backen
   const reads = { problems: () => opened?.problems() ?? [], close: () => opened?.close() }
   const tiering = createTiering(ports, membership, { ...backends, loadNode })
   const restore = createRestore(ports, membership, backends)
-  const backup = createBackup(ports, membership, { ...backends, loadNode })
+  const backup = createBackup(ports, membership, backends)
   const parts: RemotePart[] = [tiering, backup, reads, restore]
   return {
     forClients: backupService({
       access: backends.access,
       image: membership.image,
       probeBucket: bucketProber(ports, archives, membership.image),
+      verifyBackup: (request, caller) => backup.verify(request, caller),
       describeBackup: (caller) => backup.describe(caller),
       restoreCluster: (request, caller) => restore.admin.start(request, caller),
       describeRestore: () => restore.admin.describe()

@@ -11,10 +11,14 @@ import {
 import { BROKER_KEYS, brokerAliases, lookup } from '../../src/config/keys.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 
+/** A broker of release 0.4 does not publish the remote.backup.retention.ms of its file, so it only seems to disagree. */
+const BACKUP_RETENTION_LEVEL = 4
+
 /** A broker of release 0.3 publishes only its topic defaults, so with `hasOlderBroker` only those are compared. */
 export function retentionMismatches(image: MetadataImage, hasOlderBroker: boolean): string[] {
   const caveat = hasOlderBroker ? ', except on brokers of release 0.3' : ''
   return [...DELETION_SETTINGS.keys()]
+    .filter((name) => name !== 'remote.backup.retention.ms' || image.featureLevel >= BACKUP_RETENTION_LEVEL)
     .filter(
       (name) => (!hasOlderBroker || lookup(BROKER_KEYS, name)!.defaultFor !== undefined) && isMismatched(image, name)
     )

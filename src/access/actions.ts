@@ -144,6 +144,7 @@ export const ACTIONS = {
     'Mirrors/ListMirrors',
     'Mirrors/DescribeMirror',
     'Backups/DescribeBackup',
+    'Backups/VerifyBackup',
     'Backups/ProbeBucket',
     'Backups/DescribeRestore',
     'Node/DescribeNode'

@@ -1,6 +1,6 @@
 // Checks the objects that a walk reaches, and distinguishes damage from a bucket that does not respond.
 
-import { getOrCreate } from '../base/maps.ts'
+import { groupByKey } from '../base/maps.ts'
 import { ObjectStoreError } from '../ports.ts'
 import type { Bucket } from './bucket.ts'
 import { isNewerFormat } from './envelope.ts'
@@ -48,6 +48,8 @@ export interface Walk {
   skips?(key: string): boolean
   /** The keys whose content is checked at any depth. */
   readonly suspects?: ReadonlySet<string>
+  /** Lets the walks of one check share the sizes of objects, keyed by directory. */
+  readonly listings?: Map<string, ReadonlyMap<string, number>>
 }
 
 /** Returns undefined unless `error` says that an object is damaged. */
@@ -70,10 +72,11 @@ function codeOrThrow(error: unknown): Damage['code'] {
 /** Lists each directory at most once, so an instance must not outlive its walk. */
 export class ObjectChecks implements ObjectSource {
   readonly walk: Walk
-  readonly #listings = new Map<string, ReadonlyMap<string, number>>()
+  readonly #listings: Map<string, ReadonlyMap<string, number>>
 
   constructor(walk: Walk) {
     this.walk = walk
+    this.#listings = walk.listings ?? new Map<string, ReadonlyMap<string, number>>()
   }
 
   readonly get: Bucket['get'] = async (key, decode, range) => {
@@ -96,9 +99,7 @@ export class ObjectChecks implements ObjectSource {
 
   /** Yields the ranges with their damage. Those of one object cost one request, unless it is corrupt. */
   async *check(ranges: readonly Batches[]): AsyncGenerator<Needed> {
-    const byKey = new Map<string, Batches[]>()
-    for (const range of ranges) getOrCreate(byKey, range.key, () => []).push(range)
-    for (const ofObject of byKey.values()) yield* this.#bisect(ofObject)
+    for (const ofObject of groupByKey(ranges, ({ key }) => key).values()) yield* this.#bisect(ofObject)
   }
 
   async *#bisect(ranges: readonly Batches[]): AsyncGenerator<Needed> {

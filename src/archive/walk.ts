@@ -74,7 +74,7 @@ function restoredEntries({ entries }: RoundContents): PartitionBackup[] {
   return [...new Map(entries.map((entry) => [partitionKey(entry), entry])).values()]
 }
 
-function whole({ bytes, key }: Pick<ObjectRef, 'key' | 'bytes'>, span = NO_SPAN): Needed {
+export function wholeObject({ bytes, key }: Pick<ObjectRef, 'key' | 'bytes'>, span = NO_SPAN): Needed {
   return { ...span, key, position: 0, bytes }
 }
 
@@ -95,11 +95,11 @@ function* overlapping<T extends { readonly endOffset: number }>(
 async function* walkIndexes(checks: ObjectChecks, key: string): AsyncGenerator<Needed, RoundContents> {
   const { pause, topicIds } = checks.walk
   const entries: PartitionBackup[] = []
-  const round = yield* checks.read(whole({ key, bytes: 0 }), () => readRound(checks, key))
+  const round = yield* checks.read(wholeObject({ key, bytes: 0 }), () => readRound(checks, key))
   if (round === undefined) return { image: undefined, entries }
-  const image = yield* checks.read(whole(round.metadata), () => readMetadata(checks, round, pause))
+  const image = yield* checks.read(wholeObject(round.metadata), () => readMetadata(checks, round, pause))
   for (const index of round.indexes) {
-    yield* checks.read(whole(index), async () => {
+    yield* checks.read(wholeObject(index), async () => {
       for await (const slice of readSliced(checks, INDEX_FORMAT, index, pause))
         entries.push(...slice.filter(({ topicId }) => topicIds?.has(topicId) ?? true))
     })
@@ -133,7 +133,7 @@ async function* walkChains(checks: ObjectChecks, entries: readonly PartitionBack
 
 async function* walkNode(checks: ObjectChecks, ref: ObjectRef, within: Span): AsyncGenerator<Needed> {
   if (checks.walk.skips?.(ref.key)) return
-  const node = yield* checks.read(whole(ref, within), () => readNode(checks, ref))
+  const node = yield* checks.read(wholeObject(ref, within), () => readNode(checks, ref))
   if (node === undefined) return
   const fromOffset = Math.max(within.fromOffset, node[0]!.startOffset)
   for (const [entry, span] of overlapping(node, { ...within, fromOffset }))
@@ -142,7 +142,7 @@ async function* walkNode(checks: ObjectChecks, ref: ObjectRef, within: Span): As
 
 async function* walkSegment(checks: ObjectChecks, ref: ObjectRef, within: Span): AsyncGenerator<Needed> {
   if (checks.walk.skips?.(ref.key)) return
-  const index = yield* checks.read(whole(ref, within), () => readSegmentIndex(checks, ref))
+  const index = yield* checks.read(wholeObject(ref, within), () => readSegmentIndex(checks, ref))
   const blocks = [...overlapping(index?.blocks ?? [], within)]
   yield* checks.check(
     blocks.map(([{ bytes, crc, part, position }, span]) => ({

@@ -33,6 +33,7 @@ export const DELETION_SETTINGS: ReadonlyMap<string, Safer> = new Map([
   ['log.retention.ms', larger],
   ['offsets.retention.minutes', larger],
   ['producer.id.expiration.ms', larger],
+  ['remote.backup.retention.ms', larger],
   ['transactional.id.expiration.ms', larger]
 ])
 

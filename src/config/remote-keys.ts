@@ -24,6 +24,16 @@ export const REMOTE_KEYS = {
     featureLevel: 3,
     doc: 'The interval between restore points. A restore loses the records that were written after the newest one'
   },
+  'remote.verify.requests.per.hour': {
+    type: 'int',
+    unit: '',
+    min: 60,
+    max: 100_000_000,
+    default: 3_600,
+    dynamic: true,
+    featureLevel: 4,
+    doc: 'The average number of requests with which the cluster verifies its bucket in the background. Half of them read records, at up to 8 MiB each'
+  },
   'remote.storage.url': {
     type: 'text',
     default: '',

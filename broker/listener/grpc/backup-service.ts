@@ -4,25 +4,31 @@ import { NO_METADATA, type Access } from '../../../src/access/authorizer.ts'
 import { withoutCredentials } from '../../../src/base/bucket-url.ts'
 import { throwIf, valueOf } from '../../../src/base/error-code.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { checkItemCount } from '../../../src/metadata/item-limit.ts'
 import { unary, type Handler, type Method } from '../../../src/ports.ts'
 import type {
+  BackupDamage,
   BackupProblem,
   DescribeBackupResponse,
   DescribeRestoreResponse,
   ProbeBucketResponse,
   RestoreClusterRequest,
-  RestoreClusterResponse
+  RestoreClusterResponse,
+  VerifyBackupRequest,
+  VerifyBackupResponse
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { RoutedCaller } from '../../cluster/coordinator-routing.ts'
 
 const HIDDEN = { topic: '', message: 'a topic that this user may not describe has a problem' }
+const HIDDEN_DAMAGE = { key: '', topic: '', topicId: '', partition: -1, fromOffset: -1, toOffset: -1 }
 
 export interface BackupServiceDependencies {
   readonly access: Access
   readonly image: () => MetadataImage
   probeBucket(): Promise<ProbeBucketResponse>
+  verifyBackup(request: VerifyBackupRequest, caller: RoutedCaller): Promise<VerifyBackupResponse>
   describeBackup(caller: RoutedCaller): Promise<DescribeBackupResponse>
   restoreCluster(request: RestoreClusterRequest, caller: RoutedCaller): Promise<RestoreClusterResponse>
   describeRestore(): Promise<DescribeRestoreResponse>
@@ -40,17 +46,36 @@ export function backupService(deps: BackupServiceDependencies): readonly Handler
       throwIf(access.authorize(principal, action) ?? (image().offset < 0 ? NO_METADATA : undefined))
       return await handle({ forwarded, principal, signal, timeoutMs }, request)
     })
-  const isVisible = ({ principal }: RoutedCaller, { topic }: BackupProblem) =>
+  const isVisible = ({ principal }: RoutedCaller, { topic }: BackupProblem | BackupDamage) =>
     topic === '' || access.isAuthorized(principal, 'describeTopic', topic)
   // Omitting a problem would make a failing backup look healthy.
   const redact = (caller: RoutedCaller, problems: readonly BackupProblem[]) =>
     problems.map((problem) => (isVisible(caller, problem) ? problem : { ...problem, ...HIDDEN }))
+  const redactDamage = (caller: RoutedCaller, damage: readonly BackupDamage[]) =>
+    damage.map((one) => (isVisible(caller, one) ? one : { ...one, ...HIDDEN_DAMAGE }))
   return [
+    serve('describeCluster', backups.verifyBackup, async (caller, request) => {
+      const { archiveId, topics, url } = request
+      // The names in another cluster's backup are not subject to this cluster's topic ACLs.
+      if (url !== '' || archiveId !== '') {
+        throwIf(access.authorize(caller.principal, 'backUpCluster'))
+        return await deps.verifyBackup(request, caller)
+      }
+      checkItemCount(topics)
+      for (const topic of topics) throwIf(access.authorize(caller.principal, 'describeTopic', topic))
+      const response = await deps.verifyBackup(request, caller)
+      return { ...response, damage: redactDamage(caller, response.damage) }
+    }),
     serve('describeCluster', backups.probeBucket, () => deps.probeBucket()),
     serve('describeCluster', backups.describeBackup, async (caller) => {
       const status = await deps.describeBackup(caller)
       const leftOut = status.leftOut.filter((topic) => isVisible(caller, topic))
-      return { ...status, leftOut, problems: redact(caller, status.problems) }
+      return {
+        ...status,
+        leftOut,
+        damage: redactDamage(caller, status.damage),
+        problems: redact(caller, status.problems)
+      }
     }),
     serve('describeCluster', backups.describeRestore, async (caller) => {
       const status = await deps.describeRestore()

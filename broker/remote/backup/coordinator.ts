@@ -1,14 +1,13 @@
-// Schedules the rounds and sweeps of one archive while this broker is the backup coordinator, and keeps their status.
+// Schedules the rounds of one archive while this broker is the backup coordinator, and keeps their status.
 
 import { ErrorBoundary, INTERNAL_ERROR } from '../../../src/error-boundary.ts'
 import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
 import type { Timer } from '../../../src/ports.ts'
 import type { BackupProblem } from '../../../src/rpc/messages.ts'
-import type { WritableArchive } from '../archives.ts'
 import { openArchive, type BackupDependencies } from './dependencies.ts'
+import { BackupMaintenance } from './maintenance.ts'
 import { CATCHING_UP, problemOf } from './problems.ts'
 import { RESTORING, Rounds } from './rounds.ts'
-import { BackupSweeper } from './sweeper.ts'
 
 /** The delay of the first round, which lets a failover finish. */
 const START_MS = 1_000
@@ -20,16 +19,14 @@ const TOLERATED_MS = 15_000
 export class BackupCoordinator {
   readonly archiveId: string
   readonly rounds: Rounds
+  readonly maintenance: BackupMaintenance
   /** Why the latest attempt has not produced a restore point. */
   problems: readonly BackupProblem[] = []
   readonly #deps: BackupDependencies
   readonly #boundary: ErrorBoundary
-  readonly #sweeper: BackupSweeper
   readonly #inherited: RoundRef | undefined
   #timer: Timer
   #isClosed = false
-  #isSweeping = false
-  #sweepFailure: string | undefined
   #failures = 0
   /** Monotonic times: of this object's creation, the first of the current failures, and the last complete round. */
   readonly #startMs: number
@@ -40,7 +37,7 @@ export class BackupCoordinator {
     this.#deps = deps
     this.archiveId = archiveId
     this.rounds = new Rounds(deps)
-    this.#sweeper = new BackupSweeper(deps, this.rounds)
+    this.maintenance = new BackupMaintenance(deps, archiveId, this.rounds)
     this.#boundary = new ErrorBoundary(deps, { task: 'backup' })
     this.#inherited = currentBackup(deps.image())?.newest
     this.#startMs = deps.clock.monotonicMs()
@@ -67,23 +64,27 @@ export class BackupCoordinator {
   /** Sentences for the health report. They name no topics. */
   get healthProblems(): string[] {
     const problem = this.problems.find(isFailure)
-    if (problem === undefined || this.#deps.clock.monotonicMs() - this.#failingSinceMs < TOLERATED_MS) return []
+    if (problem === undefined || this.#deps.clock.monotonicMs() - this.#failingSinceMs < TOLERATED_MS)
+      return this.maintenance.healthProblems
     const reason =
       problem.topic === '' ? problem.message : 'a partition is unavailable; see `weir cluster backup status`'
-    return [`the backup is failing: ${reason}`]
+    return [`the backup is failing: ${reason}`, ...this.maintenance.healthProblems]
   }
 
   get healthWarnings(): string[] {
+    const isOverdue = this.#deps.clock.monotonicMs() - this.#startMs >= TOLERATED_MS
     const behind = this.problems.find(({ code }) => code === CATCHING_UP)
     return [
       ...(behind ? [`the backup is catching up: ${behind.message}`] : []),
-      ...(this.#sweepFailure ? [`expired backup objects cannot be deleted: ${this.#sweepFailure}`] : [])
+      ...(isOverdue && this.maintenance.isUnverified ? ['the backup has not been verified yet'] : []),
+      ...this.maintenance.healthWarnings
     ]
   }
 
   close(): void {
     this.#isClosed = true
     this.#boundary.cancel(this.#timer)
+    this.maintenance.verifier.close()
   }
 
   get #intervalMs(): number {
@@ -100,6 +101,7 @@ export class BackupCoordinator {
   }
 
   async #run(): Promise<void> {
+    this.maintenance.beforeRound()
     const startMs = this.#deps.clock.monotonicMs()
     let problems: readonly BackupProblem[] = [{ code: 'round', topic: '', message: INTERNAL_ERROR.message }]
     try {
@@ -112,7 +114,7 @@ export class BackupCoordinator {
   }
 
   #finish(startMs: number, problems: readonly BackupProblem[]): void {
-    const { archives, clock, logger, metrics } = this.#deps
+    const { clock, logger, metrics } = this.#deps
     const failure = problems.find(isFailure)
     const endMs = clock.monotonicMs()
     this.problems = problems
@@ -126,21 +128,7 @@ export class BackupCoordinator {
     this.#timer = this.#schedule(() =>
       problems.length === 0 ? startMs + this.#intervalMs : endMs + Math.min(retryMs, this.#intervalMs)
     )
-    // Sweeping also follows a failed round, because the bucket may be full.
-    if (!this.#isSweeping && archives.writable !== undefined) this.#boundary.spawn(this.#sweep(archives.writable))
-  }
-
-  async #sweep(archive: WritableArchive): Promise<void> {
-    this.#isSweeping = true
-    try {
-      await this.#sweeper.run(archive)
-      this.#sweepFailure = undefined
-    } catch (error) {
-      const { code, message } = problemOf(error)
-      if (code === 'bucket') this.#sweepFailure = message
-    } finally {
-      this.#isSweeping = false
-    }
+    this.maintenance.afterRound()
   }
 }
 

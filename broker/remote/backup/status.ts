@@ -1,6 +1,5 @@
 // Describes the backup. Only the coordinator knows which point is published and why rounds fail.
 
-import type { LoadNode } from '../../../src/archive/manifest-node.ts'
 import { withTimeout } from '../../../src/base/async.ts'
 import { weirError, WeirError } from '../../../src/base/error-code.ts'
 import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
@@ -10,13 +9,12 @@ import { currentArchive, REMOTE_LEVEL } from '../../../src/metadata/remote.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type { BackupProblem, DescribeBackupResponse } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { retryAtCoordinator, type RoutedCaller } from '../../cluster/coordinator-routing.ts'
+import { DAMAGE_MAX, withTopicName } from '../point-check.ts'
 import type { BackupCoordinator } from './coordinator.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { describeEarlierArchives } from './earlier-archives.ts'
 import { PointImages } from './point-images.ts'
-import { backupCoordinatorOf, isExcluded } from './selection.ts'
+import { isExcluded } from './selection.ts'
 
 const READ_MS = 1_000
 const NOT_COPIED = 'only what its mirror had not copied, which can be part of a transaction'
@@ -24,44 +22,26 @@ const NOT_COPIED = 'only what its mirror had not copied, which can be part of a 
 export class BackupStatus {
   readonly #deps: BackupDependencies
   readonly #coordinator: () => BackupCoordinator | undefined
-  readonly #loadNode: LoadNode
-  readonly #images: Readonly<Record<'newest' | 'oldest', PointImages>>
+  readonly #images: PointImages
 
-  constructor(deps: BackupDependencies, loadNode: LoadNode, coordinator: () => BackupCoordinator | undefined) {
+  constructor(deps: BackupDependencies, coordinator: () => BackupCoordinator | undefined) {
     this.#deps = deps
     this.#coordinator = coordinator
-    this.#loadNode = loadNode
-    this.#images = { newest: new PointImages(deps), oldest: new PointImages(deps) }
+    this.#images = new PointImages(deps)
   }
 
-  describe(caller: RoutedCaller): Promise<DescribeBackupResponse> {
-    const { brokerCalls, brokerId, image } = this.#deps
-    const attempt = async (callFor: Pick<RoutedCaller, 'principal' | 'timeoutMs'>) => {
-      const id = backupCoordinatorOf(image())
-      if (id === brokerId || currentArchive(image()) === undefined) return await this.#describeHere()
-      if (id === Infinity || caller.forwarded?.brokerId === id)
-        throw weirError('NOT_COORDINATOR', 'the backup coordinator is changing', 'retry')
-      return await brokerCalls.call(id, methods.backups.describeBackup, {}, callFor)
-    }
-    // The broker that forwarded this request is responsible for retrying it.
-    return caller.forwarded === undefined ? retryAtCoordinator(this.#deps, caller, attempt) : attempt(caller)
-  }
-
-  async #describeHere(): Promise<DescribeBackupResponse> {
+  async describe(): Promise<DescribeBackupResponse> {
     const { archives, config } = this.#deps
     const [image, coordinator] = [this.#deps.image(), this.#coordinator()]
     const [archive, state] = [currentArchive(image), currentBackup(image)]
     const newest = coordinator === undefined ? state?.newest : coordinator.newest
     const summary = (point: RoundRef | undefined) => (point ? { sequence: point.sequence, timeMs: point.timeMs } : null)
     const oldest = newest && (state?.floor ?? newest)
-    const hasEarlier = image.remote.archives.size > (archive ? 1 : 0)
-    const [newestImage, oldestImage] = await Promise.all([
-      this.#imageOf(newest, this.#images.newest),
-      this.#imageOf(hasEarlier ? oldest : undefined, this.#images.oldest)
-    ])
-    const { earlierArchives, problems } = hasEarlier
-      ? await describeEarlierArchives(this.#deps, this.#loadNode, { newest: newestImage, oldest: oldestImage })
-      : { earlierArchives: [], problems: [] }
+    const newestImage = await this.#imageOf(newest)
+    const verifier = coordinator?.maintenance.verifier
+    const damage = verifier ? [...verifier.damage('current'), ...verifier.damage('older')] : []
+    const findings = [...(verifier?.findings.values() ?? [])]
+    const { earlierArchives, problems } = describeEarlierArchives(this.#deps, findings, verifier?.unusedArchives)
     return {
       url: archive?.url ?? archives.url,
       archiveId: archive?.id ?? '',
@@ -71,21 +51,27 @@ export class BackupStatus {
       ageMeasured: newest !== undefined && coordinator?.isAgeMeasured === true,
       intervalMs: config['remote.upload.interval.ms'],
       retentionMs: config['remote.backup.retention.ms'],
-      problems: [...(coordinator?.problems ?? this.#whyNotStarted(image)), ...problems],
+      problems: [
+        ...(coordinator?.problems ?? this.#whyNotStarted(image)),
+        ...(coordinator?.maintenance.problems ?? []),
+        ...problems
+      ],
       earlierArchives,
-      damage: [],
+      damage: damage.slice(0, DAMAGE_MAX).map((one) => withTopicName(image, one)),
+      existenceVerifiedMs: verifier?.existenceVerifiedMs,
+      contentVerifiedMs: verifier?.contentVerifiedMs,
       leftOut: archive ? leftOut(image, newestImage ?? image) : []
     }
   }
 
   /** Resolves with undefined if the bucket fails, because the status is needed most at that time. */
-  async #imageOf(point: RoundRef | undefined, images: PointImages): Promise<MetadataImage | undefined> {
+  async #imageOf(point: RoundRef | undefined): Promise<MetadataImage | undefined> {
     if (point === undefined) return undefined
     const timedOut = () => weirError('REQUEST_TIMED_OUT', 'timed out reading the restore point')
     try {
       return (
         this.#coordinator()?.rounds.imageOf(point) ??
-        (await withTimeout(this.#deps.timers, images.read(point), READ_MS, timedOut))
+        (await withTimeout(this.#deps.timers, this.#images.read(point), READ_MS, timedOut))
       )
     } catch (error) {
       if (error instanceof WeirError || error instanceof ObjectStoreError) return undefined

@@ -82,7 +82,9 @@ function* accessUnits({ acls, quotas, users }: MetadataImage): Generator<Unit> {
 
 function* settingUnits(image: MetadataImage): Generator<Unit> {
   // The files of the new brokers may lack a retention or cleanup policy that the topics have relied on.
-  const fromFiles = [...valuesFromBrokers(image)].filter(([name]) => lookup(BROKER_KEYS, name)?.dynamic === true)
+  const fromFiles = [...valuesFromBrokers(image)].filter(
+    ([name]) => lookup(BROKER_KEYS, name)?.dynamic === true && name !== 'remote.backup.retention.ms'
+  )
   yield { records: settingRecords('broker', '', [...image.configs.cluster, ...fromFiles]) }
   for (const [group, entries] of image.configs.groups) {
     yield { records: [...groupConfigDifference(group, undefined, entries)] }

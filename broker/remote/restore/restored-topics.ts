@@ -16,7 +16,10 @@ export interface SelectedTopic extends TopicImage {
 }
 
 /** The offsets topic comes last, because a group coordinator deletes the offsets of topics that do not exist. */
-export function selectTopics({ image, partitions }: RestorePoint, names: readonly string[]): readonly SelectedTopic[] {
+export function selectTopics(
+  { image, partitions }: Pick<RestorePoint, 'image' | 'partitions'>,
+  names: readonly string[]
+): readonly SelectedTopic[] {
   const named = new Set([
     ...names.filter((name) => !isInternalTopic(image, name)),
     ...DEAD_JOBS_NAMES.filter((name) => isInternalTopic(image, name)),

@@ -32,6 +32,7 @@ const QUOTED = [
   'broker/mirror/admin/measurement.ts',
   'broker/mirror/manager/acl-advice.ts',
   'broker/remote/backup/coordinator.ts',
+  'broker/remote/backup/maintenance.ts',
   'broker/remote/trim-advice.ts',
   'broker/share/dead/dead-records.ts',
   'controller/balancing/move-progress.ts',

@@ -3,19 +3,22 @@
 import { expect } from 'chai'
 
 import { backupService, type BackupServiceDependencies } from '../../../../broker/listener/grpc/backup-service.ts'
-import { weirError } from '../../../../src/base/error-code.ts'
+import { fault, weirError } from '../../../../src/base/error-code.ts'
 
 const PROBLEMS = ['', 'open', 'secret'].map((topic) => ({ code: 'round', topic, message: `${topic} fails` }))
+const DAMAGE = ['open', 'secret'].map((topic) => ({ code: 'missing', topic, topicId: topic, key: `tier/${topic}` }))
 
-function call(name: string, request: object, audited: unknown[] = []): Promise<unknown> {
+function call(name: string, request: object, audited: unknown[] = [], denied = ''): Promise<unknown> {
   const deps = {
     access: {
-      authorize: () => undefined,
+      authorize: (_principal: unknown, action: string, topic?: string) =>
+        action === denied || topic === 'secret' ? fault('CLUSTER_AUTHORIZATION_FAILED', 'denied') : undefined,
       isAuthorized: (_principal: unknown, _action: string, topic: string) => topic === 'open',
       audit: (_principal: unknown, entry: unknown) => audited.push(entry)
     },
     image: () => ({ offset: 1 }),
-    describeBackup: () => Promise.resolve({ leftOut: PROBLEMS.slice(1), problems: PROBLEMS }),
+    describeBackup: () => Promise.resolve({ leftOut: PROBLEMS.slice(1), problems: PROBLEMS, damage: DAMAGE }),
+    verifyBackup: () => Promise.resolve({ damage: DAMAGE }),
     describeRestore: () => Promise.resolve({ problems: PROBLEMS }),
     restoreCluster: () => Promise.reject(weirError('INVALID_REQUEST', 'invalid URL'))
   } as unknown as BackupServiceDependencies
@@ -31,6 +34,19 @@ describe('the Backups service', () => {
       expect(JSON.stringify(response)).to.include('open fails').and.not.include('secret')
     })
   }
+
+  it('verifies only its own backup for a user who may only describe, and hides forbidden topics', async () => {
+    const verify = (request: object) =>
+      call('VerifyBackup', { url: '', archiveId: '', topics: [], ...request }, [], 'backUpCluster').catch(String)
+    expect(await verify({}))
+      .to.have.property('damage')
+      .with.length(2)
+    expect(JSON.stringify(await verify({})))
+      .to.include('tier/open')
+      .and.not.include('secret')
+    for (const request of [{ url: 's3://other' }, { archiveId: 'a' }, { topics: ['secret'] }])
+      expect(await verify(request)).to.include('denied')
+  })
 
   it('keeps the credentials in an invalid URL out of the audit log', async () => {
     const audited: unknown[] = []

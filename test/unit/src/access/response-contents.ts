@@ -225,6 +225,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Schemas/DeleteSchemaMode',
   // This cluster has no bucket. The unit tests of the Backups service check what a status reveals.
   'Backups/DescribeBackup',
+  'Backups/VerifyBackup',
   'Backups/ProbeBucket',
   'Backups/RestoreCluster',
   'Backups/DescribeRestore',

@@ -1,0 +1,167 @@
+// Decides when the backup is verified, and keeps the findings. Every finding comes from a pass over fresh metadata.
+//
+// A pass never overlaps a sweep, so its objects cannot expire. It therefore does not wait for the request budget, and
+// the next pass waits instead.
+
+import { archiveIdOf } from '../../../src/archive/keys.ts'
+import type { Damage, Walk } from '../../../src/archive/walk.ts'
+import { weirError } from '../../../src/base/error-code.ts'
+import { currentBackup } from '../../../src/metadata/backup.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { isRestoring } from '../../../src/metadata/restore.ts'
+import type { WritableArchive } from '../archives.ts'
+import type { BackupDependencies } from './dependencies.ts'
+import { unusedArchives } from './earlier-archives.ts'
+import { RequestBudget } from './request-budget.ts'
+import type { Rounds } from './rounds.ts'
+import { sweepPeriodMs } from './sweeper.ts'
+import { BACKUP_SCOPE, FINDINGS_MAX, scopeOf, VerificationPass, type ScopeFindings } from './verification-pass.ts'
+
+/** With a long retention, existence is still checked once in this many upload intervals. */
+const INTERVALS_MAX = 60
+
+export class BackupVerifier {
+  /** The wall clock times at which the last complete checks began. */
+  existenceVerifiedMs: number | undefined
+  contentVerifiedMs: number | undefined
+  unusedArchives: ReadonlySet<string> = new Set()
+  /** The scopes that have damage or need an earlier archive. */
+  readonly findings = new Map<string, ScopeFindings>()
+  readonly #deps: BackupDependencies
+  readonly #rounds: Rounds
+  /** Separate budgets keep a large backup from delaying repairs, and lasting damage from delaying the full pass. */
+  readonly #budgets: Readonly<Record<'full' | 'recheck', RequestBudget>>
+  readonly #suspects = new Set<string>()
+  #last: { readonly startMs: number; readonly situation: string } | undefined
+  /** The time of a content scan whose suspects are not confirmed yet. */
+  #scannedMs: number | undefined
+  #isClosed = false
+
+  constructor(deps: BackupDependencies, rounds: Rounds) {
+    this.#deps = deps
+    this.#rounds = rounds
+    this.#budgets = { full: new RequestBudget(deps, 1 / 4), recheck: new RequestBudget(deps, 1 / 4) }
+  }
+
+  damage(age: keyof ScopeFindings['damage']): Damage[] {
+    return [...this.findings.values()].flatMap(({ damage }) => damage[age])
+  }
+
+  /** Has the next pass read an object, if it is still needed. Returns false if too many are waiting. */
+  suspect(key: string): boolean {
+    if (this.#suspects.size < FINDINGS_MAX) this.#suspects.add(key)
+    return this.#suspects.has(key)
+  }
+
+  contentScanned(timeMs: number): void {
+    this.#scannedMs = timeMs
+    if (this.#suspects.size === 0) this.contentVerifiedMs = timeMs
+  }
+
+  /** Makes a full pass due. */
+  invalidate(): void {
+    this.#last = undefined
+  }
+
+  /** Returns a walk that ends when this broker stops coordinating. */
+  walk(depth: Walk['depth'], budget?: RequestBudget): Walk {
+    const { archives, pause } = this.#deps
+    const pace = () => {
+      this.checkOpen()
+      budget?.spend(1)
+      return Promise.resolve()
+    }
+    return { depth, pause, pace, bucketOf: (id) => archives.bucketOf(id) }
+  }
+
+  checkOpen(): void {
+    if (this.#isClosed) throw weirError('NOT_COORDINATOR', 'the backup coordinator has changed')
+  }
+
+  close(): void {
+    this.#isClosed = true
+  }
+
+  /** Runs a pass if one is due, and resolves with true after a full one. Rejects with WeirError or ObjectStoreError. */
+  async run(archive: WritableArchive): Promise<boolean> {
+    const { archives, clock, config, image } = this.#deps
+    const periodMs = Math.min(sweepPeriodMs(this.#deps), INTERVALS_MAX * config['remote.upload.interval.ms'])
+    const isDue =
+      this.#last?.situation !== this.#situation(image()) || clock.monotonicMs() - this.#last.startMs >= periodMs
+    if (isDue && this.#budgets.full.waitMs === 0) {
+      await this.#pass(archive, undefined)
+      return true
+    }
+    const scopes = new Set([...this.#suspects].map(scopeOf))
+    for (const [scope, { archiveIds, damage }] of this.findings) {
+      const lacksArchive = [...archiveIds.current].some((id) => archives.isReadable(id) === false)
+      if (damage.current.length > 0 || lacksArchive) scopes.add(scope)
+    }
+    if (scopes.size > 0 && this.#budgets.recheck.waitMs === 0) await this.#pass(archive, scopes)
+    return false
+  }
+
+  /** A change of the result can add objects that no pass has checked. */
+  #situation(image: MetadataImage): string {
+    const readable = [...image.remote.archives.keys()].filter((id) => this.#deps.archives.isReadable(id) !== false)
+    return [currentBackup(image)?.floor === undefined, isRestoring(image), ...readable].join()
+  }
+
+  /** Checks the backup's objects, and the tiers of `scopes` or all tiers. */
+  async #pass(archive: WritableArchive, scopes: ReadonlySet<string> | undefined): Promise<void> {
+    const { archives, clock, currentImage } = this.#deps
+    const startMs = clock.monotonicMs()
+    const timeMs = Math.floor(clock.wallMs())
+    const scannedMs = this.#scannedMs
+    const unconfirmed = [...this.#suspects]
+    const corrupt = [...this.damage('current'), ...this.damage('older')].filter(({ code }) => code === 'corrupt')
+    const suspects = new Set([...unconfirmed, ...corrupt.map(({ key }) => key)])
+    const walk = { ...this.walk('existence', this.#budgets[scopes ? 'recheck' : 'full']), suspects }
+    const image = await currentImage()
+    await walk.pace()
+    await archives.verify(archive.id)
+    const situation = this.#situation(image)
+    const pass = new VerificationPass(archives, walk, image)
+    const { published } = this.#rounds
+    await this.#save(archive, image, BACKUP_SCOPE, await pass.checkBackup(archive))
+    if (
+      pass.lacksMarker &&
+      this.#rounds.published === published &&
+      published?.key === currentBackup(image)?.newest?.key
+    )
+      this.#rounds.published = undefined
+    for (const scope of this.findings.keys())
+      if (scope !== BACKUP_SCOPE && !pass.tiers.has(scope)) this.findings.delete(scope)
+    for (const scope of pass.tiers.keys())
+      if (scopes?.has(scope) ?? true) await this.#save(archive, image, scope, await pass.checkTier(scope))
+    if (pass.isTruncated) return this.invalidate()
+    for (const key of unconfirmed) this.#suspects.delete(key)
+    this.contentVerifiedMs = this.#suspects.size === 0 ? this.#scannedMs : scannedMs
+    if (scopes !== undefined) return
+    this.#last = { startMs, situation }
+    this.existenceVerifiedMs = timeMs
+    this.unusedArchives = unusedArchives(image, pass.floorImage, [...this.findings.values()])
+  }
+
+  async #save(archive: WritableArchive, image: MetadataImage, scope: string, found: ScopeFindings): Promise<void> {
+    const damage = [...found.damage.current, ...found.damage.older]
+    if (damage.length > 0) await this.#confirm(archive, image, damage)
+    const needsEarlier = [...found.archiveIds.current, ...found.archiveIds.older].some((id) => id !== archive.id)
+    const [first] = found.damage.current
+    if (first !== undefined && first.key !== this.findings.get(scope)?.damage.current[0]?.key)
+      this.#deps.logger.warn('found a damaged object in the bucket', { ...first })
+    if (damage.length > 0 || needsEarlier || !found.hasAllArchives) this.findings.set(scope, found)
+    else this.findings.delete(scope)
+  }
+
+  /** Objects are also missing if their bucket is not mounted, or if another coordinator has expired their round. */
+  async #confirm(archive: WritableArchive, image: MetadataImage, damage: readonly Damage[]): Promise<void> {
+    const { archives, currentImage } = this.#deps
+    for (const id of new Set(damage.map(({ key }) => archiveIdOf(key)))) {
+      await (id === archive.id ? archives.verify(id) : archives.probe(id))
+      if (archives.isReadable(id) === false) throw weirError('KAFKA_STORAGE_ERROR', `archive ${id} cannot be read`)
+    }
+    if (currentBackup(await currentImage())?.floor?.key !== currentBackup(image)?.floor?.key)
+      throw weirError('NOT_COORDINATOR', 'the oldest restore point has changed')
+  }
+}

@@ -1,0 +1,183 @@
+// Verifies restore points on request. A job outlasts a call, and runs for as long as its client polls it.
+
+import { listPoints, pointAt } from '../../../src/archive/backup/point.ts'
+import type { Bucket } from '../../../src/archive/bucket.ts'
+import { archiveIdOf } from '../../../src/archive/keys.ts'
+import { noop, withTimeout } from '../../../src/base/async.ts'
+import { bucketUrlFault } from '../../../src/base/bucket-url.ts'
+import { throwIf, weirError } from '../../../src/base/error-code.ts'
+import { timeText } from '../../../src/base/time-text.ts'
+import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { checkItemCount } from '../../../src/metadata/item-limit.ts'
+import { topicNameFault } from '../../../src/metadata/topic-name.ts'
+import { ObjectStoreError } from '../../../src/ports.ts'
+import type { BackupDamage, VerifyBackupRequest, VerifyBackupResponse } from '../../../src/rpc/messages.ts'
+import { DAMAGE_MAX, findEarlierPoint, openPoint, withTopicName, type PointCheck } from '../point-check.ts'
+import { selectPoint } from '../restore/select-point.ts'
+import { checkHasBucket, type BackupDependencies } from './dependencies.ts'
+
+const DEPTHS = ['existence', 'downloads', 'content'] as const
+/** Each job holds the metadata of a whole cluster and one download in memory. */
+const RUNNING_MAX = 2
+const KEPT_MAX = 16
+const POLL_MS = 1_000
+const ABANDONED_MS = 15_000
+/** A check starts again this often if its point expires meanwhile. */
+const ATTEMPTS_MAX = 3
+
+const NO_PROGRESS = {
+  point: null,
+  archiveId: '',
+  objects: 0,
+  bytes: 0,
+  damage: [],
+  omittedDamage: 0,
+  earlierPoint: null
+}
+
+interface Job {
+  /** A poll must repeat the request, because the request is what has been authorized. */
+  readonly query: string
+  finished: Promise<void>
+  isRunning: boolean
+  polledMs: number
+  progress: Omit<VerifyBackupResponse, 'jobId' | 'done'>
+}
+
+export class VerifyJobs {
+  readonly #deps: BackupDependencies
+  readonly #suspect: (key: string) => void
+  readonly #jobs = new Map<string, Job>()
+  #isClosed = false
+
+  /** `suspect` is called for each damaged object, so that it is repaired if this cluster needs it. */
+  constructor(deps: BackupDependencies, suspect: (key: string) => void) {
+    this.#deps = deps
+    this.#suspect = suspect
+  }
+
+  /** Rejects with WeirError. */
+  async poll(request: VerifyBackupRequest): Promise<VerifyBackupResponse> {
+    const { clock, timers } = this.#deps
+    const depth = validatedDepth(request)
+    const query = JSON.stringify([request.url, request.archiveId, request.atMs, request.topics, depth])
+    const jobId = this.#jobs.get(request.jobId)?.query === query ? request.jobId : this.#start(request, depth, query)
+    const job = this.#jobs.get(jobId)!
+    job.polledMs = clock.monotonicMs()
+    await withTimeout(timers, job.finished, POLL_MS, () => new Error('the job is still running')).catch(noop)
+    if (!job.isRunning) await job.finished
+    return { ...job.progress, jobId, done: !job.isRunning }
+  }
+
+  close(): void {
+    this.#isClosed = true
+  }
+
+  #start(request: VerifyBackupRequest, depth: PointCheck['depth'], query: string): string {
+    const { clock, random } = this.#deps
+    if ([...this.#jobs.values()].filter(({ isRunning }) => isRunning).length >= RUNNING_MAX)
+      throw weirError('REQUEST_TIMED_OUT', `${RUNNING_MAX} earlier verifications are still running`, 'retry')
+    for (const [id, { isRunning }] of this.#jobs) if (!isRunning && this.#jobs.size >= KEPT_MAX) this.#jobs.delete(id)
+    const id = random.id()
+    const polledMs = clock.monotonicMs()
+    const job: Job = { query, finished: Promise.resolve(), isRunning: true, polledMs, progress: NO_PROGRESS }
+    const pace = () => {
+      if (!this.#isClosed && clock.monotonicMs() - job.polledMs < ABANDONED_MS) return Promise.resolve()
+      this.#jobs.delete(id)
+      return Promise.reject(weirError('NOT_COORDINATOR', 'the verification was canceled', 'retry'))
+    }
+    this.#jobs.set(id, job)
+    job.finished = this.#run(job, request, { depth, pace }).finally(() => (job.isRunning = false))
+    return id
+  }
+
+  async #run(job: Job, request: VerifyBackupRequest, walk: Pick<PointCheck, 'depth' | 'pace'>): Promise<void> {
+    const { archives, pause } = this.#deps
+    if (request.url === '') checkHasBucket(this.#deps)
+    try {
+      await archives.withBuckets(async (open) => {
+        const bucket = open(request.url || archives.bucketOf(request.archiveId).url)
+        for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+          const point = await this.#select(bucket, request)
+          const bucketOf = (id: string, { remote }: MetadataImage) => {
+            if (request.url === '') return open(archives.bucketOf(id).url)
+            // As in a restore, the archives that were beside the point's are expected beside it.
+            const url = remote.archives.get(id)?.url
+            return url === undefined || url === remote.archives.get(archiveIdOf(point.key))?.url ? bucket : open(url)
+          }
+          if (await this.#check(job, { ...walk, pause, bucket, bucketOf, topics: request.topics }, point)) return
+        }
+        const hint = 'increase remote.backup.retention.ms'
+        throw weirError(
+          'INVALID_REQUEST',
+          `${ATTEMPTS_MAX} restore points expired while they were being verified`,
+          hint
+        )
+      })
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError)) throw error
+      // A retriable code would hide the cause until the client's timeout.
+      const hint = "check the URL, and the brokers' remote.storage.endpoint and credentials"
+      throw weirError('INVALID_REQUEST', error.message, hint)
+    }
+  }
+
+  async #select(bucket: Bucket, { archiveId, atMs, url }: VerifyBackupRequest): Promise<RoundRef> {
+    const { archives, currentImage, image, pause } = this.#deps
+    if (url !== '' || archiveId !== '') {
+      const own = [...image().remote.archives.values()].filter(({ state }) => state !== 'foreign')
+      return (await selectPoint(bucket, { archiveId, atMs, ownIds: own.map(({ id }) => id) }, pause)).point
+    }
+    const state = currentBackup(await currentImage())
+    if (state?.newest === undefined) throw weirError('RESOURCE_NOT_FOUND', 'this cluster has no restore point yet')
+    await archives.verify(state.archiveId)
+    if (atMs !== undefined)
+      return (await selectPoint(bucket, { archiveId: state.archiveId, atMs, ownIds: [] }, pause)).point
+    const listed = pointAt(await listPoints(bucket, state.archiveId))
+    if (listed !== undefined && listed.sequence >= state.newest.sequence) return listed
+    // An older point must not pass for the newest. The marker is about to be written, or is written again.
+    this.#suspect(state.newest.key)
+    return state.newest
+  }
+
+  /** Resolves with false if the point has expired. */
+  async #check(job: Job, check: PointCheck, point: RoundRef): Promise<boolean> {
+    const { key, sequence, timeMs } = point
+    const { image, objects, unknownTopic } = await openPoint(check, key)
+    if (unknownTopic !== undefined)
+      throw weirError('RESOURCE_NOT_FOUND', `the restore point of ${timeText(timeMs)} has no topic ${unknownTopic}`)
+    const damage: BackupDamage[] = []
+    const progress = { ...NO_PROGRESS, archiveId: archiveIdOf(key), point: { sequence, timeMs }, damage }
+    job.progress = progress
+    const packs = new Set<string>()
+    let previousKey = ''
+    for await (const needed of objects) {
+      if (needed.key !== previousKey && !packs.has(needed.key)) progress.objects++
+      if (needed.key.endsWith('.pack')) packs.add(needed.key)
+      previousKey = needed.key
+      progress.bytes += needed.bytes
+      if (needed.damage === undefined) continue
+      this.#suspect(needed.key)
+      if (damage.length < DAMAGE_MAX) damage.push(withTopicName(image, needed.damage))
+      else progress.omittedDamage++
+    }
+    if (damage.length === 0) return true
+    const [oldest] = await listPoints(check.bucket, progress.archiveId)
+    if (oldest !== undefined && oldest.sequence > sequence) return false
+    const earlier = await findEarlierPoint(check, point)
+    if (earlier) job.progress = { ...progress, earlierPoint: { sequence: earlier.sequence, timeMs: earlier.timeMs } }
+    return true
+  }
+}
+
+function validatedDepth({ archiveId, depth, topics, url }: VerifyBackupRequest): PointCheck['depth'] {
+  checkItemCount(topics)
+  throwIf((url === '' ? undefined : bucketUrlFault(url)) ?? topics.map(topicNameFault).find(Boolean))
+  const invalid = (name: string, value: string, expected: string) =>
+    weirError('INVALID_REQUEST', `invalid ${name} ${JSON.stringify(value.slice(0, 40))}: expected ${expected}`)
+  if (!/^([0-9a-f]{32})?$/.test(archiveId)) throw invalid('archive id', archiveId, '32 hex digits')
+  const found = DEPTHS.find((one) => one === (depth || 'existence'))
+  if (found === undefined) throw invalid('depth', depth, `one of ${DEPTHS.join(', ')}`)
+  return found
+}
