@@ -1,5 +1,6 @@
 // Creates the components that back up the cluster. They are idle until the metadata has an archive.
 
+import type { Damage } from '../../src/archive/walk.ts'
 import { yieldToEventLoop } from '../../src/base/async.ts'
 import { weirError } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
@@ -19,6 +20,7 @@ import { VerifyJobs } from '../remote/backup/verify-jobs.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
+import type { Tiering } from './tiering.ts'
 
 const COMMIT_TIMEOUT_MS = 10_000
 
@@ -26,6 +28,7 @@ interface BackupBackends {
   readonly archives: Archives
   readonly coordinators: Coordinators
   readonly replicas: ReplicaManager
+  readonly tiering: Tiering
 }
 
 export function createBackup(ports: Ports, membership: ClusterMembership, backends: BackupBackends) {
@@ -52,7 +55,10 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
   return {
     forBrokers: [
       unary(methods.replica.cutBackup, (request) => participant.step(request)),
-      unary(methods.replica.uploadBackup, (request) => participant.upload(request))
+      unary(methods.replica.uploadBackup, (request) => {
+        backends.tiering.repair(request.damage as readonly Damage[])
+        return participant.upload(request)
+      })
     ],
     describe: (caller: RoutedCaller) => {
       const local = () => status.describe()

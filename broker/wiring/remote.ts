@@ -54,7 +54,7 @@ export function createRemote(ports: Ports, membership: ClusterMembership, backen
   const reads = { problems: () => opened?.problems() ?? [], close: () => opened?.close() }
   const tiering = createTiering(ports, membership, { ...backends, loadNode })
   const restore = createRestore(ports, membership, backends)
-  const backup = createBackup(ports, membership, backends)
+  const backup = createBackup(ports, membership, { ...backends, tiering })
   const parts: RemotePart[] = [tiering, backup, reads, restore]
   return {
     forClients: backupService({

@@ -1,7 +1,7 @@
 // Searches a partition's manifest. A search reads about one node per level, however many segments there are. Every
 // function rejects with the errors of `load`.
 
-import { archiveIdOf, type TierKey } from './keys.ts'
+import type { TierKey } from './keys.ts'
 import type { LoadNode, ManifestEntry } from './manifest-node.ts'
 import type { ObjectRef } from './object-ref.ts'
 
@@ -54,15 +54,4 @@ export async function entryOf(load: LoadNode, root: ObjectRef, object: TierKey):
   if (entry === undefined || entry.startOffset > object.startOffset) return undefined
   if (entry.ref.key === object.ownerKey) return entry
   return entry.level === 0 ? undefined : entryOf(load, entry.ref, object)
-}
-
-/** Adds the archives of the objects below `root` to `found`, as far as the manifest can be read. */
-export async function collectArchives(load: LoadNode, root: ObjectRef, found: Set<string>): Promise<void> {
-  // Archives follow each other in offset order, so a node in the archive of the previous segment reaches no other.
-  let previous: string | undefined
-  const isNew = ({ ref }: ManifestEntry) => {
-    found.add(archiveIdOf(ref.key))
-    return archiveIdOf(ref.key) !== previous
-  }
-  for await (const { ref } of segmentsOf(load, root, isNew)) previous = archiveIdOf(ref.key)
 }
