@@ -3,6 +3,7 @@
 import type { Damage } from '../../src/archive/walk.ts'
 import { yieldToEventLoop } from '../../src/base/async.ts'
 import { weirError } from '../../src/base/error-code.ts'
+import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { currentArchive } from '../../src/metadata/remote.ts'
 import { unary, type Ports } from '../../src/ports.ts'
@@ -18,6 +19,7 @@ import { backupCoordinatorOf } from '../remote/backup/selection.ts'
 import { BackupStatus } from '../remote/backup/status.ts'
 import { VerifyJobs } from '../remote/backup/verify-jobs.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
+import { readLetterSource } from '../share/dead/letter-topics.ts'
 import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
 import type { Tiering } from './tiering.ts'
@@ -27,6 +29,7 @@ const COMMIT_TIMEOUT_MS = 10_000
 interface BackupBackends {
   readonly archives: Archives
   readonly coordinators: Coordinators
+  readonly memory: MemoryBudget
   readonly replicas: ReplicaManager
   readonly tiering: Tiering
 }
@@ -85,7 +88,7 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
 function dependenciesOf(
   { clock, logger, metrics, onInternalError, random, timers }: Ports,
   { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link, live, metadata }: ClusterMembership,
-  { archives, coordinators, replicas }: BackupBackends
+  { archives, coordinators, memory, replicas }: BackupBackends
 ): ParticipantDependencies {
   return {
     clock,
@@ -110,6 +113,8 @@ function dependenciesOf(
     pause: () => yieldToEventLoop(timers),
     publishedOffset: () => metadata.publishedOffset,
     partitions: () => replicas.partitions(),
+    packMemoryBytes: memory.remoteTransferBytes / 4,
+    letterSourceOf: (batch) => readLetterSource(replicas.recompress, batch),
     transactions: coordinators.transactions
   }
 }

@@ -3,8 +3,8 @@
 import { batchBytesOf, type Extent } from '../../../src/archive/backup/extent.ts'
 import { chainEnd, type Chain, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
 
-/** Smaller extents are merged, because a restore needs one request for each. */
-const SMALL_BYTES = 256 * 1024
+/** Smaller extents share packs and are later merged, because each request has a cost. */
+export const SMALL_BYTES = 256 * 1024
 const MERGED_EXTENTS_MIN = 4
 const EXTENTS_PER_PAGE = 16
 
@@ -43,10 +43,13 @@ export function validPart(previous: Chain | undefined, source: ChainSource): Cha
   return extents.length > 0 && canExtend(chain, source) ? chain : empty
 }
 
-/** True if the chain has many records that compaction has removed, or values whose tombstones it has purged. */
-export function needsRewrite(chain: Chain, { compaction }: ChainSource, logBytes: number): boolean {
+/**
+ * True if the chain has many records that compaction has removed, or values whose tombstones it has purged. If the
+ * chain `isOld`, any compaction suffices.
+ */
+export function needsRewrite(chain: Chain, { compaction }: ChainSource, logBytes: number, isOld: boolean): boolean {
   if (compaction.appliedOffset <= Math.max(chain.appliedOffset, chain.baseOffset)) return false
-  return compaction.purgedOffset > chain.appliedOffset || batchBytesOf(chain.extents) > 2 * logBytes
+  return compaction.purgedOffset > chain.appliedOffset || batchBytesOf(chain.extents) > 2 * logBytes || isOld
 }
 
 /** Returns the index at which the final run of small extents begins. */
@@ -55,10 +58,10 @@ export function smallStart(extents: readonly Extent[]): number {
 }
 
 /**
- * Removes the small extents at the end that should be uploaded again as one: some of them if there are `smallMax`, and
- * those in sparse packs. An extent is only merged with at least as many bytes, which limits how often that happens.
+ * Removes the small extents at the end that should be uploaded again as one, if there are `smallMax` of them. An extent
+ * is only merged with at least as many bytes, which limits how often that happens.
  */
-export function withoutSmallTail(chain: Chain, smallMax: number, sparsePacks: ReadonlySet<string>): Chain {
+export function withoutSmallTail(chain: Chain, smallMax: number): Chain {
   const { extents } = chain
   const start = smallStart(extents)
   let end = extents.length
@@ -66,8 +69,7 @@ export function withoutSmallTail(chain: Chain, smallMax: number, sparsePacks: Re
     end -= MERGED_EXTENTS_MIN
     while (end > start && extents[end - 1]!.bytes <= batchBytesOf(extents.slice(end))) end--
   }
-  const sparse = extents.findIndex(({ pack }, index) => index >= start && index < end && sparsePacks.has(pack.key))
-  return { ...chain, extents: extents.slice(0, sparse < 0 ? end : sparse) }
+  return { ...chain, extents: extents.slice(0, end) }
 }
 
 /** Returns the indexes of a run of extents that should become a page. */

@@ -1,36 +1,55 @@
-// Collects the batches of many partitions in packs, and uploads a few packs at a time.
+// Collects batches and pages in packs, and uploads a few packs at a time.
 
-import { PAGE_FORMAT, batchBytesOf, type Extent } from '../../../src/archive/backup/extent.ts'
+import { PAGE_FORMAT, batchBytesOf, type Extent, type Pack } from '../../../src/archive/backup/extent.ts'
 import { encodeObject } from '../../../src/archive/envelope.ts'
 import type { ObjectSink } from '../../../src/archive/object-ref.ts'
 import { noop } from '../../../src/base/async.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
 import { batchBytes, lastOffset, partitionLeaderEpoch } from '../../../src/records/batch.ts'
 import { crc32c } from '../../../src/records/crc32c.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 
-const PACK_BYTES = 8 * 1024 * 1024
-const UPLOADS_MAX = 3
+export const PACK_BYTES = 8 * 1024 * 1024
+const UPLOADS_MAX = 16
+
+/**
+ * An `own` pack has the batches of one partition. Pages have a pack for each level, because moving an extent replaces
+ * the page above it, which would make a common pack sparse again and again.
+ */
+type PackKind = 'own' | 'shared' | number
+
+interface OpenPack {
+  /** Its extents share this object, so they get its final size. */
+  readonly pack: { readonly key: string; bytes: number }
+  readonly parts: Uint8Array[]
+}
+
+export function endOf(batches: Uint8Array): Pick<Extent, 'endOffset' | 'lastEpoch'> {
+  let at = 0
+  while (at + batchBytes(batches, at) < batches.length) at += batchBytes(batches, at)
+  return { endOffset: lastOffset(batches, at) + 1, lastEpoch: partitionLeaderEpoch(batches, at) }
+}
 
 export class PackWriter {
   totalBytes = 0
   readonly #sink: ObjectSink
   readonly #newKey: () => string
-  readonly #uploads: Promise<void>[] = []
-  /** Its extents share this object, so they get its final size. */
-  #pack: { readonly key: string; bytes: number } | undefined
-  #parts: Uint8Array[] = []
+  readonly #uploadBytesMax: number
+  readonly #uploads: (Pack & { readonly done: Promise<void> })[] = []
+  readonly #open = new Map<PackKind, OpenPack>()
 
-  constructor(sink: ObjectSink, newKey: () => string) {
+  /** One upload at a time is allowed however low `memoryBytes` is. */
+  constructor(sink: ObjectSink, newKey: () => string, memoryBytes: number) {
     this.#sink = sink
     this.#newKey = newKey
+    // One pack is being filled, and a store may copy the parts of the others.
+    this.#uploadBytesMax = Math.max(PACK_BYTES, (memoryBytes - PACK_BYTES) / 2)
   }
 
   /** Returns `extents` with `batches` at the end. Releases the buffer of `batches` when it is no longer needed. */
-  async append(extents: readonly Extent[], batches: Uint8Array): Promise<Extent[]> {
-    let at = 0
-    while (at + batchBytes(batches, at) < batches.length) at += batchBytes(batches, at)
-    const end = { endOffset: lastOffset(batches, at) + 1, lastEpoch: partitionLeaderEpoch(batches, at) }
-    const { pack, part, position } = await this.#add(batches)
+  async append(extents: readonly Extent[], batches: Uint8Array, kind: 'own' | 'shared'): Promise<Extent[]> {
+    const end = endOf(batches)
+    const { pack, part, position } = await this.#add(batches, kind)
     const last = extents.at(-1)
     const joined = last?.level === 0 && last.pack === pack && last.position + last.bytes === position ? last : undefined
     const bytes = (joined?.bytes ?? 0) + part.length
@@ -42,7 +61,7 @@ export class PackWriter {
   /** Stores a list of extents of one level. For a pack that is not finished, the page has the size so far. */
   async addPage(extents: readonly Extent[]): Promise<Extent> {
     const last = extents.at(-1)!
-    const { pack, part, position } = await this.#add(encodeObject(PAGE_FORMAT, extents))
+    const { pack, part, position } = await this.#add(encodeObject(PAGE_FORMAT, extents), last.level)
     return {
       ...last,
       pack,
@@ -54,32 +73,52 @@ export class PackWriter {
     }
   }
 
-  /** Resolves when all packs are stored. Like the other methods, it rejects with ObjectStoreError. */
-  async finish(): Promise<void> {
-    await this.#upload()
-    await Promise.all(this.#uploads)
+  /** Call this before another partition appends to its own pack. */
+  closeOwn(): Promise<void> {
+    return this.#upload('own')
   }
 
-  async #add(bytes: Uint8Array) {
+  /** Call this before reading a pack that this writer may have created. */
+  async ensureStored(key: string): Promise<void> {
+    for (const [kind, { pack }] of this.#open) if (pack.key === key) await this.#upload(kind)
+    await this.#uploads.find((upload) => upload.key === key)?.done
+  }
+
+  /** Resolves when all packs are stored. Like the other methods, it rejects with ObjectStoreError. */
+  async finish(): Promise<void> {
+    for (const kind of this.#open.keys()) await this.#upload(kind)
+    await Promise.all(this.#uploads.map(({ done }) => done))
+  }
+
+  async #add(bytes: Uint8Array, kind: PackKind) {
     // Thousands of short reads must not each keep a large buffer.
     const part = 2 * bytes.length < bytes.buffer.byteLength ? new Uint8Array(bytes) : bytes
     if (part !== bytes) releaseBuffer(bytes)
-    if ((this.#pack?.bytes ?? 0) + part.length > PACK_BYTES) await this.#upload()
-    const pack = (this.#pack ??= { key: this.#newKey(), bytes: 0 })
-    this.#parts.push(part)
+    if ((this.#open.get(kind)?.pack.bytes ?? 0) + part.length > PACK_BYTES) await this.#upload(kind)
+    const { pack, parts } = getOrCreate(
+      this.#open,
+      kind,
+      (): OpenPack => ({ pack: { key: this.#newKey(), bytes: 0 }, parts: [] })
+    )
+    parts.push(part)
     pack.bytes += part.length
     this.totalBytes += part.length
     return { pack, part, position: pack.bytes - part.length }
   }
 
-  async #upload(): Promise<void> {
-    const [pack, parts] = [this.#pack, this.#parts]
-    if (pack === undefined) return
-    this.#pack = undefined
-    this.#parts = []
-    if (this.#uploads.length >= UPLOADS_MAX) await this.#uploads.shift()
-    const upload = this.#sink.put(pack.key, parts).then(() => parts.forEach(releaseBuffer))
-    upload.catch(noop)
-    this.#uploads.push(upload)
+  async #upload(kind: PackKind): Promise<void> {
+    const open = this.#open.get(kind)
+    if (open === undefined) return
+    this.#open.delete(kind)
+    const { pack, parts } = open
+    while (this.#uploads.length > 0 && !this.#hasRoomFor(pack.bytes)) await this.#uploads.shift()!.done
+    const done = this.#sink.put(pack.key, parts).then(() => parts.forEach(releaseBuffer))
+    done.catch(noop)
+    this.#uploads.push({ ...pack, done })
+  }
+
+  #hasRoomFor(packBytes: number): boolean {
+    const total = this.#uploads.reduce((sum, { bytes }) => sum + bytes, packBytes)
+    return this.#uploads.length < UPLOADS_MAX && total <= this.#uploadBytesMax
   }
 }

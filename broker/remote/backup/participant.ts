@@ -2,6 +2,7 @@
 
 import { forEachYielding, sleep } from '../../../src/base/async.ts'
 import { valueOf, weirError } from '../../../src/base/error-code.ts'
+import { EMPTY_IMAGE } from '../../../src/metadata/image.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type {
@@ -13,15 +14,15 @@ import type {
 import type { Partition } from '../../replica/partition.ts'
 import type { CommitHold } from '../../transaction/commit-gate.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
-import { checkHasBucket, uploadTimeoutMs, type BackupDependencies } from './dependencies.ts'
+import { checkHasBucket, uploadTimeoutMs } from './dependencies.ts'
 import { LocalCut } from './local-cut.ts'
 import { CATCHING_UP } from './problems.ts'
-import { Uploader } from './uploader.ts'
+import { Uploader, type UploaderDependencies } from './uploader.ts'
 
 const METADATA_WAIT_MS = 2_000
 const POLL_MS = 10
 
-export interface ParticipantDependencies extends BackupDependencies {
+export interface ParticipantDependencies extends UploaderDependencies {
   /** The last metadata offset that the replicas have applied. */
   readonly publishedOffset: () => number
   readonly partitions: () => Iterable<Partition>
@@ -32,6 +33,7 @@ export class BackupParticipant {
   readonly #deps: ParticipantDependencies
   readonly #uploader: Uploader
   #cut: LocalCut | undefined
+  #beforeCut = EMPTY_IMAGE
   /** Rounds follow each other closely while uploads fail or lag, so keeping segments for them would stop retention. */
   #isBehind = false
   #isClosed = false
@@ -57,7 +59,7 @@ export class BackupParticipant {
   async upload(request: UploadBackupRequest): Promise<UploadBackupResponse> {
     const cut = this.#cutOf(request.attempt)
     try {
-      const response = await this.#uploader.upload(cut, request)
+      const response = await this.#uploader.upload(cut, request, this.#beforeCut)
       this.#isBehind = response.problems.some(({ code }) => code === CATCHING_UP)
       return response
     } catch (error) {
@@ -89,6 +91,7 @@ export class BackupParticipant {
         )
       await sleep(timers, POLL_MS)
     }
+    this.#beforeCut = this.#deps.image()
     // A commit that is stuck must fail the round now, before a hold makes all other commits wait for it.
     await cut.awaitCommits(valueOf(this.#deps.transactions.drainCommits()))
     await forEachYielding(timers, [...partitions()], 1, (partition) => {

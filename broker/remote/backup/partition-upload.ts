@@ -1,26 +1,21 @@
 // Continues the backup of one partition in one round.
 
 import { chainEnd, type Chain, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
-import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import {
   canExtend,
   mayLackKeys,
   needsRewrite,
   nextPage,
+  SMALL_BYTES,
   validPart,
   withoutSmallTail,
   type ChainSource
 } from './chains.ts'
+import { CutReader } from './cut-reader.ts'
+import { planErasure, type ErasureRound, type ErasureState } from './erasure.ts'
+import { ExtentMover, type Move, type UploadPass } from './extent-mover.ts'
+import type { LetterFilter } from './letter-filter.ts'
 import type { PartitionCut } from './local-cut.ts'
-import type { PackWriter } from './pack-writer.ts'
-
-const READ_BYTES = 1024 * 1024
-
-export interface UploadPass {
-  readonly packs: PackWriter
-  /** Called before each read. Resolves with false once the time is up. */
-  mayRead(): Promise<boolean>
-}
 
 export interface UploadPlan {
   readonly isExcluded: boolean
@@ -28,13 +23,18 @@ export interface UploadPlan {
   readonly previous: PartitionBackup | undefined
   /** See `withoutSmallTail`. */
   readonly smallMax: number
-  readonly sparsePacks: ReadonlySet<string>
+  readonly round: ErasureRound
+  readonly erasure: ErasureState | undefined
+  /** Set for the internal topic of dead jobs. */
+  readonly letters: LetterFilter | undefined
 }
 
 export class PartitionUpload {
   readonly cut: PartitionCut
   /** Why the log could not be read. */
   failure: string | undefined
+  erasure: ErasureState
+  readonly #log: CutReader
   readonly #plan: UploadPlan
   readonly #source: ChainSource
   #chain: Chain
@@ -49,14 +49,19 @@ export class PartitionUpload {
     const baseOffset = plan.isExcluded ? endOffset : Math.max(cut.logStartOffset, plan.tierEnd)
     const source = { baseOffset, endOffset, compaction, epochs }
     const chain = validPart(mayLackKeys(plan.previous, source) ? undefined : plan.previous, source)
-    const merged = withoutSmallTail(chain, chainEnd(chain) < endOffset ? plan.smallMax : Infinity, plan.sparsePacks)
+    const merged = withoutSmallTail(chain, chainEnd(chain) < endOffset ? plan.smallMax : Infinity)
     this.cut = cut
     this.#plan = plan
     this.#source = source
     this.#chain = chain
     this.#merged = chainEnd(merged) >= pin.firstOffset && canExtend(merged, source) ? merged : chain
     const unfinished = chain.extents.length > 0 ? plan.previous?.rewrite : undefined
-    if (unfinished !== undefined || needsRewrite(chain, source, sizeBytes))
+    const { letters, round } = plan
+    const refreshes = letters?.hasChanged === true && chain.extents.length > 0
+    this.#log = new CutReader(cut, letters)
+    this.erasure = { ...planErasure(plan.erasure, chain, round, refreshes), letterSources: letters?.sources }
+    const isOld = round.nowMs - this.erasure.rewrittenMs >= round.retentionMs
+    if ((unfinished !== undefined && !refreshes) || needsRewrite(chain, source, sizeBytes, isOld))
       this.#rewrite = validPart(unfinished, source)
     pin.keptOffset = Math.max(pin.keptOffset, chainEnd(this.#merged))
   }
@@ -102,25 +107,58 @@ export class PartitionUpload {
     this.cut.pin.keptOffset = Infinity
   }
 
-  /** Continues the new copy of a compacted log. No restore point waits for it. */
-  async rewrite(pass: UploadPass): Promise<void> {
+  /** Replaces damaged extents. If the time does not suffice, the next verification reports the rest again. */
+  async repair(move: Move, pass: UploadPass): Promise<void> {
+    await this.#move(move, pass)
+    await this.#continueRewrite(pass)
+  }
+
+  /** Frees the packs that have deleted data. No restore point waits for it. */
+  async erase(pass: UploadPass): Promise<void> {
+    await this.#continueRewrite(pass)
+    const moves: Move[] = []
+    for (const move of this.erasure.moves) {
+      const fromOffset = await this.#move(move, pass)
+      if (fromOffset < Infinity) moves.push({ ...move, fromOffset })
+    }
+    this.erasure = { ...this.erasure, moves }
+  }
+
+  /** Resolves with the offset at which to continue, or with Infinity. */
+  async #move(move: Move, pass: UploadPass): Promise<number> {
+    if (!(await pass.mayRead())) return move.fromOffset
+    const mover = new ExtentMover(this.#chain, move, this.#log, pass)
+    this.#chain = await mover.run()
+    if (mover.rewriteOffset < Infinity) {
+      const extents = this.#chain.extents.filter(({ endOffset }) => endOffset <= mover.rewriteOffset)
+      this.#rewrite ??= validPart({ ...this.#chain, extents }, this.#source)
+    }
+    return mover.resumeOffset
+  }
+
+  async #continueRewrite(pass: UploadPass): Promise<void> {
     if (this.#rewrite === undefined || !this.isComplete) return
     this.#rewrite = await this.#extend(this.#rewrite, pass)
     if (chainEnd(this.#rewrite) < this.cut.endOffset) return
     this.#chain = this.#rewrite
     this.#rewrite = undefined
+    this.erasure = { ...this.erasure, rewrittenMs: this.#plan.round.nowMs }
   }
 
   async #extend(start: Chain, pass: UploadPass): Promise<Chain> {
     const { packs } = pass
     const chain = { ...start }
+    let isLarge: boolean | undefined
     while (chainEnd(chain) < this.cut.endOffset && (await pass.mayRead())) {
       const batches = await this.#readAfter(chain)
       this.failure = typeof batches === 'string' ? batches : undefined
       if (typeof batches === 'string') break
-      chain.extents = await packs.append(chain.extents, batches)
+      isLarge ??=
+        Math.max(batches.length, this.cut.partition.log.segments.estimateBytesFrom(chainEnd(chain))) >= SMALL_BYTES
+      chain.extents = await packs.append(chain.extents, batches, isLarge ? 'own' : 'shared')
       chain.appliedOffset = Math.min(chain.appliedOffset, this.#source.compaction.appliedOffset)
     }
+    if (isLarge) await packs.closeOwn()
     for (let page = nextPage(chain.extents); page !== undefined; page = nextPage(chain.extents)) {
       const listed = chain.extents.slice(page.from, page.to)
       chain.extents = chain.extents.toSpliced(page.from, listed.length, await packs.addPage(listed))
@@ -130,17 +168,8 @@ export class PartitionUpload {
 
   /** Resolves with the next batches, or with the reason why there are none. */
   async #readAfter(chain: Chain): Promise<Uint8Array | string> {
-    const { endOffset, leader, partition, pin } = this.cut
-    const hasLeft = () => partition.leader !== leader
-    try {
-      const read = hasLeft() ? undefined : await pin.read(chainEnd(chain), endOffset, READ_BYTES)
-      // A follower may have truncated its log and appended other batches.
-      if (read === undefined || hasLeft()) return 'the leader changed during the upload'
-      if (read.bytes.length > 0 && canExtend(chain, this.#source)) return read.bytes
-      return `records from offset ${chainEnd(chain)} on were deleted during the upload`
-    } catch (error) {
-      if (error instanceof CorruptRangeError) return error.message
-      throw error
-    }
+    const read = await this.#log.read(chainEnd(chain), this.cut.endOffset)
+    if (typeof read === 'string' || (read.length > 0 && canExtend(chain, this.#source))) return read
+    return `records from offset ${chainEnd(chain)} on were deleted during the upload`
   }
 }

@@ -7,12 +7,24 @@ import { encodeSliced, readSliced } from '../../../src/archive/backup/slices.ts'
 import { putObject, type ObjectRef } from '../../../src/archive/object-ref.ts'
 import { forEachYielding } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
-import type { BackupProblem, UploadBackupRequest, UploadBackupResponse } from '../../../src/rpc/messages.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
+import { currentBackup } from '../../../src/metadata/backup.ts'
+import { isDeadJobsTopic } from '../../../src/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type {
+  BackupDamage,
+  BackupProblem,
+  UploadBackupRequest,
+  UploadBackupResponse
+} from '../../../src/rpc/messages.ts'
 import type { WritableArchive } from '../archives.ts'
 import { openArchive, unlessLost, UPLOAD_MS, type BackupDependencies } from './dependencies.ts'
+import { erasurePeriodMs, type ErasureRound, type ErasureState } from './erasure.ts'
+import { moveOutOf, type UploadPass } from './extent-mover.ts'
+import { LetterFilter, type LetterSourceOf } from './letter-filter.ts'
 import type { LocalCut, PartitionCut } from './local-cut.ts'
 import { PackWriter } from './pack-writer.ts'
-import { PartitionUpload, type UploadPass } from './partition-upload.ts'
+import { PartitionUpload } from './partition-upload.ts'
 import { CATCHING_UP, partitionProblem, PROBLEMS_MAX } from './problems.ts'
 
 /** Small extents are merged at a random count from this to twice this, so that partitions do it in different rounds. */
@@ -23,47 +35,77 @@ const SLICE_READS = 32
 type Entries = ReadonlyMap<string, PartitionBackup>
 type Assignment = ReturnType<typeof assignmentsOf>[number]
 
+export interface UploaderDependencies extends BackupDependencies {
+  readonly letterSourceOf: LetterSourceOf
+  /** The memory for packs that are being filled or uploaded. */
+  readonly packMemoryBytes: number
+}
+
+interface OwnIndex {
+  readonly ref: ObjectRef
+  readonly entries: Entries
+  readonly erasures: ReadonlyMap<string, ErasureState>
+}
+
 export class Uploader {
-  readonly #deps: BackupDependencies
+  readonly #deps: UploaderDependencies
   /** The index that this broker wrote last. It only counts if a committed round lists it. */
-  #own: { readonly ref: ObjectRef; readonly entries: Entries } | undefined
+  #own: OwnIndex | undefined
   #previous: { readonly key: string; readonly indexes: readonly ObjectRef[] } | undefined
 
-  constructor(deps: BackupDependencies) {
+  constructor(deps: UploaderDependencies) {
     this.#deps = deps
   }
 
   /** Rejects with WeirError or ObjectStoreError. */
-  async upload(cut: LocalCut, request: UploadBackupRequest): Promise<UploadBackupResponse> {
-    const { archives, config, pause, random, timers } = this.#deps
+  async upload(cut: LocalCut, request: UploadBackupRequest, beforeCut: MetadataImage): Promise<UploadBackupResponse> {
+    const { archives, config, letterSourceOf, packMemoryBytes, pause, random, timers } = this.#deps
     const archive = await openArchive(this.#deps, request.archiveId)
     const assignments = assignmentsOf(request)
     const { own, previous } = await this.#loadPrevious(archive, request.previousKey, assignments)
     const entries = new Map<string, PartitionBackup>()
     const problems: BackupProblem[] = []
     const uploads: PartitionUpload[] = []
-    const sparsePacks = new Set(request.sparsePacks)
+    const erasures = new Map<string, ErasureState>()
+    const round = this.#erasureRound(request)
+    const letterTopic = request.topics.find(({ topic }) => isDeadJobsTopic(this.#deps.image(), topic))?.topic
+    const images = letterTopic === undefined ? [] : [beforeCut, await this.#deps.currentImage()]
     await forEachYielding(timers, assignments, 1, (assigned) => {
       const { isExcluded, key, tierEnd } = assigned
       const found = checkCut(cut.partitions.get(key), assigned)
       if (typeof found !== 'string') {
         const smallMax = SMALL_EXTENTS + (random.uint32() % SMALL_EXTENTS)
+        const erasure = own?.erasures.get(key)
+        const letters =
+          assigned.topic === letterTopic ? new LetterFilter(letterSourceOf, images, erasure?.letterSources) : undefined
         uploads.push(
-          new PartitionUpload(found, { isExcluded, tierEnd, previous: previous.get(key), smallMax, sparsePacks })
+          new PartitionUpload(found, {
+            isExcluded,
+            tierEnd,
+            previous: previous.get(key),
+            smallMax,
+            round,
+            erasure,
+            letters
+          })
         )
       } else if (!isExcluded) {
         problems.push(partitionProblem(assigned.topic, assigned.partition, found))
         if (previous.has(key)) entries.set(key, previous.get(key)!)
       }
     })
-    const packs = new PackWriter(archive.bucket, () => newBackupKey(request, random, 'pack'))
-    const pass = this.#startPass(cut, packs, UPLOAD_MS)
+    const packs = new PackWriter(archive.bucket, () => newBackupKey(request, random, 'pack'), packMemoryBytes)
+    const pass = this.#startPass(cut, archive, packs, UPLOAD_MS)
     await forEachYielding(timers, uploads, 1, (upload) => upload.run(pass))
-    const spare = this.#startPass(cut, packs, Math.min(UPLOAD_MS, config['remote.upload.interval.ms']) / 2)
-    await forEachYielding(timers, uploads, 1, async (upload) => {
-      await upload.rewrite(spare)
-      const { entry } = upload
+    await repair(uploads, request.damage, pass)
+    const spare = this.#startPass(cut, archive, packs, Math.min(UPLOAD_MS, config['remote.upload.interval.ms']) / 2)
+    // A random start keeps a busy partition from always taking the time of those after it.
+    const first = random.uint32() % Math.max(uploads.length, 1)
+    await forEachYielding(timers, [...uploads.slice(first), ...uploads.slice(0, first)], 1, async (upload) => {
+      await upload.erase(spare)
+      const { entry, erasure } = upload
       entries.set(partitionKey(entry), entry)
+      erasures.set(partitionKey(entry), erasure)
     })
     const unfinished = this.#describeUnfinished(uploads.filter(({ isComplete }) => !isComplete))
     checkOpen(cut)
@@ -71,13 +113,13 @@ export class Uploader {
     await packs.finish()
     const isSame =
       own?.entries.size === entries.size && [...entries].every(([key, one]) => own.entries.get(key) === one)
-    let ref = isSame ? own.ref : undefined
+    let ref = isSame && !request.damage.some(({ key }) => key === own.ref.key) ? own.ref : undefined
     if (ref === undefined) {
       const index = await encodeSliced(INDEX_FORMAT, [...entries.values()], pause)
       ref = await putObject(archive.bucket, newBackupKey(request, random, 'index'), index)
       await archives.verify(archive.id)
-      this.#own = { ref, entries }
     }
+    this.#own = { ref, entries, erasures }
     const complete = new Set(uploads.flatMap(({ entry, isComplete }) => (isComplete ? partitionKey(entry) : [])))
     return {
       indexKey: ref.key,
@@ -111,7 +153,19 @@ export class Uploader {
     return { own, previous }
   }
 
-  #startPass(cut: LocalCut, packs: PackWriter, durationMs: number): UploadPass {
+  #erasureRound({ damage, sparsePacks }: UploadBackupRequest): ErasureRound {
+    const { clock, config, image } = this.#deps
+    // A damaged pack may have other partitions than the reported ones.
+    const keys = [...sparsePacks, ...damage.filter(isInPack).map(({ key }) => key)]
+    return {
+      nowMs: clock.monotonicMs(),
+      retentionMs: erasurePeriodMs(config['remote.backup.retention.ms'], config['remote.upload.interval.ms']),
+      floorSequence: currentBackup(image())?.floor?.sequence ?? 0,
+      sparse: keys.length === 0 ? undefined : moveOutOf('sparse', keys)
+    }
+  }
+
+  #startPass(cut: LocalCut, { bucket, id }: WritableArchive, packs: PackWriter, durationMs: number): UploadPass {
     const { clock, pause } = this.#deps
     const deadlineMs = clock.monotonicMs() + durationMs
     let [reads, sliceStart] = [0, packs.totalBytes]
@@ -123,7 +177,7 @@ export class Uploader {
       checkOpen(cut)
       return clock.monotonicMs() < deadlineMs
     }
-    return { packs, mayRead }
+    return { packs, bucket, mayRead, unlessLost: (read) => unlessLost(this.#deps, id, read) }
   }
 
   #describeUnfinished(uploads: readonly PartitionUpload[]): BackupProblem[] {
@@ -134,6 +188,23 @@ export class Uploader {
     const mebibytes = Math.ceil(uploads.reduce((sum, upload) => sum + upload.remainingBytes, 0) / 2 ** 20)
     const message = `broker ${this.#deps.brokerId} has about ${mebibytes} MiB left to upload`
     return [{ code: CATCHING_UP, topic: '', message }, ...failed]
+  }
+}
+
+function isInPack({ key }: BackupDamage): boolean {
+  return key.endsWith('.pack')
+}
+
+async function repair(uploads: readonly PartitionUpload[], damage: readonly BackupDamage[], pass: UploadPass) {
+  const byPartition = new Map<string, BackupDamage[]>()
+  for (const one of damage.filter(isInPack)) getOrCreate(byPartition, partitionKey(one), () => []).push(one)
+  if (byPartition.size === 0) return
+  for (const upload of uploads) {
+    const found = byPartition.get(partitionKey(upload.entry))
+    if (found === undefined) continue
+    const keys = found.map(({ key }) => key)
+    const fromOffset = found.reduce((lowest, one) => Math.min(lowest, one.fromOffset), Infinity)
+    await upload.repair({ ...moveOutOf('damaged', keys), fromOffset }, pass)
   }
 }
 

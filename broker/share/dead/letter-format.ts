@@ -3,13 +3,14 @@
 
 import { bufferOf, ByteWriter, concat } from '../../../src/base/bytes.ts'
 import { BATCH_HEADER_BYTES, writeBatchHeader } from '../../../src/records/batch.ts'
-import { readHeaders, type RecordWalker } from '../../../src/records/record.ts'
+import { readHeaders, RecordWalker } from '../../../src/records/record.ts'
 
 /** The headers of every letter, in order. Kafka has the first six. */
 const BASIC = ['topic', 'partition', 'offset', 'group', 'delivery.count', 'message', 'topic.id'] as const
 /** The headers of a letter whose job is in the index of its share partition. */
 const INDEXED = [...BASIC, 'worker', 'timestamp', 'content'] as const
 const PREFIX = '__dlq.errors.'
+const PART_PREFIX = 'part:'
 
 export type LetterHeaders = Partial<Record<(typeof INDEXED)[number], string>>
 
@@ -71,6 +72,23 @@ export function fromLetter(record: RecordWalker): { readonly content: Content; r
   }
   const headerBytes = record.bytes.subarray(record.headersStart, starts.at(-added.length) ?? record.headersStart)
   return { content: { ...contentOf(record), headerCount: record.headerCount - added.length, headerBytes }, headers }
+}
+
+/** Returns a part of a split letter. */
+export function toPart(sourceTopicId: string, value: Uint8Array): Content {
+  return { ...NO_CONTENT, key: Buffer.from(PART_PREFIX + sourceTopicId), value }
+}
+
+/**
+ * Returns the id of the topic whose jobs are in an uncompressed batch of the internal topic. It is undefined for a chunk
+ * of an index, and for a part that release 0.4 wrote.
+ */
+export function sourceTopicIdOf(batch: Uint8Array): string | undefined {
+  const record = new RecordWalker(batch, 0)
+  if (!record.next()) return undefined
+  if (record.headerCount > 0) return fromLetter(record).headers['topic.id']
+  const key = record.key === null ? '' : bufferOf(record.key).toString()
+  return key.startsWith(PART_PREFIX) ? key.slice(PART_PREFIX.length) : undefined
 }
 
 /** Builds an uncompressed batch whose records have consecutive offsets and the same timestamp. */

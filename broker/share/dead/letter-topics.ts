@@ -26,7 +26,16 @@ import { offsetLister } from '../../cluster/offset-lister.ts'
 import { EARLIEST, LATEST } from '../../replica/fetch/list-offsets.ts'
 import { compressionFault, type RecompressBatch } from '../../replica/produce/batch-recompression.ts'
 import type { LetterPosition, PartitionId } from '../share-types.ts'
-import { batchOf, contentOf, fromLetter, NO_CONTENT, type Content, type LetterHeaders } from './letter-format.ts'
+import {
+  batchOf,
+  contentOf,
+  fromLetter,
+  NO_CONTENT,
+  sourceTopicIdOf,
+  toPart,
+  type Content,
+  type LetterHeaders
+} from './letter-format.ts'
 
 export interface LetterTopicsDependencies {
   readonly access: Access
@@ -177,23 +186,18 @@ export class LetterTopics {
   }
 
   /** Writes a record of any size in parts, and returns the content of the letter that refers to them. */
-  async appendParts(target: LetterTarget, content: Content, nowMs: number): Promise<Content> {
+  async appendParts(target: LetterTarget, source: LetterSource, content: Content, nowMs: number): Promise<Content> {
     const whole = await this.recompress(batchOf([content], nowMs), 'gzip')
     const size = Math.max(Math.min(target.bytesMax, CACHE.batchBytes), DEAD_LETTER_ALLOWANCE_BYTES / 2)
     const offsets = []
     for (let at = 0; at < whole.length; at += size) {
-      offsets.push(await this.append(target, batchOf([{ ...NO_CONTENT, value: whole.subarray(at, at + size) }], nowMs)))
+      offsets.push(await this.append(target, batchOf([toPart(source.topicId, whole.subarray(at, at + size))], nowMs)))
     }
     return { ...NO_CONTENT, value: Buffer.from(offsets.join()) }
   }
 
-  async recompress(batch: Uint8Array, codec: 'gzip' | 'none'): Promise<Uint8Array> {
-    if (codec === 'none' && codecOf(batch) === 0) return batch
-    try {
-      return await this.#deps.recompress(batch, codec)
-    } catch (error) {
-      throw new WeirError(compressionFault(error), error)
-    }
+  recompress(batch: Uint8Array, codec: 'gzip' | 'none'): Promise<Uint8Array> {
+    return withCodec(this.#deps.recompress, batch, codec)
   }
 
   /** Resolves with Infinity for a purged topic, and with 0 if the leader is unavailable. */
@@ -266,6 +270,20 @@ export class LetterTopics {
     if (batch.length <= CACHE.batchBytes)
       this.#cache = [{ topicId, partition, leaderEpoch, batch }, ...this.#cache].slice(0, CACHE.batches)
     return batch
+  }
+}
+
+/** Like `sourceTopicIdOf`, for a batch with any compression. */
+export async function readLetterSource(recompress: RecompressBatch, batch: Uint8Array): Promise<string | undefined> {
+  return sourceTopicIdOf(await withCodec(recompress, batch, 'none'))
+}
+
+async function withCodec(recompress: RecompressBatch, batch: Uint8Array, codec: 'gzip' | 'none'): Promise<Uint8Array> {
+  if (codec === 'none' && codecOf(batch) === 0) return batch
+  try {
+    return await recompress(batch, codec)
+  } catch (error) {
+    throw new WeirError(compressionFault(error), error)
   }
 }
 

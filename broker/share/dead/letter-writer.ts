@@ -209,7 +209,7 @@ export class DeadLetterWriter {
     const { clock, letters: topics } = this.#deps
     const target = { ...(await topics.internalTarget(this.#source)), canWait: this.#task.canWait }
     return this.#send(target, letters, async (letter) => {
-      const content = await topics.appendParts(target, letter.content, clock.wallMs())
+      const content = await topics.appendParts(target, this.#source, letter.content, clock.wallMs())
       return this.#send(target, [{ ...letter, content, state: 'split' }])
     })
   }

@@ -1,4 +1,4 @@
-// A pack is an object that holds pieces of many partitions' logs, and an extent is one such piece. A long list of
+// A pack is an object that holds pieces of partitions' logs, and an extent is one such piece. A long list of
 // extents is folded into pages, which are stored in packs too, so an index stays small however large the log is.
 
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts'
@@ -8,7 +8,7 @@ import { corruptObject, verifyBytes, type ObjectSource } from '../object-ref.ts'
 
 export interface Pack {
   readonly key: string
-  /** A lower bound on its size, which only serves to find sparse packs. */
+  /** Its size. In a page, this is only a lower bound. */
   readonly bytes: number
 }
 
@@ -98,13 +98,17 @@ export async function* walkExtents(
     if (extent.endOffset <= fromOffset) continue
     yield extent
     if (extent.level === 0) continue
-    const listed = await downloadExtent(source, extent, (bytes) => {
-      const page = decodeObject(PAGE_FORMAT, bytes)
-      if (page.every(({ level }) => level < extent.level)) return page
-      throw corruptObject(`a page of level ${extent.level} lists one that is not lower`)
-    })
-    yield* walkExtents(source, listed, fromOffset)
+    yield* walkExtents(source, await readPage(source, extent), fromOffset)
   }
+}
+
+/** Returns the extents that an extent above level 0 lists. */
+export function readPage(source: ObjectSource, extent: Extent): Promise<readonly Extent[]> {
+  return downloadExtent(source, extent, (bytes) => {
+    const page = decodeObject(PAGE_FORMAT, bytes)
+    if (page.every(({ level }) => level < extent.level)) return page
+    throw corruptObject(`a page of level ${extent.level} lists one that is not lower`)
+  })
 }
 
 /** Returns the verified batches of an extent of level 0, without those that end before `fromOffset`. */

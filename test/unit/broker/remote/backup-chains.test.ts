@@ -47,7 +47,7 @@ describe('the chain of a backup', () => {
       let extents: Extent[] = []
       let [uploaded, longest] = [0, 0]
       for (let round = 1; round <= 20_000; round++) {
-        const kept = withoutSmallTail({ ...chain, extents }, 8 + (round % 8), new Set()).extents
+        const kept = withoutSmallTail({ ...chain, extents }, 8 + (round % 8)).extents
         const bytes = roundBytes + batchBytesOf(extents.slice(kept.length))
         uploaded += bytes
         extents = [...kept, extent(round, bytes)]

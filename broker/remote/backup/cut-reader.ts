@@ -1,0 +1,56 @@
+// Reads the batches of one partition of a cut, in the form in which they are uploaded.
+
+import { concat } from '../../../src/base/bytes.ts'
+import { releaseBuffer } from '../../log/buffer-pool.ts'
+import { CorruptRangeError } from '../../log/segment/corruption.ts'
+import type { LetterFilter } from './letter-filter.ts'
+import type { PartitionCut } from './local-cut.ts'
+import { endOf } from './pack-writer.ts'
+
+const READ_BYTES = 1024 * 1024
+
+export class CutReader {
+  readonly #cut: PartitionCut
+  readonly #letters: LetterFilter | undefined
+
+  constructor(cut: PartitionCut, letters: LetterFilter | undefined) {
+    this.#cut = cut
+    this.#letters = letters
+  }
+
+  get isCompacted(): boolean {
+    return this.#cut.partition.log.compaction.purgedOffset >= 0
+  }
+
+  /** Resolves with the next batches in a borrowed buffer, or with the reason why the log cannot be read. */
+  async read(offset: number, endOffset: number): Promise<Uint8Array | string> {
+    const { leader, partition, pin } = this.#cut
+    const hasLeft = () => partition.leader !== leader
+    try {
+      const read = hasLeft() ? undefined : await pin.read(offset, endOffset, READ_BYTES)
+      // A follower may have truncated its log and appended other batches.
+      if (read === undefined || hasLeft()) return 'the leader changed during the upload'
+      return this.#letters === undefined ? read.bytes : await this.#letters.apply(read.bytes)
+    } catch (error) {
+      if (error instanceof CorruptRangeError) return error.message
+      throw error
+    }
+  }
+
+  /** The result is `different` if no batch ends at `endOffset`, or if the batches exceed `bytesMax`. */
+  async readAll(from: number, endOffset: number, bytesMax: number): Promise<Uint8Array | 'different' | 'unreadable'> {
+    const parts: Uint8Array[] = []
+    let offset = from
+    for (let bytes = 0; offset < endOffset; ) {
+      const read = await this.read(offset, endOffset)
+      if (typeof read === 'string' || offset < this.#cut.pin.firstOffset) return 'unreadable'
+      const { length } = read
+      parts.push(new Uint8Array(read))
+      releaseBuffer(read)
+      bytes += length
+      if (length === 0 || bytes > bytesMax) return 'different'
+      offset = endOf(parts.at(-1)!).endOffset
+    }
+    return offset === endOffset ? concat(parts) : 'different'
+  }
+}

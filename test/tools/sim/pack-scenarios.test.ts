@@ -1,0 +1,242 @@
+// Tests that deleted data leaves the packs of a backup, that damaged packs are replaced, and what a backup costs.
+
+import { expect } from 'chai'
+
+import { parseMarkerKey } from '../../../src/archive/backup/keys.ts'
+import { partitionKey, readBatches } from '../../../src/archive/backup/partition-index.ts'
+import { readPoint } from '../../../src/archive/backup/point.ts'
+import { noop } from '../../../src/base/async.ts'
+import { baseOffset, batchBytes } from '../../../src/records/batch.ts'
+import { batchesIn } from '../../../src/records/record.ts'
+import { BUCKET_URL } from './bucket-scenario.ts'
+import { contents, fill, restore, restoreScenario, type RestoreScenario } from './restore-scenario.ts'
+import { numbered } from './scenario-records.ts'
+import type { SimObjectStore } from './sim-object-store.ts'
+import { BucketContents } from './swarm/bucket/bucket-contents.ts'
+
+const INTERVAL_MS = 500
+const RETENTION_MS = 8_000
+const COMPACTED = { 'cleanup.policy': 'compact', 'segment.bytes': '1024', 'min.cleanable.dirty.ratio': '0' }
+const PLAIN = { compression: 'none' } as const
+
+function packScenario(act: (scenario: RestoreScenario) => Promise<void>, retentionMs = RETENTION_MS): Promise<void> {
+  const brokerConfig = {
+    'remote.upload.interval.ms': String(INTERVAL_MS),
+    'remote.backup.retention.ms': String(retentionMs),
+    'log.cleaner.backoff.ms': '500'
+  }
+  return restoreScenario({ brokers: 1, brokerConfig }, act)
+}
+
+function packsWith({ objects }: SimObjectStore, text: string): string[] {
+  return [...objects].flatMap(([url, bytes]) => (url.endsWith('.pack') && Buffer.from(bytes).includes(text) ? url : []))
+}
+
+function storedBytes({ objects }: SimObjectStore): number {
+  return [...objects.values()].reduce((sum, { length }) => sum + length, 0)
+}
+
+function markers(store: SimObjectStore): string[] {
+  return store.urls().flatMap((url) => parseMarkerKey(url.slice(BUCKET_URL.length + 1))?.key ?? [])
+}
+
+/** Returns the size of the distinct batches in the points. Rejects if one is damaged. */
+async function neededBytes(store: SimObjectStore, points = markers(store)): Promise<number> {
+  const source = new BucketContents(store)
+  const sizes = new Map<string, number>()
+  for (const key of points) {
+    for (const entry of (await readPoint(source, key)).partitions.values()) {
+      for await (const bytes of readBatches(source, entry)) {
+        for (const at of batchesIn(bytes))
+          sizes.set(`${partitionKey(entry)}@${baseOffset(bytes, at)}`, batchBytes(bytes, at))
+      }
+    }
+  }
+  return [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0)
+}
+
+async function expectErased({ store, world }: RestoreScenario, text: string, periods: number): Promise<void> {
+  expect(packsWith(store, text)).to.not.deep.equal([])
+  await world.sleep(periods * RETENTION_MS)
+  expect(packsWith(store, text), `packs with "${text}"`).to.deep.equal([])
+}
+
+async function restored({ addCluster, destroy }: RestoreScenario) {
+  await destroy()
+  const { weir } = await addCluster('r', { brokers: 1 })
+  await restore(weir)
+  return weir
+}
+
+async function expectRestorable(scenario: RestoreScenario, topic: string): Promise<void> {
+  const expected = await contents(scenario.weir, topic)
+  expect(await contents(await restored(scenario), topic)).to.deep.equal(expected)
+}
+
+/** Rejects one job in each topic, whose value is `job of TOPIC`. */
+async function rejectJobs({ backUp, until, weir }: RestoreScenario, topics: string[]): Promise<void> {
+  for (const topic of topics) await weir.producer(PLAIN).send({ topic, value: `job of ${topic}` })
+  const worker = weir.worker({ topics, group: 'q' }, (job) => job.reject('no'))
+  await until(
+    async () => (await weir.admin.listJobs('q', { state: 'dead' }).catch(noop))?.jobs.length === topics.length
+  )
+  await worker.close()
+  await backUp()
+}
+
+describe('the packs of a backup', function () {
+  this.timeout(120_000)
+
+  it('lose a purged topic within two retention periods, and then stay unchanged', () =>
+    packScenario(async (scenario) => {
+      const { backUp, store, weir, world } = scenario
+      for (const name of ['t', 'secret']) await weir.admin.createTopic({ name, partitions: 1 })
+      const producer = weir.producer(PLAIN)
+      await Promise.all(['t', 'secret'].map((topic) => producer.send({ topic, value: topic })))
+      await backUp()
+      await weir.admin.deleteTopic('secret', { purge: true })
+      await expectErased(scenario, 'secret', 2)
+      const { put } = store.counts
+      await world.sleep(RETENTION_MS)
+      expect(store.counts.put).to.equal(put)
+      await expectRestorable(scenario, 't')
+    }))
+
+  it('lose trimmed records within two retention periods', () =>
+    packScenario(async (scenario) => {
+      const { backUp, weir } = scenario
+      await weir.admin.createTopic({ name: 't', partitions: 1 })
+      const producer = weir.producer(PLAIN)
+      await backUp()
+      for (const value of ['secret', 'other']) await producer.send({ topic: 't', value })
+      await backUp()
+      await weir.admin.trimPartition({ topic: 't', partition: 0 }, 1)
+      await expectErased(scenario, 'secret', 2)
+      await expectRestorable(scenario, 't')
+    }))
+
+  it('lose a deleted key within three retention periods', () =>
+    packScenario(async (scenario) => {
+      const { backUp, weir } = scenario
+      await weir.admin.createTopic({ name: 'kept', partitions: 1, configs: COMPACTED })
+      await weir.producer(PLAIN).send({ topic: 'kept', key: 'gone', value: 'secret' })
+      await backUp()
+      await weir.producer().send({ topic: 'kept', key: 'gone', value: null })
+      await fill(weir, 'kept', 5)
+      await expectErased(scenario, 'secret', 3)
+      await expectRestorable(scenario, 'kept')
+    }))
+
+  it('have the dead jobs of a topic only while it is backed up', () =>
+    packScenario(async (scenario) => {
+      const { cluster, store, until, weir } = scenario
+      const configs = { 'remote.backup.enable': 'false' }
+      for (const name of ['never', 'later']) await weir.admin.createTopic({ name, partitions: 1, configs })
+      for (const name of ['always', 'purged', 'earlier']) await weir.admin.createTopic({ name, partitions: 1 })
+      await rejectJobs(scenario, ['never', 'later', 'always', 'purged', 'earlier'])
+      expect(packsWith(store, 'job of never')).to.deep.equal([])
+      await weir.admin.deleteTopic('purged', { purge: true })
+      await expectErased(scenario, 'job of purged', 2)
+      const heal = store.inject({ kind: 'denied' })
+      await weir.admin.alterConfigs({ scope: 'topic', name: 'earlier' }, { set: configs })
+      cluster.brokers[0]!.kill()
+      heal()
+      cluster.brokers[0]!.start()
+      await until(() => cluster.isFullyUp)
+      await expectErased(scenario, 'job of earlier', 2)
+      // The letters are now the only copies.
+      for (const topic of ['later', 'always']) await weir.admin.trimPartition({ topic, partition: 0 }, 1)
+      await weir.admin.alterConfigs({ scope: 'topic', name: 'later' }, { unset: ['remote.backup.enable'] })
+      const next = await restored(scenario)
+      const runs: string[] = []
+      next.worker({ topics: ['never', 'later', 'always'], group: 'q' }, (job) => void runs.push(job.text()))
+      await next.admin.listJobs('q', { state: 'dead' })
+      await next.admin.redriveQueue('q')
+      await until(() => runs.length >= 2)
+      expect(runs).to.have.members(['job of later', 'job of always'])
+    }))
+
+  for (const [what, text, uploadsMax] of [
+    ['an extent within a page', 'v3 ', 1],
+    ['a page', 'backup-page', 18],
+    ['the last extent', 'v17 ', 2]
+  ] as const) {
+    it(`are repaired after a bit flips in ${what}`, () =>
+      packScenario(async (scenario) => {
+        const { backUp, store, until, weir } = scenario
+        await weir.admin.createTopic({ name: 't', partitions: 1 })
+        const producer = weir.producer(PLAIN)
+        for (const value of numbered('v', 18)) {
+          await producer.send({ topic: 't', value: value.padEnd(270_000) })
+          await backUp()
+        }
+        const bytes = storedBytes(store)
+        const pack = store.objects.get(packsWith(store, text)[0]!)!
+        pack[Buffer.from(pack).indexOf(text)]! ^= 1
+        const damagedPoint = markers(store).at(-1)
+        await until(() => markers(store).at(-1) !== damagedPoint, 120_000)
+        expect(storedBytes(store) - bytes).to.be.below((uploadsMax + 0.5) * 270_000)
+        if (what === 'the last extent') expect(await neededBytes(store, [damagedPoint!])).to.be.above(18 * 270_000)
+        await expectRestorable(scenario, 't')
+      }))
+  }
+
+  it('are repaired after losing records that compaction has removed since', () =>
+    packScenario(async (scenario) => {
+      const { backUp, store, until, weir } = scenario
+      await weir.admin.createTopic({ name: 'kept', partitions: 1, configs: COMPACTED })
+      await weir.producer(PLAIN).send({ topic: 'kept', key: 'k0', value: 'replaced' })
+      await backUp()
+      await fill(weir, 'kept', 5)
+      await until(async () => (await contents(weir, 'kept')).length === 5)
+      await backUp()
+      store.objects.delete(packsWith(store, 'replaced')[0]!)
+      await until(async () => (await neededBytes(store, markers(store).slice(-1)).catch(noop)) !== undefined, 20_000)
+      await expectRestorable(scenario, 'kept')
+    }, 80_000))
+})
+
+describe('the cost of a backup', function () {
+  this.timeout(240_000)
+
+  it('is at most 1.5 times the needed bytes after 20 retention periods', () =>
+    packScenario(async ({ store, weir, world }) => {
+      // At this size, all three topics share packs.
+      const roundBytes = 100_000
+      const configs = { 'retention.ms': String(RETENTION_MS / 2), 'segment.bytes': String(3.5 * roundBytes) }
+      await weir.admin.createTopic({ name: 'brief', partitions: 1, configs })
+      await weir.admin.createTopic({ name: 'permanent', partitions: 1 })
+      await weir.admin.createTopic({ name: 'kept', partitions: 1, configs: COMPACTED })
+      const producer = weir.producer(PLAIN)
+      for (let round = 0; round < (20 * RETENTION_MS) / INTERVAL_MS; round++) {
+        await Promise.all([
+          producer.send({ topic: 'brief', value: new Uint8Array(roundBytes) }),
+          producer.send({ topic: 'permanent', value: new Uint8Array(roundBytes / 20) }),
+          producer.send({ topic: 'kept', key: `k${round % 20}`, value: new Uint8Array(200) }),
+          world.sleep(INTERVAL_MS)
+        ])
+      }
+      expect(storedBytes(store) / (await neededBytes(store))).to.be.at.most(1.5)
+    }))
+
+  it('has no more requests per hour with more points', async () => {
+    const perRound: number[] = []
+    for (const points of [10, 100]) {
+      await packScenario(async ({ store, weir, world }) => {
+        store.pageSize = 1_000
+        await weir.admin.createTopic({ name: 't', partitions: 1 })
+        const producer = weir.producer()
+        const requestsAfter = async (rounds: number) => {
+          for (let round = 0; round < rounds; round++)
+            await Promise.all([producer.send({ topic: 't', value: 'v' }), world.sleep(INTERVAL_MS)])
+          return Object.values(store.counts).reduce((sum, count) => sum + count, 0)
+        }
+        const before = await requestsAfter(1.2 * points)
+        const rounds = Math.max(points / 2, 50)
+        perRound.push(((await requestsAfter(rounds)) - before) / rounds)
+        expect(markers(store).length).to.be.within(0.7 * points, 1.5 * points)
+      }, points * INTERVAL_MS)
+    }
+    expect(perRound.at(-1)).to.be.at.most(perRound[0]!)
+  })
+})
