@@ -21,6 +21,12 @@ export class LogProducers {
     return this.#core.producers.isComplete
   }
 
+  /** False only if no producer has a marker or a copied transaction here, apart from those that have expired. */
+  get mayHaveMarkers(): boolean {
+    const { evictedUntilMs, hasMarkers, isComplete } = this.#core.producers
+    return hasMarkers || !isComplete || evictedUntilMs > -Infinity
+  }
+
   get active(): readonly ActiveProducer[] {
     return this.#core.producers.active
   }

@@ -13,6 +13,9 @@ import type { RoutedCaller } from '../cluster/coordinator-routing.ts'
 import { MetadataBarrier } from '../cluster/metadata-barrier.ts'
 import type { Archives } from '../remote/archives.ts'
 import { BackupCoordinator } from '../remote/backup/coordinator.ts'
+import { Delegate } from '../remote/backup/delegation.ts'
+import { NOT_COORDINATING, takeLastPoint } from '../remote/backup/last-point.ts'
+import { inspectLogs } from '../remote/backup/log-changes.ts'
 import { BackupParticipant, type ParticipantDependencies } from '../remote/backup/participant.ts'
 import { atBackupCoordinator } from '../remote/backup/routing.ts'
 import { backupCoordinatorOf } from '../remote/backup/selection.ts'
@@ -38,6 +41,7 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
   const deps = dependenciesOf(ports, membership, backends)
   let coordinator: BackupCoordinator | undefined
   let isClosed = false
+  const delegate = new Delegate(deps)
   const participant = new BackupParticipant(deps)
   const status = new BackupStatus(deps, () => coordinator)
   const jobs = new VerifyJobs(deps, (key) => void coordinator?.maintenance.verifier.suspect(key))
@@ -56,7 +60,13 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
     samples.add('weir_backup_interval_ms', deps.config['remote.upload.interval.ms'])
   })
   return {
+    takeLastPoint: () => takeLastPoint(deps),
     forBrokers: [
+      unary(methods.replica.inspectBackup, (request) => inspectLogs(deps, deps.partitions(), request)),
+      unary(methods.replica.runBackupRound, (request) => delegate.run(request)),
+      unary(methods.replica.takePoint, async () => ({
+        problems: coordinator === undefined || isClosed ? [NOT_COORDINATING] : await coordinator.takePoint()
+      })),
       unary(methods.replica.cutBackup, (request) => participant.step(request)),
       unary(methods.replica.uploadBackup, (request) => {
         backends.tiering.repair(request.damage as readonly Damage[])

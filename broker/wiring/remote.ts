@@ -24,6 +24,7 @@ export interface Remote {
   readonly forBrokers: readonly Handler[]
   /** Undefined if neither the broker nor the cluster has a bucket. */
   status(): BucketStatus | undefined
+  takeLastPoint(): Promise<void>
   close(): void
 }
 
@@ -76,6 +77,7 @@ export function createRemote(ports: Ports, membership: ClusterMembership, backen
         warnings: parts.flatMap((part) => part.warnings?.() ?? [])
       }
     },
+    takeLastPoint: backup.takeLastPoint,
     close: () => {
       for (const part of parts) part.close?.()
       archives.close()

@@ -32,3 +32,6 @@ export function currentBackup(image: {
 }): BackupState | undefined {
   return image.backup?.archiveId === currentArchive(image)?.id ? image.backup : undefined
 }
+
+/** What a broker logs at a shutdown that leaves records without a backup. `weir up` repeats it. */
+export const NO_LAST_POINT = 'shutting down without a complete last restore point'

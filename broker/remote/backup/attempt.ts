@@ -7,29 +7,40 @@ import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type {
+  BackupProblem,
   CutBackupResponse,
   TopicToBackUp,
   UploadBackupRequest,
   UploadBackupResponse
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
-import { uploadTimeoutMs, type BackupDependencies } from './dependencies.ts'
-import { HOLD_MS } from './local-cut.ts'
+import { ROUND_MAX_MS, uploadTimeoutMs, type BackupDependencies } from './dependencies.ts'
+import { HOLD_MS, stuckCommit } from './local-cut.ts'
+import { problemOf } from './problems.ts'
 import { assignTopic, leadersOf } from './selection.ts'
 
 const POLL_MS = 250
+const RENEW_MS = 10_000
 
 export class Attempt {
+  /** The failures that the attempt has continued after. */
+  readonly problems: BackupProblem[] = []
+  /** True if the cut has every commit in all of its partitions or in none. */
+  isHeld = false
   readonly #deps: BackupDependencies
   readonly #id: string
   readonly #brokers: readonly number[]
+  readonly #dropped = new Set<number>()
   readonly #metadataOffset: number
+  readonly #mayBePartial: boolean
 
-  constructor(deps: BackupDependencies, brokers: readonly number[], metadataOffset: number) {
+  /** With `mayBePartial`, the cut continues without the brokers that fail, and without a hold on commits. */
+  constructor(deps: BackupDependencies, brokers: readonly number[], metadataOffset: number, mayBePartial: boolean) {
     this.#deps = deps
     this.#id = deps.random.id()
     this.#brokers = brokers
     this.#metadataOffset = metadataOffset
+    this.#mayBePartial = mayBePartial
   }
 
   /**
@@ -37,8 +48,8 @@ export class Attempt {
    * metadata was the true leader during the cut.
    */
   async cut(): Promise<MetadataImage> {
-    await this.#step('prepare')
-    await this.#step('hold')
+    const isStuck = async (step: string) => (await this.#step(step)).some((one) => one.hasStuckCommit)
+    const hasStuckCommit = (await isStuck('prepare')) || (await isStuck('hold'))
     // Groups and queues come first, so that they only refer to records before the ends of the topics.
     await this.#step('groups')
     await this.#step('topics')
@@ -49,50 +60,86 @@ export class Attempt {
     )
     const image = await this.#deps.currentImage()
     const coordinators = coordinatorTopic(image, TRANSACTIONS_TOPIC)?.partitions ?? []
-    if (!coordinators.every(({ leaderEpoch }, index) => held.has(`${index}:${leaderEpoch}`)))
-      throw weirError(
-        'NOT_COORDINATOR',
-        `a transaction coordinator moved, or the brokers took over ${HOLD_MS} ms to respond`
-      )
-    if (leadersOf(image).problems.length > 0) throw weirError('LEADER_NOT_AVAILABLE', 'a partition lost its leader')
+    this.problems.unshift(...leadersOf(image).problems)
+    if (hasStuckCommit) this.#tolerate(stuckCommit())
+    else if (coordinators.every(({ leaderEpoch }, index) => held.has(`${index}:${leaderEpoch}`))) this.isHeld = true
+    else {
+      const message = `a transaction coordinator moved, or the brokers took over ${HOLD_MS} ms to respond`
+      this.#tolerate(weirError('NOT_COORDINATOR', message))
+    }
     return image
   }
 
+  /** Resolves with the uploads that succeeded, keyed by broker id and in a stable order. */
   async upload(
     image: MetadataImage,
     round: Omit<UploadBackupRequest, 'attempt' | 'topics'>
-  ): Promise<UploadBackupResponse[]> {
-    const { brokerCalls, timers } = this.#deps
+  ): Promise<ReadonlyMap<number, UploadBackupResponse>> {
     const byLeader = new Map<number, TopicToBackUp[]>()
-    await forEachYielding(timers, [...image.topics.values()], 1, (topic) => assignTopic(image, topic, byLeader))
-    const caller = { principal: NODE, timeoutMs: uploadTimeoutMs(this.#deps) }
-    const pending = new Set(byLeader.keys())
-    const uploads = Array.from(byLeader, ([id, topics]) =>
-      brokerCalls
-        .call(id, methods.replica.uploadBackup, { ...round, attempt: this.#id, topics }, caller)
-        .finally(() => pending.delete(id))
-    )
-    // A broker that hangs would otherwise delay the next attempt by minutes.
-    const fenced = deferred<never>()
-    const check = () => {
-      const id = [...pending].find((one) => this.#deps.image().brokers.get(one)?.fenced !== false)
-      if (id === undefined) timer = timers.after(POLL_MS, check)
-      else fenced.reject(weirError('NETWORK_EXCEPTION', `broker ${id} was fenced during its upload`))
-    }
-    let timer = timers.after(POLL_MS, check)
-    return await Promise.race([Promise.all(uploads), fenced.promise]).finally(() => timers.cancel(timer))
+    await forEachYielding(this.#deps.timers, [...image.topics.values()], 1, (one) => assignTopic(image, one, byLeader))
+    const uploads = Array.from(byLeader, async ([id, topics]) => {
+      if (this.#dropped.has(id)) return []
+      try {
+        const response = await this.#uploadAt(id, { ...round, attempt: this.#id, topics })
+        this.problems.push(...response.problems)
+        return [[id, response] as const]
+      } catch (error) {
+        this.problems.unshift(problemOf(error))
+        return []
+      }
+    })
+    return new Map((await Promise.all(uploads)).flat())
   }
 
   /** Releases what the brokers still hold. One that misses this does so after a timeout. */
   end(): void {
-    this.#step('cancel').catch(noop)
+    for (const id of this.#brokers) this.#call(id, 'cancel').catch(noop)
   }
 
-  #step(step: string): Promise<CutBackupResponse[]> {
-    const request = { attempt: this.#id, step, metadataOffset: this.#metadataOffset }
-    const caller = { principal: NODE, timeoutMs: HOLD_MS }
-    return Promise.all(
-      this.#brokers.map((id) => this.#deps.brokerCalls.call(id, methods.replica.cutBackup, request, caller))
-    )
+  /** Waits for as long as the broker confirms that it is uploading, because a slow link can take many minutes. */
+  async #uploadAt(id: number, request: UploadBackupRequest): Promise<UploadBackupResponse> {
+    const { brokerCalls, clock, image, timers } = this.#deps
+    const timeoutMs = uploadTimeoutMs(this.#deps)
+    const lost = deferred<never>()
+    let confirmedMs = clock.monotonicMs()
+    let polls = 0
+    const check = () => {
+      if (image().brokers.get(id)?.fenced !== false)
+        return lost.reject(weirError('NETWORK_EXCEPTION', `broker ${id} was fenced during its upload`))
+      if (clock.monotonicMs() - confirmedMs > timeoutMs)
+        return lost.reject(
+          weirError('REQUEST_TIMED_OUT', `broker ${id} did not confirm its upload for ${timeoutMs} ms`)
+        )
+      if (++polls % (RENEW_MS / POLL_MS) === 0)
+        this.#call(id, 'renew').then(() => (confirmedMs = clock.monotonicMs()), noop)
+      timer = timers.after(POLL_MS, check)
+    }
+    let timer = timers.after(POLL_MS, check)
+    const caller = { principal: NODE, timeoutMs: Math.max(ROUND_MAX_MS, timeoutMs) }
+    const response = brokerCalls.call(id, methods.replica.uploadBackup, request, caller)
+    return await Promise.race([response, lost.promise]).finally(() => timers.cancel(timer))
+  }
+
+  async #step(step: string): Promise<CutBackupResponse[]> {
+    const responses = this.#brokers.map(async (id) => {
+      try {
+        return this.#dropped.has(id) ? [] : [await this.#call(id, step)]
+      } catch (error) {
+        this.#tolerate(error)
+        this.#dropped.add(id)
+        return []
+      }
+    })
+    return (await Promise.all(responses)).flat()
+  }
+
+  #tolerate(error: unknown): void {
+    if (!this.#mayBePartial) throw error
+    this.problems.push(problemOf(error))
+  }
+
+  #call(id: number, step: string): Promise<CutBackupResponse> {
+    const request = { attempt: this.#id, step, metadataOffset: this.#metadataOffset, mayBePartial: this.#mayBePartial }
+    return this.#deps.brokerCalls.call(id, methods.replica.cutBackup, request, { principal: NODE, timeoutMs: HOLD_MS })
   }
 }

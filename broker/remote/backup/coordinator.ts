@@ -4,9 +4,11 @@ import { ErrorBoundary, INTERNAL_ERROR } from '../../../src/error-boundary.ts'
 import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
 import type { Timer } from '../../../src/ports.ts'
 import type { BackupProblem } from '../../../src/rpc/messages.ts'
-import { openArchive, type BackupDependencies } from './dependencies.ts'
+import { Delegation } from './delegation.ts'
+import type { BackupDependencies } from './dependencies.ts'
+import { GATHER_MS, NOT_COORDINATING, PointRequests } from './last-point.ts'
 import { BackupMaintenance } from './maintenance.ts'
-import { CATCHING_UP, problemOf } from './problems.ts'
+import { CATCHING_UP, problemOf, STALE } from './problems.ts'
 import { RESTORING, Rounds } from './rounds.ts'
 
 /** The delay of the first round, which lets a failover finish. */
@@ -25,7 +27,10 @@ export class BackupCoordinator {
   readonly #deps: BackupDependencies
   readonly #boundary: ErrorBoundary
   readonly #inherited: RoundRef | undefined
+  readonly #delegation: Delegation
+  readonly #requests = new PointRequests()
   #timer: Timer
+  #isRunning = false
   #isClosed = false
   #failures = 0
   /** Monotonic times: of this object's creation, the first of the current failures, and the last complete round. */
@@ -39,6 +44,7 @@ export class BackupCoordinator {
     this.rounds = new Rounds(deps)
     this.maintenance = new BackupMaintenance(deps, archiveId, this.rounds)
     this.#boundary = new ErrorBoundary(deps, { task: 'backup' })
+    this.#delegation = new Delegation(deps, this.rounds)
     this.#inherited = currentBackup(deps.image())?.newest
     this.#startMs = deps.clock.monotonicMs()
     this.#timer = this.#schedule(() => this.#startMs + Math.min(START_MS, this.#intervalMs))
@@ -51,7 +57,8 @@ export class BackupCoordinator {
   /** The time since the backup last had everything. Without a point, it is how long this broker has been trying. */
   get ageMs(): number {
     const { clock } = this.#deps
-    const newest = this.#completeMs === undefined ? this.newest : undefined
+    // Partial points do not reset the age.
+    const newest = this.#completeMs === undefined ? this.#inherited : undefined
     const ageMs = newest ? clock.wallMs() - newest.timeMs : clock.monotonicMs() - (this.#completeMs ?? this.#startMs)
     return Math.max(Math.ceil(ageMs), 0)
   }
@@ -81,7 +88,20 @@ export class BackupCoordinator {
     ]
   }
 
+  /** Runs a round now. Resolves without problems if a point has everything that was committed before the call. */
+  takePoint(): Promise<readonly BackupProblem[]> {
+    if (!this.#isRunning && !this.#requests.isWaiting) this.#hurry()
+    return this.#requests.add()
+  }
+
+  #hurry(): void {
+    const dueMs = this.#deps.clock.monotonicMs() + GATHER_MS
+    this.#boundary.cancel(this.#timer)
+    this.#timer = this.#schedule(() => dueMs)
+  }
+
   close(): void {
+    this.#requests.respond([NOT_COORDINATING])
     this.#isClosed = true
     this.#boundary.cancel(this.#timer)
     this.maintenance.verifier.close()
@@ -104,11 +124,16 @@ export class BackupCoordinator {
     this.maintenance.beforeRound()
     const startMs = this.#deps.clock.monotonicMs()
     let problems: readonly BackupProblem[] = [{ code: 'round', topic: '', message: INTERNAL_ERROR.message }]
+    this.#isRunning = true
+    this.#requests.startRound()
     try {
-      problems = await this.rounds.run(await openArchive(this.#deps, this.archiveId))
+      // A failover must not make partitions stale.
+      const mayBePartial = startMs - this.#failingSinceMs >= this.#intervalMs || this.#requests.isLastAttempt
+      problems = await this.#delegation.run(this.archiveId, mayBePartial)
     } catch (error) {
       problems = [problemOf(error)]
     } finally {
+      this.#isRunning = false
       if (!this.#isClosed) this.#finish(startMs, problems)
     }
   }
@@ -125,9 +150,12 @@ export class BackupCoordinator {
     if (failure && this.#failures >= 4 && Number.isInteger(Math.log2(this.#failures)))
       logger.warn('failed to take a restore point, retrying', { attempts: this.#failures, reason: failure.message })
     const retryMs = Math.min(RETRY_FIRST_MS * 2 ** this.#failures, RETRY_MAX_MS)
+    const hasPoint = problems.length === 0 || problems.some(({ code }) => code === STALE)
     this.#timer = this.#schedule(() =>
-      problems.length === 0 ? startMs + this.#intervalMs : endMs + Math.min(retryMs, this.#intervalMs)
+      hasPoint ? startMs + this.#intervalMs : endMs + Math.min(retryMs, this.#intervalMs)
     )
+    this.#requests.finishRound(problems)
+    if (this.#requests.isWaiting) this.#hurry()
     this.maintenance.afterRound()
   }
 }

@@ -10,6 +10,8 @@ import type { Archives, WritableArchive } from '../archives.ts'
 
 /** A round reads logs for at most this long and then saves its progress, which limits what a failure wastes. */
 export const UPLOAD_MS = 30_000
+/** The limit for an upload that makes progress. It allows for the last packs of a round on a very slow link. */
+export const ROUND_MAX_MS = 3_600_000
 
 export interface BackupDependencies
   extends Pick<Ports, 'clock' | 'timers' | 'random' | 'logger' | 'metrics' | 'onInternalError'> {
@@ -25,7 +27,7 @@ export interface BackupDependencies
   readonly pause: () => Promise<void>
 }
 
-/** The time limit for one broker's upload, including the requests before and after it reads the logs. */
+/** How long the coordinator and an uploading broker wait for each other, unless they renew the attempt. */
 export function uploadTimeoutMs({ config }: BackupDependencies): number {
   return 2 * UPLOAD_MS + 5 * config['remote.storage.timeout.ms']
 }

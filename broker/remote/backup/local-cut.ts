@@ -1,9 +1,9 @@
 // One broker's part in the cut of a round: the offsets of the partitions that it leads, and its hold on commits.
 
 import { withTimeout } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
+import { weirError, type WeirError } from '../../../src/base/error-code.ts'
 import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
-import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type { Timer, Timers } from '../../../src/ports.ts'
 import type { LogPin } from '../../log/log-pin.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
@@ -14,9 +14,14 @@ import type { CommitHold } from '../../transaction/commit-gate.ts'
 export const HOLD_MS = 3_000
 const DRAIN_MS = 2_000
 
-type CutPhase = 'groups' | 'topics' | 'schemas'
+export function stuckCommit(): WeirError {
+  return weirError('REQUEST_TIMED_OUT', `a committed transaction did not get its markers within ${DRAIN_MS} ms`)
+}
+
+type CutPhase = 'transactions' | 'groups' | 'topics' | 'schemas'
 
 function phaseOf(topic: string): CutPhase {
+  if (topic === TRANSACTIONS_TOPIC) return 'transactions'
   if (topic === OFFSETS_TOPIC) return 'groups'
   return topic === SCHEMAS_TOPIC ? 'schemas' : 'topics'
 }
@@ -30,6 +35,7 @@ export interface PartitionCut {
   /** The high watermark, or -1 if the leader did not know it. */
   endOffset: number
   lastEpoch: number
+  hasCopiedTransactions?: true
 }
 
 export class LocalCut {
@@ -38,7 +44,7 @@ export class LocalCut {
   readonly partitions = new Map<string, PartitionCut>()
   isClosed = false
   readonly #timers: Timers
-  readonly #expiry: Timer
+  #expiry: Timer
   #holds: readonly CommitHold[] = []
   #holdExpiry: Timer | undefined
 
@@ -46,6 +52,12 @@ export class LocalCut {
     this.attempt = attempt
     this.#timers = timers
     this.#expiry = timers.after(timeoutMs, () => this.close())
+  }
+
+  renew(timeoutMs: number): void {
+    if (this.isClosed) return
+    this.#timers.cancel(this.#expiry)
+    this.#expiry = this.#timers.after(timeoutMs, () => this.close())
   }
 
   /** Notes the log start of a partition, and pins its log. */
@@ -75,9 +87,7 @@ export class LocalCut {
   }
 
   async awaitCommits(commits: readonly Promise<unknown>[]): Promise<void> {
-    await withTimeout(this.#timers, Promise.all(commits), DRAIN_MS, () =>
-      weirError('REQUEST_TIMED_OUT', `a committed transaction did not get its markers within ${DRAIN_MS} ms`)
-    )
+    await withTimeout(this.#timers, Promise.all(commits), DRAIN_MS, stuckCommit)
   }
 
   noteEnds(phase: CutPhase): void {
@@ -88,6 +98,7 @@ export class LocalCut {
       if (log.highWatermark < leader.missedMarkersEnd) continue
       cut.endOffset = log.highWatermark
       cut.lastEpoch = log.epochs.epochAt(cut.endOffset - 1)
+      if (leader.copies?.isMirrored && log.producers.mayHaveMarkers) cut.hasCopiedTransactions = true
     }
   }
 

@@ -1,9 +1,8 @@
 // Handles the calls of the backup coordinator. A broker takes part in one attempt at a time.
 
 import { forEachYielding, sleep } from '../../../src/base/async.ts'
-import { valueOf, weirError } from '../../../src/base/error-code.ts'
+import { valueOf, weirError, WeirError } from '../../../src/base/error-code.ts'
 import { EMPTY_IMAGE } from '../../../src/metadata/image.ts'
-import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type {
   CutBackupRequest,
@@ -34,6 +33,8 @@ export class BackupParticipant {
   readonly #uploader: Uploader
   #cut: LocalCut | undefined
   #beforeCut = EMPTY_IMAGE
+  /** The cut whose upload is running. It is closed while the last packs are being stored. */
+  #uploading: LocalCut | undefined
   /** Rounds follow each other closely while uploads fail or lag, so keeping segments for them would stop retention. */
   #isBehind = false
   #isClosed = false
@@ -43,21 +44,33 @@ export class BackupParticipant {
     this.#uploader = new Uploader(deps)
   }
 
-  async step({ attempt, metadataOffset, step }: CutBackupRequest): Promise<CutBackupResponse> {
+  async step({ attempt, mayBePartial, metadataOffset, step }: CutBackupRequest): Promise<CutBackupResponse> {
     let held: readonly CommitHold[] = []
-    if (step === 'prepare') await this.#prepare(attempt, metadataOffset)
-    else if (step === 'hold') await this.#cutOf(attempt).hold(valueOf(this.#deps.transactions.holdCommits()))
-    else if (step === 'groups' || step === 'topics') this.#cutOf(attempt).noteEnds(step)
+    let hasStuckCommit = false
+    const onStuck = (error: unknown) => {
+      if (!mayBePartial || !(error instanceof WeirError)) throw error
+      hasStuckCommit = true
+    }
+    if (step === 'prepare') await this.#prepare(attempt, metadataOffset, onStuck)
+    else if (step === 'hold') await this.#hold(this.#cutOf(attempt)).catch(onStuck)
+    else if (step === 'renew') {
+      if (this.#uploading?.attempt !== attempt) throw weirError('INVALID_REQUEST', 'the upload is not running')
+      this.#uploading.renew(uploadTimeoutMs(this.#deps))
+    } else if (step === 'groups' || step === 'topics') this.#cutOf(attempt).noteEnds(step)
     else if (step === 'release') {
       this.#cutOf(attempt).noteEnds('schemas')
       held = this.#cutOf(attempt).release()
     } else if (step !== 'cancel') throw weirError('INVALID_REQUEST', 'unknown step of a backup round')
     else if (this.#cut?.attempt === attempt) this.#cut.close()
-    return { heldPartitions: held.map((one) => one.partition), heldEpochs: held.map((one) => one.leaderEpoch) }
+    return {
+      hasStuckCommit,
+      heldPartitions: held.map((one) => one.partition),
+      heldEpochs: held.map((one) => one.leaderEpoch)
+    }
   }
 
   async upload(request: UploadBackupRequest): Promise<UploadBackupResponse> {
-    const cut = this.#cutOf(request.attempt)
+    const cut = (this.#uploading = this.#cutOf(request.attempt))
     try {
       const response = await this.#uploader.upload(cut, request, this.#beforeCut)
       this.#isBehind = response.problems.some(({ code }) => code === CATCHING_UP)
@@ -66,6 +79,7 @@ export class BackupParticipant {
       if (!(error instanceof ObjectStoreError)) throw error
       throw weirError('KAFKA_STORAGE_ERROR', `broker ${this.#deps.brokerId} ${error.message}`)
     } finally {
+      if (this.#uploading === cut) this.#uploading = undefined
       cut.close()
     }
   }
@@ -75,7 +89,7 @@ export class BackupParticipant {
     this.#cut?.close()
   }
 
-  async #prepare(attempt: string, metadataOffset: number): Promise<void> {
+  async #prepare(attempt: string, metadataOffset: number, onStuck: (error: unknown) => void): Promise<void> {
     const { brokerId, partitions, publishedOffset, timers } = this.#deps
     if (this.#isClosed) throw weirError('NETWORK_EXCEPTION', `broker ${brokerId} is shutting down`)
     checkHasBucket(this.#deps)
@@ -92,11 +106,19 @@ export class BackupParticipant {
       await sleep(timers, POLL_MS)
     }
     this.#beforeCut = this.#deps.image()
-    // A commit that is stuck must fail the round now, before a hold makes all other commits wait for it.
+    // A commit that is stuck must be noticed now, before a hold makes all other commits wait for it.
+    await this.#drain(cut).catch(onStuck)
+    await forEachYielding(timers, [...partitions()], 1, (partition) => cut.add(partition, keepsSegments))
+  }
+
+  async #drain(cut: LocalCut): Promise<void> {
     await cut.awaitCommits(valueOf(this.#deps.transactions.drainCommits()))
-    await forEachYielding(timers, [...partitions()], 1, (partition) => {
-      if (partition.topic !== TRANSACTIONS_TOPIC) cut.add(partition, keepsSegments)
-    })
+  }
+
+  async #hold(cut: LocalCut): Promise<void> {
+    // The hold waits for every commit that was decided before these ends, so the point has all of them.
+    cut.noteEnds('transactions')
+    await cut.hold(valueOf(this.#deps.transactions.holdCommits()))
   }
 
   #cutOf(attempt: string): LocalCut {

@@ -90,12 +90,16 @@ export class PartitionUpload {
       // The chain may include what another replica had purged.
       purgedOffset: Math.min(Math.max(this.#source.compaction.purgedOffset, previous?.purgedOffset ?? -1), endOffset),
       isExcluded,
+      // The log forgets a transaction when its producer expires.
+      hasCopiedTransactions: this.cut.hasCopiedTransactions || previous?.hasCopiedTransactions,
       ...this.#chain,
       extents: isSame ? previous.extents : extents,
       rewrite: this.#rewrite
     }
     const fields = Object.keys(entry) as (keyof PartitionBackup)[]
-    return previous !== undefined && fields.every((field) => entry[field] === previous[field]) ? previous : entry
+    return previous !== undefined && !previous.isStale && fields.every((field) => entry[field] === previous[field])
+      ? previous
+      : entry
   }
 
   /** Uploads the batches that the restore point needs. */

@@ -1,4 +1,4 @@
-// The reasons why a round does not produce a restore point.
+// The reasons why a round does not produce a complete restore point.
 
 import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
@@ -7,6 +7,17 @@ import type { BackupProblem } from '../../../src/rpc/messages.ts'
 export const PROBLEMS_MAX = 20
 /** The code of a round that has run out of time. The next round continues it at once. */
 export const CATCHING_UP = 'catching-up'
+/** The code of a topic with partitions that a partial point repeats from an earlier point. */
+export const STALE = 'stale'
+export const STALE_TOPICS_MAX = 1_000
+
+export function staleProblem(topic: string, partitions: readonly number[]): BackupProblem {
+  const subject =
+    partitions.length === 1
+      ? `partition ${partitions[0]} of ${topic} is`
+      : `partitions ${partitions.join(', ')} of ${topic} are`
+  return { code: STALE, topic, message: `${subject} stale: the restore point has only what an earlier point had` }
+}
 
 export function partitionProblem(topic: string, partition: number, reason: string): BackupProblem {
   return { code: 'partition', topic, message: `cannot back up ${topic}-${partition}: ${reason}` }

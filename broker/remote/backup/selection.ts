@@ -1,5 +1,6 @@
 // Decides from the metadata what is backed up, and by which broker.
 
+import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import { NO_TIER, tierHeadOf } from '../../../src/metadata/remote.ts'
@@ -7,17 +8,41 @@ import { SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-n
 import type { BackupProblem, TopicToBackUp } from '../../../src/rpc/messages.ts'
 import { partitionProblem, PROBLEMS_MAX } from './problems.ts'
 
+/** The feature level from which points may have stale partitions, and brokers replace single damaged objects. */
+export const PARTIAL_POINT_LEVEL = 4
+
+export interface SelectedPartition {
+  /** See `partitionKey`. */
+  readonly key: string
+  readonly topic: TopicImage
+  readonly partition: number
+  readonly leader: number
+  readonly leaderEpoch: number
+}
+
+/** Returns the partitions of the topics that are not excluded, including the transaction log. */
+export function selectPartitions(image: MetadataImage): SelectedPartition[] {
+  return [...image.topics.values()]
+    .filter((topic) => !isExcluded(image, topic))
+    .flatMap((topic) =>
+      topic.partitions.map(({ leader, leaderEpoch }, partition) => {
+        return { key: partitionKey({ topicId: topic.id, partition }), topic, partition, leader, leaderEpoch }
+      })
+    )
+}
+
 /** Returns the lowest id of an unfenced broker, or Infinity. */
 export function backupCoordinatorOf({ brokers }: MetadataImage): number {
   return Math.min(...Array.from(brokers.values(), ({ fenced, id }) => (fenced ? Infinity : id)))
 }
 
-export function isExcluded({ configs }: MetadataImage, { id, name }: TopicImage): boolean {
+export function isExcluded({ configs }: MetadataImage, { id, name, source }: TopicImage): boolean {
   if (name === TRANSACTIONS_TOPIC || name === SCHEMAS_TOPIC) return false
-  return configs.topics.get(id)?.get('remote.backup.enable') === 'false'
+  // A topic has no leader that serves it until its restore is done.
+  return source?.isDone === false || configs.topics.get(id)?.get('remote.backup.enable') === 'false'
 }
 
-/** Returns the brokers that lead a partition, and the partitions whose lack of a leader prevents a round. */
+/** Returns the brokers that lead a partition, and the partitions whose lack of a leader prevents a complete point. */
 export function leadersOf(image: MetadataImage): { readonly leaders: number[]; readonly problems: BackupProblem[] } {
   const leaders = new Set<number>()
   const problems: BackupProblem[] = []
@@ -33,8 +58,9 @@ export function leadersOf(image: MetadataImage): { readonly leaders: number[]; r
 
 /** Adds the partitions of `topic` to the lists of their leaders. */
 export function assignTopic(image: MetadataImage, topic: TopicImage, byLeader: Map<number, TopicToBackUp[]>): void {
-  if (topic.name === TRANSACTIONS_TOPIC) return
-  const excluded = isExcluded(image, topic)
+  if (topic.name === TRANSACTIONS_TOPIC && image.featureLevel < PARTIAL_POINT_LEVEL) return
+  // A point has only the offsets of the transaction log, from which a partial point reads the later commits.
+  const excluded = topic.name === TRANSACTIONS_TOPIC || isExcluded(image, topic)
   const led = new Map<number, number[]>()
   topic.partitions.forEach(({ leader }, index) => getOrCreate(led, leader, () => []).push(index))
   for (const [leader, partitions] of led) {

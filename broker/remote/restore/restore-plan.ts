@@ -9,6 +9,7 @@ import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { currentArchive } from '../../../src/metadata/remote.ts'
 import { schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
 import type { BackupProblem, RestoreClusterResponse } from '../../../src/rpc/messages.ts'
+import { staleProblem } from '../backup/problems.ts'
 import { selectMirrors } from './metadata-steps.ts'
 import { inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
 
@@ -73,9 +74,20 @@ function* topicWarnings(
     )
   }
   for (const { backups, name } of topics) {
+    const stale = backups.flatMap((backup) => (backup?.isStale ? backup.partition : []))
+    if (stale.length > 0) yield staleProblem(name, stale)
     if (backups.some((backup) => backup?.isExcluded !== false)) {
       yield warning('excluded', `topic ${name} returns empty, because it has remote.backup.enable=false`, name)
     }
+  }
+  for (const { backups, name } of topics.filter(isMirrored)) {
+    const names = backups.flatMap((one) => (one?.hasCopiedTransactions ? `${name}-${one.partition}` : []))
+    if (names.length > 0)
+      yield warning(
+        'mirrored-transaction',
+        `the mirror may have copied only part of a transaction in ${names.join(', ')}`,
+        name
+      )
   }
   if (topics.some(isMirrored)) {
     yield warning(

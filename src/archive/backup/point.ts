@@ -1,5 +1,6 @@
-// Rounds and restore points. A round whose chains all reach the cut is a restore point, and is published by a copy of
-// its object, the marker. Any other round only saves its progress. The reading functions throw ObjectStoreError.
+// Rounds and restore points. A round whose partitions all reach the cut or are marked as stale is a restore point, and
+// is published by a copy of its object, the marker. Any other round only saves its progress.
+// The reading functions throw ObjectStoreError.
 
 import { byText } from '../../base/compare.ts'
 import { decodeRecord, encodeRecords, MetadataCodecError } from '../../metadata/codec.ts'
@@ -25,8 +26,8 @@ export interface RestorePoint extends Round {
   /** The metadata at the cut, with the tier heads, and without the secrets of mirrors. */
   readonly image: MetadataImage
   /**
-   * Keyed by `partitionKey`. It has every partition of `image.topics`, except for those of __transaction_state, and
-   * excluded ones that had no leader.
+   * Keyed by `partitionKey`. It has every partition of `image.topics`, except for excluded ones whose leader was
+   * unavailable. Those of __transaction_state are absent or excluded.
    */
   readonly partitions: ReadonlyMap<string, PartitionBackup>
 }

@@ -10,6 +10,7 @@ import { deferred, noop } from '../../base/async.ts'
 import { weirError } from '../../base/error-code.ts'
 import { getOrCreate } from '../../base/maps.ts'
 import { LOCAL_GROUPS } from '../../config/local-settings.ts'
+import { NO_LAST_POINT } from '../../metadata/backup.ts'
 import { writeOutputFile } from '../../os/output-file.ts'
 import { EPHEMERAL_DIR_VARIABLE, removeEphemeral } from '../../os/parent-pipe.ts'
 import { PortReservations } from '../../os/port-reservations.ts'
@@ -34,7 +35,8 @@ const PASSWORD_AUTH_SETTINGS = {
 }
 /** The validity period of certificates, which are reissued on every start. */
 const CERTIFICATE_DAYS = 365
-const STOP_TIMEOUT_MS = 15_000
+/** A broker may spend 10 s of this on its last restore point. */
+const STOP_TIMEOUT_MS = 25_000
 /** The drain timeout is short because leadership has nowhere to move when all brokers stop at the same time. */
 const DRAIN_TIMEOUT_MS = '1000'
 /** Node-specific environment variables. The nodes must not inherit these from the parent process. */
@@ -349,7 +351,11 @@ class NodeSupervisor {
 
   async close(): Promise<void> {
     this.#state = 'stopping'
-    await Promise.all(this.brokers.map(stop))
+    const running = this.brokers.filter(({ alive }) => alive)
+    // Brokers that stop together share one last restore point, for which they need the controllers.
+    await Promise.all(running.map(stop))
+    const warned = running.find((node) => node.hasLogged(NO_LAST_POINT))
+    if (warned !== undefined) this.#options.onNote?.(`${NO_LAST_POINT}; see ${warned.logFile}`)
     await Promise.all([...this.controllers, ...this.#joined].map(stop))
     process.off('exit', this.#onExit)
     if (this.#temporary) removeEphemeral(this.data)

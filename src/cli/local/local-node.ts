@@ -1,7 +1,7 @@
 // A node of a local cluster, which runs as a child process that can be started, killed and restarted.
 
 import { spawn, type ChildProcess, type IOType } from 'node:child_process'
-import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs'
+import { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
 import { get, type IncomingMessage, type RequestOptions } from 'node:http'
 import { get as getSecurely } from 'node:https'
 import { join } from 'node:path'
@@ -18,6 +18,7 @@ import { progressSignalsOf, STALL_MS, StartProgress } from './start-progress.ts'
 const POLL_MS = 40
 const PROBE_TIMEOUT_MS = 1_000
 const TAIL_LINES = 8
+const SEARCHED_LOG_BYTES = 1024 * 1024
 
 export interface LocalNodeOptions {
   readonly kind: 'controller' | 'broker'
@@ -170,6 +171,19 @@ export class LocalNode {
   tail(): string {
     const lines = readFileSync(this.logFile, 'utf8').trimEnd().split('\n').slice(-TAIL_LINES)
     return [`last lines of ${this.logFile}:`, ...lines.map((line) => `  ${line}`)].join('\n')
+  }
+
+  /** Searches the end of the log since the node's last start. The node's directory may have been deleted. */
+  hasLogged(text: string): boolean {
+    if (!existsSync(this.logFile)) return false
+    const log = openSync(this.logFile, 'r')
+    try {
+      const end = Buffer.alloc(SEARCHED_LOG_BYTES)
+      readSync(log, end, 0, end.length, Math.max(this.#logStart, fstatSync(log).size - end.length))
+      return end.includes(text)
+    } finally {
+      closeSync(log)
+    }
   }
 }
 

@@ -10,6 +10,7 @@ import type { AnnounceJobsResponse as _weir_v1_AnnounceJobsResponse, AnnounceJob
 import type { AppendPublishedRequest as _weir_v1_AppendPublishedRequest, AppendPublishedRequest__Output as _weir_v1_AppendPublishedRequest__Output } from './weir/v1/AppendPublishedRequest.ts';
 import type { AppendPublishedResponse as _weir_v1_AppendPublishedResponse, AppendPublishedResponse__Output as _weir_v1_AppendPublishedResponse__Output } from './weir/v1/AppendPublishedResponse.ts';
 import type { AssignedPartition as _weir_v1_AssignedPartition, AssignedPartition__Output as _weir_v1_AssignedPartition__Output } from './weir/v1/AssignedPartition.ts';
+import type { BackedUpLog as _weir_v1_BackedUpLog, BackedUpLog__Output as _weir_v1_BackedUpLog__Output } from './weir/v1/BackedUpLog.ts';
 import type { BackupDamage as _weir_v1_BackupDamage, BackupDamage__Output as _weir_v1_BackupDamage__Output } from './weir/v1/BackupDamage.ts';
 import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as _weir_v1_BackupProblem__Output } from './weir/v1/BackupProblem.ts';
 import type { BackupsClient as _weir_v1_BackupsClient, BackupsDefinition as _weir_v1_BackupsDefinition } from './weir/v1/Backups.ts';
@@ -67,6 +68,8 @@ import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Outp
 import type { HeldLetter as _weir_v1_HeldLetter, HeldLetter__Output as _weir_v1_HeldLetter__Output } from './weir/v1/HeldLetter.ts';
 import type { HeldTopic as _weir_v1_HeldTopic, HeldTopic__Output as _weir_v1_HeldTopic__Output } from './weir/v1/HeldTopic.ts';
 import type { HeldTopics as _weir_v1_HeldTopics, HeldTopics__Output as _weir_v1_HeldTopics__Output } from './weir/v1/HeldTopics.ts';
+import type { InspectBackupRequest as _weir_v1_InspectBackupRequest, InspectBackupRequest__Output as _weir_v1_InspectBackupRequest__Output } from './weir/v1/InspectBackupRequest.ts';
+import type { InspectBackupResponse as _weir_v1_InspectBackupResponse, InspectBackupResponse__Output as _weir_v1_InspectBackupResponse__Output } from './weir/v1/InspectBackupResponse.ts';
 import type { InspectCopiesRequest as _weir_v1_InspectCopiesRequest, InspectCopiesRequest__Output as _weir_v1_InspectCopiesRequest__Output } from './weir/v1/InspectCopiesRequest.ts';
 import type { InspectCopiesResponse as _weir_v1_InspectCopiesResponse, InspectCopiesResponse__Output as _weir_v1_InspectCopiesResponse__Output } from './weir/v1/InspectCopiesResponse.ts';
 import type { InspectRestoreRequest as _weir_v1_InspectRestoreRequest, InspectRestoreRequest__Output as _weir_v1_InspectRestoreRequest__Output } from './weir/v1/InspectRestoreRequest.ts';
@@ -91,6 +94,7 @@ import type { KnownEpochRequest as _weir_v1_KnownEpochRequest, KnownEpochRequest
 import type { KnownEpochResponse as _weir_v1_KnownEpochResponse, KnownEpochResponse__Output as _weir_v1_KnownEpochResponse__Output } from './weir/v1/KnownEpochResponse.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
 import type { LetterReference as _weir_v1_LetterReference, LetterReference__Output as _weir_v1_LetterReference__Output } from './weir/v1/LetterReference.ts';
+import type { LinkedPartitions as _weir_v1_LinkedPartitions, LinkedPartitions__Output as _weir_v1_LinkedPartitions__Output } from './weir/v1/LinkedPartitions.ts';
 import type { ListDelayingQueuesRequest as _weir_v1_ListDelayingQueuesRequest, ListDelayingQueuesRequest__Output as _weir_v1_ListDelayingQueuesRequest__Output } from './weir/v1/ListDelayingQueuesRequest.ts';
 import type { ListDelayingQueuesResponse as _weir_v1_ListDelayingQueuesResponse, ListDelayingQueuesResponse__Output as _weir_v1_ListDelayingQueuesResponse__Output } from './weir/v1/ListDelayingQueuesResponse.ts';
 import type { ListGroupsRequest as _weir_v1_ListGroupsRequest, ListGroupsRequest__Output as _weir_v1_ListGroupsRequest__Output } from './weir/v1/ListGroupsRequest.ts';
@@ -102,6 +106,7 @@ import type { ListQueuesResponse as _weir_v1_ListQueuesResponse, ListQueuesRespo
 import type { ListShareJobsRequest as _weir_v1_ListShareJobsRequest, ListShareJobsRequest__Output as _weir_v1_ListShareJobsRequest__Output } from './weir/v1/ListShareJobsRequest.ts';
 import type { ListShareJobsResponse as _weir_v1_ListShareJobsResponse, ListShareJobsResponse__Output as _weir_v1_ListShareJobsResponse__Output } from './weir/v1/ListShareJobsResponse.ts';
 import type { LoadedShare as _weir_v1_LoadedShare, LoadedShare__Output as _weir_v1_LoadedShare__Output } from './weir/v1/LoadedShare.ts';
+import type { LogChange as _weir_v1_LogChange, LogChange__Output as _weir_v1_LogChange__Output } from './weir/v1/LogChange.ts';
 import type { MarkerResult as _weir_v1_MarkerResult, MarkerResult__Output as _weir_v1_MarkerResult__Output } from './weir/v1/MarkerResult.ts';
 import type { NodeClient as _weir_v1_NodeClient, NodeDefinition as _weir_v1_NodeDefinition } from './weir/v1/Node.ts';
 import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from './weir/v1/NodeEndpoint.ts';
@@ -161,6 +166,8 @@ import type { RestorePointSummary as _weir_v1_RestorePointSummary, RestorePointS
 import type { RestoreTopicRequest as _weir_v1_RestoreTopicRequest, RestoreTopicRequest__Output as _weir_v1_RestoreTopicRequest__Output } from './weir/v1/RestoreTopicRequest.ts';
 import type { RestoredPartitions as _weir_v1_RestoredPartitions, RestoredPartitions__Output as _weir_v1_RestoredPartitions__Output } from './weir/v1/RestoredPartitions.ts';
 import type { RestoredTopic as _weir_v1_RestoredTopic, RestoredTopic__Output as _weir_v1_RestoredTopic__Output } from './weir/v1/RestoredTopic.ts';
+import type { RunBackupRoundRequest as _weir_v1_RunBackupRoundRequest, RunBackupRoundRequest__Output as _weir_v1_RunBackupRoundRequest__Output } from './weir/v1/RunBackupRoundRequest.ts';
+import type { RunBackupRoundResponse as _weir_v1_RunBackupRoundResponse, RunBackupRoundResponse__Output as _weir_v1_RunBackupRoundResponse__Output } from './weir/v1/RunBackupRoundResponse.ts';
 import type { Settlement as _weir_v1_Settlement, Settlement__Output as _weir_v1_Settlement__Output } from './weir/v1/Settlement.ts';
 import type { ShareInspection as _weir_v1_ShareInspection, ShareInspection__Output as _weir_v1_ShareInspection__Output } from './weir/v1/ShareInspection.ts';
 import type { SharePage as _weir_v1_SharePage, SharePage__Output as _weir_v1_SharePage__Output } from './weir/v1/SharePage.ts';
@@ -171,6 +178,8 @@ import type { Status as _weir_v1_Status, Status__Output as _weir_v1_Status__Outp
 import type { SuggestVotersResponse as _weir_v1_SuggestVotersResponse, SuggestVotersResponse__Output as _weir_v1_SuggestVotersResponse__Output } from './weir/v1/SuggestVotersResponse.ts';
 import type { SyncShareStatesRequest as _weir_v1_SyncShareStatesRequest, SyncShareStatesRequest__Output as _weir_v1_SyncShareStatesRequest__Output } from './weir/v1/SyncShareStatesRequest.ts';
 import type { SyncShareStatesResponse as _weir_v1_SyncShareStatesResponse, SyncShareStatesResponse__Output as _weir_v1_SyncShareStatesResponse__Output } from './weir/v1/SyncShareStatesResponse.ts';
+import type { TakePointRequest as _weir_v1_TakePointRequest, TakePointRequest__Output as _weir_v1_TakePointRequest__Output } from './weir/v1/TakePointRequest.ts';
+import type { TakePointResponse as _weir_v1_TakePointResponse, TakePointResponse__Output as _weir_v1_TakePointResponse__Output } from './weir/v1/TakePointResponse.ts';
 import type { TopicToBackUp as _weir_v1_TopicToBackUp, TopicToBackUp__Output as _weir_v1_TopicToBackUp__Output } from './weir/v1/TopicToBackUp.ts';
 import type { Transaction as _weir_v1_Transaction, Transaction__Output as _weir_v1_Transaction__Output } from './weir/v1/Transaction.ts';
 import type { TransactionMarker as _weir_v1_TransactionMarker, TransactionMarker__Output as _weir_v1_TransactionMarker__Output } from './weir/v1/TransactionMarker.ts';
@@ -203,6 +212,7 @@ export interface ProtoGrpcType {
       AppendPublishedRequest: MessageTypeDefinition<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedRequest__Output>
       AppendPublishedResponse: MessageTypeDefinition<_weir_v1_AppendPublishedResponse, _weir_v1_AppendPublishedResponse__Output>
       AssignedPartition: MessageTypeDefinition<_weir_v1_AssignedPartition, _weir_v1_AssignedPartition__Output>
+      BackedUpLog: MessageTypeDefinition<_weir_v1_BackedUpLog, _weir_v1_BackedUpLog__Output>
       BackupDamage: MessageTypeDefinition<_weir_v1_BackupDamage, _weir_v1_BackupDamage__Output>
       BackupProblem: MessageTypeDefinition<_weir_v1_BackupProblem, _weir_v1_BackupProblem__Output>
       Backups: SubtypeConstructor<typeof grpc.Client, _weir_v1_BackupsClient> & { service: _weir_v1_BackupsDefinition }
@@ -260,6 +270,8 @@ export interface ProtoGrpcType {
       HeldLetter: MessageTypeDefinition<_weir_v1_HeldLetter, _weir_v1_HeldLetter__Output>
       HeldTopic: MessageTypeDefinition<_weir_v1_HeldTopic, _weir_v1_HeldTopic__Output>
       HeldTopics: MessageTypeDefinition<_weir_v1_HeldTopics, _weir_v1_HeldTopics__Output>
+      InspectBackupRequest: MessageTypeDefinition<_weir_v1_InspectBackupRequest, _weir_v1_InspectBackupRequest__Output>
+      InspectBackupResponse: MessageTypeDefinition<_weir_v1_InspectBackupResponse, _weir_v1_InspectBackupResponse__Output>
       InspectCopiesRequest: MessageTypeDefinition<_weir_v1_InspectCopiesRequest, _weir_v1_InspectCopiesRequest__Output>
       InspectCopiesResponse: MessageTypeDefinition<_weir_v1_InspectCopiesResponse, _weir_v1_InspectCopiesResponse__Output>
       InspectRestoreRequest: MessageTypeDefinition<_weir_v1_InspectRestoreRequest, _weir_v1_InspectRestoreRequest__Output>
@@ -286,6 +298,7 @@ export interface ProtoGrpcType {
       KnownEpochResponse: MessageTypeDefinition<_weir_v1_KnownEpochResponse, _weir_v1_KnownEpochResponse__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
       LetterReference: MessageTypeDefinition<_weir_v1_LetterReference, _weir_v1_LetterReference__Output>
+      LinkedPartitions: MessageTypeDefinition<_weir_v1_LinkedPartitions, _weir_v1_LinkedPartitions__Output>
       ListDelayingQueuesRequest: MessageTypeDefinition<_weir_v1_ListDelayingQueuesRequest, _weir_v1_ListDelayingQueuesRequest__Output>
       ListDelayingQueuesResponse: MessageTypeDefinition<_weir_v1_ListDelayingQueuesResponse, _weir_v1_ListDelayingQueuesResponse__Output>
       ListGroupsRequest: MessageTypeDefinition<_weir_v1_ListGroupsRequest, _weir_v1_ListGroupsRequest__Output>
@@ -297,6 +310,7 @@ export interface ProtoGrpcType {
       ListShareJobsRequest: MessageTypeDefinition<_weir_v1_ListShareJobsRequest, _weir_v1_ListShareJobsRequest__Output>
       ListShareJobsResponse: MessageTypeDefinition<_weir_v1_ListShareJobsResponse, _weir_v1_ListShareJobsResponse__Output>
       LoadedShare: MessageTypeDefinition<_weir_v1_LoadedShare, _weir_v1_LoadedShare__Output>
+      LogChange: MessageTypeDefinition<_weir_v1_LogChange, _weir_v1_LogChange__Output>
       MarkerResult: MessageTypeDefinition<_weir_v1_MarkerResult, _weir_v1_MarkerResult__Output>
       Node: SubtypeConstructor<typeof grpc.Client, _weir_v1_NodeClient> & { service: _weir_v1_NodeDefinition }
       NodeEndpoint: MessageTypeDefinition<_weir_v1_NodeEndpoint, _weir_v1_NodeEndpoint__Output>
@@ -356,6 +370,8 @@ export interface ProtoGrpcType {
       RestoreTopicRequest: MessageTypeDefinition<_weir_v1_RestoreTopicRequest, _weir_v1_RestoreTopicRequest__Output>
       RestoredPartitions: MessageTypeDefinition<_weir_v1_RestoredPartitions, _weir_v1_RestoredPartitions__Output>
       RestoredTopic: MessageTypeDefinition<_weir_v1_RestoredTopic, _weir_v1_RestoredTopic__Output>
+      RunBackupRoundRequest: MessageTypeDefinition<_weir_v1_RunBackupRoundRequest, _weir_v1_RunBackupRoundRequest__Output>
+      RunBackupRoundResponse: MessageTypeDefinition<_weir_v1_RunBackupRoundResponse, _weir_v1_RunBackupRoundResponse__Output>
       Settlement: MessageTypeDefinition<_weir_v1_Settlement, _weir_v1_Settlement__Output>
       ShareInspection: MessageTypeDefinition<_weir_v1_ShareInspection, _weir_v1_ShareInspection__Output>
       SharePage: MessageTypeDefinition<_weir_v1_SharePage, _weir_v1_SharePage__Output>
@@ -366,6 +382,8 @@ export interface ProtoGrpcType {
       SuggestVotersResponse: MessageTypeDefinition<_weir_v1_SuggestVotersResponse, _weir_v1_SuggestVotersResponse__Output>
       SyncShareStatesRequest: MessageTypeDefinition<_weir_v1_SyncShareStatesRequest, _weir_v1_SyncShareStatesRequest__Output>
       SyncShareStatesResponse: MessageTypeDefinition<_weir_v1_SyncShareStatesResponse, _weir_v1_SyncShareStatesResponse__Output>
+      TakePointRequest: MessageTypeDefinition<_weir_v1_TakePointRequest, _weir_v1_TakePointRequest__Output>
+      TakePointResponse: MessageTypeDefinition<_weir_v1_TakePointResponse, _weir_v1_TakePointResponse__Output>
       TopicToBackUp: MessageTypeDefinition<_weir_v1_TopicToBackUp, _weir_v1_TopicToBackUp__Output>
       Transaction: MessageTypeDefinition<_weir_v1_Transaction, _weir_v1_Transaction__Output>
       TransactionMarker: MessageTypeDefinition<_weir_v1_TransactionMarker, _weir_v1_TransactionMarker__Output>

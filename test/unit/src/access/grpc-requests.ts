@@ -273,7 +273,10 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Replica/AnnounceJobs': of({ topicId: '' }),
   'Replica/InspectShares': of({ partitions: [] }),
   'Replica/InspectRestore': of({}),
-  'Replica/CutBackup': of({ attempt: '', step: 'cancel', metadataOffset: 0 }),
+  'Replica/CutBackup': of({ attempt: '', step: 'cancel', metadataOffset: 0, mayBePartial: false }),
+  'Replica/InspectBackup': of({ logs: [] }),
+  'Replica/RunBackupRound': of({ archiveId: '' }),
+  'Replica/TakePoint': of({}),
   'Replica/UploadBackup': of({
     attempt: '',
     archiveId: '',

@@ -6,10 +6,12 @@ export interface CutBackupRequest {
   'attempt'?: (string);
   'step'?: (string);
   'metadataOffset'?: (number | string | Long);
+  'mayBePartial'?: (boolean);
 }
 
 export interface CutBackupRequest__Output {
   'attempt': (string);
   'step': (string);
   'metadataOffset': (number);
+  'mayBePartial': (boolean);
 }

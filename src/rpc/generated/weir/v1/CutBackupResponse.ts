@@ -4,9 +4,11 @@
 export interface CutBackupResponse {
   'heldPartitions'?: (number)[];
   'heldEpochs'?: (number)[];
+  'hasStuckCommit'?: (boolean);
 }
 
 export interface CutBackupResponse__Output {
   'heldPartitions': (number)[];
   'heldEpochs': (number)[];
+  'hasStuckCommit': (boolean);
 }

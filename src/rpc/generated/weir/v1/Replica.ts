@@ -14,6 +14,8 @@ import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from '../../weir/v1/CopyGroupsResponse.ts';
 import type { CutBackupRequest as _weir_v1_CutBackupRequest, CutBackupRequest__Output as _weir_v1_CutBackupRequest__Output } from '../../weir/v1/CutBackupRequest.ts';
 import type { CutBackupResponse as _weir_v1_CutBackupResponse, CutBackupResponse__Output as _weir_v1_CutBackupResponse__Output } from '../../weir/v1/CutBackupResponse.ts';
+import type { InspectBackupRequest as _weir_v1_InspectBackupRequest, InspectBackupRequest__Output as _weir_v1_InspectBackupRequest__Output } from '../../weir/v1/InspectBackupRequest.ts';
+import type { InspectBackupResponse as _weir_v1_InspectBackupResponse, InspectBackupResponse__Output as _weir_v1_InspectBackupResponse__Output } from '../../weir/v1/InspectBackupResponse.ts';
 import type { InspectCopiesRequest as _weir_v1_InspectCopiesRequest, InspectCopiesRequest__Output as _weir_v1_InspectCopiesRequest__Output } from '../../weir/v1/InspectCopiesRequest.ts';
 import type { InspectCopiesResponse as _weir_v1_InspectCopiesResponse, InspectCopiesResponse__Output as _weir_v1_InspectCopiesResponse__Output } from '../../weir/v1/InspectCopiesResponse.ts';
 import type { InspectRestoreRequest as _weir_v1_InspectRestoreRequest, InspectRestoreRequest__Output as _weir_v1_InspectRestoreRequest__Output } from '../../weir/v1/InspectRestoreRequest.ts';
@@ -45,9 +47,13 @@ import type { RequestPermitsRequest as _weir_v1_RequestPermitsRequest, RequestPe
 import type { RequestPermitsResponse as _weir_v1_RequestPermitsResponse, RequestPermitsResponse__Output as _weir_v1_RequestPermitsResponse__Output } from '../../weir/v1/RequestPermitsResponse.ts';
 import type { RequeueSharesRequest as _weir_v1_RequeueSharesRequest, RequeueSharesRequest__Output as _weir_v1_RequeueSharesRequest__Output } from '../../weir/v1/RequeueSharesRequest.ts';
 import type { RequeueSharesResponse as _weir_v1_RequeueSharesResponse, RequeueSharesResponse__Output as _weir_v1_RequeueSharesResponse__Output } from '../../weir/v1/RequeueSharesResponse.ts';
+import type { RunBackupRoundRequest as _weir_v1_RunBackupRoundRequest, RunBackupRoundRequest__Output as _weir_v1_RunBackupRoundRequest__Output } from '../../weir/v1/RunBackupRoundRequest.ts';
+import type { RunBackupRoundResponse as _weir_v1_RunBackupRoundResponse, RunBackupRoundResponse__Output as _weir_v1_RunBackupRoundResponse__Output } from '../../weir/v1/RunBackupRoundResponse.ts';
 import type { SuggestVotersResponse as _weir_v1_SuggestVotersResponse, SuggestVotersResponse__Output as _weir_v1_SuggestVotersResponse__Output } from '../../weir/v1/SuggestVotersResponse.ts';
 import type { SyncShareStatesRequest as _weir_v1_SyncShareStatesRequest, SyncShareStatesRequest__Output as _weir_v1_SyncShareStatesRequest__Output } from '../../weir/v1/SyncShareStatesRequest.ts';
 import type { SyncShareStatesResponse as _weir_v1_SyncShareStatesResponse, SyncShareStatesResponse__Output as _weir_v1_SyncShareStatesResponse__Output } from '../../weir/v1/SyncShareStatesResponse.ts';
+import type { TakePointRequest as _weir_v1_TakePointRequest, TakePointRequest__Output as _weir_v1_TakePointRequest__Output } from '../../weir/v1/TakePointRequest.ts';
+import type { TakePointResponse as _weir_v1_TakePointResponse, TakePointResponse__Output as _weir_v1_TakePointResponse__Output } from '../../weir/v1/TakePointResponse.ts';
 import type { UploadBackupRequest as _weir_v1_UploadBackupRequest, UploadBackupRequest__Output as _weir_v1_UploadBackupRequest__Output } from '../../weir/v1/UploadBackupRequest.ts';
 import type { UploadBackupResponse as _weir_v1_UploadBackupResponse, UploadBackupResponse__Output as _weir_v1_UploadBackupResponse__Output } from '../../weir/v1/UploadBackupResponse.ts';
 import type { WorkerHeartbeatRequest as _weir_v1_WorkerHeartbeatRequest, WorkerHeartbeatRequest__Output as _weir_v1_WorkerHeartbeatRequest__Output } from '../../weir/v1/WorkerHeartbeatRequest.ts';
@@ -110,6 +116,15 @@ export interface ReplicaClient extends grpc.Client {
   FetchStream(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
   fetchStream(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
   fetchStream(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse__Output>;
+  
+  InspectBackup(argument: _weir_v1_InspectBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectBackupResponse__Output>): grpc.ClientUnaryCall;
+  InspectBackup(argument: _weir_v1_InspectBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectBackupResponse__Output>): grpc.ClientUnaryCall;
+  InspectBackup(argument: _weir_v1_InspectBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectBackupResponse__Output>): grpc.ClientUnaryCall;
+  InspectBackup(argument: _weir_v1_InspectBackupRequest, callback: grpc.requestCallback<_weir_v1_InspectBackupResponse__Output>): grpc.ClientUnaryCall;
+  inspectBackup(argument: _weir_v1_InspectBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectBackupResponse__Output>): grpc.ClientUnaryCall;
+  inspectBackup(argument: _weir_v1_InspectBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectBackupResponse__Output>): grpc.ClientUnaryCall;
+  inspectBackup(argument: _weir_v1_InspectBackupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectBackupResponse__Output>): grpc.ClientUnaryCall;
+  inspectBackup(argument: _weir_v1_InspectBackupRequest, callback: grpc.requestCallback<_weir_v1_InspectBackupResponse__Output>): grpc.ClientUnaryCall;
   
   InspectCopies(argument: _weir_v1_InspectCopiesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
   InspectCopies(argument: _weir_v1_InspectCopiesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_InspectCopiesResponse__Output>): grpc.ClientUnaryCall;
@@ -229,6 +244,15 @@ export interface ReplicaClient extends grpc.Client {
   requeueShares(argument: _weir_v1_RequeueSharesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RequeueSharesResponse__Output>): grpc.ClientUnaryCall;
   requeueShares(argument: _weir_v1_RequeueSharesRequest, callback: grpc.requestCallback<_weir_v1_RequeueSharesResponse__Output>): grpc.ClientUnaryCall;
   
+  RunBackupRound(argument: _weir_v1_RunBackupRoundRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RunBackupRoundResponse__Output>): grpc.ClientUnaryCall;
+  RunBackupRound(argument: _weir_v1_RunBackupRoundRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RunBackupRoundResponse__Output>): grpc.ClientUnaryCall;
+  RunBackupRound(argument: _weir_v1_RunBackupRoundRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RunBackupRoundResponse__Output>): grpc.ClientUnaryCall;
+  RunBackupRound(argument: _weir_v1_RunBackupRoundRequest, callback: grpc.requestCallback<_weir_v1_RunBackupRoundResponse__Output>): grpc.ClientUnaryCall;
+  runBackupRound(argument: _weir_v1_RunBackupRoundRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RunBackupRoundResponse__Output>): grpc.ClientUnaryCall;
+  runBackupRound(argument: _weir_v1_RunBackupRoundRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_RunBackupRoundResponse__Output>): grpc.ClientUnaryCall;
+  runBackupRound(argument: _weir_v1_RunBackupRoundRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_RunBackupRoundResponse__Output>): grpc.ClientUnaryCall;
+  runBackupRound(argument: _weir_v1_RunBackupRoundRequest, callback: grpc.requestCallback<_weir_v1_RunBackupRoundResponse__Output>): grpc.ClientUnaryCall;
+  
   SuggestVoters(argument: _weir_v1_QuorumHint, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
   SuggestVoters(argument: _weir_v1_QuorumHint, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
   SuggestVoters(argument: _weir_v1_QuorumHint, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SuggestVotersResponse__Output>): grpc.ClientUnaryCall;
@@ -246,6 +270,15 @@ export interface ReplicaClient extends grpc.Client {
   syncShareStates(argument: _weir_v1_SyncShareStatesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
   syncShareStates(argument: _weir_v1_SyncShareStatesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
   syncShareStates(argument: _weir_v1_SyncShareStatesRequest, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  
+  TakePoint(argument: _weir_v1_TakePointRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_TakePointResponse__Output>): grpc.ClientUnaryCall;
+  TakePoint(argument: _weir_v1_TakePointRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_TakePointResponse__Output>): grpc.ClientUnaryCall;
+  TakePoint(argument: _weir_v1_TakePointRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_TakePointResponse__Output>): grpc.ClientUnaryCall;
+  TakePoint(argument: _weir_v1_TakePointRequest, callback: grpc.requestCallback<_weir_v1_TakePointResponse__Output>): grpc.ClientUnaryCall;
+  takePoint(argument: _weir_v1_TakePointRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_TakePointResponse__Output>): grpc.ClientUnaryCall;
+  takePoint(argument: _weir_v1_TakePointRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_TakePointResponse__Output>): grpc.ClientUnaryCall;
+  takePoint(argument: _weir_v1_TakePointRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_TakePointResponse__Output>): grpc.ClientUnaryCall;
+  takePoint(argument: _weir_v1_TakePointRequest, callback: grpc.requestCallback<_weir_v1_TakePointResponse__Output>): grpc.ClientUnaryCall;
   
   UploadBackup(argument: _weir_v1_UploadBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_UploadBackupResponse__Output>): grpc.ClientUnaryCall;
   UploadBackup(argument: _weir_v1_UploadBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_UploadBackupResponse__Output>): grpc.ClientUnaryCall;
@@ -291,6 +324,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   FetchStream: grpc.handleBidiStreamingCall<_weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse>;
   
+  InspectBackup: grpc.handleUnaryCall<_weir_v1_InspectBackupRequest__Output, _weir_v1_InspectBackupResponse>;
+  
   InspectCopies: grpc.handleUnaryCall<_weir_v1_InspectCopiesRequest__Output, _weir_v1_InspectCopiesResponse>;
   
   InspectRestore: grpc.handleUnaryCall<_weir_v1_InspectRestoreRequest__Output, _weir_v1_InspectRestoreResponse>;
@@ -319,9 +354,13 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   RequeueShares: grpc.handleUnaryCall<_weir_v1_RequeueSharesRequest__Output, _weir_v1_RequeueSharesResponse>;
   
+  RunBackupRound: grpc.handleUnaryCall<_weir_v1_RunBackupRoundRequest__Output, _weir_v1_RunBackupRoundResponse>;
+  
   SuggestVoters: grpc.handleUnaryCall<_weir_v1_QuorumHint__Output, _weir_v1_SuggestVotersResponse>;
   
   SyncShareStates: grpc.handleUnaryCall<_weir_v1_SyncShareStatesRequest__Output, _weir_v1_SyncShareStatesResponse>;
+  
+  TakePoint: grpc.handleUnaryCall<_weir_v1_TakePointRequest__Output, _weir_v1_TakePointResponse>;
   
   UploadBackup: grpc.handleUnaryCall<_weir_v1_UploadBackupRequest__Output, _weir_v1_UploadBackupResponse>;
   
@@ -339,6 +378,7 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   CopyGroups: MethodDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse__Output>
   CutBackup: MethodDefinition<_weir_v1_CutBackupRequest, _weir_v1_CutBackupResponse, _weir_v1_CutBackupRequest__Output, _weir_v1_CutBackupResponse__Output>
   FetchStream: MethodDefinition<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse, _weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse__Output>
+  InspectBackup: MethodDefinition<_weir_v1_InspectBackupRequest, _weir_v1_InspectBackupResponse, _weir_v1_InspectBackupRequest__Output, _weir_v1_InspectBackupResponse__Output>
   InspectCopies: MethodDefinition<_weir_v1_InspectCopiesRequest, _weir_v1_InspectCopiesResponse, _weir_v1_InspectCopiesRequest__Output, _weir_v1_InspectCopiesResponse__Output>
   InspectRestore: MethodDefinition<_weir_v1_InspectRestoreRequest, _weir_v1_InspectRestoreResponse, _weir_v1_InspectRestoreRequest__Output, _weir_v1_InspectRestoreResponse__Output>
   InspectShares: MethodDefinition<_weir_v1_InspectSharesRequest, _weir_v1_InspectSharesResponse, _weir_v1_InspectSharesRequest__Output, _weir_v1_InspectSharesResponse__Output>
@@ -353,8 +393,10 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   RelayJobs: MethodDefinition<_weir_v1_RelayRequest, _weir_v1_RelayResponse, _weir_v1_RelayRequest__Output, _weir_v1_RelayResponse__Output>
   RequestPermits: MethodDefinition<_weir_v1_RequestPermitsRequest, _weir_v1_RequestPermitsResponse, _weir_v1_RequestPermitsRequest__Output, _weir_v1_RequestPermitsResponse__Output>
   RequeueShares: MethodDefinition<_weir_v1_RequeueSharesRequest, _weir_v1_RequeueSharesResponse, _weir_v1_RequeueSharesRequest__Output, _weir_v1_RequeueSharesResponse__Output>
+  RunBackupRound: MethodDefinition<_weir_v1_RunBackupRoundRequest, _weir_v1_RunBackupRoundResponse, _weir_v1_RunBackupRoundRequest__Output, _weir_v1_RunBackupRoundResponse__Output>
   SuggestVoters: MethodDefinition<_weir_v1_QuorumHint, _weir_v1_SuggestVotersResponse, _weir_v1_QuorumHint__Output, _weir_v1_SuggestVotersResponse__Output>
   SyncShareStates: MethodDefinition<_weir_v1_SyncShareStatesRequest, _weir_v1_SyncShareStatesResponse, _weir_v1_SyncShareStatesRequest__Output, _weir_v1_SyncShareStatesResponse__Output>
+  TakePoint: MethodDefinition<_weir_v1_TakePointRequest, _weir_v1_TakePointResponse, _weir_v1_TakePointRequest__Output, _weir_v1_TakePointResponse__Output>
   UploadBackup: MethodDefinition<_weir_v1_UploadBackupRequest, _weir_v1_UploadBackupResponse, _weir_v1_UploadBackupRequest__Output, _weir_v1_UploadBackupResponse__Output>
   WorkerHeartbeat: MethodDefinition<_weir_v1_WorkerHeartbeatRequest, _weir_v1_WorkerHeartbeatResponse, _weir_v1_WorkerHeartbeatRequest__Output, _weir_v1_WorkerHeartbeatResponse__Output>
   WriteMarkers: MethodDefinition<_weir_v1_WriteMarkersRequest, _weir_v1_WriteMarkersResponse, _weir_v1_WriteMarkersRequest__Output, _weir_v1_WriteMarkersResponse__Output>

@@ -1,0 +1,83 @@
+// Lets another broker run the rounds while the coordinator cannot use the bucket. The controller accepts only a round
+// that continues the latest one, so a late delegate cannot fork the backup.
+
+import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts'
+import { NODE } from '../../../src/base/principal.ts'
+import { currentArchive } from '../../../src/metadata/remote.ts'
+import { ObjectStoreError } from '../../../src/ports.ts'
+import type { BackupProblem, RunBackupRoundRequest, RunBackupRoundResponse } from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import { openArchive, uploadTimeoutMs, type BackupDependencies } from './dependencies.ts'
+import { problemOf } from './problems.ts'
+import { Rounds } from './rounds.ts'
+import { PARTIAL_POINT_LEVEL } from './selection.ts'
+
+/** The coordinator's side. */
+export class Delegation {
+  readonly #deps: BackupDependencies
+  readonly #rounds: Rounds
+  /** Advances when a delegate fails too. */
+  #turn = 0
+
+  constructor(deps: BackupDependencies, rounds: Rounds) {
+    this.#deps = deps
+    this.#rounds = rounds
+  }
+
+  /** Like `Rounds.run`. Only a round that may be partial is delegated, because this broker's upload will fail. */
+  async run(archiveId: string, mayBePartial: boolean): Promise<readonly BackupProblem[]> {
+    const { archives, brokerId, image } = this.#deps
+    try {
+      return await this.#rounds.run(await openArchive(this.#deps, archiveId), mayBePartial)
+    } catch (error) {
+      const lacksBucket = error instanceof ObjectStoreError || archives.url === ''
+      if (!lacksBucket || !mayBePartial || image().featureLevel < PARTIAL_POINT_LEVEL) throw error
+      const others = [...image().brokers.values()].filter(({ fenced, id }) => !fenced && id !== brokerId)
+      if (others.length === 0) throw error
+      return [problemOf(error), ...(await this.#delegate(others[this.#turn % others.length]!.id, archiveId))]
+    }
+  }
+
+  async #delegate(id: number, archiveId: string): Promise<readonly BackupProblem[]> {
+    const caller = { principal: NODE, timeoutMs: uploadTimeoutMs(this.#deps) }
+    try {
+      const call = this.#deps.brokerCalls.call(id, methods.replica.runBackupRound, { archiveId }, caller)
+      const { key, problems, sequence, timeMs } = await call
+      if (key !== '') this.#rounds.published = { key, sequence, timeMs }
+      return problems
+    } catch (error) {
+      if (!(error instanceof WeirError)) throw error
+      // After a timeout, the next call waits for the same round. Another delegate would cancel it.
+      if (error.code !== ErrorCode.REQUEST_TIMED_OUT) this.#turn++
+      return []
+    }
+  }
+}
+
+/** The other broker's side. */
+export class Delegate {
+  readonly #deps: BackupDependencies
+  #last: { readonly archiveId: string; readonly rounds: Rounds } | undefined
+  #running: Promise<RunBackupRoundResponse> | undefined
+
+  constructor(deps: BackupDependencies) {
+    this.#deps = deps
+  }
+
+  run({ archiveId }: RunBackupRoundRequest): Promise<RunBackupRoundResponse> {
+    return (this.#running ??= this.#run(archiveId).finally(() => (this.#running = undefined)))
+  }
+
+  async #run(archiveId: string): Promise<RunBackupRoundResponse> {
+    if (currentArchive(this.#deps.image())?.id !== archiveId)
+      throw weirError('INVALID_UPDATE_VERSION', 'the archive is no longer current')
+    if (this.#last?.archiveId !== archiveId) this.#last = { archiveId, rounds: new Rounds(this.#deps) }
+    const { rounds } = this.#last
+    try {
+      const problems = await rounds.run(await openArchive(this.#deps, archiveId), true)
+      return { problems, key: '', sequence: 0, timeMs: 0, ...rounds.published }
+    } catch (error) {
+      throw error instanceof ObjectStoreError ? weirError('KAFKA_STORAGE_ERROR', error.message) : error
+    }
+  }
+}
