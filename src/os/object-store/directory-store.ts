@@ -12,8 +12,7 @@ import {
   renameSync,
   rmdirSync,
   rmSync,
-  statSync,
-  writeFileSync
+  statSync
 } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -22,7 +21,8 @@ import { noop } from '../../base/async.ts'
 import { free } from '../../base/free.ts'
 import { ObjectStoreError, type ObjectListRequest, type ObjectPage } from '../../ports.ts'
 import { errnoOf, tryRead, unlessMissing } from '../disk-error.ts'
-import { checkedKey, checkedSize, chunksOf, type GetRequest, type PutRequest, type StoreCalls } from './store-calls.ts'
+import { checkedKey, checkedSize, type GetRequest, type PutRequest, type StoreCalls } from './store-calls.ts'
+import { writeDurably } from './write-file.ts'
 
 /** Holds the files that are being written. No key starts with a dot. */
 const UPLOADS = '.uploads'
@@ -45,15 +45,11 @@ export class DirectoryStore implements StoreCalls {
   put({ key, bytes }: PutRequest, _signal?: AbortSignal, onProgress = noop): void {
     checkedSize(bytes.length)
     const [path, upload] = [this.#pathOf(key), join(this.#root, UPLOADS, randomUUID())]
-    const write = (fd: number) => {
-      for (const chunk of chunksOf(bytes, CHUNK_BYTES, onProgress)) writeFileSync(fd, chunk)
-      fsyncSync(fd)
-    }
     withStoreErrors(() => {
       const created = mkdirSync(dirname(upload), { recursive: true, mode: DIRECTORY_MODE })
       this.#removeAbandoned(dirname(upload))
       try {
-        withFile(upload, write, 'w')
+        writeDurably(upload, bytes, onProgress)
         mkdirSync(dirname(path), { recursive: true, mode: DIRECTORY_MODE })
         renameSync(upload, path)
       } finally {
@@ -143,8 +139,8 @@ export class DirectoryStore implements StoreCalls {
   }
 }
 
-function withFile<T>(path: string, use: (fd: number) => T, flags = 'r'): T {
-  const fd = openSync(path, flags)
+function withFile<T>(path: string, use: (fd: number) => T): T {
+  const fd = openSync(path, 'r')
   try {
     return use(fd)
   } finally {

@@ -1,6 +1,7 @@
 // Tests the deadline of a bucket's requests, its URL, and the paging of a directory.
 
 import { expect } from 'chai'
+import { randomBytes } from 'node:crypto'
 import { pathToFileURL } from 'node:url'
 
 import { Bucket } from '../../../../src/archive/bucket.ts'
@@ -71,6 +72,15 @@ describe('a bucket', () => {
       expect(bucketUrlFault(url)!.message).not.to.include('cret')
       const parsed = parseValue('url', REMOTE_KEYS['remote.storage.url'], url)
       expect(JSON.stringify(parsed)).to.include('expected s3://').and.not.include('cret')
+    }
+  })
+
+  it('stores a file exactly, whether or not its size is a multiple of the block size', () => {
+    const store = new DirectoryStore(pathToFileURL(newDir()).href)
+    for (const size of [0, 2 ** 20 - 1, 2 ** 20, 2 ** 22 + 1]) {
+      const content = randomBytes(size)
+      store.put({ key: `k${size}`, bytes: Buffer.from(content) })
+      expect(content.equals(store.get({ key: `k${size}`, range: undefined })), `${size} bytes`).to.equal(true)
     }
   })
 
