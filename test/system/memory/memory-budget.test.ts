@@ -46,6 +46,13 @@ describe('memory budget', () => {
     expect(budget.usedBytes).to.equal(0)
   })
 
+  it('takes the buffers for a bucket out of the pools', () => {
+    const pooled = ({ pools }: MemoryBudget) => Object.values(pools).reduce((sum, pool) => sum + pool.limitBytes, 0)
+    const shared = new MemoryBudget({ clock: time, timers: time }, budget.bytes, () => {}, true)
+    expect(shared.remoteTransferBytes).to.equal(6 * MIB)
+    expect(pooled(shared) + shared.remoteTransferBytes + shared.remoteCacheBytes).to.equal(pooled(budget))
+  })
+
   it('defaults to half of the memory limit, up to 2 GiB', () => {
     expect([budgetBytes(-1, 1024 * MIB), budgetBytes(-1), budgetBytes(64 * MIB, MIB)]).to.deep.equal([
       512 * MIB,

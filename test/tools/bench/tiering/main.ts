@@ -1,7 +1,7 @@
 // `make bench-tiering`: measures tiered storage. The table is printed and saved in .cache/bench-tiering.txt.
 //
-// ONLY=idle,manifests,cold,distant,produce,replica selects parts. `idle` compares with the built checkout in BASELINE, and
-// `distant` needs MinIO. SMOKE=1 only checks that the benchmark works.
+// ONLY=idle,manifests,cold,distant,produce,replica,restore selects parts. `idle` compares with the built checkout in
+// BASELINE, `distant` needs MinIO, and RESTORE_GB sizes `restore`. SMOKE=1 only checks that the benchmark works.
 
 import { runParts, selectParts, type Row } from '../comparison.ts'
 import { compareIdle } from '../idle-cluster.ts'
@@ -9,6 +9,7 @@ import { classpathOf, KAFKA_POM } from '../peers/kafka/classpath.ts'
 import { KafkaClients } from '../peers/kafka/clients.ts'
 import { largeManifests } from './manifests.ts'
 import { coldReads, distantReads } from './reads.ts'
+import { restoreFromBackup } from './restore.ts'
 import { DIR } from './sides.ts'
 import { newReplica, produceWithUploads } from './writes.ts'
 
@@ -18,7 +19,8 @@ const PARTS: Readonly<Record<string, (clients: KafkaClients) => Promise<Row[]>>>
   cold: coldReads,
   distant: distantReads,
   produce: produceWithUploads,
-  replica: newReplica
+  replica: newReplica,
+  restore: restoreFromBackup
 }
 
 const selected = selectParts(Object.keys(PARTS))
