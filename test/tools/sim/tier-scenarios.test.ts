@@ -665,6 +665,27 @@ describe('repair of a remote tier', () => {
   }
 
   it(
+    'follows the background verification, long before local retention',
+    scenario(async ({ objects, store, until, upload }) => {
+      await upload(VALUES)
+      const url = objects('.part')[1]!
+      store.objects.delete(url)
+      await until(() => store.objects.has(url))
+    })
+  )
+
+  it(
+    'rebuilds the root from the cache if no replica has the records',
+    scenario(async ({ objects, offload, store, until, untilSwept }) => {
+      await offload(VALUES)
+      await untilSwept()
+      const url = objects('.node')[0]!
+      store.objects.delete(url)
+      await until(() => store.objects.has(url))
+    })
+  )
+
+  it(
     'uses a follower if the leader has deleted its copy',
     scenario(async ({ cluster, objects, offload, read, set, store, until, upload }) => {
       await upload(VALUES)
@@ -724,6 +745,28 @@ describe('segments in an earlier archive', () => {
       expect(objects('.part')).to.have.length(originals.filter((url) => url.endsWith('.part')).length)
       expect(await drain(side.weir.consumer({ topics: [topic], from: 'start' }))).to.deep.equal(VALUES)
     })
+  )
+
+  it(
+    'are copied only at feature level 4, also after a long run of lost ones',
+    scenario(
+      async ({ objects, offload, read, set, store, untilNotice, weir, world }) => {
+        await set({ 'internal.segment.bytes': '100' })
+        await offload([...VALUES, ...MORE])
+        const originals = objects()
+        await weir.admin.alterConfigs(CLUSTER, NEXT_GENERATION)
+        await world.sleep(3_000)
+        expect(originals).to.include.members(objects())
+        for (const url of objects('.index').slice(0, 40)) store.objects.delete(url)
+        await weir.admin.finalizeUpgrade()
+        await untilNotice('cannot be copied')
+        for (const url of originals) store.objects.delete(url)
+        await weir.admin.trimPartition(PARTITION, 40)
+        expect(await read()).to.deep.equal(MORE.slice(10))
+        await untilNotice('cannot be copied', false)
+      },
+      { controllerConfig: { 'initial.feature.level': '3' } }
+    )
   )
 
   it(

@@ -6,11 +6,34 @@ import { decodeObject, encodeObject } from '../../../../src/archive/envelope.ts'
 import { partKey } from '../../../../src/archive/keys.ts'
 import { MANIFEST_NODE } from '../../../../src/archive/manifest-node.ts'
 import { readSegmentIndex, SEGMENT_INDEX } from '../../../../src/archive/segment-index.ts'
+import { copySegment } from '../../../../src/archive/segment-parts.ts'
 import { deferred, type Deferred } from '../../../../src/base/async.ts'
 import { ObjectStoreError } from '../../../../src/ports.ts'
 import { crc32c } from '../../../../src/records/crc32c.ts'
 import { batch, concat, emptyBatch } from '../../broker/log/samples.ts'
 import { STATE, TierFixture } from './tier-fixture.ts'
+
+describe('copy of a remote segment', () => {
+  it('rejects a corrupt part, uploads nothing while it stays corrupt, and keeps the order of the parts', async () => {
+    const tier = new TierFixture()
+    const { bucket, objects, target } = tier
+    const batches = Array.from({ length: 20 }, (_, at) => batch(at))
+    const entry = await tier.addSegment(batches, { partBytesMax: 500, blockBytesMax: 200 })
+    const index = await readSegmentIndex(bucket, entry.ref)
+    const parts = tier.keys('.part').map((key) => objects.get(key)!)
+    const options = { ...tier.ports, source: bucket, sink: bucket, target, suspects: new Set<string>() }
+    const before = objects.size
+    parts[2]![0]! ^= 1
+    for (let attempt = 0; attempt < 2; attempt++) {
+      expect(await tier.time.result(copySegment(options, entry, index).catch(String))).to.include('CRC-32C mismatch')
+      expect(objects.size).to.equal(before + 2)
+    }
+    parts[2]![0]! ^= 1
+    const { ref } = await copySegment(options, entry, index)
+    expect(parts.map((_, part) => objects.get(partKey(ref.key, part)))).to.deep.equal(parts)
+    expect(await readSegmentIndex(bucket, ref)).to.deep.equal(index)
+  })
+})
 
 describe('remote segment writer', () => {
   it('splits batches into bounded parts and blocks, and releases each buffer after its upload', async () => {
