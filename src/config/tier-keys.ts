@@ -47,7 +47,7 @@ export const TIER_KEYS = {
     max: FOREVER,
     default: 0,
     dynamic: true,
-    doc: 'A sealed segment is uploaded once its newest record is this old. -1 means local.retention.ms'
+    doc: 'A sealed segment is uploaded once its newest record or last write is this old. -1 means local.retention.ms'
   },
   'remote.log.copy.disable': {
     type: 'bool',
