@@ -122,6 +122,16 @@ describe('background verification', () => {
       }))
   }
 
+  it('stays within its request budget', () =>
+    restoreScenario({ brokers: 1, brokerConfig: { [RETENTION]: '0', 'remote.verify.requests.per.hour': '120' } }, async (scenario) => {
+      await upload(scenario, 1)
+      await scenario.world.sleep(15_000)
+      const { existenceVerifiedMs } = await scenario.weir.admin.describeBackup()
+      expect(existenceVerifiedMs).to.be.a('number')
+      await scenario.world.sleep(5_000)
+      expect(await scenario.weir.admin.describeBackup()).to.include({ existenceVerifiedMs, current: true })
+    }))
+
   it('does not mistake a missing mount or a denial for damage', () =>
     restoreScenario(SHORT, async (scenario) => {
       const { store, until, weir, world } = scenario
@@ -189,6 +199,16 @@ describe('verification on request', () => {
 })
 
 describe('the expiry of restore points', () => {
+  it('deletes no pack while an index of the oldest point is lost, and still expires that point', () =>
+    restoreScenario({ brokers: 1, brokerConfig: { [RETENTION]: '16000' } }, async (scenario) => {
+      const { store, until } = scenario
+      await upload(scenario, 3)
+      const packs = urls(scenario, '.pack')
+      for (const url of urls(scenario, '.index').slice(0, -1)) store.objects.delete(url)
+      await until(() => urls(scenario, '.point').length === 1 && urls(scenario, '.round').length === 1)
+      expect(urls(scenario, '.pack')).to.deep.equal(packs)
+    }))
+
   it('keeps the longest retention while the broker that has it is down', () =>
     restoreScenario({ brokerConfig: { [RETENTION]: '1000' } }, async (scenario) => {
       const { backUp, cluster, weir, world } = scenario
