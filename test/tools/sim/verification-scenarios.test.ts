@@ -75,6 +75,21 @@ describe('background verification', () => {
       await until(async () => (await weir.admin.describeBackup()).current, 5_000)
     }))
 
+  it('uploads again what an outdated copy lacks, before it is current', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      const { cluster, store, until, weir } = scenario
+      await upload(scenario, 2, { ...TIERED, 'local.retention.bytes': '-2' })
+      await fill(weir, 't', 2)
+      await until(() => urls(scenario, '.part').length >= 4)
+      await scenario.backUp()
+      cluster.brokers[0]!.kill()
+      for (const suffix of ['.part', '.node', '.pack', '.round', '.point'])
+        store.objects.delete(urls(scenario, suffix).at(-1)!)
+      cluster.brokers[0]!.start()
+      await until(async () => (await weir.admin.describeBackup()).current)
+      await expectRestored(scenario, 22)
+    }))
+
   it('keeps reporting a flipped bit in a tier until its records are trimmed', () =>
     restoreScenario(SHORT, async (scenario) => {
       const { until, weir, world } = scenario
@@ -123,14 +138,17 @@ describe('background verification', () => {
   }
 
   it('stays within its request budget', () =>
-    restoreScenario({ brokers: 1, brokerConfig: { [RETENTION]: '0', 'remote.verify.requests.per.hour': '120' } }, async (scenario) => {
-      await upload(scenario, 1)
-      await scenario.world.sleep(15_000)
-      const { existenceVerifiedMs } = await scenario.weir.admin.describeBackup()
-      expect(existenceVerifiedMs).to.be.a('number')
-      await scenario.world.sleep(5_000)
-      expect(await scenario.weir.admin.describeBackup()).to.include({ existenceVerifiedMs, current: true })
-    }))
+    restoreScenario(
+      { brokers: 1, brokerConfig: { [RETENTION]: '0', 'remote.verify.requests.per.hour': '120' } },
+      async (scenario) => {
+        await upload(scenario, 1)
+        await scenario.world.sleep(15_000)
+        const { existenceVerifiedMs } = await scenario.weir.admin.describeBackup()
+        expect(existenceVerifiedMs).to.be.a('number')
+        await scenario.world.sleep(5_000)
+        expect(await scenario.weir.admin.describeBackup()).to.include({ existenceVerifiedMs, current: true })
+      }
+    ))
 
   it('does not mistake a missing mount or a denial for damage', () =>
     restoreScenario(SHORT, async (scenario) => {

@@ -79,6 +79,15 @@ describe('settings that delete data', () => {
     })
   }
 
+  it('include the retention of backups, whose mismatch is reported once every broker publishes it', () => {
+    for (const level of [3, 4]) {
+      const cluster = new StateCluster(level).brokers(1, 2)
+      publish(cluster, 1, { 'remote.backup.retention.ms': '999999999' })
+      expect(valuesOf(cluster, 'remote.backup.retention.ms')).to.deep.equal([999_999_999, 999_999_999])
+      expect(retentionMismatches(cluster.image, false)).to.have.lengthOf(level - 3)
+    }
+  })
+
   it('agree if only the notation differs', () => {
     const cluster = new StateCluster().brokers(1, 2)
     publish(cluster, 1, { 'log.retention.hours': '1', 'log.cleanup.policy': 'compact,delete' })
