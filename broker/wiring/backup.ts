@@ -44,7 +44,7 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
   const delegate = new Delegate(deps)
   const participant = new BackupParticipant(deps)
   const status = new BackupStatus(deps, () => coordinator)
-  const jobs = new VerifyJobs(deps, (key) => void coordinator?.maintenance.verifier.suspect(key))
+  const jobs = new VerifyJobs(deps, (key) => coordinator?.maintenance.verifier.suspect(key))
   membership.metadata.subscribe((_delta, _previous, next) => {
     const archive = currentArchive(next)
     const archiveId = archive && !isClosed && backupCoordinatorOf(next) === deps.brokerId ? archive.id : undefined

@@ -49,7 +49,7 @@ export class BackupMaintenance {
     this.#rounds = rounds
     this.#boundary = new ErrorBoundary(deps, { task: 'backup maintenance' })
     this.verifier = new BackupVerifier(deps, rounds)
-    this.#sweeper = new BackupSweeper(deps, this.verifier.walk('structure'), (key) => void this.verifier.suspect(key))
+    this.#sweeper = new BackupSweeper(deps, this.verifier.walk('structure'), (key) => this.verifier.suspect(key))
     this.#scan = new ContentScan(deps, this.verifier)
     this.#repairIdentity = identityRepair(deps, archiveId)
     this.#hasInherited = currentBackup(deps.image()) !== undefined || deps.image().remote.heads.size > 0

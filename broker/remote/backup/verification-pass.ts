@@ -89,7 +89,7 @@ export class VerificationPass {
   async checkTier(scope: string): Promise<ScopeFindings> {
     const tiers = this.tiers.get(scope)!
     const found = noFindings(parseTierKey(tiers[0]!.root.key)?.topicId ?? '')
-    const listings = new Map()
+    const listings = new Map<string, ReadonlyMap<string, number>>()
     // The versions of a manifest share most of their objects.
     const checked = new Set<string>()
     for (const { age, from, root, to } of tiers) {
