@@ -40,6 +40,15 @@ function commit(weir: Weir, value: string, topics: string[], beforeCommit?: () =
   })
 }
 
+/** Finishes at least `count` jobs of the scratch topic. */
+async function work({ until }: RestoreScenario, weir: Weir, count: number): Promise<string[]> {
+  const jobs: string[] = []
+  const worker = weir.worker({ group: 'q', topics: ['scratch'] }, (job) => void jobs.push(job.text()))
+  await until(() => jobs.length >= count)
+  await worker.close()
+  return jobs
+}
+
 async function createTopics({ admin }: Weir, names: string[], configs = {}): Promise<void> {
   await admin.createTopic({ name: 'scratch', partitions: 1, replicationFactor: 1, configs })
   for (const name of names) await admin.createTopic({ name, partitions: 1 })
@@ -56,24 +65,25 @@ describe('the progress of the backup', function () {
       restoreScenario({}, async (scenario) => {
         const { backUp, cluster, store, weir, world } = scenario
         await weir.admin.createTopic({ name: 't', partitions: 3 })
-        const producer = weir.producer({ compression: 'none' })
+        const producer = weir.producer()
         const send = (value: string) =>
-          Promise.all([0, 1, 2].map((partition) => producer.send({ topic: 't', partition, value: value.padEnd(1e5) })))
-        const packBytes = () =>
-          [...store.objects].reduce((sum, [url, bytes]) => sum + (url.endsWith('.pack') ? bytes.length : 0), 0)
+          Promise.all([0, 1, 2].map((partition) => producer.send({ topic: 't', partition, value })))
+        let packs = 0
+        store.onChange.add(({ operation, url }) => void (operation === 'put' && url.endsWith('.pack') && packs++))
         await send('old')
         await backUp()
         const affects = ({ host }: { host: string }) => host === cluster.brokers[index]!.name
-        const heal = store.inject({ kind: 'unavailable', affects: (one) => affects(one) && one.operation === 'put' })
+        const heal = store.inject({ kind: 'hang', affects: (one) => affects(one) && one.operation === 'put' })
+        packs = 0
         await send('new')
-        await world.sleep(15_000)
+        await world.sleep(20_000)
         // A coordinator only notices its fault at the end of the first round.
-        const wastedBytes = index === 0 ? 200_000 : 0
-        expect(packBytes()).to.be.within(500_000, 510_000 + wastedBytes)
+        const wasted = index === 0 ? 2 : 0
+        expect(packs).to.be.within(2, 2 + wasted)
         expect(await staleTopics(weir)).to.deep.equal(['t'])
         heal()
         await backUp()
-        expect(packBytes()).to.be.below(610_000 + wastedBytes)
+        expect(packs).to.be.at.most(3 + wasted)
         store.inject({ kind: 'denied', affects })
         await send('last')
         await world.sleep(10_000)
@@ -81,7 +91,7 @@ describe('the progress of the backup', function () {
       }))
   }
 
-  it('includes groups and unrelated transactions while a partition has no leader', () =>
+  it('includes groups, queues and unrelated transactions while a partition has no leader', () =>
     restoreScenario({}, async (scenario) => {
       const { backUp, cluster, store, weir, world } = scenario
       await createTopics(weir, ['a', 'b'])
@@ -93,6 +103,7 @@ describe('the progress of the backup', function () {
       await consumer.poll(20_000)
       await consumer.commit()
       await consumer.close()
+      await work(scenario, weir, 3)
       cluster.leaderOf('scratch').kill()
       heal()
       await commit(weir, 'new', ['a', 'b'])
@@ -108,6 +119,7 @@ describe('the progress of the backup', function () {
       await produce(restored, 'scratch', ['next'])
       const records = await restored.consumer({ group: 'g', topics: ['scratch'], from: 'start' }).poll(20_000)
       expect(records.map(({ offset }) => offset)).to.deep.equal([2])
+      expect(await work(scenario, restored, 1)).to.deep.equal(['next'])
     }))
 
   it('leaves out whatever transactions connect with a stale partition, until it recovers', () =>
@@ -183,6 +195,39 @@ describe('the progress of the backup', function () {
       const restored = await rescue(scenario)
       expect(await contents(restored, 't')).to.deep.equal([])
       expect(await contents(restored, 'plain')).to.have.length(2)
+    }))
+
+  it('replaces corrupt indexes, metadata and markers of an idle cluster without uploading records again', () =>
+    restoreScenario({ brokers: 1, brokerConfig: { 'remote.backup.retention.ms': '8000' } }, async (scenario) => {
+      const { backUp, store, until, weir } = scenario
+      await weir.admin.createTopic({ name: 't', partitions: 1 })
+      await produce(weir, 't', ['a'])
+      await backUp()
+      const newest = (suffix: string) => store.urls().findLast((url) => url.endsWith(suffix))!
+      const pack = newest('.pack')
+      for (const suffix of ['.index', '.metadata', '.point']) {
+        const url = newest(suffix)
+        store.objects.set(
+          url,
+          store.objects.get(url)!.map((byte, at) => (at === 20 ? byte ^ 1 : byte))
+        )
+        await until(() => newest(suffix) !== url)
+        await backUp()
+      }
+      expect(newest('.pack')).to.equal(pack)
+      expect(await values(await rescue(scenario), 't')).to.deep.equal(['a'])
+    }))
+
+  it('waits for an upload that takes minutes', () =>
+    restoreScenario({ brokers: 1, brokerConfig: { 'remote.storage.timeout.ms': '10000' } }, async (scenario) => {
+      const { backUp, store, weir, world } = scenario
+      await weir.admin.createTopic({ name: 't', partitions: 1 })
+      await backUp()
+      store.bytesPerSecond = 7_500
+      await weir.producer({ compression: 'none' }).send({ topic: 't', value: 'slow'.padEnd(900_000) })
+      await world.sleep(130_000)
+      store.bytesPerSecond = Infinity
+      expect(await values(await rescue(scenario), 't')).to.deep.equal(['slow'])
     }))
 
   it('warns at a shutdown that cannot take a last point, without waiting for a bucket that hangs', () =>

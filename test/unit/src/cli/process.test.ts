@@ -11,6 +11,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  rmSync,
   writeFileSync
 } from 'node:fs'
 import { join } from 'node:path'
@@ -18,6 +19,7 @@ import { join } from 'node:path'
 import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { freePorts } from '../../../../src/cli/local/local-ports.ts'
 import { connect } from '../../../../src/client/index.ts'
+import { NO_LAST_POINT } from '../../../../src/metadata/backup.ts'
 import { NODE_FLAGS } from '../../../../src/node/flags.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { builtPath } from '../../../support/paths.ts'
@@ -266,6 +268,37 @@ describe('a local cluster @slow', () => {
     expect((error as { readonly hint: string }).hint).to.contain('max.parked.requests')
     const [, log] = /last lines of (.*):$/m.exec((error as { readonly hint: string }).hint)!
     expect(existsSync(log!), 'its temporary directory').to.equal(false)
+  })
+
+  it('takes a last restore point when it stops, or says that it could not', async () => {
+    const path = dir()
+    const notes: string[] = []
+    const points = () => readdirSync(path, { recursive: true }).filter((name) => String(name).endsWith('.point')).length
+    const run = async (brokers: number, beforeClose: () => void) => {
+      const earlier = points()
+      const cluster = await LocalCluster.start({
+        controllers: 1,
+        brokers,
+        port: 'free',
+        brokerConfig: { 'remote.storage.url': `file://${path}`, 'remote.upload.interval.ms': '600000' },
+        onNote: (text) => void notes.push(text)
+      })
+      try {
+        await until(() => points() > earlier)
+        await withClient(cluster, async ({ admin }) => {
+          await admin.createTopic({ name: 't', partitions: 2 })
+          await admin.waitForTopic('t', 30_000)
+        })
+        beforeClose()
+      } finally {
+        await cluster.close()
+      }
+    }
+    let before = 0
+    await run(2, () => (before = points()))
+    expect(points()).to.be.above(before)
+    await run(1, () => rmSync(path, { recursive: true }))
+    expect(notes.at(-1)).to.contain(NO_LAST_POINT)
   })
 
   it('stops all nodes and removes its data however `weir up` exits', async () => {
