@@ -203,6 +203,7 @@ broker:
   - remote.storage.timeout.ms
   - remote.storage.url
   - remote.upload.interval.ms
+  - remote.verify.requests.per.hour
   - replica.fetch.backoff.ms
   - replica.fetch.window.bytes
   - replica.lag.time.max.ms
