@@ -91,6 +91,7 @@ export class BackupStatus {
 
 function leftOut(current: MetadataImage, point: MetadataImage): BackupProblem[] {
   return [...current.topics.values()].flatMap((topic) => {
+    if (topic.source?.isDone === false) return { code: 'new', topic: topic.name, message: 'still being restored' }
     if (isExcluded(point, topic)) return { code: 'excluded', topic: topic.name, message: 'remote.backup.enable=false' }
     if (isMirrored(point.topics.get(topic.id))) return { code: 'mirrored', topic: topic.name, message: NOT_COPIED }
     if (point.topics.has(topic.id) || topic.name === TRANSACTIONS_TOPIC) return []

@@ -355,7 +355,8 @@ class NodeSupervisor {
     // Brokers that stop together share one last restore point, for which they need the controllers.
     await Promise.all(running.map(stop))
     const warned = running.find((node) => node.hasLogged(NO_LAST_POINT))
-    if (warned !== undefined) this.#options.onNote?.(`${NO_LAST_POINT}; see ${warned.logFile}`)
+    if (warned !== undefined)
+      this.#options.onNote?.(`${NO_LAST_POINT}; ${this.#temporary ? warned.tail() : `see ${warned.logFile}`}`)
     await Promise.all([...this.controllers, ...this.#joined].map(stop))
     process.off('exit', this.#onExit)
     if (this.#temporary) removeEphemeral(this.data)
