@@ -91,7 +91,7 @@ async function restoreCluster(run: CommandRun, options: ClusterOptions): Promise
     plan.topics.filter(({ name }) => !isReservedName(name) && name !== DEAD_JOBS_TOPIC).length,
     'topic'
   )
-  const loss = plan.damage.length > 0 ? ', without the damaged records' : ''
+  const loss = acceptLoss && plan.damage.length > 0 ? ', without the damaged records' : ''
   run.io.note(restorePlanText(plan, found))
   if (!(await run.confirm(`this restores ${topics} into this cluster${loss}`, yes))) return EXIT.failure
   await admin.restoreCluster(request)

@@ -29,8 +29,11 @@ const RESTORE_ATTEMPT_MS = 120_000
 const PROBE_TIMEOUT_MS = 7_000
 /** How long an upload may take before the backup counts as late. */
 const UPLOAD_MS = 10_000
-/** A leader reports damage until its next attempt, even if the object is back or the loss has been accepted. */
-const DAMAGE_GRACE_MS = 10_000
+/**
+ * How long a restore must appear stopped. A leader reports damage until its next attempt, even if the object is back
+ * or the loss has been accepted, and a broker may not know a new topic yet.
+ */
+const STOPPED_MS = 10_000
 
 export function bucketAdmin(cluster: ClusterClient): BucketAdmin {
   const { backups } = methods
@@ -115,7 +118,7 @@ async function describeRestore(cluster: ClusterClient, topic = ''): Promise<Rest
 async function waitForRestore(cluster: ClusterClient, options: WaitForRestoreOptions): Promise<RestoreStatus> {
   const timeoutMs = durationOption(cluster, 'timeoutMs', options.timeoutMs)
   let failure: unknown
-  let undamagedMs = cluster.nowMs
+  let stoppedMs: number | undefined
   for await (const _ of attempts(cluster, timeoutMs)) {
     const status = await describeRestore(cluster, options.topic).catch((error: unknown) => {
       if (!isRetriableError(error)) throw error
@@ -125,11 +128,9 @@ async function waitForRestore(cluster: ClusterClient, options: WaitForRestoreOpt
     options.onProgress?.(status)
     const { partitions, problems, restoredPartitions, state } = status
     if (state === 'done') return status
-    const damage = problems.find(({ code }) => code === 'damaged')
-    if (damage === undefined) undamagedMs = cluster.nowMs
-    else if (cluster.nowMs - undamagedMs >= DAMAGE_GRACE_MS) {
-      throw weirError('INVALID_REQUEST', `the restore has stopped: ${damage.message}`)
-    }
+    const stop = reasonToStop(status, options.topic)
+    stoppedMs = stop && (stoppedMs ?? cluster.nowMs)
+    if (stop && cluster.nowMs - stoppedMs! >= STOPPED_MS) throw stop
     // A broker with outdated metadata does not know the restore yet.
     const progress =
       state === 'none' ? 'none has started' : `${restoredPartitions} of ${partitions} partitions are done`
@@ -137,4 +138,11 @@ async function waitForRestore(cluster: ClusterClient, options: WaitForRestoreOpt
     failure = weirError('REQUEST_TIMED_OUT', `the restore did not finish within ${timeoutMs} ms: ${reason}`)
   }
   throw failure
+}
+
+function reasonToStop({ problems, state }: RestoreStatus, topic: string | undefined): Error | undefined {
+  if (state === 'none' && topic)
+    return weirError('RESOURCE_NOT_FOUND', `topic ${topic} has been deleted, or no restore created it`)
+  const damage = problems.find(({ code }) => code === 'damaged')
+  return damage && weirError('INVALID_REQUEST', `the restore has stopped: ${damage.message}`)
 }

@@ -26,7 +26,7 @@ export interface BucketAdmin {
   describeRestore(options?: DescribeRestoreOptions): Promise<RestoreStatus>
   /**
    * Resolves when the restore is done. Rejects with INVALID_REQUEST if it has stopped at a missing or corrupt object,
-   * or with REQUEST_TIMED_OUT. Neither cancels it.
+   * or with REQUEST_TIMED_OUT. Neither cancels it. Rejects with RESOURCE_NOT_FOUND if `topic` has no restore.
    */
   waitForRestore(options?: WaitForRestoreOptions): Promise<RestoreStatus>
 }
@@ -50,7 +50,7 @@ export interface BackupProblem {
 export interface BackupDamage {
   /** `missing` or `corrupt`. */
   readonly code: string
-  /** Relative to the bucket's URL. */
+  /** Relative to the bucket's URL. Empty if the caller may not describe the topic. */
   readonly key: string
   /** Both are empty if the object belongs to no single topic, or if the caller may not describe the topic. */
   readonly topic: string

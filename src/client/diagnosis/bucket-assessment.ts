@@ -77,7 +77,7 @@ function damageFindings({ damage, problems }: BackupStatus, topic: string | unde
   const isRelevant = (one: { readonly topic: string }) => topic === undefined || one.topic === '' || one.topic === topic
   const problem = problems.find((one) => one.code === 'damaged' && isRelevant(one))
   const first = damage.find(isRelevant)
-  const message = problem?.message ?? (first && `a restore point needs ${first.key}, which is ${first.code}`)
+  const message = problem?.message ?? (first && `a restore point needs an object that is ${first.code}`)
   if (message === undefined) return []
   const severity = problem !== undefined && topic === undefined ? 'error' : 'warning'
   return [{ code: 'backup-damaged', severity, message: sentence(message), nextStep: SEE_STATUS }]

@@ -1,7 +1,7 @@
 // Runs the code blocks of docs/bucket.md with a directory as the bucket, and checks what a failure reports.
 
 import { expect } from 'chai'
-import { renameSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { allCommands } from '../../../src/cli/command-list.ts'
@@ -45,9 +45,10 @@ describe('the manual: the bucket guide', function () {
     return out + err
   }
 
-  async function follow(heading: string): Promise<string> {
+  async function follow(heading: string, time = ''): Promise<string> {
     let output = ''
-    for (const command of commandsUnder('docs/bucket.md', heading)) output += await weir(command)
+    for (const command of commandsUnder('docs/bucket.md', heading))
+      output += await weir(command.replace(/--at \S+/, `--at ${time}`))
     return output
   }
 
@@ -60,6 +61,17 @@ describe('the manual: the bucket guide', function () {
     for await (const { value } of client.consumer({ topics: [topic], from: 'start', until: 'end' }))
       values.push(Buffer.from(value!).toString())
     return values
+  }
+
+  /** Backs up one more record, and resolves with the time of its restore point. */
+  async function backUp(value: string): Promise<string> {
+    await client.producer().send({ topic: 'orders', value })
+    return /newest restore point:? +(\S+)/.exec(await follow('Checking the backup'))![1]!
+  }
+
+  function packsWith(value: string): string[] {
+    const files = readdirSync(dir.path, { recursive: true, encoding: 'utf8' }).map((name) => join(dir.path, name))
+    return files.filter((file) => file.endsWith('.pack') && readFileSync(file).includes(value))
   }
 
   const codesOf = ({ findings }: Diagnosis) => findings.map(({ code }) => code)
@@ -108,6 +120,49 @@ describe('the manual: the bucket guide', function () {
     expect(await weir(`${command} --yes`)).to.include('already been restored')
     expect(await valuesOf('orders')).to.deep.equal(VALUES)
     expect(await weir('weir topic list')).not.to.include('cache')
+  })
+
+  it('restores a topic beside the original, and after a purge', async () => {
+    const time = await backUp('good')
+    await backUp('a mistake')
+    expect(await weir(`weir topic restore orders --at ${time}`, 1)).to.include('--as')
+    expect(await weir('weir topic restore orders --as early --at 2020-01-01', 1)).to.include('oldest restore point')
+    for (const rest of ['unknown', 'cache --as empty', 'orders --as a/b', 'orders --as __consumer_offsets'])
+      await weir(`weir topic restore ${rest}`, 1)
+    const plan: unknown = JSON.parse(await weir('weir topic restore orders --as planned --dry-run --format json'))
+    expect(plan).to.deep.include({ dryRun: true, damage: [] })
+    expect(await weir('weir topic list')).not.to.match(/early|empty|planned/)
+    expect(await follow('Restoring a topic', time)).to.include('restored topic orders as orders-restored')
+    expect(await valuesOf('orders-restored')).to.deep.equal([...VALUES, 'good'])
+    await weir('weir topic delete orders --purge --yes')
+    await weir(`weir topic restore orders --at ${time}`)
+    expect(await valuesOf('orders')).to.deep.equal([...VALUES, 'good'])
+  })
+
+  it('repairs the damage that a verification finds', async () => {
+    expect(await follow('Verifying the backup')).to.match(/passed[^]*passed[^]*all checksums/)
+    for (const file of packsWith(VALUES[0]!)) rmSync(file)
+    expect(await weir('weir cluster backup verify', 4)).to.match(/orders +0 .* missing/)
+    await until(async () => ((await client.admin.verifyBackup()).intact ? undefined : 'not repaired'), WAIT_MS)
+    await follow('Checking the backup')
+  })
+
+  it('names the records that a flipped bit costs, and restores the others on request', async () => {
+    const time = await backUp('before')
+    await backUp('flipped')
+    await backUp('after')
+    await cluster.close()
+    for (const file of packsWith('flipped'))
+      writeFileSync(file, readFileSync(file, 'latin1').replace('flipped', 'Flipped'), 'latin1')
+    await start({})
+    expect(await weir(`weir cluster backup verify --from ${dir.path} --content`, 4)).to.match(
+      /orders +0 +5 to 5 +corrupt/
+    )
+    const [, offered] = /--at ([^\s,]+)/.exec(await weir(`weir cluster restore --from ${dir.path} --yes`, 1))!
+    expect(Date.parse(offered!)).to.be.at.most(Date.parse(time))
+    await weir(`weir cluster restore --from ${dir.path} --at ${offered} --dry-run`)
+    expect(await follow('Restoring from a damaged backup')).to.match(/without the damaged records[^]*orders.* 5\b/)
+    expect(await valuesOf('orders')).to.deep.equal([...VALUES, 'before', 'after'])
   })
 
   it('names the cause of a failure, and resumes after it', async () => {

@@ -166,6 +166,8 @@ const STRINGS: readonly SampleRule[] = [
   [/principalType$/, ['User']],
   [/principalName$/, ['admin', 'bob']],
   [/(memberId|requestId)$/, ['']],
+  [/VerifyBackup:depth$/, ['', 'existence', 'downloads', 'content']],
+  [/archiveId$/, ['', 'a'.repeat(32)]],
   [/backupId$/, ['', 'unknown']],
   [/query\.sort$/, ['', '-lag']],
   [/ListHistory:types$/, ['topic-created', ...HISTORY_TYPES]],

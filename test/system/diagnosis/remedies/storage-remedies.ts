@@ -26,6 +26,15 @@ async function offlineBackup(sim: SimulatedState): Promise<void> {
   await sim.kill(3)
 }
 
+async function loseTierObject(sim: SimulatedState): Promise<void> {
+  await sim.create([1], TIERED, 10)
+  expect(await sim.world.until(() => localStart(sim, 't') > 0, 60_000)).to.equal(true)
+  const { objects } = sim.cluster.network.objectStore
+  const first =
+    [...objects.keys()].find((url) => /tier.*part$/.test(url)) ?? expect.fail([...objects.keys()].join('\n'))
+  objects.delete(first)
+}
+
 async function mirrored(sim: SimulatedState): Promise<SimulatedState> {
   const source = await sim.startOther({ brokers: 1 })
   await source.create([1])
@@ -146,12 +155,7 @@ export const STORAGE_REMEDIES: readonly SimulatedRemedy[] = [
     state: 'a missing object',
     cluster: BUCKET,
     stage: async (sim) => {
-      await sim.create([1], TIERED, 10)
-      expect(await sim.world.until(() => localStart(sim, 't') > 0, 60_000)).to.equal(true)
-      const { objects } = sim.cluster.network.objectStore
-      const first =
-        [...objects.keys()].find((url) => /tier.*part$/.test(url)) ?? expect.fail([...objects.keys()].join('\n'))
-      objects.delete(first)
+      await loseTierObject(sim)
       await sim.weir.search({ topic: 't', order: 'oldest' }).catch(noop)
     },
     ask: 'cluster health',
@@ -176,6 +180,18 @@ export const STORAGE_REMEDIES: readonly SimulatedRemedy[] = [
     ask: 'cluster health',
     code: 'bucket-failing',
     inspect: ['coordinator: cluster backup status']
+  },
+  {
+    state: 'a lost tier object',
+    cluster: BUCKET,
+    stage: (sim) =>
+      loseTierObject(sim)
+        .then(() => sim.world.sleep(3_000))
+        .then(() => sim.admin.verifyBackup()),
+    ask: 'doctor',
+    code: 'backup-damaged',
+    inspect: ['cluster backup status'],
+    finish: (_sim, output) => expect(output).to.match(/damaged[^]*t +0 +0 to 1 +missing/)
   },
   {
     state: 'a slow restore',
