@@ -217,6 +217,9 @@ const CLUSTER_STEPS: readonly Step[] = [
   ['Mirrors/CreateMirror', { name: 'm', dryRun: true, ...id }],
   ['Backups/RestoreCluster', { url: `file://user:${PASSWORD}@` }, 'failed RestoreCluster CLUSTER INVALID_REQUEST'],
   ['Backups/RestoreCluster', { url: '', dryRun: true }],
+  ['Backups/RestoreTopic', { topic: 'a/b', newName: 'copy' }, 'failed RestoreTopic TOPIC:copy INVALID_TOPIC_EXCEPTION'],
+  ['Backups/RestoreTopic', { topic: 'gone', dryRun: true }],
+  ['Backups/VerifyBackup', {}],
   ['Backups/ProbeBucket', {}],
   ['Mirrors/VerifyMirror', { name: 'm', ...partition, offset: 0 }],
   ...['Update', 'Pause', 'Resume', 'Promote', 'Delete'].map(
