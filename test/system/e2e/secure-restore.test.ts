@@ -5,11 +5,21 @@ import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
 
 import { connect } from '../../../src/client/index.ts'
+import type { Admin } from '../../../src/client/types.ts'
 import { until } from '../../support/ledger.ts'
 import { scratch } from '../../support/scratch.ts'
 import { secureCluster } from '../../support/secure-cluster.ts'
 
 const RECORDS = 40
+
+async function backUp(admin: Admin): Promise<void> {
+  const writtenMs = performance.now()
+  await until(async () => {
+    const elapsedMs = performance.now() - writtenMs
+    const { ageMeasured, ageMs } = await admin.describeBackup()
+    return ageMeasured && ageMs < elapsedMs ? undefined : `the backup is ${ageMs} ms old`
+  }, 60_000)
+}
 
 describe('restoring a secured cluster', function () {
   this.timeout(180_000)
@@ -52,12 +62,7 @@ describe('restoring a secured cluster', function () {
     for (let index = 0; index < RECORDS; index++)
       await producer.send({ topic: 'open', value: Buffer.alloc(500_000, index) })
     await producer.send({ topic: 'secret', value: 's' })
-    const writtenMs = performance.now()
-    await until(async () => {
-      const elapsedMs = performance.now() - writtenMs
-      const { ageMeasured, ageMs } = await old.admin.describeBackup()
-      return ageMeasured && ageMs < elapsedMs ? undefined : `the backup is ${ageMs} ms old`
-    }, 60_000)
+    await backUp(old.admin)
     await closeAll()
 
     const next = await start(from)
@@ -76,5 +81,29 @@ describe('restoring a secured cluster', function () {
     expect(await lastBytes('open')).to.deep.equal(Array.from({ length: RECORDS }, (_, index) => index))
     expect(await lastBytes('secret').catch(String)).to.match(/not authorized/)
     expect(await (await next.logIn('operator', 'new-password')).admin.listTopics()).to.deep.equal([])
+  })
+
+  it('lets the owner of a prefix restore its topics, but not into or out of another prefix', async () => {
+    const { admin, logIn, weir } = await start(pathToFileURL(newDir()).href)
+    for (const name of ['app.orders', 'secret']) {
+      await admin.createTopic({ name, partitions: 1 })
+      await weir.producer().send({ topic: name, value: 'v' })
+    }
+    await admin.setUser('app', 'app-password')
+    const prefix = { resourceType: 'TOPIC', patternType: 'PREFIXED', operation: 'ALL' } as const
+    await admin.addAcls([
+      { ...prefix, resourceName: 'app.', principal: 'User:app' },
+      { ...prefix, resourceName: 'public.', principal: 'User:*' }
+    ])
+    await backUp(admin)
+    const app = (await logIn('app', 'app-password')).admin
+    const restore = (topic: string, newName: string) => app.restoreTopic(topic, { newName }).catch(String)
+    expect(await restore('secret', 'app.secret')).to.match(/not authorized/)
+    expect(await restore('app.orders', 'other')).to.match(/not authorized/)
+    expect(await restore('app.orders', 'public.orders')).to.match(/could expose its records/)
+    expect(await app.verifyBackup().catch(String)).to.match(/not authorized/)
+    expect(await restore('app.orders', 'app.copy')).to.include({ acls: 0 })
+    await app.waitForRestore({ topic: 'app.copy' })
+    expect((await app.offsets('app.copy', 'end'))[0]).to.include({ offset: 1 })
   })
 })
