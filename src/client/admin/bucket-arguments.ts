@@ -1,7 +1,16 @@
 // The validation rules for the arguments of the bucket methods. Unknown keys are rejected, because ignoring one could
 // start a restore in place of a dry run.
 
-import { BOOLEAN, CHECKED_ON_USE, FUNCTION, INTEGER, oneOf, required, STRING } from '../arguments/argument-rules.ts'
+import {
+  BOOLEAN,
+  CHECKED_ON_USE,
+  FUNCTION,
+  INTEGER,
+  listOf,
+  oneOf,
+  required,
+  STRING
+} from '../arguments/argument-rules.ts'
 import type { RestoreOptions, RestoreTopicOptions, VerifyBackupOptions, WaitForRestoreOptions } from './bucket-types.ts'
 import { strict, TOPICS } from './mirror-arguments.ts'
 
@@ -12,7 +21,7 @@ const RESTORE = strict<RestoreOptions>({
   atMs: INTEGER,
   validateOnly: BOOLEAN,
   acceptLoss: BOOLEAN,
-  downloadedTopics: TOPICS
+  downloadedTopics: listOf(STRING)
 })
 const RESTORE_TOPIC = strict<RestoreTopicOptions>({
   newName: STRING,
