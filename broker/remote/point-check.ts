@@ -22,6 +22,8 @@ export interface PointCheck extends Pick<Walk, 'depth' | 'pace' | 'pause'> {
   bucketOf(archiveId: string, image: MetadataImage): Bucket
   /** The names of the topics that a restore would select. Empty for all. */
   readonly topics: readonly string[]
+  /** Leaves out the internal topics, which only a restore of the cluster needs. */
+  readonly omitsInternal?: boolean
 }
 
 export function withTopicName(image: MetadataImage | undefined, damage: Damage): BackupDamage {
@@ -44,7 +46,11 @@ export async function openPoint(check: PointCheck, key: string): Promise<OpenedP
     .catch((error: unknown): undefined => {
       if (damageCodeOf(error) === undefined) throw error
     })
-  const selected = image && selectTopics({ image, partitions: new Map() }, topics)
+  const selected =
+    image &&
+    selectTopics({ image, partitions: new Map() }, topics).filter(
+      ({ name }) => !check.omitsInternal || topics.includes(name)
+    )
   const walk: Walk = {
     ...check,
     bucketOf: (id) => (image === undefined || id === archiveIdOf(key) ? bucket : check.bucketOf(id, image)),

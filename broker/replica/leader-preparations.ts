@@ -32,6 +32,8 @@ export class LeaderPreparations {
   readonly all: LeaderPreparation[] = []
   /** The latest error of each partition whose preparation is being retried. */
   readonly failures = new Map<Partition, string>()
+  /** The errors behind `failures`, until an attempt changes the log. */
+  readonly obstacles = new WeakMap<Partition, unknown>()
   readonly #ports: Pick<Ports, 'logger' | 'timers'>
 
   constructor(ports: Pick<Ports, 'logger' | 'timers'>) {
@@ -45,6 +47,7 @@ export class LeaderPreparations {
   /** Resolves once the log is prepared or `signal` is aborted. */
   async run(partition: Partition, signal: AbortSignal): Promise<void> {
     const change = async (act: () => unknown) => {
+      this.obstacles.delete(partition)
       await partition.transitions.run(async () => {
         if (!signal.aborted) await act()
       })
@@ -66,6 +69,7 @@ export class LeaderPreparations {
         this.failures.delete(partition)
         return
       } catch (error) {
+        if (!signal.aborted) this.obstacles.set(partition, error)
         this.#failed(run, (error as Error).message)
       }
       await sleep(this.#ports.timers, backoffMs)

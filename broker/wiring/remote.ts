@@ -65,7 +65,8 @@ export function createRemote(ports: Ports, membership: ClusterMembership, backen
       verifyBackup: (request, caller) => backup.verify(request, caller),
       describeBackup: (caller) => backup.describe(caller),
       restoreCluster: (request, caller) => restore.admin.start(request, caller),
-      describeRestore: () => restore.admin.describe()
+      restoreTopic: (request, caller) => restore.admin.restoreTopic(request, caller),
+      describeRestore: (topic) => restore.admin.describe(topic)
     }),
     forBrokers: parts.flatMap((part) => part.forBrokers ?? []),
     status: () => {

@@ -1,11 +1,15 @@
-// Creates the components that restore the cluster from a bucket. They are idle unless the metadata has a running restore.
+// Creates the components that restore the cluster or a topic. They are idle unless the metadata has a running restore.
 
 import type { Access } from '../../src/access/authorizer.ts'
-import { isRestoring } from '../../src/metadata/restore.ts'
+import { getOrCreate } from '../../src/base/maps.ts'
+import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
 import { unary, type Handler, type Ports } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
+import type { LogManager } from '../log/log-manager.ts'
 import type { Archives } from '../remote/archives.ts'
+import { LogRestorer } from '../remote/restore/log-restorer.ts'
 import { RestoreAdmin } from '../remote/restore/restore-admin.ts'
+import { isRunning, restoreIdOf, WHOLE_CLUSTER } from '../remote/restore/restore-calls.ts'
 import { restoredEnd, RunningRestore } from '../remote/restore/running-restore.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { ClusterMembership } from './membership.ts'
@@ -20,43 +24,66 @@ export interface Restore {
 interface RestoreBackends {
   readonly access: Access
   readonly archives: Archives
+  readonly logs: LogManager
+  readonly memory: MemoryBudget
   readonly replicas: ReplicaManager
 }
 
 export function createRestore(
-  { clock, logger, onInternalError, timers }: Ports,
+  { clock, logger, onInternalError, random, timers }: Ports,
   { brokerCalls, brokerEpoch, brokerId, image, link, metadata }: ClusterMembership,
-  { access, archives, replicas }: RestoreBackends
+  { access, archives, logs, memory, replicas }: RestoreBackends
 ): Restore {
-  const deps = { clock, logger, onInternalError, timers, archives, brokerCalls, brokerEpoch, brokerId, image, link }
-  let running: RunningRestore | undefined
-  let isClosed = false
-  const refresh = () => {
-    if (isRestoring(image()) && !isClosed) running ??= new RunningRestore(deps, image().restore!)
-    else {
-      running?.close()
-      running = undefined
-    }
-    return running
+  const deps = {
+    clock,
+    logger,
+    onInternalError,
+    random,
+    timers,
+    archives,
+    brokerCalls,
+    brokerEpoch,
+    brokerId,
+    image,
+    link
   }
+  const restorer = new LogRestorer(deps, memory.remoteTransferBytes / 4)
+  const running = new Map<string, RunningRestore>()
+  let isClosed = false
+  const start = (id: string) => getOrCreate(running, id, () => new RunningRestore(deps, id))
+  const refresh = () => {
+    for (const [id, restore] of running) {
+      if (isRunning(image(), id) && !isClosed) continue
+      restore.close()
+      running.delete(id)
+    }
+    if (isClosed) return
+    if (isRunning(image(), WHOLE_CLUSTER)) start(WHOLE_CLUSTER)
+    for (const { id, source } of image().topics.values()) if (source?.isDone === false) start(id)
+  }
+  const idOf = (topicId: string) => restoreIdOf(image().topics.get(topicId))
   metadata.subscribe(() => {
     refresh()
     return Promise.resolve()
   })
   replicas.preparations.all.push({
-    isNeeded: (partition) => isRestoring(image()) && restoredEnd(image(), partition) !== undefined,
+    isNeeded: (partition) =>
+      isRunning(image(), idOf(partition.topicId)) && restoredEnd(image(), partition) !== undefined,
     // The replicas learn of a metadata change before the subscription above does.
     prepare: (run) =>
-      refresh()?.logs.restore(run, restoredEnd(image(), run.partition)!) ?? Promise.reject(new Error('shutting down'))
+      isClosed
+        ? Promise.reject(new Error('shutting down'))
+        : restorer.restore(run, start(idOf(run.partition.topicId)!), restoredEnd(image(), run.partition)!)
   })
   return {
-    admin: new RestoreAdmin(deps, access),
+    admin: new RestoreAdmin(deps, access, logs),
     forBrokers: [
-      unary(methods.replica.inspectRestore, () =>
-        Promise.resolve(running?.inspect(replicas) ?? { restored: [], problems: [] })
+      unary(methods.replica.inspectRestore, ({ topicId = WHOLE_CLUSTER }) =>
+        Promise.resolve(running.get(topicId)?.inspect(replicas) ?? { restored: [], problems: [] })
       )
     ],
-    problems: () => (running?.problem === undefined ? [] : [`the restore cannot continue: ${running.problem}`]),
+    problems: () =>
+      [...running.values()].flatMap(({ problem }) => (problem ? `the restore cannot continue: ${problem}` : [])),
     close: () => {
       isClosed = true
       refresh()

@@ -58,7 +58,7 @@ function detailsOf(image: MetadataImage, command: Command, observed: Observation
   if (command.kind === 'reportMissingRecords' && image.featureLevel >= DISK_FAULT_LEVEL) {
     return { cause: 'log-conflict', broker: command.brokerId }
   }
-  if (command.kind === 'beginRestore' || command.kind === 'importRestored') return {}
+  if (command.kind === 'beginRestore' || command.kind === 'importRestored' || command.kind === 'restoreTopic') return {}
   if (command.kind === 'alterMirror') {
     const isAutomatic = ['syncTopics', 'syncAcls', 'stopTopics'].includes(command.change.action)
     return isAutomatic ? { cause: 'mirror', detail: command.name } : {}

@@ -16,25 +16,41 @@ export function restoreService(
 ): readonly Handler[] {
   const { clock, controller } = deps
   return [
-    unary(methods.brokerLink.alterRestore, async ({ begin, brokerEpoch, brokerId, finish, step }) => {
-      const common = { brokerId, brokerEpoch, placement: placementOptions(deps) }
-      if (begin) {
-        const { archiveId, archives, pointSequence, pointTimeMs, topics, url } = begin
-        checkNames([archiveId, ...archives.map(({ id }) => id)])
-        checkNames(topics)
-        const source = { url, archiveId, pointSequence, pointTimeMs, topics }
-        // The old cluster kept running after the point, like the lost part of a quorum.
-        const epochBase = nextEpoch(Math.max(begin.epochCeiling, 0), clock.wallMs())
-        const origin = clientOrigin(begin.principal, begin.host)
-        await controller.submit({ kind: 'beginRestore', ...begin, ...common, source, epochBase }, '', origin)
-      } else if (step) {
-        checkNames(step.topics.map(({ topicId }) => topicId))
-        await controller.submit({ kind: 'importRestored', ...step, ...common, records: decodeRecords(step.records) })
-      } else if (finish === true) await controller.submit({ kind: 'finishRestore', ...common })
-      // This also paces the steps, so that brokers create the logs of one before they receive the next.
-      await waitForBrokers(deps)
-      return {}
-    })
+    unary(
+      methods.brokerLink.alterRestore,
+      async ({ begin, brokerEpoch, brokerId, finish, finishedTopicId, loss, step, topic }) => {
+        const common = { brokerId, brokerEpoch, placement: placementOptions(deps) }
+        if (begin) {
+          const { archiveId, archives, pointSequence, pointTimeMs, topics, url } = begin
+          checkNames([archiveId, ...archives.map(({ id }) => id)])
+          checkNames(topics)
+          const { acceptsLoss = false, downloadedTopics } = begin
+          checkNames(downloadedTopics)
+          const options = acceptsLoss || downloadedTopics.length > 0 ? { acceptsLoss, downloadedTopics } : undefined
+          const source = { url, archiveId, pointSequence, pointTimeMs, topics }
+          // The old cluster kept running after the point, like the lost part of a quorum.
+          const epochBase = nextEpoch(Math.max(begin.epochCeiling, 0), clock.wallMs())
+          const origin = clientOrigin(begin.principal, begin.host)
+          await controller.submit({ kind: 'beginRestore', ...begin, ...common, source, epochBase, options }, '', origin)
+        } else if (step) {
+          checkNames(step.topics.map(({ topicId }) => topicId))
+          await controller.submit({ kind: 'importRestored', ...step, ...common, records: decodeRecords(step.records) })
+        } else if (topic?.topic) {
+          const { acceptsLoss, archiveId, pointSequence, pointTimeMs, sourceTopicId, validateOnly } = topic
+          checkNames([archiveId, sourceTopicId, topic.topic.topicId])
+          const source = { sourceTopicId, archiveId, pointSequence, pointTimeMs, acceptsLoss }
+          const command = { ...common, topic: topic.topic, records: decodeRecords(topic.records), source, validateOnly }
+          await controller.submit({ kind: 'restoreTopic', ...command }, '', clientOrigin(topic.principal, topic.host))
+        } else if (loss) {
+          await controller.submit({ kind: 'recordRestoreLoss', ...loss, ...common })
+        } else if (finishedTopicId) {
+          await controller.submit({ kind: 'finishTopicRestore', ...common, topicId: finishedTopicId })
+        } else if (finish === true) await controller.submit({ kind: 'finishRestore', ...common })
+        // This also paces the steps, so that brokers create the logs of one before they receive the next.
+        await waitForBrokers(deps)
+        return {}
+      }
+    )
   ]
 }
 

@@ -5,6 +5,7 @@ import { err, errFrom } from '../../src/base/error-code.ts'
 import { currentBackup, type BackupState, type RoundRef } from '../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { currentArchive } from '../../src/metadata/remote.ts'
+import { pinnedSequence } from '../../src/metadata/restore.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
@@ -32,6 +33,8 @@ export function commitBackup(image: MetadataImage, command: CommitBackup): Comma
   if (role === 'floor') {
     if (state?.newest === undefined || sequence > state.newest.sequence)
       return err('INVALID_REQUEST', 'the newest restore point cannot expire')
+    if (sequence > pinnedSequence(image))
+      return err('INVALID_UPDATE_VERSION', 'a topic is being restored from an earlier point')
     return sequence > state.floor!.sequence ? save({ ...state, floor: round }) : accept(undefined, [])
   }
   if (state?.latest.key === key) return accept(undefined, [])

@@ -31,6 +31,7 @@ import { completeMoves, movePartitions } from './reassignment-commands.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { alterPartition } from './alter-partition.ts'
 import { addPartitions, createTopics } from './topic-commands.ts'
+import { finishTopicRestore, recordRestoreLoss, restoreTopic } from './topic-restore-commands.ts'
 import {
   deleteTopics,
   discardDeletedTopics,
@@ -121,6 +122,9 @@ const HANDLERS = {
   beginRestore,
   importRestored,
   finishRestore,
+  restoreTopic,
+  finishTopicRestore,
+  recordRestoreLoss,
   electNewestLogs,
   reportMissingRecords,
   reconcileLeaders,

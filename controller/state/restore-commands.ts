@@ -8,7 +8,14 @@ import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord, RecordKind } from '../../src/metadata/records.ts'
 import { REMOTE_LEVEL } from '../../src/metadata/remote.ts'
-import { epochCeiling, isSameSource, type RestoreSource } from '../../src/metadata/restore.ts'
+import {
+  epochCeiling,
+  isRestoring,
+  isSameSource,
+  TOPIC_RESTORE_LEVEL,
+  type RestoreOptions,
+  type RestoreSource
+} from '../../src/metadata/restore.ts'
 import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
@@ -32,7 +39,7 @@ const IMPORTED_KINDS: ReadonlySet<RecordKind> = new Set([
   'tierHead'
 ])
 
-interface RestoreCommand {
+export interface RestoreCommand {
   readonly brokerId: number
   readonly brokerEpoch: number
 }
@@ -42,6 +49,7 @@ type PlacementOptions = Pick<CreateTopics, 'defaults' | 'limits' | 'partitionsMa
 export interface BeginRestore extends RestoreCommand {
   readonly kind: 'beginRestore'
   readonly source: RestoreSource
+  readonly options?: RestoreOptions | undefined
   /** The archives that the restore point may refer to. */
   readonly archives: readonly { readonly id: string; readonly url: string }[]
   /** A number above any `epochCeiling` that the old cluster can have reached. */
@@ -54,8 +62,16 @@ export interface BeginRestore extends RestoreCommand {
 }
 
 export function beginRestore(image: MetadataImage, command: BeginRestore): CommandResult<undefined> {
-  const { archives, brokerEpoch, brokerId, epochBase, source, validateOnly } = command
-  if (image.restore !== undefined && isSameSource(image.restore, source)) return accept(undefined, [])
+  const { archives, brokerEpoch, brokerId, epochBase, options, source, validateOnly } = command
+  const unsupported = options && checkFeatureLevel(image, TOPIC_RESTORE_LEVEL, 'this option of a restore')
+  if (unsupported !== undefined) return errFrom(unsupported)
+  const { restore } = image
+  if (restore !== undefined && isSameSource(restore, source)) {
+    if (validateOnly || !isRestoring(image) || options?.acceptsLoss !== true) return accept(undefined, [])
+    return accept(undefined, [
+      { kind: 'restore', ...restore, options: { ...(restore.options ?? options), acceptsLoss: true } }
+    ])
+  }
   const error =
     checkBrokerEpoch(image, brokerId, brokerEpoch) ??
     checkFeatureLevel(image, REMOTE_LEVEL, 'a restore') ??
@@ -65,7 +81,7 @@ export function beginRestore(image: MetadataImage, command: BeginRestore): Comma
   if (error !== undefined) return errFrom(error)
   if (validateOnly) return accept(undefined, [])
   return accept(undefined, [
-    { kind: 'restore', ...source, state: 'metadata', steps: 0, epochBase },
+    { kind: 'restore', ...source, state: 'metadata', steps: 0, epochBase, ...(options && { options }) },
     { kind: 'producerIds', nextProducerId: (epochBase + image.offset) * PRODUCER_ID_BLOCK },
     // Retention would otherwise delete the records of an old backup at once.
     { kind: 'config', scope: 'broker', name: '', key: 'log.cleanup.paused', value: 'true' },
@@ -191,7 +207,10 @@ export function importRestored(image: MetadataImage, command: ImportRestored): C
 }
 
 /** Rejects what could not be replayed, and any change to a topic that the step does not create. */
-function checkImport(image: MetadataImage, { records, topics }: ImportRestored): Fault | undefined {
+export function checkImport(
+  image: MetadataImage,
+  { records, topics }: Pick<ImportRestored, 'records' | 'topics'>
+): Fault | undefined {
   const ids = new Set(topics.map(({ topicId }) => topicId).filter((id) => !image.topics.has(id)))
   if (ids.size < topics.length) return fault('INVALID_REQUEST', 'the id of a restored topic is already in use')
   const mirrors = new Set<string>()

@@ -187,6 +187,8 @@ function createTopic(
  */
 export function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: TopicImage): number {
   if (image.featureLevel === OLDEST_FEATURE_LEVEL || image.restore !== undefined) return epochCeiling(image) + 1
+  // In a restored topic, a lower epoch would mark a new partition as a read-only copy.
+  if (topicByName(image, name)?.restored !== undefined) return image.offset + 1
   if (deletedTopicsNamed(image, name).length > 0) return image.offset + 1
   return replaced !== undefined || mayHaveExisted(image.deletedTopicNames, name) ? image.offset + 1 : 0
 }

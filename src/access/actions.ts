@@ -48,6 +48,8 @@ export const ACTIONS = {
   deleteTopic: on('TOPIC', 'DELETE', 'DeleteTopics'),
   /** Producers often have CREATE for auto-creation, which alone must not bring back what an operator has deleted. */
   undeleteTopic: { also: ['createTopic'], ...on('TOPIC', 'DELETE') },
+  /** READ applies to the original, and CREATE to the new name. `planAccess` has further conditions. */
+  restoreTopic: { also: ['createTopic'], ...on('TOPIC', 'READ', 'Backups/RestoreTopic') },
   addPartitions: on('TOPIC', 'ALTER', 'CreatePartitions'),
   deleteRecords: on('TOPIC', 'DELETE', 'DeleteRecords', 'Data/TrimPartition'),
   describeProducers: on('TOPIC', 'READ', 'DescribeProducers', 'Data/DescribeProducers'),

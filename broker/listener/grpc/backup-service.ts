@@ -1,5 +1,6 @@
 // The gRPC Backups service: authorization, auditing, and hiding the topics that the caller may not describe.
 
+import type { ActionName } from '../../../src/access/actions.ts'
 import { NO_METADATA, type Access } from '../../../src/access/authorizer.ts'
 import { withoutCredentials } from '../../../src/base/bucket-url.ts'
 import { throwIf, valueOf } from '../../../src/base/error-code.ts'
@@ -14,6 +15,7 @@ import type {
   ProbeBucketResponse,
   RestoreClusterRequest,
   RestoreClusterResponse,
+  RestoreTopicRequest,
   VerifyBackupRequest,
   VerifyBackupResponse
 } from '../../../src/rpc/messages.ts'
@@ -31,19 +33,21 @@ export interface BackupServiceDependencies {
   verifyBackup(request: VerifyBackupRequest, caller: RoutedCaller): Promise<VerifyBackupResponse>
   describeBackup(caller: RoutedCaller): Promise<DescribeBackupResponse>
   restoreCluster(request: RestoreClusterRequest, caller: RoutedCaller): Promise<RestoreClusterResponse>
-  describeRestore(): Promise<DescribeRestoreResponse>
+  restoreTopic(request: RestoreTopicRequest, caller: RoutedCaller): Promise<RestoreClusterResponse>
+  describeRestore(topic: string): Promise<DescribeRestoreResponse>
 }
 
 export function backupService(deps: BackupServiceDependencies): readonly Handler[] {
   const { access, image } = deps
   const { backups } = methods
   const serve = <Req, Res>(
-    action: 'describeCluster' | 'backUpCluster',
+    action: ActionName | ((request: Req) => [action: ActionName, name: string]),
     method: Method<Req, Res>,
     handle: (caller: RoutedCaller, request: Req) => Promise<Res>
   ) =>
     unary(method, async (request, { forwarded, principal, signal, timeoutMs }) => {
-      throwIf(access.authorize(principal, action) ?? (image().offset < 0 ? NO_METADATA : undefined))
+      const [needed, name] = typeof action === 'string' ? [action] : action(request)
+      throwIf(access.authorize(principal, needed, name) ?? (image().offset < 0 ? NO_METADATA : undefined))
       return await handle({ forwarded, principal, signal, timeoutMs }, request)
     })
   const isVisible = ({ principal }: RoutedCaller, { topic }: BackupProblem | BackupDamage) =>
@@ -77,9 +81,19 @@ export function backupService(deps: BackupServiceDependencies): readonly Handler
         problems: redact(caller, status.problems)
       }
     }),
-    serve('describeCluster', backups.describeRestore, async (caller) => {
-      const status = await deps.describeRestore()
+    serve(toDescribeRestore, backups.describeRestore, async (caller, { topic }) => {
+      const status = await deps.describeRestore(topic)
       return { ...status, problems: redact(caller, status.problems) }
+    }),
+    serve(toRestoreTopic, backups.restoreTopic, async (caller, request) => {
+      const name = request.newName || request.topic
+      throwIf(access.authorize(caller.principal, 'createTopic', name))
+      const result = await resultOf(deps.restoreTopic(request, caller))
+      const { dryRun, ...selection } = request
+      if (dryRun) return valueOf(result)
+      const fault = result.ok ? undefined : result.fault
+      access.audit(caller.principal, { method: 'RestoreTopic', resource: `TOPIC:${name}`, request: selection, fault })
+      return valueOf(result)
     }),
     serve('backUpCluster', backups.restoreCluster, async (caller, request) => {
       const result = await resultOf(deps.restoreCluster(request, caller))
@@ -94,4 +108,12 @@ export function backupService(deps: BackupServiceDependencies): readonly Handler
       return valueOf(result)
     })
   ]
+}
+
+function toDescribeRestore({ topic }: { readonly topic: string }): [ActionName, string] {
+  return [topic ? 'describeTopic' : 'describeCluster', topic]
+}
+
+function toRestoreTopic({ topic }: { readonly topic: string }): [ActionName, string] {
+  return ['restoreTopic', topic]
 }

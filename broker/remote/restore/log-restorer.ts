@@ -1,41 +1,53 @@
 // Fills the log of an elected leader from the restore point, before it serves clients or followers. The batches keep
 // their offsets and leader epochs, so any replica's log is a prefix of the same records, and the next leader continues it.
 
-import { partitionKey, readBatches } from '../../../src/archive/backup/partition-index.ts'
-import type { RestorePoint } from '../../../src/archive/backup/point.ts'
+import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
 import { noop, Semaphore, yieldToEventLoop } from '../../../src/base/async.ts'
 import { throwIf, valueOf, weirError } from '../../../src/base/error-code.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
+import { UNKNOWN_END } from '../../../src/metadata/restore.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import { buildBatch, type NewRecord } from '../../../src/records/builder.ts'
-import { PADDING_OFFSETS_MAX, paddingBatch } from '../../../src/records/padding.ts'
 import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
 import { recordCodec } from '../../group/group-record-codec.ts'
 import { CopyWriter } from '../../replica/copy-writer.ts'
 import type { PreparationRun } from '../../replica/leader-preparations.ts'
+import { isExcluded } from '../backup/selection.ts'
 import { GroupRepairs } from './group-repairs.ts'
+import { PieceWriter, recordLoss } from './piece-writer.ts'
+import { readPieces, type SalvagedPoint } from './point-reader.ts'
 import type { RestoreDependencies } from './restore-calls.ts'
 
 /** Each download holds two extents in memory. */
+const DOWNLOAD_BYTES = 2 * 1024 * 1024
 const DOWNLOADS_MAX = 8
-const GROUP_DOWNLOADS_MAX = 4
 const BATCH_BYTES = 128 * 1024
+export const DAMAGE_REMEDY = 'put the object back, or repeat the restore with --accept-loss'
+
+/** The methods reject with ObjectStoreError. */
+export interface PointSource {
+  readonly acceptsLoss: boolean
+  loadPoint(): Promise<SalvagedPoint>
+  /** Resolves with the key of the point's marker. */
+  findPoint(): Promise<string>
+}
 
 export class LogRestorer {
   readonly #deps: RestoreDependencies
-  readonly #loadPoint: () => Promise<RestorePoint>
-  readonly #downloads = new Semaphore(DOWNLOADS_MAX)
+  readonly #downloads: Semaphore
   /** Groups must not wait for the largest topics. */
-  readonly #groupDownloads = new Semaphore(GROUP_DOWNLOADS_MAX)
+  readonly #groupDownloads: Semaphore
 
-  constructor(deps: RestoreDependencies, loadPoint: () => Promise<RestorePoint>) {
+  constructor(deps: RestoreDependencies, memoryBytes: number) {
+    const downloads = Math.min(Math.floor(memoryBytes / DOWNLOAD_BYTES / 1.5), DOWNLOADS_MAX)
     this.#deps = deps
-    this.#loadPoint = loadPoint
+    this.#downloads = new Semaphore(Math.max(downloads, 1))
+    this.#groupDownloads = new Semaphore(Math.max(downloads >> 1, 1))
   }
 
-  /** A tiered log must already have been restarted at its head. After a rejection, the next call continues. */
-  async restore(run: PreparationRun, endOffset: number): Promise<void> {
+  /** A log that inherits a tier must have been restarted at its head. After a rejection, the next call continues. */
+  async restore(run: PreparationRun, source: PointSource, endOffset: number): Promise<void> {
     const { log, topic } = run.partition
     const offset = log.copy!.startOffset
     if (log.logEndOffset < offset) {
@@ -43,8 +55,10 @@ export class LogRestorer {
       if (!(await run.change(() => log.truncation.restart(point)))) return
     }
     const downloads = topic === OFFSETS_TOPIC ? this.#groupDownloads : this.#downloads
-    if (log.logEndOffset < endOffset)
-      await downloads.run(() => this.#download(run)).catch((error: unknown) => this.#giveUp(run, endOffset, error))
+    // Accepted damage must not be reported while this attempt waits for its turn.
+    if (this.#acceptsLoss(run, source)) await run.change(noop)
+    if (endOffset === UNKNOWN_END && source.acceptsLoss) await this.#reportLostIndex(run, source)
+    if (log.logEndOffset < endOffset) await downloads.run(() => this.#download(run, source, endOffset))
     if (topic === OFFSETS_TOPIC) await downloads.run(() => this.#repairGroups(run, endOffset))
     await run.change(async () => {
       // The log start may have moved after the head was committed.
@@ -53,31 +67,42 @@ export class LogRestorer {
     })
   }
 
-  async #download(run: PreparationRun): Promise<void> {
-    if (run.signal.aborted) return
-    const { index: partition, log, topicId } = run.partition
-    const backup = (await this.#loadPoint()).partitions.get(partitionKey({ topicId, partition }))!
-    if (log.logEndOffset < backup.baseOffset) {
-      throw weirError('KAFKA_STORAGE_ERROR', `the tiered records before offset ${backup.baseOffset} are not available`)
-    }
-    for await (const bytes of readBatches(this.#deps.archives, backup, log.logEndOffset)) {
-      if (!(await append(run, bytes))) return
-    }
-    await padToEnd(run, backup.endOffset, Math.max(backup.lastEpoch, 0))
+  #sourceTopicId({ partition: { topicId } }: PreparationRun): string {
+    return this.#deps.image().topics.get(topicId)?.source?.sourceTopicId ?? topicId
   }
 
-  /**
-   * Skips the rest of a damaged backup if the operator has excluded the topic, and otherwise rethrows `error`. An
-   * internal topic cannot be deleted, so one lost object would keep the restore from ever finishing.
-   */
-  async #giveUp(run: PreparationRun, endOffset: number, error: unknown): Promise<void> {
-    const { config, index: partition, leaderEpoch, log, topic, topicId } = run.partition
-    const isDamaged = error instanceof ObjectStoreError && (error.code === 'missing' || error.code === 'corrupt')
-    if (!isDamaged || config['remote.backup.enable'] || isMirrored(this.#deps.image().topics.get(topicId))) throw error
-    const fields = { topic, partition, fromOffset: log.logEndOffset, beforeOffset: endOffset, reason: error.message }
-    this.#deps.logger.warn('skipping the rest of a damaged backup', fields)
-    // With the new epoch, a replica that has the real batches notices that its log differs.
-    await padToEnd(run, endOffset, leaderEpoch)
+  /** Excluding a topic from the backup also accepts its loss, unless a mirror may have copied that setting. */
+  #acceptsLoss({ partition: { config, topicId } }: PreparationRun, source: PointSource): boolean {
+    return source.acceptsLoss || !(config['remote.backup.enable'] || isMirrored(this.#deps.image().topics.get(topicId)))
+  }
+
+  async #reportLostIndex(run: PreparationRun, source: PointSource): Promise<void> {
+    const { image } = await source.loadPoint()
+    const topic = image.topics.get(this.#sourceTopicId(run))
+    if (topic !== undefined && !isExcluded(image, topic)) await recordLoss(this.#deps, run)
+  }
+
+  async #download(run: PreparationRun, source: PointSource, endOffset: number): Promise<void> {
+    if (run.signal.aborted) return
+    const { index: partition, log } = run.partition
+    const topicId = this.#sourceTopicId(run)
+    const point = await source.loadPoint()
+    const backup = point.partitions.get(partitionKey({ topicId, partition }))
+    const writer = new PieceWriter(this.#deps, run, endOffset, async ({ code, message }, toOffset) => {
+      // In a bucket that is not mounted, every object is missing.
+      await source.findPoint()
+      if (this.#acceptsLoss(run, source)) return
+      throw new ObjectStoreError(code, `offsets ${log.logEndOffset} to ${toOffset - 1}: ${message}; ${DAMAGE_REMEDY}`)
+    })
+    const pieces =
+      backup?.endOffset === endOffset
+        ? readPieces(this.#deps.archives, point, backup, log.logEndOffset)
+        : [{ endOffset, content: point.indexError ?? new ObjectStoreError('missing', 'no index has them') }]
+    for await (const piece of pieces) {
+      if (run.signal.aborted) return
+      await writer.write(piece)
+    }
+    await writer.finish(backup?.lastEpoch ?? -1)
   }
 
   async #repairGroups(run: PreparationRun, restoredEnd: number): Promise<void> {
@@ -111,24 +136,5 @@ export class LogRestorer {
       // A leader may postpone these markers, but a running coordinator would not notice them.
       throwIf(new CopyWriter(run.partition, this.#deps, noop).abortOpen()?.fault)
     })
-  }
-}
-
-function append(run: PreparationRun, bytes: Uint8Array): Promise<boolean> {
-  const { log } = run.partition
-  return run.change(async () => {
-    throwIf(log.health.admitProduced(bytes.length))
-    // Waiting for the previous append bounds the unflushed data.
-    await log.flusher.flushTo(log.logEndOffset)
-    valueOf(log.appendReplicated(bytes))
-  })
-}
-
-/** Compaction or a mirror may have left a gap at the end. Its offsets must not be used again. */
-async function padToEnd(run: PreparationRun, endOffset: number, epoch: number): Promise<void> {
-  const { log } = run.partition
-  for (let from = log.logEndOffset; from < endOffset; from = log.logEndOffset) {
-    const batch = paddingBatch(from, Math.min(endOffset, from + PADDING_OFFSETS_MAX), epoch)
-    if (!(await append(run, batch))) return
   }
 }

@@ -11,7 +11,7 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { mirrorRecords } from '../../../src/metadata/mirror-records.ts'
 import type { MirrorImage, MirrorStop } from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
-import { UNKNOWN_END } from '../../../src/metadata/restore.ts'
+import { TOPIC_RESTORE_LEVEL, UNKNOWN_END } from '../../../src/metadata/restore.ts'
 import { skipSchemaIds } from '../../../src/metadata/schema-registry.ts'
 import type { RestoreStep, RestoreStepTopic } from '../../../src/rpc/messages.ts'
 import { inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
@@ -29,19 +29,23 @@ const RESTORED: MirrorStop = {
 interface Unit {
   readonly topic?: RestoreStepTopic
   readonly records: readonly MetadataRecord[]
+  /** The number of records that do not count toward the size of a step. */
+  readonly uncounted?: number
 }
 
 /** Yields at least one step. All ACLs precede the users and the topics, so that no record is exposed in between. */
 export function* metadataSteps(
   point: RestorePoint,
   names: readonly string[],
-  featureLevel: number
+  featureLevel: number,
+  downloadedTopics: readonly string[] = []
 ): Generator<RestoreStep> {
   const topics = selectTopics(point, names)
+  const downloaded = new Set(downloadedTopics)
   const groups = [
     ...grouped([...accessUnits(point.image), ...settingUnits(point.image), { records: [skipSchemaIds(point.image)] }]),
     ...selectMirrors(point.image, names, topics).map((mirror) => [mirrorUnit(mirror)]),
-    ...grouped(topics.map((topic) => topicUnit(point, topic, featureLevel)))
+    ...grouped(topics.map((topic) => topicUnit(point, topic, featureLevel, downloaded.has(topic.name))))
   ]
   for (const [step, units] of groups.entries()) {
     yield {
@@ -57,7 +61,7 @@ function grouped(units: readonly Unit[]): Unit[][] {
   const groups: Unit[][] = [[]]
   let items = 0
   for (const unit of units) {
-    const size = unit.records.length + (unit.topic?.endOffsets.length ?? 0)
+    const size = unit.records.length - (unit.uncounted ?? 0) + (unit.topic?.endOffsets.length ?? 0)
     if (items > 0 && items + size > STEP_ITEMS) {
       groups.push([])
       items = 0
@@ -114,21 +118,40 @@ function mirrorUnit(mirror: MirrorImage): Unit {
   }
 }
 
-function topicUnit(point: RestorePoint, topic: SelectedTopic, featureLevel: number): Unit {
-  const { backups, firstCheckedEpochs, hasJobs, id: topicId, mirror, name, replicationFactor } = topic
+function topicUnit(point: RestorePoint, topic: SelectedTopic, featureLevel: number, isDownloaded: boolean): Unit {
+  const { backups, id: topicId, mirror, name } = topic
   const records: MetadataRecord[] = settingRecords('topic', topicId, point.image.configs.topics.get(topicId))
   if (isInternalTopic(point.image, name)) records.push(...internalFlag(featureLevel, topicId))
-  if (hasJobs) records.push({ kind: 'jobTopic', topicId })
-  if (firstCheckedEpochs) records.push({ kind: 'checkedEpochs', topicId, epochs: firstCheckedEpochs })
+  records.push(...jobRecords(topic, topicId))
   if (mirror) {
     const stopped = mirror.state === 'copying' && ({ state: 'stopped', stop: RESTORED } as const)
     records.push({ kind: 'topicMirror', topicId, ...mirror, ...stopped })
   }
-  for (const [partition, backup] of backups.entries()) {
+  const heads = backups.flatMap((backup, partition): MetadataRecord[] => {
     const head = inheritedHead(point, backup)
-    if (head !== undefined) records.push({ kind: 'tierHead', topicId, partition, head })
+    return head === undefined || isDownloaded ? [] : [{ kind: 'tierHead', topicId, partition, head }]
+  })
+  // The steps must stay the same if a lost index returns. Release 0.4 counts the heads.
+  const uncounted = featureLevel >= TOPIC_RESTORE_LEVEL ? heads.length : 0
+  return { topic: stepTopic(topic), records: [...records, ...heads], uncounted }
+}
+
+/** Describes a topic that is restored alone. Its retention is unlimited, because its records may already be too old. */
+export function singleTopic({ image }: RestorePoint, topic: SelectedTopic, name: string, topicId: string) {
+  const settings = new Map(image.configs.topics.get(topic.id)).set('retention.ms', '-1').set('retention.bytes', '-1')
+  return {
+    topic: { ...stepTopic(topic), name, topicId },
+    records: [...settingRecords('topic', topicId, settings), ...jobRecords(topic, topicId)]
   }
+}
+
+function* jobRecords({ firstCheckedEpochs, hasJobs }: SelectedTopic, topicId: string): Generator<MetadataRecord> {
+  if (hasJobs) yield { kind: 'jobTopic', topicId }
+  if (firstCheckedEpochs) yield { kind: 'checkedEpochs', topicId, epochs: firstCheckedEpochs }
+}
+
+function stepTopic({ backups, id: topicId, name, replicationFactor }: SelectedTopic): RestoreStepTopic {
   const startOffsets = backups.map((backup) => backup?.logStartOffset ?? 0)
   const endOffsets = backups.map((backup) => backup?.endOffset ?? UNKNOWN_END)
-  return { topic: { name, topicId, replicationFactor, startOffsets, endOffsets }, records }
+  return { name, topicId, replicationFactor, startOffsets, endOffsets }
 }

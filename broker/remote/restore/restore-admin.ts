@@ -1,27 +1,38 @@
 // Handles the requests that start and describe a restore. The caller has authorized them.
 
 import type { Access } from '../../../src/access/authorizer.ts'
-import { readPoint, type RestorePoint } from '../../../src/archive/backup/point.ts'
+import type { RestorePoint } from '../../../src/archive/backup/point.ts'
+import type { Bucket } from '../../../src/archive/bucket.ts'
+import { archiveIdOf } from '../../../src/archive/keys.ts'
 import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { bucketUrlFault } from '../../../src/base/bucket-url.ts'
-import { throwIf, weirError } from '../../../src/base/error-code.ts'
+import { fault, throwIf, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { principalText, type Principal } from '../../../src/base/principal.ts'
+import { encodeJoined } from '../../../src/metadata/codec.ts'
+import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
+import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import { checkItemCount } from '../../../src/metadata/item-limit.ts'
 import { REMOTE_LEVEL } from '../../../src/metadata/remote.ts'
-import { epochCeiling, isRestoring } from '../../../src/metadata/restore.ts'
-import { topicNameFault } from '../../../src/metadata/topic-name.ts'
+import { epochCeiling, isRestoring, TOPIC_RESTORE_LEVEL } from '../../../src/metadata/restore.ts'
+import { isReservedName, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type {
-  BackupProblem,
   DescribeRestoreResponse,
   RestoreClusterRequest,
   RestoreClusterResponse,
-  RestoredArchive
+  RestoredArchive,
+  RestoreTopicRequest
 } from '../../../src/rpc/messages.ts'
-import { alterRestore, measureProgress, type RestoreDependencies } from './restore-calls.ts'
-import { planRestore } from './restore-plan.ts'
-import { selectPoint } from './select-point.ts'
+import type { LogManager } from '../../log/log-manager.ts'
+import { isExcluded } from '../backup/selection.ts'
+import { singleTopic } from './metadata-steps.ts'
+import { checkPoint, type CheckedPoint } from './preflight.ts'
+import { alterRestore, isRunning, measureProgress, WHOLE_CLUSTER, type RestoreDependencies } from './restore-calls.ts'
+import { planRestore, planTopicRestore, requireTopics } from './restore-plan.ts'
+import { selectTopics } from './restored-topics.ts'
+import { selectOwnPoint, selectPoint } from './select-point.ts'
+import { planAccess } from './topic-access.ts'
 
 /** Each search opens a bucket, and holds the metadata of a whole cluster in memory. */
 const SEARCHES_MAX = 2
@@ -29,11 +40,14 @@ const SEARCHES_MAX = 2
 export class RestoreAdmin {
   readonly #deps: RestoreDependencies
   readonly #access: Access
+  readonly #logs: Pick<LogManager, 'spareBytes'>
+  readonly #pause = () => yieldToEventLoop(this.#deps.timers)
   #searches = 0
 
-  constructor(deps: RestoreDependencies, access: Access) {
+  constructor(deps: RestoreDependencies, access: Access, logs: Pick<LogManager, 'spareBytes'>) {
     this.#deps = deps
     this.#access = access
+    this.#logs = logs
   }
 
   async start(
@@ -42,15 +56,20 @@ export class RestoreAdmin {
   ): Promise<RestoreClusterResponse> {
     const deps = this.#deps
     checkItemCount(request.topics)
+    checkItemCount(request.downloadedTopics)
     throwIf(
       bucketUrlFault(request.url) ??
-        request.topics.map(topicNameFault).find(Boolean) ??
-        checkFeatureLevel(deps.image(), REMOTE_LEVEL, 'a restore')
+        [...request.topics, ...request.downloadedTopics].map(topicNameFault).find(Boolean) ??
+        checkFeatureLevel(deps.image(), REMOTE_LEVEL, 'a restore') ??
+        (request.acceptLoss ? checkFeatureLevel(deps.image(), TOPIC_RESTORE_LEVEL, '--accept-loss') : undefined)
     )
     const url = request.url.replace(/\/$/, '')
     const topics = [...new Set(request.topics)].sort()
-    const { point, warnings } = await this.#findPoint({ ...request, url })
-    const plan = planRestore(point, topics, { image: deps.image(), enforcesAcls: this.#access.isEnforced })
+    const { warnings, ...checked } = await this.#findPoint({ ...request, url })
+    const { damage, point } = checked
+    requireTopics(point, topics)
+    const downloadedTopics = this.#chooseDownloads(checked, request)
+    const plan = this.#plan(point, topics, downloadedTopics)
     await alterRestore(deps, {
       begin: {
         url,
@@ -65,37 +84,112 @@ export class RestoreAdmin {
           (sum, { partitions, replicationFactor }) => sum + partitions * replicationFactor,
           0
         ),
+        acceptsLoss: request.acceptLoss,
+        downloadedTopics,
         validateOnly: request.dryRun,
         principal: principalText(principal),
         host: principal.host
       }
     })
-    return { ...plan, warnings: [...warnings, ...plan.warnings] }
+    return { ...plan, damage, warnings: [...warnings, ...plan.warnings] }
   }
 
-  async describe(): Promise<DescribeRestoreResponse> {
+  /** The caller has checked the permissions to read the original and to create the new topic. */
+  async restoreTopic(
+    request: RestoreTopicRequest,
+    { principal }: { readonly principal: Principal }
+  ): Promise<RestoreClusterResponse> {
+    const deps = this.#deps
+    const newName = request.newName || request.topic
+    throwIf(
+      topicNameFault(request.topic) ??
+        topicNameFault(newName) ??
+        checkFeatureLevel(deps.image(), TOPIC_RESTORE_LEVEL, 'restoring a topic')
+    )
+    const internal = [request.topic, newName].find(
+      (name) => isReservedName(name) || isInternalTopic(deps.image(), name)
+    )
+    if (internal !== undefined) throw weirError('INVALID_TOPIC_EXCEPTION', `topic ${internal} is internal`)
+    const existing = topicByName(deps.image(), newName)
+    const taken = weirError('TOPIC_ALREADY_EXISTS', `topic ${newName} already exists`, 'choose another name with --as')
+    const running = existing?.source
+    if (existing !== undefined && running?.isDone !== false) throw taken
+    const { damage, original, point } = await this.#findTopic({
+      ...request,
+      atMs: request.atMs ?? running?.pointTimeMs,
+      acceptLoss: request.acceptLoss || running?.acceptsLoss === true
+    })
+    if (running && (running.sourceTopicId !== original.id || running.pointTimeMs !== point.timeMs)) throw taken
+    const image = deps.image()
+    const { acls, warnings } = planAccess(this.#access, principal, { image, old: point.image, original, newName })
+    const plan = planTopicRestore(point, { ...original, name: newName }, image)
+    if (running === undefined) throwIf(this.#checkSpace(plan))
+    const { records, topic } = singleTopic(point, original, newName, existing?.id ?? deps.random.id())
+    await alterRestore(deps, {
+      topic: {
+        topic,
+        records: encodeJoined([...records, ...acls.map((acl) => ({ kind: 'acl' as const, ...acl }))]),
+        sourceTopicId: original.id,
+        archiveId: point.archiveId,
+        pointSequence: point.sequence,
+        pointTimeMs: point.timeMs,
+        acceptsLoss: request.acceptLoss,
+        validateOnly: request.dryRun,
+        principal: principalText(principal),
+        host: principal.host
+      }
+    })
+    return { ...plan, acls: acls.length, damage, warnings: [...plan.warnings, ...warnings] }
+  }
+
+  /** With an empty name, describes the restore of the cluster. */
+  async describe(name: string): Promise<DescribeRestoreResponse> {
     const image = this.#deps.image()
-    if (image.restore === undefined) {
+    const topic = topicByName(image, name)
+    const source = name === '' ? image.restore : topic?.source
+    if (source === undefined) {
       return { state: 'none', url: '', archiveId: '', point: null, partitions: 0, restoredPartitions: 0, problems: [] }
     }
-    const { archiveId, pointSequence: sequence, pointTimeMs: timeMs, url } = image.restore
-    const state = isRestoring(image) ? 'running' : 'done'
-    return { state, url, archiveId, point: { sequence, timeMs }, ...(await measureProgress(this.#deps, image)) }
+    const { archiveId, pointSequence: sequence, pointTimeMs: timeMs } = source
+    const id = topic?.id ?? WHOLE_CLUSTER
+    const state = isRunning(image, id) ? 'running' : 'done'
+    const url = 'url' in source ? source.url : ''
+    return { state, url, archiveId, point: { sequence, timeMs }, ...(await measureProgress(this.#deps, image, id)) }
   }
 
-  async #findPoint({
-    archiveId,
-    atMs,
-    url
-  }: RestoreClusterRequest): Promise<{ readonly point: RestorePoint; readonly warnings: readonly BackupProblem[] }> {
-    if (this.#searches === SEARCHES_MAX) {
-      throw weirError(
-        'REQUEST_TIMED_OUT',
-        `${SEARCHES_MAX} earlier restore requests are still waiting for a bucket`,
-        'retry'
-      )
-    }
-    const { archives, timers } = this.#deps
+  #plan(point: RestorePoint, names: readonly string[], downloaded: readonly string[]) {
+    const target = { image: this.#deps.image(), enforcesAcls: this.#access.isEnforced, downloaded: new Set(downloaded) }
+    return planRestore(point, names, target)
+  }
+
+  /** A manifest cannot have gaps, and a cluster without a bucket could never copy the tiers that it borrows. */
+  #chooseDownloads({ damagedTiers, point }: CheckedPoint, request: RestoreClusterRequest): readonly string[] {
+    const { featureLevel, restore } = this.#deps.image()
+    if (restore !== undefined || featureLevel < TOPIC_RESTORE_LEVEL) return restore?.options?.downloadedTopics ?? []
+    const planWith = (downloaded: readonly string[]) => this.#plan(point, request.topics, downloaded)
+    const tiered = planWith([]).topics.flatMap(({ name, tieredBytes }) => (tieredBytes > 0 ? name : []))
+    if (this.#deps.archives.url === '' && this.#checkSpace(planWith(tiered)) === undefined) return tiered
+    const named = new Set([...damagedTiers, ...request.downloadedTopics])
+    const required = tiered.filter((name) => named.has(name))
+    if (required.length > 0) throwIf(this.#checkSpace(planWith(required)))
+    return required
+  }
+
+  /** Assumes that partitions have similar sizes, and that the other brokers have as much space as this one. */
+  #checkSpace({ topics }: Pick<RestoreClusterResponse, 'topics'>): Fault | undefined {
+    const total = topics.reduce((sum, topic) => sum + topic.downloadBytes * topic.replicationFactor, 0)
+    const replicas = topics.reduce((sum, topic) => sum + topic.partitions * topic.replicationFactor, 0)
+    const share = Math.ceil(total / Math.max(Math.min(replicas, this.#deps.image().brokers.size), 1))
+    const { spareBytes } = this.#logs
+    if (spareBytes < 0 || share <= spareBytes) return undefined
+    return fault(
+      'POLICY_VIOLATION',
+      `the restore downloads about ${share} bytes per broker, but broker ${this.#deps.brokerId} has room for ${spareBytes}`,
+      'add disk space'
+    )
+  }
+
+  #findPoint({ acceptLoss, archiveId, atMs, topics, url }: RestoreClusterRequest) {
     const image = this.#deps.image()
     // A repeated command means the running restore, even if the old cluster has published a newer point since.
     const running = isRestoring(image) && image.restore?.url === url ? image.restore : undefined
@@ -104,19 +198,51 @@ export class RestoreAdmin {
       atMs: atMs ?? running?.pointTimeMs,
       ownIds: [...image.remote.archives.values()].filter(({ state }) => state !== 'foreign').map(({ id }) => id)
     }
-    const pause = () => yieldToEventLoop(timers)
+    return this.#search(async (open) => {
+      const { point: listed, warnings } = await selectPoint(open(url), query, this.#pause)
+      const check = {
+        bucket: open(url),
+        // Once a restore has begun, an earlier point is no remedy, and the leaders report what they still lack.
+        acceptsLoss: acceptLoss || image.restore !== undefined,
+        pause: this.#pause,
+        bucketOf: (id: string, old: MetadataImage) =>
+          open(
+            archivesOf({ archiveId: archiveIdOf(listed.key), image: old }, url).find((one) => one.id === id)?.url ?? url
+          ),
+        topics
+      }
+      return { ...(await checkPoint(check, listed)), warnings }
+    })
+  }
+
+  #findTopic({ acceptLoss: acceptsLoss, atMs, topic }: RestoreTopicRequest) {
+    return this.#search(async (open) => {
+      const bucketOf = (id: string) => open(this.#deps.archives.bucketOf(id).url)
+      const listed = await selectOwnPoint(this.#deps.image(), bucketOf, atMs)
+      const check = { bucket: bucketOf(archiveIdOf(listed.key)), bucketOf, acceptsLoss, pause: this.#pause }
+      const { damage, point } = await checkPoint({ ...check, topics: [topic], omitsInternal: true }, listed)
+      requireTopics(point, [topic])
+      const original = selectTopics(point, [topic]).find(({ name }) => name === topic)
+      if (original !== undefined && !isExcluded(point.image, original)) return { damage, original, point }
+      throw weirError('INVALID_REQUEST', `the restore point excludes topic ${topic}`, 'choose another point with --at')
+    })
+  }
+
+  /** The faults of the buckets that `search` opens do not affect the broker's health. */
+  async #search<T>(search: (open: (url: string) => Bucket) => Promise<T>): Promise<T> {
+    if (this.#searches === SEARCHES_MAX) {
+      throw weirError(
+        'REQUEST_TIMED_OUT',
+        `${SEARCHES_MAX} earlier restore requests are still waiting for a bucket`,
+        'retry'
+      )
+    }
     this.#searches++
     try {
-      return await archives.withBucket(url, async (bucket) => {
-        const { point, warnings } = await selectPoint(bucket, query, pause)
-        return { point: await readPoint(bucket, point.key, pause), warnings }
-      })
+      return await this.#deps.archives.withBuckets(search)
     } catch (error) {
       if (!(error instanceof ObjectStoreError)) throw error
-      const isDamaged = error.code === 'missing' || error.code === 'corrupt'
-      const hint = isDamaged
-        ? 'choose another point with --at or --archive'
-        : "check the URL, and the brokers' remote.storage.endpoint and credentials"
+      const hint = "check the URL, and the brokers' remote.storage.endpoint and credentials"
       // A retriable code would hide the cause until the client's timeout.
       throw weirError('INVALID_REQUEST', error.message, hint)
     } finally {
@@ -126,7 +252,10 @@ export class RestoreAdmin {
 }
 
 /** The bucket may be a copy, so the archives that were beside the point's are read from `url` too. */
-function archivesOf({ archiveId, image }: RestorePoint, url: string): readonly RestoredArchive[] {
+function archivesOf(
+  { archiveId, image }: Pick<RestorePoint, 'archiveId' | 'image'>,
+  url: string
+): readonly RestoredArchive[] {
   const { archives } = image.remote
   const oldUrl = archives.get(archiveId)?.url
   return [...archives.values()].map((archive) => ({ id: archive.id, url: archive.url === oldUrl ? url : archive.url }))

@@ -3,7 +3,8 @@
 import { weirError } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
 import { topicSetting } from '../../../src/config/resolver.ts'
-import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../../../src/metadata/image.ts'
+import { isRestoring } from '../../../src/metadata/restore.ts'
 import { NetworkError, type Ports } from '../../../src/ports.ts'
 import type { AlterRestoreRequest, BackupProblem, DescribeRestoreResponse } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -14,11 +15,11 @@ import type { Archives } from '../archives.ts'
 
 const ALTER_TIMEOUT_MS = 15_000
 const INSPECT_TIMEOUT_MS = 2_000
-export const PROBLEMS_MAX = 10
+const PROBLEMS_MAX = 10
 
 export interface RestoreDependencies
   extends BrokerIdentity,
-    Pick<Ports, 'clock' | 'logger' | 'onInternalError' | 'timers'> {
+    Pick<Ports, 'clock' | 'logger' | 'onInternalError' | 'random' | 'timers'> {
   readonly archives: Archives
   readonly brokerCalls: BrokerCalls
   readonly link: Pick<ControllerLink, 'call'>
@@ -28,7 +29,7 @@ export interface RestoreDependencies
 /** Rejects with a WeirError. */
 export async function alterRestore(
   deps: RestoreDependencies,
-  change: Pick<AlterRestoreRequest, 'begin' | 'finish' | 'step'>
+  change: Omit<AlterRestoreRequest, 'brokerEpoch' | 'brokerId'>
 ): Promise<void> {
   const request = { brokerId: deps.brokerId, brokerEpoch: deps.brokerEpoch(), ...change }
   try {
@@ -39,20 +40,35 @@ export async function alterRestore(
   }
 }
 
-/** Asks every unfenced broker which of the partitions in `image` are complete. */
+/** Identifies the restore of the cluster. The restore of a single topic has the id of that topic. */
+export const WHOLE_CLUSTER = ''
+
+/** Returns the id of the restore that has created the topic, if any. */
+export function restoreIdOf(topic: TopicImage | undefined): string | undefined {
+  return topic?.restored && (topic.source === undefined ? WHOLE_CLUSTER : topic.id)
+}
+
+export function isRunning(image: MetadataImage, restoreId: string | undefined): boolean {
+  if (restoreId === undefined) return false
+  return restoreId === WHOLE_CLUSTER ? isRestoring(image) : image.topics.get(restoreId)?.source?.isDone === false
+}
+
+/** Asks every unfenced broker which of the restore's partitions in `image` are complete. */
 export async function measureProgress(
   { brokerCalls }: RestoreDependencies,
-  image: MetadataImage
+  image: MetadataImage,
+  restoreId: string
 ): Promise<Pick<DescribeRestoreResponse, 'partitions' | 'problems' | 'restoredPartitions'>> {
-  const pending = new Map([...image.topics].map(([id, { restored }]) => [id, new Set(restored?.endOffsets.keys())]))
+  const topics = [...image.topics.values()].filter((topic) => restoreIdOf(topic) === restoreId)
+  const pending = new Map(topics.map(({ id, restored }) => [id, new Set(restored?.endOffsets.keys())]))
   const countPending = () => [...pending.values()].reduce((sum, { size }) => sum + size, 0)
   const partitions = countPending()
-  if (image.restore?.state === 'done') return { partitions, restoredPartitions: partitions, problems: [] }
+  if (!isRunning(image, restoreId)) return { partitions, restoredPartitions: partitions, problems: [] }
   const caller = { principal: NODE, timeoutMs: INSPECT_TIMEOUT_MS }
   const results = await Promise.all(
     [...image.brokers.values()]
       .filter(({ fenced }) => !fenced)
-      .map(({ id }) => resultOf(brokerCalls.call(id, methods.replica.inspectRestore, {}, caller)))
+      .map(({ id }) => resultOf(brokerCalls.call(id, methods.replica.inspectRestore, { topicId: restoreId }, caller)))
   )
   const problems = results.flatMap((result): readonly BackupProblem[] =>
     result.ok ? result.value.problems : [{ code: 'broker', message: result.fault.message, topic: '' }]
@@ -60,7 +76,7 @@ export async function measureProgress(
   for (const restored of results.flatMap((result) => (result.ok ? result.value.restored : []))) {
     for (const partition of restored.partitions) pending.get(restored.topicId)?.delete(partition)
   }
-  for (const { id, name, partitions: states } of image.topics.values()) {
+  for (const { id, name, partitions: states } of topics) {
     const minIsr = topicSetting(image, id, 'min.insync.replicas')
     const lacksReplicas = ({ leader, replicas }: PartitionImage) =>
       leader === -1 ||
@@ -70,5 +86,10 @@ export async function measureProgress(
     const message = `${name}-${stuck} has no leader, or too few running brokers for min.insync.replicas=${minIsr}`
     problems.push({ code: 'replicas', message, topic: name })
   }
-  return { partitions, restoredPartitions: partitions - countPending(), problems: problems.slice(0, PROBLEMS_MAX) }
+  return { partitions, restoredPartitions: partitions - countPending(), problems: firstProblems(problems) }
+}
+
+/** Damage comes first, because clients stop waiting only if they see it. */
+export function firstProblems(problems: readonly BackupProblem[]): BackupProblem[] {
+  return problems.toSorted((a, b) => Number(b.code === 'damaged') - Number(a.code === 'damaged')).slice(0, PROBLEMS_MAX)
 }

@@ -10,41 +10,68 @@ import { currentArchive } from '../../../src/metadata/remote.ts'
 import { schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
 import type { BackupProblem, RestoreClusterResponse } from '../../../src/rpc/messages.ts'
 import { staleProblem } from '../backup/problems.ts'
+import { isExcluded } from '../backup/selection.ts'
 import { selectMirrors } from './metadata-steps.ts'
 import { inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
 
 export interface RestoreTarget {
   readonly image: MetadataImage
   readonly enforcesAcls: boolean
+  /** The names of the topics whose tiers are downloaded. */
+  readonly downloaded: ReadonlySet<string>
 }
 
-/** Throws a WeirError if the point lacks one of the topics in `names`. */
-export function planRestore(
-  point: RestorePoint,
-  names: readonly string[],
-  target: RestoreTarget
-): RestoreClusterResponse {
-  const { archiveId, image, sequence, timeMs } = point
+type Plan = Omit<RestoreClusterResponse, 'damage'>
+
+/** Throws a WeirError if the point lacks one of the topics. */
+export function requireTopics({ image, timeMs }: RestorePoint, names: readonly string[]): void {
   const unknown = names.find((name) => !image.topicIdByName.has(name))
-  if (unknown !== undefined) {
-    throw weirError(
-      'RESOURCE_NOT_FOUND',
-      `the restore point of ${timeText(timeMs)} has no topic ${unknown}`,
-      'if the topic was deleted, choose an earlier point with --at'
-    )
+  if (unknown === undefined) return
+  throw weirError(
+    'RESOURCE_NOT_FOUND',
+    `the restore point of ${timeText(timeMs)} has no topic ${unknown}`,
+    'if the topic was deleted, choose an earlier point with --at'
+  )
+}
+
+function planTopics(point: RestorePoint, topics: readonly SelectedTopic[], { downloaded, image }: RestoreTarget) {
+  return {
+    archiveId: point.archiveId,
+    sourceClusterId: point.clusterId,
+    point: { sequence: point.sequence, timeMs: point.timeMs },
+    topics: topics.map(({ backups, name, replicationFactor }) => {
+      const inChains = backups.reduce((sum, backup) => sum + batchBytesOf(backup?.extents ?? []), 0)
+      const inTiers = backups.reduce((sum, backup) => sum + (inheritedHead(point, backup)?.bytes ?? 0), 0)
+      const tieredBytes = downloaded.has(name) ? 0 : inTiers
+      return {
+        name,
+        partitions: backups.length,
+        replicationFactor: Math.min(replicationFactor, image.brokers.size),
+        downloadBytes: inChains + inTiers - tieredBytes,
+        tieredBytes
+      }
+    })
   }
+}
+
+/** `topic` has its new name. */
+export function planTopicRestore(point: RestorePoint, topic: SelectedTopic, image: MetadataImage): Plan {
+  const { name } = topic
+  const target = { image, enforcesAcls: true, downloaded: new Set([name]) }
+  const retention = `topic ${name} has retention.ms=-1 and retention.bytes=-1, so that no restored record expires`
+  return {
+    ...planTopics(point, [topic], target),
+    users: 0,
+    acls: 0,
+    warnings: [...topicWarnings(point, [topic], target), warning('retention', retention, name)]
+  }
+}
+
+export function planRestore(point: RestorePoint, names: readonly string[], target: RestoreTarget): Plan {
+  const { image } = point
   const topics = selectTopics(point, names)
   return {
-    archiveId,
-    sourceClusterId: point.clusterId,
-    point: { sequence, timeMs },
-    topics: topics.map(({ backups, name, replicationFactor }) => ({
-      name,
-      partitions: backups.length,
-      replicationFactor: Math.min(replicationFactor, target.image.brokers.size),
-      downloadBytes: backups.reduce((sum, backup) => sum + batchBytesOf(backup?.extents ?? []), 0),
-      tieredBytes: backups.reduce((sum, backup) => sum + (inheritedHead(point, backup)?.bytes ?? 0), 0)
-    })),
+    ...planTopics(point, topics, target),
     users: image.users.size,
     acls: image.acls.size,
     warnings: [
@@ -64,7 +91,7 @@ function warning(code: string, message: string, topic = ''): BackupProblem {
 function* topicWarnings(
   point: RestorePoint,
   topics: readonly SelectedTopic[],
-  { image }: RestoreTarget
+  { downloaded, image }: RestoreTarget
 ): Generator<BackupProblem> {
   const factor = topics.reduce((most, { replicationFactor }) => Math.max(most, replicationFactor), 0)
   if (factor > image.brokers.size) {
@@ -73,11 +100,20 @@ function* topicWarnings(
       `replication factors of up to ${factor} shrink to ${image.brokers.size}, the number of brokers`
     )
   }
-  for (const { backups, name } of topics) {
+  for (const topic of topics) {
+    const { backups, name } = topic
     const stale = backups.flatMap((backup) => (backup?.isStale ? backup.partition : []))
     if (stale.length > 0) yield staleProblem(name, stale)
-    if (backups.some((backup) => backup?.isExcluded !== false)) {
-      yield warning('excluded', `topic ${name} returns empty, because it has remote.backup.enable=false`, name)
+    const unindexed = backups.flatMap((backup, partition) => (backup ? [] : partition)).join(', ')
+    if (isExcluded(point.image, topic) || backups.some((backup) => backup?.isExcluded)) {
+      const reason = topic.source?.isDone === false ? 'was still being restored' : 'has remote.backup.enable=false'
+      yield warning('excluded', `topic ${name} returns empty, because it ${reason}`, name)
+    } else if (unindexed !== '') {
+      yield warning(
+        'damaged',
+        `these partitions of ${name} return empty, because their index is lost: ${unindexed}`,
+        name
+      )
     }
   }
   for (const { backups, name } of topics.filter(isMirrored)) {
@@ -95,11 +131,13 @@ function* topicWarnings(
       'mirrored topics can have only part of a transaction until their mirror resumes; a forced promotion makes that final'
     )
   }
-  if (topics.some(({ backups }) => backups.some((backup) => inheritedHead(point, backup)))) {
+  if (
+    topics.some(({ backups, name }) => !downloaded.has(name) && backups.some((backup) => inheritedHead(point, backup)))
+  ) {
     yield warning(
       'shared-objects',
-      "tiered records stay in the old cluster's objects; keep them, and keep the old cluster stopped, " +
-        'because its retention would delete them'
+      "tiered records are served from the old cluster's objects until this cluster has copied them to its own bucket; " +
+        "until then, keep those objects, and keep the old cluster's retention from deleting them"
     )
   }
 }

@@ -1,7 +1,8 @@
 // One broker's part in a restore that has not finished. The unfenced broker with the lowest id also sends the metadata to
 // the controller, and declares the restore done. Two brokers may do so at once, because every change can be repeated.
 
-import { listPoints, readPoint, type RestorePoint } from '../../../src/archive/backup/point.ts'
+import { listPoints } from '../../../src/archive/backup/point.ts'
+import { damageCodeOf } from '../../../src/archive/object-checks.ts'
 import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { WeirError } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
@@ -9,50 +10,68 @@ import { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { RestoreSource } from '../../../src/metadata/restore.ts'
 import { ObjectStoreError, type Timer } from '../../../src/ports.ts'
-import type { InspectRestoreResponse } from '../../../src/rpc/messages.ts'
+import type { BackupProblem, InspectRestoreResponse } from '../../../src/rpc/messages.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
-import { LogRestorer } from './log-restorer.ts'
+import { DAMAGE_REMEDY, type PointSource } from './log-restorer.ts'
 import { metadataSteps } from './metadata-steps.ts'
-import { alterRestore, measureProgress, PROBLEMS_MAX, type RestoreDependencies } from './restore-calls.ts'
+import { salvagePoint, type SalvagedPoint } from './point-reader.ts'
+import {
+  alterRestore,
+  firstProblems,
+  measureProgress,
+  restoreIdOf,
+  WHOLE_CLUSTER,
+  type RestoreDependencies
+} from './restore-calls.ts'
 
 const CHECK_MS = 500
 
-export class RunningRestore {
-  readonly logs: LogRestorer
+export class RunningRestore implements PointSource {
   readonly #deps: RestoreDependencies
-  readonly #source: RestoreSource
+  readonly #id: string
+  readonly #source: Pick<RestoreSource, 'archiveId' | 'pointSequence'>
   readonly #boundary: ErrorBoundary
-  #point: Promise<RestorePoint> | undefined
-  #problem: string | undefined
+  #point: Promise<SalvagedPoint> | undefined
+  #problem: BackupProblem | undefined
   /** Undefined after `close`. */
   #timer: Timer | undefined
 
-  constructor(deps: RestoreDependencies, source: RestoreSource) {
+  /** See `restoreIdOf` for `id`. */
+  constructor(deps: RestoreDependencies, id: string) {
     this.#deps = deps
-    this.#source = source
+    this.#id = id
+    this.#source = deps.image().topics.get(id)?.source ?? deps.image().restore!
     this.#boundary = new ErrorBoundary(deps, { task: 'restore' })
-    this.logs = new LogRestorer(deps, () => this.#loadPoint())
     this.#schedule(0)
   }
 
   /** The reason for which this broker last failed to advance the restore. */
   get problem(): string | undefined {
-    return this.#problem
+    return this.#problem?.message
+  }
+
+  get acceptsLoss(): boolean {
+    const { restore, topics } = this.#deps.image()
+    return (this.#id === WHOLE_CLUSTER ? restore?.options : topics.get(this.#id)?.source)?.acceptsLoss === true
   }
 
   inspect(replicas: ReplicaManager): InspectRestoreResponse {
     const image = this.#deps.image()
-    const complete = replicas.partitions().filter((partition) => isComplete(image, partition))
-    const problems = [...replicas.preparations.failures].slice(0, PROBLEMS_MAX).map(([{ index, topic }, reason]) => ({
-      code: 'partition',
-      message: `cannot restore ${topic}-${index}: ${reason}`,
-      topic
-    }))
-    if (this.#problem !== undefined) problems.unshift({ code: 'metadata', message: this.#problem, topic: '' })
+    const { failures, obstacles } = replicas.preparations
+    const own = replicas.partitions().filter(({ topicId }) => restoreIdOf(image.topics.get(topicId)) === this.#id)
+    const complete = own.filter((partition) => isComplete(image, partition))
+    const problems = own
+      .filter((partition) => failures.has(partition))
+      .map((partition) => ({
+        code: damageCodeOf(obstacles.get(partition)) === undefined ? 'partition' : 'damaged',
+        message: `cannot restore ${partition.topic}-${partition.index}: ${failures.get(partition)}`,
+        topic: partition.topic
+      }))
+    if (this.#problem !== undefined) problems.unshift(this.#problem)
     const byTopic = [...groupByKey(complete, ({ topicId }) => topicId)]
     return {
-      problems,
+      problems: firstProblems(problems),
       restored: byTopic.map(([topicId, all]) => ({ topicId, partitions: all.map(({ index }) => index) }))
     }
   }
@@ -73,8 +92,8 @@ export class RunningRestore {
     } catch (error) {
       if (!(error instanceof WeirError || error instanceof ObjectStoreError)) throw error
       const reason = error.message
-      if (reason !== this.#problem) this.#deps.logger.warn('failed to advance the restore, retrying', { reason })
-      this.#problem = reason
+      if (reason !== this.problem) this.#deps.logger.warn('failed to advance the restore, retrying', { reason })
+      this.#problem = { code: damageCodeOf(error) === undefined ? 'metadata' : 'damaged', message: reason, topic: '' }
     } finally {
       if (this.#timer !== undefined) this.#schedule(CHECK_MS)
     }
@@ -85,18 +104,25 @@ export class RunningRestore {
     const image = deps.image()
     if ([...image.brokers.values()].some(({ fenced, id }) => !fenced && id < deps.brokerId)) return
     if (image.restore?.state === 'metadata') {
-      for (const step of metadataSteps(await this.#loadPoint(), this.#source.topics, this.#deps.image().featureLevel)) {
+      const { options, topics } = image.restore
+      for (const step of metadataSteps(await this.loadPoint(), topics, image.featureLevel, options?.downloadedTopics)) {
         if (step.step >= image.restore.steps && this.#timer !== undefined) await alterRestore(deps, { step })
       }
       return
     }
-    const { partitions, restoredPartitions } = await measureProgress(deps, image)
+    const { partitions, restoredPartitions } = await measureProgress(deps, image, this.#id)
     if (restoredPartitions < partitions) return
-    await alterRestore(deps, { finish: true })
-    deps.logger.info('restored the cluster', { url: this.#source.url, archive: this.#source.archiveId, partitions })
+    const fields = { archive: this.#source.archiveId, partitions }
+    if (this.#id === WHOLE_CLUSTER) {
+      await alterRestore(deps, { finish: true })
+      deps.logger.info('restored the cluster', { url: image.restore?.url, ...fields })
+    } else if (partitions > 0) {
+      await alterRestore(deps, { finishedTopicId: this.#id })
+      deps.logger.info('restored a topic', { topic: image.topics.get(this.#id)!.name, ...fields })
+    }
   }
 
-  #loadPoint(): Promise<RestorePoint> {
+  loadPoint(): Promise<SalvagedPoint> {
     this.#point ??= this.#readPoint().catch((error: unknown) => {
       this.#point = undefined
       throw error
@@ -104,16 +130,22 @@ export class RunningRestore {
     return this.#point
   }
 
-  async #readPoint(): Promise<RestorePoint> {
-    const { archives, timers } = this.#deps
-    const { archiveId, pointSequence, url } = this.#source
-    const listed = await listPoints(archives.bucketOf(archiveId), archiveId)
-    const key = listed.findLast(({ sequence }) => sequence === pointSequence)?.key
-    if (key !== undefined) return readPoint(archives, key, () => yieldToEventLoop(timers))
+  async findPoint(): Promise<string> {
+    const { archiveId, pointSequence } = this.#source
+    const bucket = this.#deps.archives.bucketOf(archiveId)
+    const key = (await listPoints(bucket, archiveId)).findLast(({ sequence }) => sequence === pointSequence)?.key
+    if (key !== undefined) return key
     throw new ObjectStoreError(
       'missing',
-      `broker ${this.#deps.brokerId} finds no restore point ${pointSequence} in ${url}/${archiveId}`
+      `broker ${this.#deps.brokerId} finds no restore point ${pointSequence} in ${bucket.url}/${archiveId}`
     )
+  }
+
+  async #readPoint(): Promise<SalvagedPoint> {
+    const { archives, timers } = this.#deps
+    const point = await salvagePoint(archives, await this.findPoint(), () => yieldToEventLoop(timers))
+    if (point.indexError === undefined || this.acceptsLoss) return point
+    throw new ObjectStoreError(point.indexError.code, `${point.indexError.message}; ${DAMAGE_REMEDY}`)
   }
 }
 

@@ -7,10 +7,13 @@ import { weirError } from '../../../src/base/error-code.ts'
 import { timeText } from '../../../src/base/time-text.ts'
 import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { ObjectStoreError } from '../../../src/ports.ts'
 import type { BackupProblem } from '../../../src/rpc/messages.ts'
+import { asDamage } from './point-reader.ts'
 
 const ARCHIVE_ID = /^[0-9a-f]{32}$/
 const ARCHIVES_MAX = 100
+const SAMPLES_MAX = 16
 const SELECT_HINT = 'select one with --archive'
 
 export interface PointQuery {
@@ -27,11 +30,15 @@ export interface Selection {
 
 interface Candidate {
   readonly archiveId: string
-  readonly point: ListedPoint
+  readonly points: readonly ListedPoint[]
+  readonly newest: ListedPoint
+  /** Undefined if every point is later than the requested time. */
+  readonly point: ListedPoint | undefined
 }
 
 interface InspectedCandidate extends Candidate, Pick<MetadataImage, 'clusterId' | 'restore'> {
-  readonly topics: number
+  /** Undefined if no point is readable. */
+  readonly topics: number | undefined
   /** The archives that the same cluster wrote earlier. */
   readonly formerIds: readonly string[]
 }
@@ -39,26 +46,80 @@ interface InspectedCandidate extends Candidate, Pick<MetadataImage, 'clusterId' 
 /** Rejects with a WeirError if there is no such point or the choice is ambiguous, or with ObjectStoreError. */
 export async function selectPoint(bucket: Bucket, query: PointQuery, pause: () => Promise<void>): Promise<Selection> {
   const candidates = await findCandidates(bucket, query)
-  if (candidates.length === 1) return { point: candidates[0]!.point, warnings: [] }
-  const all: InspectedCandidate[] = []
-  for (const candidate of candidates) {
-    const image = await readMetadata(bucket, await readRound(bucket, candidate.point.key), pause)
+  if (candidates.length === 1) return { point: candidates[0]!.point!, warnings: [] }
+  const inspected: InspectedCandidate[] = []
+  for (const candidate of candidates) inspected.push(await inspect(bucket, candidate, pause))
+  // An archive that is too new leaves the time to its predecessor, but never to an unrelated cluster.
+  const hasPredecessor = ({ formerIds, restore }: InspectedCandidate) =>
+    candidates.some(({ archiveId }) => archiveId === restore?.archiveId || formerIds.includes(archiveId))
+  const all = inspected.filter((one) => one.point !== undefined || !hasPredecessor(one))
+  const left =
+    all.length === 1 ? all : all.filter((one) => one.topics !== 0 && !all.some((other) => continues(other, one)))
+  if (left.length === 1) {
+    const { archiveId, point, points } = left[0]!
+    if (point === undefined) throw tooEarly(`${bucket.url}/${archiveId}`, points[0]!.timeMs)
+    return { point, warnings: rehearsalWarnings(left[0]!, all) }
+  }
+  const listed = all.map(
+    ({ archiveId, clusterId, newest, topics }) =>
+      `${archiveId} (cluster ${clusterId}, topics: ${topics ?? 'unknown'}, ${timeText(newest.timeMs)})`
+  )
+  throw weirError('INVALID_REQUEST', `${bucket.url} has several archives: ${listed.join(', ')}`, SELECT_HINT)
+}
+
+/** Returns some of the points, newest first and at doubling distances. */
+function sampleBackward(points: readonly ListedPoint[]): ListedPoint[] {
+  const positions = Array.from({ length: SAMPLES_MAX }, (_, power) => Math.max(points.length - 2 ** power, 0))
+  return [...new Set(positions)].flatMap((position) => points[position] ?? [])
+}
+
+async function inspect(bucket: Bucket, candidate: Candidate, pause: () => Promise<void>): Promise<InspectedCandidate> {
+  const { point, points } = candidate
+  let found: InspectedCandidate = { ...candidate, clusterId: 'unknown', topics: undefined, formerIds: [] }
+  for (const listed of new Set([...(point ? [point] : []), ...sampleBackward(points)])) {
+    const image = await readRound(bucket, listed.key)
+      .then((round) => readMetadata(bucket, round, pause))
+      .catch(asDamage)
+    if (image instanceof ObjectStoreError) continue
     const former = [...image.remote.archives.values()].filter(({ state }) => state !== 'foreign' && state !== 'current')
-    all.push({
+    found = {
       ...candidate,
       clusterId: image.clusterId,
       ...(image.restore && { restore: image.restore }),
       topics: [...image.topicIdByName.keys()].filter((name) => !isInternalTopic(image, name)).length,
       formerIds: former.map(({ id }) => id)
-    })
+    }
+    // A cluster that was empty at one time may still be the one that is meant.
+    if (found.topics !== 0 || listed === candidate.newest) break
   }
-  const left = all.filter((one) => one.topics > 0 && !all.some((other) => continues(other, one)))
-  if (left.length === 1) return { point: left[0]!.point, warnings: rehearsalWarnings(left[0]!, all) }
-  const listed = all.map(
-    ({ archiveId, clusterId, point, topics }) =>
-      `${archiveId} (cluster ${clusterId}, topics: ${topics}, ${timeText(point.timeMs)})`
+  return found
+}
+
+/** Like `selectPoint`, for the archives that the cluster of `image` has written itself. */
+export async function selectOwnPoint(
+  image: MetadataImage,
+  bucketOf: (archiveId: string) => Bucket,
+  atMs: number | undefined
+): Promise<ListedPoint> {
+  const own = [...image.remote.archives.values()].filter(({ state }) => state !== 'foreign')
+  const points: ListedPoint[][] = []
+  for (const { id, state } of own.sort((a, b) => Number(b.state === 'current') - Number(a.state === 'current'))) {
+    points.push(await listPoints(bucketOf(id), id))
+    if (state === 'current' && pointAt(points[0]!, atMs) !== undefined) break
+  }
+  const all = points.length === 1 ? points[0]! : points.flat().sort((a, b) => a.timeMs - b.timeMs)
+  const point = pointAt(all, atMs)
+  if (point !== undefined) return point
+  if (all.length > 0) throw tooEarly("this cluster's backup", all[0]!.timeMs)
+  throw weirError('RESOURCE_NOT_FOUND', 'this cluster has no restore point', 'run `weir cluster backup status`')
+}
+
+function tooEarly(place: string, oldestMs: number): Error {
+  return weirError(
+    'RESOURCE_NOT_FOUND',
+    `the oldest restore point in ${place} is from ${timeText(oldestMs)}`,
+    `choose ${timeText(Math.ceil(oldestMs / 1000) * 1000)} or later`
   )
-  throw weirError('INVALID_REQUEST', `${bucket.url} has several archives: ${listed.join(', ')}`, SELECT_HINT)
 }
 
 /** The bucket does not show whether a restore replaced a cluster, or was a rehearsal while that cluster was idle. */
@@ -67,14 +128,14 @@ function rehearsalWarnings({ archiveId, restore }: InspectedCandidate, all: read
   if (source === undefined) return []
   const message =
     `archive ${archiveId} belongs to a cluster that was itself restored; if that was a rehearsal, ` +
-    `select the original with --archive ${source.archiveId} (${timeText(source.point.timeMs)})`
+    `select the original with --archive ${source.archiveId} (${timeText((source.point ?? source.newest).timeMs)})`
   return [{ code: 'successor', topic: '', message }]
 }
 
 /** True if the first candidate took over all of `earlier`. A trial restore beside a busy cluster does not. */
 function continues({ formerIds, restore }: InspectedCandidate, earlier: Candidate): boolean {
   if (restore?.archiveId !== earlier.archiveId) return formerIds.includes(earlier.archiveId)
-  return restore.topics.length === 0 && restore.pointSequence === earlier.point.sequence
+  return restore.topics.length === 0 && restore.pointSequence === earlier.newest.sequence
 }
 
 async function findCandidates(bucket: Bucket, query: PointQuery): Promise<readonly Candidate[]> {
@@ -83,18 +144,14 @@ async function findCandidates(bucket: Bucket, query: PointQuery): Promise<readon
   for (const archiveId of await listArchives(bucket, query)) {
     const points = await listPoints(bucket, archiveId)
     const point = pointAt(points, query.atMs)
-    if (point !== undefined) candidates.push({ archiveId, point })
+    if (points.length > 0) candidates.push({ archiveId, points, newest: points.at(-1)!, point })
     oldestMs = Math.min(oldestMs, points[0]?.timeMs ?? Infinity)
   }
-  if (candidates.length > 0) return candidates
+  if (candidates.some(({ point }) => point !== undefined)) return candidates
   const place = query.archiveId === '' ? bucket.url : `${bucket.url}/${query.archiveId}`
   throw oldestMs === Infinity
     ? weirError('RESOURCE_NOT_FOUND', `${place} has no restore point of another cluster`, urlHint(bucket.url))
-    : weirError(
-        'RESOURCE_NOT_FOUND',
-        `the oldest restore point in ${place} is from ${timeText(oldestMs)}`,
-        `choose ${timeText(Math.ceil(oldestMs / 1000) * 1000)} or later`
-      )
+    : tooEarly(place, oldestMs)
 }
 
 function urlHint(url: string): string {

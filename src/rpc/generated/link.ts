@@ -239,8 +239,10 @@ import type { ReportLogEndsRequest as _weir_v1_ReportLogEndsRequest, ReportLogEn
 import type { ReportLogEndsResponse as _weir_v1_ReportLogEndsResponse, ReportLogEndsResponse__Output as _weir_v1_ReportLogEndsResponse__Output } from './weir/v1/ReportLogEndsResponse.ts';
 import type { ReportMissingRecordsRequest as _weir_v1_ReportMissingRecordsRequest, ReportMissingRecordsRequest__Output as _weir_v1_ReportMissingRecordsRequest__Output } from './weir/v1/ReportMissingRecordsRequest.ts';
 import type { ReportMissingRecordsResponse as _weir_v1_ReportMissingRecordsResponse, ReportMissingRecordsResponse__Output as _weir_v1_ReportMissingRecordsResponse__Output } from './weir/v1/ReportMissingRecordsResponse.ts';
+import type { RestoreLossChange as _weir_v1_RestoreLossChange, RestoreLossChange__Output as _weir_v1_RestoreLossChange__Output } from './weir/v1/RestoreLossChange.ts';
 import type { RestoreStep as _weir_v1_RestoreStep, RestoreStep__Output as _weir_v1_RestoreStep__Output } from './weir/v1/RestoreStep.ts';
 import type { RestoreStepTopic as _weir_v1_RestoreStepTopic, RestoreStepTopic__Output as _weir_v1_RestoreStepTopic__Output } from './weir/v1/RestoreStepTopic.ts';
+import type { RestoreTopicChange as _weir_v1_RestoreTopicChange, RestoreTopicChange__Output as _weir_v1_RestoreTopicChange__Output } from './weir/v1/RestoreTopicChange.ts';
 import type { RestoredArchive as _weir_v1_RestoredArchive, RestoredArchive__Output as _weir_v1_RestoredArchive__Output } from './weir/v1/RestoredArchive.ts';
 import type { ResumeBrokerRequest as _weir_v1_ResumeBrokerRequest, ResumeBrokerRequest__Output as _weir_v1_ResumeBrokerRequest__Output } from './weir/v1/ResumeBrokerRequest.ts';
 import type { ResumeBrokerResponse as _weir_v1_ResumeBrokerResponse, ResumeBrokerResponse__Output as _weir_v1_ResumeBrokerResponse__Output } from './weir/v1/ResumeBrokerResponse.ts';
@@ -539,8 +541,10 @@ export interface ProtoGrpcType {
       ReportLogEndsResponse: MessageTypeDefinition<_weir_v1_ReportLogEndsResponse, _weir_v1_ReportLogEndsResponse__Output>
       ReportMissingRecordsRequest: MessageTypeDefinition<_weir_v1_ReportMissingRecordsRequest, _weir_v1_ReportMissingRecordsRequest__Output>
       ReportMissingRecordsResponse: MessageTypeDefinition<_weir_v1_ReportMissingRecordsResponse, _weir_v1_ReportMissingRecordsResponse__Output>
+      RestoreLossChange: MessageTypeDefinition<_weir_v1_RestoreLossChange, _weir_v1_RestoreLossChange__Output>
       RestoreStep: MessageTypeDefinition<_weir_v1_RestoreStep, _weir_v1_RestoreStep__Output>
       RestoreStepTopic: MessageTypeDefinition<_weir_v1_RestoreStepTopic, _weir_v1_RestoreStepTopic__Output>
+      RestoreTopicChange: MessageTypeDefinition<_weir_v1_RestoreTopicChange, _weir_v1_RestoreTopicChange__Output>
       RestoredArchive: MessageTypeDefinition<_weir_v1_RestoredArchive, _weir_v1_RestoredArchive__Output>
       ResumeBrokerRequest: MessageTypeDefinition<_weir_v1_ResumeBrokerRequest, _weir_v1_ResumeBrokerRequest__Output>
       ResumeBrokerResponse: MessageTypeDefinition<_weir_v1_ResumeBrokerResponse, _weir_v1_ResumeBrokerResponse__Output>

@@ -133,6 +133,13 @@ describe('permissions', () => {
     }
   })
 
+  it('Backups/RestoreTopic needs both READ and CREATE', async () => {
+    const sample = GRPC_REQUESTS['Backups/RestoreTopic']!
+    for (const user of ['createTopic', 'fetch']) {
+      expect(outcomeOf(await callers.send(user, 'Backups/RestoreTopic', sample), sample), user).to.equal('denied')
+    }
+  })
+
   for (const { name, operation, request, resource } of rows) {
     const isForNodes = name === 'actAsNode'
     it(`${request}: ${operation} ${resource}${isForNodes ? ', for nodes only' : ''}`, async () => {

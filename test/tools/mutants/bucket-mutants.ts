@@ -95,7 +95,7 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
   ),
   mutant(731, 'a restore omits the records that are not tiered', 'O8', 'only bucket restore', {
     file: 'broker/remote/restore/log-restorer.ts',
-    find: 'readBatches(this.#deps.archives, backup, log.logEndOffset)',
+    find: 'readPieces(this.#deps.archives, point, backup, log.logEndOffset)',
     replace: '[]'
   }),
   mutant(

@@ -35,14 +35,13 @@ describe('a restored cluster', function () {
       expect(await restore(next.weir)).to.have.members([
         'replication-factor',
         'excluded',
-        'shared-objects',
         'no-bucket',
         'cleanup-paused'
       ])
       expect(await contents(next.weir, ...Object.keys(topics)))
         .to.deep.equal(before)
         .and.have.length(72)
-      expect(localStart(next, 'tiered')).to.be.above(20)
+      expect(localStart(next, 'tiered')).to.equal(4)
       for (const topic of Object.keys(topics)) {
         await produce(next.weir, topic, ['new'])
         expect(await range(next.weir, topic), topic).to.deep.equal([topic === 'excluded' ? 40 : 4, 41])

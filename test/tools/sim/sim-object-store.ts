@@ -45,6 +45,9 @@ export interface StoreFault {
 export class SimObjectStore {
   /** The objects, keyed by URL. A test may remove or damage them. */
   readonly objects = new Map<string, Uint8Array>()
+  /** True once a read has found that a test has removed or changed an object. */
+  hasServedDamage = false
+  readonly #deleted = new Set<string>()
   readonly counts = { put: 0, get: 0, list: 0, delete: 0 }
   /** Called just before an object is stored or deleted. */
   readonly onChange = new Set<(change: StoreRequest) => void>()
@@ -171,10 +174,13 @@ export class SimObjectStore {
     if (!this.objects.has(request.url)) return
     for (const listener of this.onChange) listener(request)
     this.objects.delete(request.url)
+    this.#deleted.add(request.url)
   }
 
   #get(url: string, range: ObjectRange | undefined, fault: StoreFault['kind'] | undefined): Uint8Array {
     const object = this.objects.get(url)
+    const written = this.#deleted.has(url) ? undefined : this.#written.get(url)
+    if (written && (object === undefined || Buffer.compare(written, object) !== 0)) this.hasServedDamage = true
     if (object === undefined) throw new ObjectStoreError('missing', '404 NoSuchKey')
     const bytes = new Uint8Array(object.subarray(range?.position, range && range.position + range.length))
     this.downloadedBytes += bytes.length

@@ -207,6 +207,9 @@ export class DataLosses {
   }
 
   wasPossible({ leaderEpoch, partition: index, toOffset, topicId }: DataLoss): boolean {
+    const { image, network } = this.#cluster
+    const isFromRestore = leaderEpoch < (image?.topics.get(topicId)?.restored?.leaderEpoch ?? -1)
+    if (isFromRestore) return network?.objectStore.hasServedDamage === true
     const { doubtfulEpoch, hadUncleanElection, isLossy, mayReportLoss } = this.#histories.of({ topicId, index })
     return isLossy || hadUncleanElection || mayReportLoss || (toOffset < 0 && leaderEpoch >= doubtfulEpoch)
   }

@@ -255,7 +255,11 @@ describe("the plan for restoring a standby's backup", () => {
     const warned = [undefined, followed].map((registry) => {
       const image = imageAfter(new StateCluster().image, [mirrorRecord({ ...MIRROR, registry })])
       const point: Partial<RestorePoint> = { image, partitions: new Map() }
-      const { warnings } = planBucketRestore(point as RestorePoint, [], { image: EMPTY_IMAGE, enforcesAcls: false })
+      const { warnings } = planBucketRestore(point as RestorePoint, [], {
+        image: EMPTY_IMAGE,
+        enforcesAcls: false,
+        downloaded: new Set()
+      })
       return warnings.some(({ code }) => code === 'schemas')
     })
     expect(warned).to.deep.equal([false, true])

@@ -148,6 +148,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Backups/ProbeBucket': of({}),
   'Backups/RestoreCluster': of({ url: '', archiveId: '', topics: [], dryRun: true }),
   'Backups/DescribeRestore': of({}),
+  'Backups/RestoreTopic': of({ topic: 'secret-gone', dryRun: true }),
   'Mirrors/CreateMirror': of({ name: 'gone', dryRun: true, ...change }),
   'Mirrors/UpdateMirror': of({ name: 'gone' }),
   'Mirrors/ListMirrors': of({}),

@@ -229,6 +229,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Backups/ProbeBucket',
   'Backups/RestoreCluster',
   'Backups/DescribeRestore',
+  'Backups/RestoreTopic',
   // This cluster has no mirror. The unit tests of mirrors check what a status reveals.
   'Mirrors/ListMirrors',
   'Mirrors/CreateMirror',

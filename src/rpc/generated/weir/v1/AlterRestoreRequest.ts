@@ -2,6 +2,8 @@
 
 import type { BeginRestoreChange as _weir_v1_BeginRestoreChange, BeginRestoreChange__Output as _weir_v1_BeginRestoreChange__Output } from '../../weir/v1/BeginRestoreChange.ts';
 import type { RestoreStep as _weir_v1_RestoreStep, RestoreStep__Output as _weir_v1_RestoreStep__Output } from '../../weir/v1/RestoreStep.ts';
+import type { RestoreLossChange as _weir_v1_RestoreLossChange, RestoreLossChange__Output as _weir_v1_RestoreLossChange__Output } from '../../weir/v1/RestoreLossChange.ts';
+import type { RestoreTopicChange as _weir_v1_RestoreTopicChange, RestoreTopicChange__Output as _weir_v1_RestoreTopicChange__Output } from '../../weir/v1/RestoreTopicChange.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface AlterRestoreRequest {
@@ -10,7 +12,10 @@ export interface AlterRestoreRequest {
   'begin'?: (_weir_v1_BeginRestoreChange | null);
   'step'?: (_weir_v1_RestoreStep | null);
   'finish'?: (boolean);
-  'change'?: "begin"|"step"|"finish";
+  'loss'?: (_weir_v1_RestoreLossChange | null);
+  'topic'?: (_weir_v1_RestoreTopicChange | null);
+  'finishedTopicId'?: (string);
+  'change'?: "begin"|"step"|"finish"|"loss"|"topic"|"finishedTopicId";
 }
 
 export interface AlterRestoreRequest__Output {
@@ -19,5 +24,8 @@ export interface AlterRestoreRequest__Output {
   'begin'?: (_weir_v1_BeginRestoreChange__Output | null);
   'step'?: (_weir_v1_RestoreStep__Output | null);
   'finish'?: (boolean);
-  'change'?: "begin"|"step"|"finish";
+  'loss'?: (_weir_v1_RestoreLossChange__Output | null);
+  'topic'?: (_weir_v1_RestoreTopicChange__Output | null);
+  'finishedTopicId'?: (string);
+  'change'?: "begin"|"step"|"finish"|"loss"|"topic"|"finishedTopicId";
 }

@@ -16,7 +16,10 @@ export interface BeginRestoreChange {
   'validateOnly'?: (boolean);
   'principal'?: (string);
   'host'?: (string);
+  'acceptsLoss'?: (boolean);
+  'downloadedTopics'?: (string)[];
   '_host'?: "host";
+  '_acceptsLoss'?: "acceptsLoss";
 }
 
 export interface BeginRestoreChange__Output {
@@ -32,5 +35,8 @@ export interface BeginRestoreChange__Output {
   'validateOnly': (boolean);
   'principal': (string);
   'host'?: (string);
+  'acceptsLoss'?: (boolean);
+  'downloadedTopics': (string)[];
   '_host'?: "host";
+  '_acceptsLoss'?: "acceptsLoss";
 }

@@ -2,7 +2,11 @@
 
 
 export interface InspectRestoreRequest {
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }
 
 export interface InspectRestoreRequest__Output {
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }

@@ -1,0 +1,120 @@
+// Reads a restore point and its batches. Damage is returned instead of thrown, so that a restore can continue after it.
+
+import { PAGE_FORMAT, readExtent, type Extent } from '../../../src/archive/backup/extent.ts'
+import {
+  chainEnd,
+  INDEX_FORMAT,
+  partitionKey,
+  type PartitionBackup
+} from '../../../src/archive/backup/partition-index.ts'
+import { readMetadata, readRound, type RestorePoint } from '../../../src/archive/backup/point.ts'
+import { readSliced, type Pause } from '../../../src/archive/backup/slices.ts'
+import { decodeObject } from '../../../src/archive/envelope.ts'
+import { partKey } from '../../../src/archive/keys.ts'
+import { readNode } from '../../../src/archive/manifest-node.ts'
+import { damageCodeOf } from '../../../src/archive/object-checks.ts'
+import { verifyBytes, type ObjectRef, type ObjectSource } from '../../../src/archive/object-ref.ts'
+import { readSegmentIndex } from '../../../src/archive/segment-index.ts'
+import { noop } from '../../../src/base/async.ts'
+import { tierHeadOf } from '../../../src/metadata/remote.ts'
+import { ObjectStoreError } from '../../../src/ports.ts'
+
+export interface SalvagedPoint extends RestorePoint {
+  /** Set if an index is damaged. `partitions` then lacks its entries. */
+  readonly indexError?: ObjectStoreError | undefined
+}
+
+/** The batches from the end of the previous piece to `endOffset`, or the damage that has cost them. */
+export interface Piece<T = Uint8Array> {
+  readonly endOffset: number
+  readonly content: T | ObjectStoreError
+}
+
+/** Rethrows every error that does not mean damage. */
+export function asDamage(error: unknown): ObjectStoreError {
+  if (damageCodeOf(error) === undefined) throw error
+  return error as ObjectStoreError
+}
+
+/** Rejects with ObjectStoreError if the marker or the metadata is damaged. */
+export async function salvagePoint(source: ObjectSource, key: string, pause?: Pause): Promise<SalvagedPoint> {
+  const round = await readRound(source, key)
+  const partitions = new Map<string, PartitionBackup>()
+  let indexError: ObjectStoreError | undefined
+  for (const index of round.indexes) {
+    try {
+      for await (const slice of readSliced(source, INDEX_FORMAT, index, pause))
+        for (const partition of slice) partitions.set(partitionKey(partition), partition)
+    } catch (error) {
+      indexError = asDamage(error)
+    }
+  }
+  return { ...round, image: await readMetadata(source, round, pause), partitions, indexError }
+}
+
+/** Yields the tier and then the chain from the offset `from` on, while the next piece is being downloaded. */
+export async function* readPieces(
+  source: ObjectSource,
+  point: SalvagedPoint,
+  backup: PartitionBackup,
+  from: number
+): AsyncGenerator<Piece> {
+  const download = async ({ content, endOffset }: Piece<Extent>): Promise<Piece> => ({
+    endOffset,
+    content: content instanceof ObjectStoreError ? content : await readExtent(source, content, from).catch(asDamage)
+  })
+  let previous: Promise<Piece> | undefined
+  for await (const located of locate(source, point, backup, from)) {
+    const next = download(located)
+    next.catch(noop)
+    if (previous !== undefined) yield await previous
+    previous = next
+  }
+  if (previous !== undefined) yield await previous
+}
+
+type Located = AsyncGenerator<Piece<Extent>>
+
+async function* locate(source: ObjectSource, point: SalvagedPoint, backup: PartitionBackup, from: number): Located {
+  const { baseOffset, endOffset, extents, partition, topicId } = backup
+  const { root } = tierHeadOf(point.image, topicId, partition)
+  if (from < baseOffset) {
+    if (root !== undefined) yield* locateInNode(source, root, from, baseOffset)
+    else yield { endOffset: baseOffset, content: new ObjectStoreError('missing', 'the point has no tier for them') }
+  }
+  yield* locateInChain(source, extents, Math.max(from, baseOffset))
+  // The lost index may have overridden this entry because its upload was unfinished.
+  if (point.indexError !== undefined && chainEnd(backup) < endOffset) yield { endOffset, content: point.indexError }
+}
+
+async function* locateInChain(source: ObjectSource, extents: readonly Extent[], from: number): Located {
+  for (const extent of extents.filter(({ endOffset }) => endOffset > from)) {
+    const { bytes: length, endOffset, level, pack, position } = extent
+    if (level === 0) {
+      yield { endOffset, content: extent }
+      continue
+    }
+    const decode = (bytes: Uint8Array) => decodeObject(PAGE_FORMAT, verifyBytes(bytes, extent))
+    const page = await source.get(pack.key, decode, { position, length }).catch(asDamage)
+    if (page instanceof ObjectStoreError) yield { endOffset, content: page }
+    else yield* locateInChain(source, page, from)
+  }
+}
+
+async function* locateInNode(source: ObjectSource, ref: ObjectRef, from: number, to: number): Located {
+  const node = await readNode(source, ref).catch(asDamage)
+  if (node instanceof ObjectStoreError) return yield { endOffset: to, content: node }
+  for (const entry of node.filter(({ endOffset, startOffset }) => endOffset > from && startOffset < to))
+    yield* (entry.level === 0 ? locateInSegment : locateInNode)(source, entry.ref, from, Math.min(to, entry.endOffset))
+}
+
+async function* locateInSegment(source: ObjectSource, ref: ObjectRef, from: number, to: number): Located {
+  const index = await readSegmentIndex(source, ref).catch(asDamage)
+  if (index instanceof ObjectStoreError) return yield { endOffset: to, content: index }
+  for (const block of index.blocks.filter(({ endOffset }) => endOffset > from)) {
+    const pack = { key: partKey(ref.key, block.part), bytes: block.bytes }
+    const content = { ...block, pack, level: 0, batchBytes: block.bytes, lastEpoch: -1 }
+    yield { endOffset: Math.min(to, block.endOffset), content }
+    if (block.endOffset >= to) return
+  }
+}

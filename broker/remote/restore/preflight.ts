@@ -1,0 +1,63 @@
+// Checks that the objects of a restore point exist, before a restore changes anything.
+
+import type { ListedPoint } from '../../../src/archive/backup/keys.ts'
+import { weirError } from '../../../src/base/error-code.ts'
+import { timeText } from '../../../src/base/time-text.ts'
+import { ObjectStoreError } from '../../../src/ports.ts'
+import type { BackupDamage } from '../../../src/rpc/messages.ts'
+import { DAMAGE_MAX, findEarlierPoint, openPoint, withTopicName, type PointCheck } from '../point-check.ts'
+import { asDamage, salvagePoint, type SalvagedPoint } from './point-reader.ts'
+
+const NAMED_MAX = 3
+
+export interface Preflight extends Omit<PointCheck, 'depth' | 'pace'> {
+  readonly acceptsLoss: boolean
+}
+
+export interface CheckedPoint {
+  readonly point: SalvagedPoint
+  readonly damage: readonly BackupDamage[]
+  /** The names of the topics whose tiers are damaged. */
+  readonly damagedTiers: ReadonlySet<string>
+}
+
+/** Rejects with a WeirError that names the damage and an intact point, unless the loss can be and is accepted. */
+export async function checkPoint(preflight: Preflight, listed: ListedPoint): Promise<CheckedPoint> {
+  const check = { ...preflight, depth: 'existence', pace: () => Promise.resolve() } as const
+  const found = await findDamage(check, listed).catch(asDamage)
+  const isUnreadable = found instanceof ObjectStoreError
+  if (!isUnreadable && (found.damage.length === 0 || check.acceptsLoss)) return found
+  const earlier = await findEarlierPoint(check, listed)
+  const remedies = [
+    'put the objects back',
+    ...(earlier ? [`restore an earlier point with --at ${new Date(earlier.timeMs).toISOString()}`] : []),
+    ...(isUnreadable ? [] : ['give up the damaged records with --accept-loss'])
+  ]
+  const reason = isUnreadable ? found.message : damageText(found.damage)
+  throw weirError(
+    'INVALID_REQUEST',
+    `the restore point of ${timeText(listed.timeMs)} is damaged: ${reason}`,
+    remedies.join(', or ')
+  )
+}
+
+async function findDamage(check: PointCheck, { key }: ListedPoint): Promise<CheckedPoint> {
+  const point = await salvagePoint(check.bucket, key, check.pause)
+  const damage: BackupDamage[] = []
+  const damagedTiers = new Set<string>()
+  for await (const needed of (await openPoint(check, key)).objects) {
+    if (needed.damage === undefined) continue
+    const named = withTopicName(point.image, needed.damage)
+    if (named.key.includes('/tier/')) damagedTiers.add(named.topic)
+    if (damage.length < DAMAGE_MAX) damage.push(named)
+  }
+  return { point, damage, damagedTiers }
+}
+
+function damageText(damage: readonly BackupDamage[]): string {
+  const named = damage.slice(0, NAMED_MAX).map(({ code, fromOffset, key, partition, toOffset, topic }) => {
+    const records = topic === '' ? '' : ` (${topic}-${partition}, offsets ${fromOffset} to ${toOffset - 1})`
+    return `${key} is ${code}${records}`
+  })
+  return named.join(', ') + (damage.length > NAMED_MAX ? ', and more, which `weir cluster backup verify` lists' : '')
+}

@@ -1,0 +1,232 @@
+// Tests restores from a bucket that is damaged, or that other clusters still change.
+
+import { expect } from 'chai'
+
+import { deferred, noop } from '../../../src/base/async.ts'
+import { dataLosses } from '../../../src/metadata/data-loss.ts'
+import { BUCKET_URL, type BucketCluster } from './bucket-scenario.ts'
+import {
+  contents,
+  fill,
+  localStart,
+  restore,
+  restoreScenario,
+  TIERED,
+  type RestoreScenario
+} from './restore-scenario.ts'
+import { produce } from './scenario-records.ts'
+
+const ONE = { brokers: 1 }
+
+/** Uploads each value on its own. The values are large enough to stay in their packs. */
+async function upload({ backUp, weir }: RestoreScenario, ...values: string[]): Promise<void> {
+  for (const value of values) {
+    await produce(weir, 't', [value.padEnd(80_000)])
+    await backUp()
+  }
+}
+
+/** Damages the objects that contain `text`, and returns a function that puts them back. */
+function damage({ store }: RestoreScenario, text: string, how: 'flip' | 'delete'): () => void {
+  const found = [...store.objects].filter(([, bytes]) => Buffer.from(bytes).includes(text))
+  expect(found).to.not.have.length(0)
+  for (const [url, bytes] of found) {
+    const copy = Buffer.from(bytes)
+    copy[copy.indexOf(text)]! ^= 1
+    if (how === 'flip') store.objects.set(url, copy)
+    else store.objects.delete(url)
+  }
+  return () => found.forEach(([url, bytes]) => store.objects.set(url, bytes))
+}
+
+function losses({ cluster }: BucketCluster): [number, number][] {
+  return dataLosses(cluster.image!).map(({ fromOffset, toOffset }) => [fromOffset, toOffset])
+}
+
+describe('a restore from a damaged or shared bucket', function () {
+  this.timeout(120_000)
+
+  for (const consent of ['acceptLoss', 'remote.backup.enable']) {
+    it(`stops at a flipped bit, and with ${consent} loses only the damaged uploads`, () =>
+      restoreScenario(ONE, async (old) => {
+        await old.weir.admin.createTopic({ name: 't', partitions: 1 })
+        await upload(old, 'first', 'second', 'third', 'fourth')
+        await old.destroy()
+        for (const text of ['first ', 'third ']) damage(old, text, 'flip')
+        const next = await old.addCluster('r', ONE)
+        const failure = await restore(next.weir).catch(String)
+        expect(losses(next)).to.deep.equal([])
+        if (consent !== 'acceptLoss')
+          await next.weir.admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { [consent]: 'false' } })
+        await restore(next.weir, { acceptLoss: consent === 'acceptLoss' })
+        expect(await contents(next.weir, 't')).to.deep.equal(['t-0@1=second', 't-0@3=fourth'])
+        expect(losses(next).join(' ')).to.equal('0,1 2,3')
+        expect(failure).to.match(/has stopped.*t-0.*\.pack.*--accept-loss/)
+      }))
+  }
+
+  it('rejects a point without its newest pack, and offers an earlier one that works', () =>
+    restoreScenario(ONE, async (old) => {
+      await old.weir.admin.createTopic({ name: 't', partitions: 1 })
+      await upload(old, 'first', 'second')
+      await old.destroy()
+      damage(old, 'second ', 'delete')
+      const { weir } = await old.addCluster('r', ONE)
+      const dryRun = await weir.admin.restoreCluster({ from: BUCKET_URL, validateOnly: true }).then(() => 'ok', String)
+      expect(dryRun).to.match(/\.pack is missing \(t-0, offsets 1 to 1\)/)
+      const hint = await restore(weir).then(String, (error: { hint: string }) => error.hint)
+      await restore(weir, { atMs: Date.parse(/--at (\S+Z)/.exec(hint)![1]!) })
+      expect(await contents(weir, 't')).to.deep.equal(['t-0@0=first'])
+    }))
+
+  it('does not select another cluster because the time precedes the oldest point', () =>
+    restoreScenario(ONE, async (staging) => {
+      await staging.weir.admin.createTopic({ name: 'staging', partitions: 1 })
+      await staging.backUp()
+      const { newest } = await staging.weir.admin.describeBackup()
+      await staging.world.sleep(10_000)
+      const production = await staging.addCluster('p', ONE)
+      await production.weir.admin.createTopic({ name: 't', partitions: 1 })
+      await staging.destroy(production)
+      const { weir } = await staging.addCluster('r', ONE)
+      const outcome = await restore(weir, { atMs: newest!.timeMs }).then(() => 'restored', String)
+      expect(outcome).to.include('several archives')
+    }))
+
+  async function tiered(old: RestoreScenario): Promise<string[]> {
+    await old.weir.admin.createTopic({ name: 't', partitions: 1, configs: TIERED })
+    await fill(old.weir, 't', 32)
+    await old.until(() => localStart(old, 't') > 25)
+    const before = await contents(old.weir, 't')
+    await old.destroy()
+    return before
+  }
+
+  it('gives a cluster without a bucket its own copy of tiered records', () =>
+    restoreScenario(ONE, async (old) => {
+      const before = await tiered(old)
+      const side = await old.addCluster('r', { ...ONE, brokerConfig: { 'remote.storage.url': '' } })
+      await restore(side.weir, { topics: ['t'] })
+      old.store.objects.clear()
+      expect(localStart(side, 't')).to.equal(0)
+      expect(await contents(side.weir, 't')).to.deep.equal(before)
+    }))
+
+  for (const suffix of ['.part', '.index']) {
+    it(`loses only the segment of a missing ${suffix} object of a tier`, () =>
+      restoreScenario(ONE, async (old) => {
+        const before = await tiered(old)
+        const urls = old.store.urls().filter((url) => url.includes('/tier/') && url.endsWith(suffix))
+        old.store.objects.delete(urls.sort()[1]!)
+        const next = await old.addCluster('r', ONE)
+        await restore(next.weir, { acceptLoss: true })
+        const [from, to] = urls.slice(1, 3).map((url) => Number(/-(\d{16})-/.exec(url)![1])) as [number, number]
+        expect(losses(next)).to.deep.equal([[from, to]])
+        const isKept = (value: number) => value < from || value >= to
+        expect(await contents(next.weir, 't')).to.deep.equal(before.filter((one) => isKept(Number(one.split('=')[1]))))
+      }))
+  }
+
+  it('records a loss of unknown offsets for the partitions of a lost index', () =>
+    restoreScenario(ONE, async (old) => {
+      await old.weir.admin.createTopic({ name: 't', partitions: 1 })
+      await upload(old, 'first')
+      await old.destroy()
+      for (const url of old.store.urls()) if (url.endsWith('.index')) old.store.objects.delete(url)
+      const next = await old.addCluster('r', ONE)
+      expect(await restore(next.weir).catch(String)).to.include('.index is missing')
+      await restore(next.weir, { acceptLoss: true })
+      expect(losses(next)).to.deep.equal([[-1, -1]])
+    }))
+
+  it('exposes no aborted record whose marker is lost', () =>
+    restoreScenario(ONE, async (old) => {
+      await old.weir.admin.createTopic({ name: 't', partitions: 1 })
+      const producer = old.weir.producer({ transactionalId: 'x' })
+      let heal = noop
+      await producer
+        .transaction(async (transaction) => {
+          await transaction.send({ topic: 't', value: 'aborted'.padEnd(80_000) })
+          await old.backUp()
+          heal = old.store.inject({ kind: 'denied' })
+          throw new Error('abort')
+        })
+        .catch(noop)
+      await old.world.sleep(500)
+      await produce(old.weir, 't', ['beside the marker'.padEnd(80_000)])
+      heal()
+      await old.backUp()
+      await producer.transaction((transaction) => transaction.send({ topic: 't', value: 'committed' }))
+      await old.world.sleep(500)
+      await old.destroy()
+      damage(old, 'beside the marker', 'delete')
+      const next = await old.addCluster('r', ONE)
+      await restore(next.weir, { acceptLoss: true })
+      expect(await contents(next.weir, 't')).to.deep.equal(['t-0@3=committed'])
+      expect(losses(next)).to.deep.equal([[0, 3]])
+    }))
+
+  it('widens a gap that has too few offsets for its abort markers', () =>
+    restoreScenario(ONE, async (old) => {
+      await old.weir.admin.createTopic({ name: 't', partitions: 1 })
+      for (const transactionalId of ['x', 'y']) {
+        const written = deferred<unknown>()
+        old.weir
+          .producer({ transactionalId })
+          .transaction(async (transaction) => {
+            written.resolve(await transaction.send({ topic: 't', value: 'open' }))
+            await deferred().promise
+          })
+          .catch(noop)
+        await written.promise
+      }
+      await old.backUp()
+      await upload(old, 'first', 'second', 'third')
+      await old.destroy()
+      damage(old, 'first ', 'delete')
+      const next = await old.addCluster('r', ONE)
+      await restore(next.weir, { acceptLoss: true })
+      expect(await contents(next.weir, 't')).to.deep.equal(['t-0@4=third'])
+      expect(losses(next)).to.deep.equal([[0, 4]])
+    }))
+
+  for (const [what, suffix] of Object.entries({ 'the manifest of a borrowed tier': '.node', 'the whole bucket': '' })) {
+    it(`stops without a loss if ${what} disappears after the check`, () =>
+      restoreScenario(ONE, async (old) => {
+        const before = await tiered(old)
+        const gone = [...old.store.objects].filter(([url]) => url.endsWith(suffix))
+        const next = await old.addCluster('r', ONE)
+        const heal = old.store.inject({ kind: 'denied', affects: () => next.cluster.image!.topics.size > 0 })
+        const downloads = suffix === '' && { downloadedTopics: ['t'] }
+        await next.weir.admin.restoreCluster({ from: BUCKET_URL, acceptLoss: true, ...downloads })
+        await old.until(() => next.cluster.image!.topics.size > 0)
+        for (const [url] of gone) old.store.objects.delete(url)
+        heal()
+        expect(await next.weir.admin.waitForRestore({ timeoutMs: 60_000 }).catch(String)).to.include('has stopped')
+        for (const [url, bytes] of gone) old.store.objects.set(url, bytes)
+        await restore(next.weir)
+        expect(await contents(next.weir, 't')).to.deep.equal(before)
+      }))
+  }
+
+  it('keeps a recorded gap under the next leader, although its object has returned', () =>
+    restoreScenario({}, async (old) => {
+      await old.weir.admin.createTopic({ name: 't', partitions: 1 })
+      await upload(old, 'first', 'second', 'third', 'fourth')
+      await old.destroy()
+      const putBack = damage(old, 'first ', 'delete')
+      const next = await old.addCluster('r')
+      await next.weir.admin.restoreCluster({ from: BUCKET_URL, acceptLoss: true })
+      const heal = old.store.inject({ kind: 'denied', affects: () => losses(next).length > 0 })
+      await old.until(() => losses(next).length > 0)
+      const leader = next.cluster.leaderOf('t')
+      expect((await next.weir.admin.describeRestore()).restoredPartitions).to.equal(0)
+      leader.kill()
+      putBack()
+      heal()
+      await next.weir.admin.waitForRestore({ timeoutMs: 60_000 })
+      leader.start()
+      await old.until(() => next.cluster.isFullyUp)
+      expect(await contents(next.weir, 't')).to.deep.equal(['t-0@1=second', 't-0@2=third', 't-0@3=fourth'])
+    }))
+})

@@ -1,0 +1,91 @@
+// Tests restoring one topic into the running cluster.
+
+import { expect } from 'chai'
+
+import { dataLosses } from '../../../src/metadata/data-loss.ts'
+import { contents, fill, localStart, restoreScenario, TIERED } from './restore-scenario.ts'
+import { produce } from './scenario-records.ts'
+
+const COPY = { topic: 'copy', timeoutMs: 60_000 }
+
+describe('a topic restore', function () {
+  this.timeout(120_000)
+
+  it('copies an earlier state of a tiered topic, which is then writable, extensible and backed up', () =>
+    restoreScenario({}, async (scenario) => {
+      const { addCluster, backUp, destroy, until, weir } = scenario
+      const { admin } = weir
+      await admin.createTopic({ name: 't', partitions: 1, configs: TIERED })
+      await admin.drainBroker(scenario.cluster.leaderOf('t').id)
+      await fill(weir, 't', 17)
+      await until(() => localStart(scenario, 't') > 10)
+      await backUp()
+      const atMs = (await admin.describeBackup()).newest!.timeMs
+      const before = (await contents(weir, 't')).map((record) => record.replace('t', 'copy'))
+      await produce(weir, 't', ['late'])
+      await backUp()
+      await admin.restoreTopic('t', { newName: 'copy', atMs })
+      await admin.waitForRestore(COPY)
+      await admin.addPartitions('copy', 2)
+      for (const partition of [0, 1]) await weir.producer().send({ topic: 'copy', partition, value: 'new' })
+      const after = [...before, 'copy-0@17=new', 'copy-1@0=new']
+      expect(await contents(weir, 'copy')).to.have.members(after)
+      expect(await contents(weir, 't')).to.have.length(18)
+      const { url: from } = await admin.describeBackup()
+      await destroy()
+      const next = await addCluster('r', { brokers: 1 })
+      await next.weir.admin.restoreCluster({ from })
+      await next.weir.admin.waitForRestore({ timeoutMs: 60_000 })
+      expect(await contents(next.weir, 'copy')).to.have.members(after)
+    }))
+
+  it('returns a purged topic under its name without expiring its records, and rejects what it cannot do', () =>
+    restoreScenario({ brokers: 1 }, async ({ backUp, weir, world }) => {
+      const { admin } = weir
+      const failure = (...request: Parameters<typeof admin.restoreTopic>) =>
+        admin.restoreTopic(...request).catch(String)
+      await admin.createTopic({ name: 't', partitions: 1, configs: { 'retention.ms': '5000' } })
+      await admin.createTopic({ name: 'scratch', partitions: 1, configs: { 'remote.backup.enable': 'false' } })
+      await produce(weir, 't', ['a'])
+      await backUp()
+      const atMs = (await admin.describeBackup()).newest!.timeMs
+      expect(await failure('t')).to.include('already exists')
+      expect(await failure('t', { newName: '__consumer_offsets' })).to.include('is internal')
+      expect(await failure('scratch', { newName: 'copy' })).to.include('excludes topic scratch')
+      await admin.deleteTopic('t')
+      await admin.purgeDeletedTopic('t')
+      await backUp()
+      expect(await failure('t')).to.include('has no topic t')
+      expect(await failure('t', { atMs: 1 })).to.include('the oldest restore point')
+      await admin.restoreTopic('t', { atMs, validateOnly: true })
+      expect((await admin.describeRestore({ topic: 't' })).state).to.equal('none')
+      await admin.restoreTopic('t', { atMs })
+      await admin.waitForRestore({ ...COPY, topic: 't' })
+      await world.sleep(10_000)
+      expect(await contents(weir, 't')).to.deep.equal(['t-0@0=a'])
+    }))
+
+  it('keeps its point and lets backups continue while damage stops it, and resumes on request', () =>
+    restoreScenario({ brokers: 1, brokerConfig: { 'remote.backup.retention.ms': '8000' } }, async (scenario) => {
+      const { backUp, cluster, store, weir, world } = scenario
+      const { admin } = weir
+      await admin.createTopic({ name: 't', partitions: 1 })
+      for (const value of ['first', 'second']) {
+        await produce(weir, 't', [value.padEnd(80_000)])
+        await backUp()
+      }
+      const atMs = (await admin.describeBackup()).newest!.timeMs
+      await admin.deleteTopic('t')
+      await admin.purgeDeletedTopic('t')
+      for (const [url, bytes] of store.objects)
+        if (Buffer.from(bytes).includes('first ')) store.objects.set(url, new Uint8Array(bytes.length))
+      await admin.restoreTopic('t', { newName: 'copy', atMs })
+      expect(await admin.waitForRestore(COPY).catch(String)).to.include('copy-0: offsets 0 to 0')
+      await backUp()
+      await world.sleep(20_000)
+      await admin.restoreTopic('t', { newName: 'copy', acceptLoss: true })
+      await admin.waitForRestore(COPY)
+      expect(await contents(weir, 'copy')).to.deep.equal(['copy-0@1=second'])
+      expect(dataLosses(cluster.image!)[0]).to.include({ topic: 'copy', fromOffset: 0, toOffset: 1 })
+    }))
+})
