@@ -4,7 +4,7 @@ import { batchBytesOf, type Extent } from '../../../src/archive/backup/extent.ts
 import { chainEnd, type Chain, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
 
 /** Smaller extents share packs and are later merged, because each request has a cost. */
-export const SMALL_BYTES = 256 * 1024
+export const SMALL_BYTES = 64 * 1024
 const MERGED_EXTENTS_MIN = 4
 const EXTENTS_PER_PAGE = 16
 
@@ -53,7 +53,7 @@ export function needsRewrite(chain: Chain, { compaction }: ChainSource, logBytes
 }
 
 /** Returns the index at which the final run of small extents begins. */
-export function smallStart(extents: readonly Extent[]): number {
+function smallStart(extents: readonly Extent[]): number {
   return extents.findLastIndex(({ bytes, level }) => level > 0 || bytes >= SMALL_BYTES) + 1
 }
 

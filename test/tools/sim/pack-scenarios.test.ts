@@ -201,7 +201,6 @@ describe('the cost of a backup', function () {
 
   it('is at most 1.5 times the needed bytes after 20 retention periods', () =>
     packScenario(async ({ store, weir, world }) => {
-      // At this size, all three topics share packs.
       const roundBytes = 100_000
       const configs = { 'retention.ms': String(RETENTION_MS / 2), 'segment.bytes': String(3.5 * roundBytes) }
       await weir.admin.createTopic({ name: 'brief', partitions: 1, configs })
