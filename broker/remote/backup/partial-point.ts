@@ -14,7 +14,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { SCAN_MS, UNKNOWN_CHANGE } from './log-changes.ts'
 import { staleProblem } from './problems.ts'
-import { selectPartitions, type SelectedPartition } from './selection.ts'
+import { isExcluded, selectPartitions, type SelectedPartition } from './selection.ts'
 import { findStale, partitionName, type PartitionFacts } from './stale-set.ts'
 
 export interface IncompleteRound {
@@ -32,7 +32,7 @@ export interface PartialPoint {
   readonly problems: readonly BackupProblem[]
 }
 
-/** Resolves with undefined if the point could have records without their schemas. */
+/** Resolves with undefined if the point could have records without their schemas, or part of a transaction. */
 export async function planPartialPoint(
   deps: BackupDependencies,
   { failed, image, isHeld }: IncompleteRound,
@@ -43,9 +43,14 @@ export async function planPartialPoint(
   const changes = await inspectAtLeaders(deps, partitions, entryOf)
   // A log forgets a marker when its producer expires. Half of that time allows for clock skew.
   const isRecent = deps.clock.wallMs() - (previous?.timeMs ?? 0) < deps.config['producer.id.expiration.ms'] / 2
+  const wasLeftOut = ({ topic: { id } }: SelectedPartition) => {
+    if (previous === undefined) return false
+    const old = previous.image.topics.get(id)
+    return old === undefined ? previous.image.deletedTopics.has(id) : isExcluded(previous.image, old)
+  }
   const facts = partitions.map((one): PartitionFacts => {
     const { key, partition, topic } = one
-    const change = changes.get(key) ?? UNKNOWN_CHANGE
+    const change = (wasLeftOut(one) ? undefined : changes.get(key)) ?? UNKNOWN_CHANGE
     const wasStale = entryOf(one).isStale === true
     const old = previous?.image.topics.get(topic.id)
     return {
@@ -58,6 +63,8 @@ export async function planPartialPoint(
   })
   const names = findStale(facts, isHeld)
   const repeated = partitions.filter((_, at) => names.has(facts[at]!.name))
+  // The previous point may have the other half of any transaction in a topic that was excluded or deleted.
+  if (repeated.some(wasLeftOut)) return undefined
   if (repeated.some(({ key, topic }) => topic.name === SCHEMAS_TOPIC && !changes.get(key)?.isUnchanged))
     return undefined
   const isStale = ({ topic }: SelectedPartition) => topic.name !== TRANSACTIONS_TOPIC

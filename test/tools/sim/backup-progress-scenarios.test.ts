@@ -158,6 +158,19 @@ describe('the progress of the backup', function () {
       expect(await contents(await rescue(scenario), 'a', 'plain', 'scratch')).to.deep.equal(['plain-0@0=new'])
     }))
 
+  it('has no point that includes a formerly excluded topic without its half of a transaction', () =>
+    restoreScenario({}, async ({ backUp, cluster, weir, world }) => {
+      await createTopics(weir, ['a'], { 'remote.backup.enable': 'false' })
+      await commit(weir, 'half', ['a', 'scratch'])
+      await backUp()
+      cluster.leaderOf('scratch').kill()
+      await backUp()
+      await weir.admin.alterConfigs({ scope: 'topic', name: 'scratch' }, { unset: ['remote.backup.enable'] })
+      await world.sleep(5_000)
+      const { leftOut, problems } = await weir.admin.describeBackup()
+      expect([...leftOut, ...problems].map(({ code }) => code)).to.deep.equal(['excluded', 'partition'])
+    }))
+
   it('keeps the tier and the packs of a stale partition after its last complete point has expired', () =>
     restoreScenario({ brokerConfig: { 'remote.backup.retention.ms': '1000' } }, async (scenario) => {
       const { backUp, cluster, store, until, weir, world } = scenario
