@@ -73,7 +73,7 @@ export async function* readPieces(
   if (previous !== undefined) yield await previous
 }
 
-type Located = AsyncGenerator<Piece<Extent>>
+type Located = AsyncGenerator<Piece<Extent>, void, void>
 
 async function* locate(source: ObjectSource, point: SalvagedPoint, backup: PartitionBackup, from: number): Located {
   const { baseOffset, endOffset, extents, partition, topicId } = backup
