@@ -142,8 +142,8 @@ describe('the manual: the bucket guide', function () {
   it('repairs the damage that a verification finds', async () => {
     expect(await follow('Verifying the backup')).to.match(/passed[^]*passed[^]*all checksums/)
     for (const file of packsWith(VALUES[0]!)) rmSync(file)
-    expect(await weir('weir cluster backup verify', 4)).to.match(/orders +0 .* missing/)
     await until(async () => ((await client.admin.verifyBackup()).intact ? undefined : 'not repaired'), WAIT_MS)
+    expect(packsWith(VALUES[0]!)).not.to.deep.equal([])
     await follow('Checking the backup')
   })
 

@@ -35,6 +35,12 @@ async function loseTierObject(sim: SimulatedState): Promise<void> {
   objects.delete(first)
 }
 
+async function damagedBackup(sim: SimulatedState): Promise<void> {
+  await loseTierObject(sim)
+  await sim.world.sleep(3_000)
+  await sim.admin.verifyBackup()
+}
+
 async function mirrored(sim: SimulatedState): Promise<SimulatedState> {
   const source = await sim.startOther({ brokers: 1 })
   await source.create([1])
@@ -184,14 +190,20 @@ export const STORAGE_REMEDIES: readonly SimulatedRemedy[] = [
   {
     state: 'a lost tier object',
     cluster: BUCKET,
-    stage: (sim) =>
-      loseTierObject(sim)
-        .then(() => sim.world.sleep(3_000))
-        .then(() => sim.admin.verifyBackup()),
+    stage: damagedBackup,
     ask: 'doctor',
     code: 'backup-damaged',
     inspect: ['cluster backup status'],
     finish: (_sim, output) => expect(output).to.match(/damaged[^]*t +0 +0 to 1 +missing/)
+  },
+  {
+    state: 'a lost tier object',
+    cluster: BUCKET,
+    stage: damagedBackup,
+    ask: 'cluster health',
+    code: 'bucket-failing',
+    says: /missing or corrupt objects/,
+    inspect: ['maintenance: cluster backup status']
   },
   {
     state: 'a slow restore',
