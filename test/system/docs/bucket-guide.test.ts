@@ -1,7 +1,7 @@
 // Runs the code blocks of docs/bucket.md with a directory as the bucket, and checks what a failure reports.
 
 import { expect } from 'chai'
-import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { allCommands } from '../../../src/cli/command-list.ts'
@@ -166,15 +166,16 @@ describe('the manual: the bucket guide', function () {
   })
 
   it('names the cause of a failure, and resumes after it', async () => {
-    const identity = join(dir.path, (await client.admin.describeBackup()).archiveId, 'identity')
-    renameSync(identity, `${identity}-moved`)
+    const archive = join(dir.path, (await client.admin.describeBackup()).archiveId)
+    renameSync(archive, `${archive}-moved`)
     await client.producer().send({ topic: 'orders', value: 'new' })
     await untilPrinted('weir cluster health', /warning: broker 1: .*(identity|archive)/)
     await untilPrinted('weir cluster backup status', /backup:? +failing/)
     await weir('weir cluster backup status --check', 4)
     expect(codesOf(await client.admin.doctor())).to.include.members(['bucket-unusable', 'backup-behind'])
     expect(codesOf(await client.admin.explain({ broker: 1 }))).to.include('bucket-failing')
-    renameSync(`${identity}-moved`, identity)
+    // An upload may have re-created the directory.
+    cpSync(`${archive}-moved`, archive, { recursive: true })
     await follow('Checking the backup')
   })
 })
