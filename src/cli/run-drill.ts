@@ -20,7 +20,7 @@ import { UsageError } from './parse.ts'
 import { diskFaultText, runDiskFaultDrill } from './run-disk-fault-drill.ts'
 import { mirrorDrillText, runMirrorDrill } from './run-mirror-drill.ts'
 import { publishDrillText, runPublishDrill } from './run-publish-drill.ts'
-import { restoreDrillText, runRestoreDrill } from './run-restore-drill.ts'
+import { damageDrillText, restoreDrillText, runDamageDrill, runRestoreDrill } from './run-restore-drill.ts'
 import { olderRelease, runSeparateTrials, upgradableNodes, UPGRADE_CONTROLLER_CONFIG } from './run-upgrade-drill.ts'
 import { startProgress } from './output/progress-bar.ts'
 import { EXIT, type ExitCode, type CommandRun } from './command-run.ts'
@@ -41,6 +41,7 @@ export interface DrillCommandOptions extends BucketOptions {
   readonly rate: number
   /** The package directory of the older release. */
   readonly from?: string
+  readonly damage?: boolean
 }
 
 export async function drill(run: CommandRun, name: string, options: DrillCommandOptions): Promise<ExitCode> {
@@ -57,6 +58,11 @@ export async function drill(run: CommandRun, name: string, options: DrillCommand
   const script = scriptOf(name)
   if (options.from !== undefined && script.upgrades !== true) {
     throw new UsageError(`--from does not apply to ${script.name}`, 'use it only with the rolling-upgrade drill')
+  }
+  if (options.damage === true) {
+    if (script.restores !== true || options.hasTrials)
+      throw new UsageError('--damage applies only to the restore drill, without --trials', 'omit --damage')
+    return conclude(run, await runDamageDrill(run, script, options), damageDrillText)
   }
   if (script.restores === true) return conclude(run, await runRestoreDrill(run, script, options), restoreDrillText)
   if ((options.bucket ?? options.endpoint) !== undefined)

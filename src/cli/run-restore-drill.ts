@@ -1,4 +1,4 @@
-// Runs the `restore` drill, with two temporary clusters and a new prefix in the bucket for each trial.
+// Runs the `restore` drill or its damage matrix, on temporary clusters and a new prefix in the bucket.
 
 import { createHash } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -10,6 +10,9 @@ import { noop, withTimeout } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
 import { seededRandom } from '../base/seeded-random.ts'
 import { REMOTE_KEYS } from '../config/remote-keys.ts'
+import type { DamageCase } from '../drill/restore/damage-checks.ts'
+import { DAMAGE_BROKER_CONFIG, DamageMatrix, type MatrixOptions } from '../drill/restore/damage-matrix.ts'
+import { keysOf } from '../drill/restore/point-inventory.ts'
 import { countChangedKeys } from '../drill/restore/restore-checks.ts'
 import {
   RESTORE_COUNTS,
@@ -18,12 +21,7 @@ import {
   type RestoreDrillReport,
   type RestoreTrialResult
 } from '../drill/restore/restore-report.ts'
-import {
-  loadAndDestroy,
-  RESTORE_BROKER_CONFIG,
-  restoreAndCheck,
-  type TrialContext
-} from '../drill/restore/restore-trial.ts'
+import { loadAndDestroy, RESTORE_BROKER_CONFIG, restoreAndCheck } from '../drill/restore/restore-trial.ts'
 import type { DrillScript } from '../drill/scripts.ts'
 import { formatSpread } from '../drill/statistics.ts'
 import { openObjectStore } from '../os/object-store/threaded-store.ts'
@@ -32,7 +30,7 @@ import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { ObjectStoreError } from '../ports.ts'
 import type { CommandRun } from './command-run.ts'
 import { withDrillCluster } from './drill-cluster.ts'
-import { keyValueTable } from './output/table.ts'
+import { keyValueTable, table } from './output/table.ts'
 import { parseBucket, parseBucketUrl, type BucketLocation, type BucketOptions } from './parse-bucket.ts'
 
 /** A consumer would wait forever for a missing object. */
@@ -44,39 +42,66 @@ interface Options extends BucketOptions {
   readonly rate: number
 }
 
+export interface DamageDrillReport extends Pick<RestoreDrillReport, 'drill' | 'seed' | 'verdict' | 'reason'> {
+  readonly cases: readonly DamageCase[]
+}
+
 export async function runRestoreDrill(
   run: CommandRun,
   script: DrillScript,
   options: Options
 ): Promise<RestoreDrillReport> {
-  const given = parseBucket(options)
-  const temporary = mkdtempSync(join(tmpdir(), 'weir-bucket-'))
-  const random = seededRandom(options.seed)
-  const results = []
-  try {
-    for (let trial = 1; trial <= options.trials; trial++) {
-      const url = `${given?.url ?? parseBucketUrl(temporary)}/drill-${systemRandom().id()}`
-      run.note(`trial ${trial} of ${options.trials} in ${url}`)
-      results.push(await runTrial(run, { ...given, url }, options.rate, (count) => random.below(count)))
-    }
-    return restoreReport(script, options.seed, results)
-  } catch (error) {
-    if (!(error instanceof ObjectStoreError)) throw error
-    throw weirError('KAFKA_STORAGE_ERROR', error.message, 'check --bucket, --endpoint and the AWS credentials')
-  } finally {
-    rmSync(temporary, { recursive: true, force: true })
+  const withCluster = clusterRunner(run, options, RESTORE_BROKER_CONFIG)
+  const results: RestoreTrialResult[] = []
+  for (let trial = 1; trial <= options.trials; trial++) {
+    await withPrefix(options, async (bucket) => {
+      run.note(`trial ${trial} of ${options.trials} in ${bucket.url}`)
+      const { brokers, old } = await withCluster(3, bucket.url, async (context) => ({
+        old: await loadAndDestroy(context, options.rate),
+        brokers: 1 + context.choose(3)
+      }))
+      run.note('killed every node and deleted its data')
+      const [before, result] = await withCluster(brokers, bucket.url, async (context) => {
+        // By now, the store has finished the requests that the killed brokers had sent.
+        const checksums = await checksumsOf(bucket, old.archiveId)
+        return [checksums, await restoreAndCheck(context, bucket.url, old)] as const
+      })
+      results.push({ ...result, changedObjects: countChangedKeys(before, await checksumsOf(bucket, old.archiveId)) })
+    })
   }
+  return restoreReport(script, options.seed, results)
 }
 
-async function runTrial(
+export async function runDamageDrill(
   run: CommandRun,
-  location: BucketLocation,
-  rate: number,
-  choose: TrialContext['choose']
-): Promise<RestoreTrialResult> {
-  const withCluster = <T>(brokers: number, use: (context: TrialContext) => Promise<T>) => {
-    const options = { controllers: 1, brokers, bucket: location, brokerConfig: RESTORE_BROKER_CONFIG }
-    return withDrillCluster(run, options, async (cluster, interrupted) => {
+  script: DrillScript,
+  options: Options
+): Promise<DamageDrillReport> {
+  const withCluster = clusterRunner(run, options, DAMAGE_BROKER_CONFIG)
+  const cases: DamageCase[] = []
+  const textOf = (one: DamageCase) => `${one.damage} ${one.kind} (${one.cluster}): ${one.problem || one.outcome}`
+  const onCase = (result: DamageCase) => {
+    cases.push(result)
+    run.note(textOf(result))
+  }
+  await withPrefix(options, (bucket) => new DamageMatrix({ bucket, withCluster, onCase }).run())
+  const reason = cases
+    .filter(({ outcome }) => outcome === 'failed')
+    .map(textOf)
+    .join('; ')
+  return { drill: script.name, seed: options.seed, cases, verdict: reason === '' ? 'green' : 'red', reason }
+}
+
+function clusterRunner(
+  run: CommandRun,
+  options: Options,
+  brokerConfig: Readonly<Record<string, string>>
+): MatrixOptions['withCluster'] {
+  const random = seededRandom(options.seed)
+  const choose = (count: number) => random.below(count)
+  return (brokers, url, use) => {
+    const bucket = { ...parseBucket(options), url }
+    return withDrillCluster(run, { controllers: 1, brokers, bucket, brokerConfig }, async (cluster, interrupted) => {
       const aborter = new AbortController()
       const disconnect = () => aborter.abort()
       const weir = await run.io.connect({ bootstrap: cluster.bootstrap, timeoutMs: 30_000, signal: aborter.signal })
@@ -86,24 +111,30 @@ async function runTrial(
       return await withTimeout(context.timers, result, CLUSTER_MAX_MS, timedOut).finally(disconnect)
     })
   }
-  const bucket = openBucket(location)
+}
+
+/** Runs `use` on a new prefix of the bucket, and deletes its objects afterwards. */
+async function withPrefix(options: BucketOptions, use: (bucket: Bucket) => Promise<void>): Promise<void> {
+  const given = parseBucket(options)
+  const temporary = mkdtempSync(join(tmpdir(), 'weir-bucket-'))
+  const bucket = openBucket({
+    ...given,
+    url: `${given?.url ?? parseBucketUrl(temporary)}/drill-${systemRandom().id()}`
+  })
   try {
     // This reports an unusable bucket before any node starts.
     await keysOf(bucket)
     try {
-      const old = await withCluster(3, (context) => loadAndDestroy(context, rate))
-      run.note('killed every node and deleted its data')
-      const [before, result] = await withCluster(1 + choose(3), async (context) => {
-        // By now, the store has finished the requests that the killed brokers had sent.
-        const checksums = await checksumsOf(bucket, old.archiveId)
-        return [checksums, await restoreAndCheck(context, location.url, old)] as const
-      })
-      return { ...result, changedObjects: countChangedKeys(before, await checksumsOf(bucket, old.archiveId)) }
+      await use(bucket)
     } finally {
       await bucket.delete(await keysOf(bucket))
     }
+  } catch (error) {
+    if (!(error instanceof ObjectStoreError)) throw error
+    throw weirError('KAFKA_STORAGE_ERROR', error.message, 'check --bucket, --endpoint and the AWS credentials')
   } finally {
     bucket.close()
+    rmSync(temporary, { recursive: true, force: true })
   }
 }
 
@@ -118,12 +149,6 @@ function openBucket({ endpoint, url }: BucketLocation): Bucket {
     'remote.storage.timeout.ms': REMOTE_KEYS['remote.storage.timeout.ms'].default
   }
   return new Bucket(ports, config, url)
-}
-
-async function keysOf(bucket: Bucket, prefix = ''): Promise<string[]> {
-  const keys = []
-  for await (const page of bucket.list(prefix)) keys.push(...page)
-  return keys
 }
 
 async function checksumsOf(bucket: Bucket, archiveId: string): Promise<ReadonlyMap<string, string>> {
@@ -142,4 +167,14 @@ export function restoreDrillText(report: RestoreDrillReport): string {
     ['time to restore, with one kill', formatSpread(report.unavailableMs)],
     ['verdict', report.verdict]
   ])
+}
+
+export function damageDrillText({ cases, drill, seed, verdict }: DamageDrillReport): string {
+  const rows = cases.map((one) => [one.cluster, one.kind, one.damage, one.outcome, String(one.records)])
+  const summary = keyValueTable([
+    ['drill', drill],
+    ['seed', String(seed)],
+    ['verdict', verdict]
+  ])
+  return `${table(['cluster', 'object', 'damage', 'outcome', 'records lost'], rows)}\n${summary}`
 }

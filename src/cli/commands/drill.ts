@@ -20,6 +20,7 @@ export function addDrill(program: Command, cli: CommandLine): void {
     .option('--seed <n>', 'random seed for choosing the nodes to disrupt', option(integer(0, 2 ** 32 - 1)), 1)
     .option('--rate <n>', 'records per second', option(integer(10, 100_000)), 1_000)
     .option('--from <dir>', 'package directory of the older release, for the rolling-upgrade drill')
+    .option('--damage', 'make the restore drill delete, flip and truncate every kind of object in the bucket')
     .option('--bucket <url>', 'directory or s3://BUCKET/PREFIX for the restore drill (default: a temporary directory)')
     .option('--endpoint <url>', 'address of the S3-compatible server of --bucket (default: AWS)')
     .action(

@@ -112,7 +112,7 @@ export async function restoreAndCheck(
 }
 
 /** Resolves with the newest restore point once the backup has everything up to `timeMs`. */
-async function waitForPoint(context: TrialContext, timeMs: number) {
+export async function waitForPoint(context: TrialContext, timeMs: number) {
   const { clock, timers, weir } = context
   const deadlineMs = clock.monotonicMs() + RECOVERY_MAX_MS
   for (;;) {

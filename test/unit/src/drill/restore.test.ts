@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { costOf, damagedBytes, DAMAGES, judgeCost, recordsIn } from '../../../../src/drill/restore/damage-checks.ts'
 import { checkTransactions, countChangedKeys, countDifferences } from '../../../../src/drill/restore/restore-checks.ts'
 import { RESTORE_VIOLATIONS, restoreReport } from '../../../../src/drill/restore/restore-report.ts'
 import { DRILLS } from '../../../../src/drill/scripts.ts'
@@ -56,5 +57,24 @@ describe('the checks of the restore drill', () => {
     const violations = RESTORE_VIOLATIONS.map(([key]) => ({ [key]: 1 }))
     for (const change of [...violations, { restored: 0 }, { coldOffsets: 0 }, { unavailableMs: script.limitMs + 1 }])
       expect(verdict(change), JSON.stringify(change)).to.equal('red')
+  })
+})
+
+describe('the checks of the damage matrix', () => {
+  const range = (fromOffset: number, toOffset: number) => ({ topic: 't', partition: 0, fromOffset, toOffset })
+
+  it('charge a damage with only the pieces that it changes', () => {
+    const pieces = [0, 1, 2].map((at) => ({ key: 'a', span: { position: at, bytes: 1 }, records: range(at, at + 1) }))
+    const all = [...pieces, { key: 'b', records: range(3, 4) }]
+    const costs = DAMAGES.map((damage) => costOf(all, { damage, key: 'a', position: 1 }).map((one) => one.fromOffset))
+    expect(costs).to.deep.equal([[0, 1, 2], [1], [1, 2]])
+    const contents = DAMAGES.map((damage) => damagedBytes(Uint8Array.of(4, 4, 4), damage, 1)?.join())
+    expect(contents).to.deep.equal([undefined, '4,5,4', '4'])
+  })
+
+  it('fail a report that has too few, too many or other records', () => {
+    const reports = [[range(2, 3), range(3, 4)], [], [range(2, 5)], [range(3, 5)]]
+    const outcomes = reports.map((one) => judgeCost(recordsIn([range(2, 4)]), { 'it has': recordsIn(one) }).outcome)
+    expect(outcomes).to.deep.equal(['reported', 'failed', 'failed', 'failed'])
   })
 })

@@ -1,0 +1,85 @@
+// Reads a whole restore point, and lists which records depend on which bytes. It does not use the walk that verifies
+// backups, because the damage matrix judges that walk.
+
+import { readExtent, walkExtents } from '../../archive/backup/extent.ts'
+import { backupPrefix, sequenceOfBackupKey, type ListedPoint } from '../../archive/backup/keys.ts'
+import { INDEX_FORMAT, type PartitionBackup } from '../../archive/backup/partition-index.ts'
+import { readMetadata, readRound } from '../../archive/backup/point.ts'
+import { readSliced } from '../../archive/backup/slices.ts'
+import type { Bucket } from '../../archive/bucket.ts'
+import { identityKey, readIdentity } from '../../archive/identity.ts'
+import { partKey } from '../../archive/keys.ts'
+import { readNode } from '../../archive/manifest-node.ts'
+import { verifyBytes, type ObjectRef } from '../../archive/object-ref.ts'
+import { readSegmentIndex } from '../../archive/segment-index.ts'
+import { tierHeadOf } from '../../metadata/remote.ts'
+import type { OffsetRange, Piece } from './damage-checks.ts'
+
+export interface Inventory {
+  readonly point: ListedPoint
+  readonly partitions: readonly OffsetRange[]
+  readonly pieces: readonly Piece[]
+}
+
+export async function keysOf(bucket: Bucket, prefix = ''): Promise<string[]> {
+  const keys = []
+  for await (const page of bucket.list(prefix)) keys.push(...page)
+  return keys
+}
+
+/** Rejects with ObjectStoreError if an object is missing or corrupt. */
+export async function readInventory(bucket: Bucket, point: ListedPoint): Promise<Inventory> {
+  const round = await readRound(bucket, point.key)
+  const image = await readMetadata(bucket, round)
+  await readIdentity(bucket, round.archiveId)
+  const pieces: Piece[] = [point.key, round.metadata.key, identityKey(round.archiveId)].map((key) => ({ key }))
+  for (const key of await keysOf(bucket, backupPrefix(round.archiveId))) {
+    if (!key.endsWith('.round') || sequenceOfBackupKey(key) !== point.sequence) continue
+    if ((await readRound(bucket, key)).timeMs === point.timeMs) pieces.push({ key })
+  }
+  const partitions: OffsetRange[] = []
+  for (const index of round.indexes) {
+    for await (const entries of readSliced(bucket, INDEX_FORMAT, index)) {
+      for (const entry of entries) {
+        const { endOffset: toOffset, logStartOffset: fromOffset, partition, topicId } = entry
+        const records = { topic: image.topics.get(topicId)!.name, partition, fromOffset, toOffset }
+        const { endOffset, root } = tierHeadOf(image, topicId, partition)
+        partitions.push(records)
+        pieces.push({ key: index.key, records }, ...(await readChain(bucket, entry, records)))
+        if (root !== undefined) pieces.push(...(await readTier(bucket, root, { ...records, toOffset: endOffset })))
+      }
+    }
+  }
+  return { point, partitions, pieces }
+}
+
+async function readChain(bucket: Bucket, entry: PartitionBackup, all: OffsetRange): Promise<Piece[]> {
+  const pieces: Piece[] = []
+  let fromOffset = entry.baseOffset
+  for await (const extent of walkExtents(bucket, entry.extents, fromOffset)) {
+    pieces.push({ key: extent.pack.key, span: extent, records: { ...all, fromOffset, toOffset: extent.endOffset } })
+    if (extent.level > 0) continue
+    await readExtent(bucket, extent, fromOffset)
+    fromOffset = extent.endOffset
+  }
+  return pieces
+}
+
+async function readTier(bucket: Bucket, node: ObjectRef, records: OffsetRange): Promise<Piece[]> {
+  const pieces: Piece[] = [{ key: node.key, records }]
+  for (const { endOffset: toOffset, level, ref, startOffset: fromOffset } of await readNode(bucket, node))
+    pieces.push(...(await (level > 0 ? readTier : readSegment)(bucket, ref, { ...records, fromOffset, toOffset })))
+  return pieces
+}
+
+async function readSegment(bucket: Bucket, index: ObjectRef, records: OffsetRange): Promise<Piece[]> {
+  const pieces: Piece[] = [{ key: index.key, records }]
+  let { fromOffset } = records
+  for (const block of (await readSegmentIndex(bucket, index)).blocks) {
+    const key = partKey(index.key, block.part)
+    await bucket.get(key, (bytes) => verifyBytes(bytes, block), { position: block.position, length: block.bytes })
+    pieces.push({ key, span: block, records: { ...records, fromOffset, toOffset: block.endOffset } })
+    fromOffset = block.endOffset
+  }
+  return pieces
+}
