@@ -113,5 +113,27 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
     file: 'broker/group/group-shard.ts',
     find: "isPurged(this.#context.image(), value?.topicId ?? '')",
     replace: '!this.#topicExists(value)'
-  })
+  }),
+  mutant(
+    734,
+    'verification skips the parts of tiered segments',
+    'O11',
+    'only bucket restore,tiering,-retention,-trim',
+    {
+      file: 'src/archive/walk.ts',
+      find: 'index?.blocks ?? []',
+      replace: '[]'
+    }
+  ),
+  mutant(
+    735,
+    'a partial point advances partitions that share a transaction with a stale one',
+    'O7',
+    `only bucket restore,${TRANSACTIONS}`,
+    {
+      file: 'broker/remote/backup/stale-set.ts',
+      find: '[...group].some((name) => stale.has(name))',
+      replace: 'false'
+    }
+  )
 ]

@@ -48,6 +48,8 @@ export class SimObjectStore {
   /** True once a read has found that a test has removed or changed an object. */
   hasServedDamage = false
   readonly #deleted = new Set<string>()
+  /** The original content of the objects that `damage` has changed, until they are stored or deleted. */
+  readonly damaged = new Map<string, Uint8Array>()
   readonly counts = { put: 0, get: 0, list: 0, delete: 0 }
   /** Called just before an object is stored or deleted. */
   readonly onChange = new Set<(change: StoreRequest) => void>()
@@ -72,6 +74,17 @@ export class SimObjectStore {
   inject(fault: StoreFault): () => void {
     this.#faults.add(fault)
     return () => void this.#faults.delete(fault)
+  }
+
+  /** Replaces an intact object, or removes it without `bytes`. Returns a function that undoes the damage. */
+  damage(url: string, bytes?: Uint8Array): () => void {
+    const original = this.objects.get(url)!
+    this.damaged.set(url, original)
+    if (bytes === undefined) this.objects.delete(url)
+    else this.objects.set(url, bytes)
+    return () => {
+      if (this.damaged.delete(url)) this.objects.set(url, original)
+    }
   }
 
   /** Returns the sorted URLs that begin with `prefix`. */
@@ -166,6 +179,7 @@ export class SimObjectStore {
       this.#world.fail('bucket', `O1: ${host} reuses a key for other content: ${url}`)
     }
     for (const listener of this.onChange) listener(request)
+    this.damaged.delete(url)
     this.#written.set(url, bytes.slice())
     this.objects.set(url, bytes)
   }
@@ -173,6 +187,7 @@ export class SimObjectStore {
   #delete(request: StoreRequest): void {
     if (!this.objects.has(request.url)) return
     for (const listener of this.onChange) listener(request)
+    this.damaged.delete(request.url)
     this.objects.delete(request.url)
     this.#deleted.add(request.url)
   }

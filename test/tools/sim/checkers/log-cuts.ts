@@ -6,6 +6,8 @@ import type { CommittedLog, LoggedRecord } from './committed-log.ts'
 export interface LogCut {
   readonly logStartOffset: number
   readonly endOffset: number
+  /** True if a partial point has the partition as of an earlier point. */
+  readonly isStale?: boolean
 }
 export type LogCuts = ReadonlyMap<CommittedLog, LogCut>
 export type RestoredRecord = Pick<LoggedRecord, 'offset' | 'id' | 'key' | 'value'>

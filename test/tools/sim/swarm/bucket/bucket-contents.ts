@@ -16,7 +16,7 @@ export interface RemoteSegment extends SegmentIndex {
   readonly batches: readonly Uint8Array[]
 }
 
-/** Every method throws if an object is missing or corrupt. */
+/** Every method throws if an object is missing or corrupt, unless the simulation itself has damaged it. */
 export class BucketContents {
   /** The keys that have been read. */
   readonly keys = new Set<string>()
@@ -46,7 +46,8 @@ export class BucketContents {
   }
 
   #object(key: string): Uint8Array {
-    const bytes = BUCKET_URLS.map((url) => this.#store.objects.get(`${url}/${key}`)).find(Boolean)
+    const { damaged, objects } = this.#store
+    const bytes = BUCKET_URLS.map((url) => damaged.get(`${url}/${key}`) ?? objects.get(`${url}/${key}`)).find(Boolean)
     if (bytes === undefined) throw new Error(`object ${key} is missing`)
     this.keys.add(key)
     return bytes

@@ -17,7 +17,8 @@ export function drawBucketSettings(random: Random): Record<string, string> {
     'remote.storage.url': [BUCKET_URL],
     'remote.storage.timeout.ms': [500, 2_000],
     'remote.upload.interval.ms': [500, 1_000, 3_000],
-    'remote.backup.retention.ms': [0, 0, 4_000, DAY_MS]
+    'remote.backup.retention.ms': [0, 0, 4_000, DAY_MS],
+    'remote.verify.requests.per.hour': [3_600, 72_000]
   })
 }
 

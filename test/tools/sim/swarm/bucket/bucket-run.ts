@@ -11,7 +11,9 @@ import { pick } from '../swarm-plan.ts'
 import type { Swarm } from '../swarm.ts'
 import { BucketContents, keyOf } from './bucket-contents.ts'
 import { runDeadBranch } from './dead-branch.ts'
+import { expectRepair } from './object-damage.ts'
 import { PointObserver, type CheckedPoint } from './point-observer.ts'
+import { checkRestoredTopics, restoreTopics } from './restored-topics.ts'
 import { runStoreFault, STORE_DELAY_MS_MAX } from './store-faults.ts'
 import { TierObserver } from './tier-observer.ts'
 
@@ -60,12 +62,14 @@ export class BucketRun {
     swarm.start('bucket-faults', () =>
       swarm.repeat('bucket-faults', 2_500, (random) => runStoreFault(swarm.cluster, random))
     )
+    if (swarm.has('bucket restore')) swarm.start('topic-restores', () => restoreTopics(swarm))
     void swarm.world.sleep(this.#random.below(3 * swarm.plan.faultsMs)).then(() => this.#takeSnapshot())
   }
 
   /** The clients must be closed, and the faults healed. */
   async checkAtRest(): Promise<void> {
     const swarm = this.#swarm
+    if (swarm.has('bucket restore')) await checkRestoredTopics(swarm, this.#points)
     await swarm.expectNo('O10: the bucket has caught up', CAUGHT_UP_WITHIN_MS, () => this.#findLag())
     // The tier of a deleted topic has no leader, so it is swept only after the purge.
     for (const { topic } of swarm.cluster.image!.deletedTopics.values()) {
@@ -81,6 +85,9 @@ export class BucketRun {
     const swarm = this.#swarm
     const { script } = swarm.plan
     this.#takeSnapshot()
+    // Existence is verified eight times per retention period.
+    if (this.#expiresPoints && script.take('repair 0'))
+      await expectRepair(swarm, script.randomFor('repair'), () => this.#newest)
     if (swarm.has('tiering') && script.randomFor('has branch').below(3) === 0 && script.take('branch 0')) {
       await runDeadBranch(swarm, script.randomFor('branch'))
     }
@@ -96,6 +103,11 @@ export class BucketRun {
 
   get #published(): readonly CheckedPoint[] {
     return this.#points.retained.filter(({ markerKey }) => this.#store.objects.has(`${this.#url}/${markerKey}`))
+  }
+
+  get #newest(): CheckedPoint | undefined {
+    const { archiveId, newest } = this.#swarm.cluster.image!.backup ?? {}
+    return this.#published.findLast((one) => one.archiveId === archiveId && one.sequence === newest?.sequence)
   }
 
   #takeSnapshot(): void {
@@ -128,6 +140,9 @@ export class BucketRun {
   #findLag(): string | undefined {
     const { cluster, recorder } = this.#swarm
     const points = this.#published.filter(({ archiveId }) => archiveId === currentArchive(cluster.image!)?.id)
+    const partitions = this.#newest?.partitions.values()
+    if (partitions === undefined || [...partitions].some(({ isStale }) => isStale))
+      return 'the newest point is not complete'
     for (const log of recorder.liveLogs) {
       const { partition, topicId } = log.identity
       const leader = this.#swarm.leaderOf(log)
@@ -138,6 +153,8 @@ export class BucketRun {
       }
       const { endOffset, root } = tierHeadOf(cluster.image!, topicId, partition)
       if (!config['remote.storage.enable'] && root !== undefined) return `${log.name} still has a tier`
+      const borrowed = this.#tiers.keysOf(log).find((key) => archiveIdOf(key) !== currentArchive(cluster.image!)?.id)
+      if (borrowed !== undefined) return `${log.name} still needs an earlier archive for ${borrowed}`
       const isDue =
         config['remote.storage.enable'] && !config['remote.log.copy.disable'] && config['remote.copy.lag.ms'] === 0
       const sealedEnd = leader.log.segments.all.at(-1)!.baseOffset

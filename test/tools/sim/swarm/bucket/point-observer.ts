@@ -1,14 +1,18 @@
 // Reads every restore point as soon as it is published, and checks it against the histories of the partitions.
 
-import { parseMarkerKey } from '../../../../../src/archive/backup/keys.ts'
+import { parseMarkerKey, sequenceOfBackupKey } from '../../../../../src/archive/backup/keys.ts'
 import {
   chainsOf,
+  INDEX_FORMAT,
   partitionKey,
   readBatches,
+  type Chain,
   type PartitionBackup
 } from '../../../../../src/archive/backup/partition-index.ts'
 import { readPoint, type RestorePoint } from '../../../../../src/archive/backup/point.ts'
+import { readSliced } from '../../../../../src/archive/backup/slices.ts'
 import { archiveIdOf } from '../../../../../src/archive/keys.ts'
+import { getOrCreate } from '../../../../../src/base/maps.ts'
 import { tierHeadOf } from '../../../../../src/metadata/remote.ts'
 import { isControl, isTransactional, lastOffset, producerId, recordCount } from '../../../../../src/records/batch.ts'
 import { markerAt, recordsOf } from '../../../../../src/records/record.ts'
@@ -40,6 +44,8 @@ export class PointObserver {
   readonly #points: CheckedPoint[] = []
   /** The sequence of the oldest retained point, keyed by archive id. */
   readonly #floors = new Map<string, number>()
+  /** The ends of the logs when each round was first stored, keyed by `ARCHIVE/SEQUENCE`. The next cut is later. */
+  readonly #endsAtRound = new Map<string, ReadonlyMap<CommittedLog, number>>()
 
   constructor(swarm: Swarm) {
     this.#swarm = swarm
@@ -50,6 +56,11 @@ export class PointObserver {
     return this.#points.filter(({ archiveId, sequence }) => sequence >= (this.#floors.get(archiveId) ?? 0))
   }
 
+  /** Also finds a point that has expired. */
+  find(archiveId: string, sequence: number): CheckedPoint | undefined {
+    return this.#points.find((one) => one.archiveId === archiveId && one.sequence === sequence)
+  }
+
   followMetadata(): void {
     const backup = this.#swarm.cluster.image?.backup
     if (backup?.floor !== undefined)
@@ -58,6 +69,10 @@ export class PointObserver {
 
   /** Must be called when an object is stored. The check finishes within the current event. */
   async stored(key: string): Promise<void> {
+    if (key.endsWith('.round')) {
+      const ends = () => new Map(this.#swarm.recorder.liveLogs.map((log) => [log, log.endOffset]))
+      getOrCreate(this.#endsAtRound, `${archiveIdOf(key)}/${sequenceOfBackupKey(key)}`, ends)
+    }
     const marker = parseMarkerKey(key)
     // A delayed request can publish a point after it has expired.
     if (marker === undefined || marker.sequence < (this.#floors.get(archiveIdOf(key)) ?? 0)) return
@@ -71,11 +86,13 @@ export class PointObserver {
     const { cluster, recorder, world, writes } = this.#swarm
     const contents = new BucketContents(cluster.network.objectStore)
     const point = await readPoint(contents, markerKey)
+    await readProgress(contents, point)
     const cuts = new Map<CommittedLog, LogCut>()
     for (const backup of point.partitions.values()) {
       const [batches, log] = [await batchesOf(contents, point, backup), recorder.logOf(backup)]
       if (log === undefined || backup.isExcluded) continue
       cuts.set(log, backup)
+      this.#checkAge(point, log, backup)
       const difference = findCutDifference(
         log,
         backup,
@@ -102,13 +119,34 @@ export class PointObserver {
     const startOffsets = new Map(Array.from(cuts.keys(), (log) => [log, log.startOffset]))
     this.#points.push({ ...point, markerKey, publishedMs: world.nowMs, keys: contents.keys, cuts, startOffsets })
   }
+
+  #checkAge({ archiveId, image, sequence }: RestorePoint, log: CommittedLog, { endOffset, isStale }: LogCut): void {
+    if (isStale === true) return this.#swarm.world.coverage.reached('bucket: a restore point has a stale partition')
+    const dueOffset = this.#endsAtRound.get(`${archiveId}/${sequence - 1}`)?.get(log) ?? 0
+    // The status says that a point can lack the latest records of a mirrored topic.
+    if (endOffset < dueOffset && image.topics.get(log.identity.topicId)?.mirror === undefined)
+      throw new Error(`it has ${log.name} up to ${endOffset} of ${dueOffset}, but does not call it stale`)
+  }
 }
 
-function rangeOf({ endOffset, logStartOffset }: LogCut): string {
-  return `${logStartOffset} to ${endOffset}`
+function rangeOf({ endOffset, isStale, logStartOffset }: LogCut): string {
+  return `${logStartOffset} to ${endOffset}${isStale === true ? ' (stale)' : ''}`
 }
 
-/** Also reads an unfinished rewrite, whose packs later points need. */
+/** Reads every chain, because later points also need unfinished rewrites and the entries that a partial point overrides. */
+async function readProgress(contents: BucketContents, { indexes }: RestorePoint): Promise<void> {
+  for (const index of indexes) {
+    for await (const entries of readSliced(contents, INDEX_FORMAT, index))
+      for (const chain of entries.flatMap(chainsOf)) await chainBatches(contents, chain)
+  }
+}
+
+async function chainBatches(contents: BucketContents, chain: Chain): Promise<Uint8Array[]> {
+  const batches: Uint8Array[] = []
+  for await (const bytes of readBatches(contents, chain)) batches.push(...splitBatches(bytes))
+  return batches
+}
+
 async function batchesOf(
   contents: BucketContents,
   { image }: RestorePoint,
@@ -119,10 +157,7 @@ async function batchesOf(
     baseOffset > logStartOffset ? tierHeadOf(image, topicId, partition).root : undefined
   )
   const batches = segments.flatMap((one) => one.batches).filter((batch) => lastOffset(batch) < baseOffset)
-  for (const chain of chainsOf(backup)) {
-    for await (const bytes of readBatches(contents, chain)) if (chain === backup) batches.push(...splitBatches(bytes))
-  }
-  return batches
+  return [...batches, ...(await chainBatches(contents, backup))]
 }
 
 /** Treats a transaction without a marker as aborted. */

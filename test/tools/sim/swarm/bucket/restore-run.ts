@@ -1,23 +1,24 @@
 // Restores a new cluster of another size from a restore point, while its nodes crash and the bucket fails, and checks
-// what its clients see (O8).
+// what its clients see (O8). The bucket keeps all damage that passes verification (O11).
 
 import type { Weir } from '../../../../../src/client/types.ts'
 import type { Random } from '../../../../../src/ports.ts'
 import { BUCKET_URL } from '../../bucket-scenario.ts'
 import type { CommittedLog, LogIdentity } from '../../checkers/committed-log.ts'
 import { findCutDifference, isCommittedAt, type LogCuts } from '../../checkers/log-cuts.ts'
-import type { ReadRecord } from '../../checkers/reader-checker.ts'
 import { findUnderReplicated } from '../../simulate.ts'
 import { CheckedCluster } from '../checked-cluster.ts'
 import { GroupOffsets } from '../group-offsets.ts'
 import { Operator } from '../operator.ts'
-import { drawContent, readRecord } from '../records.ts'
+import { drawContent } from '../records.ts'
 import type { SchemaWorkload } from '../schemas.ts'
 import { drawRestoredPlan, LIMITING_SETTINGS, pick } from '../swarm-plan.ts'
 import { DEAD_LETTER_TOPIC } from '../swarm-queue.ts'
 import { createSwarm, type Swarm } from '../swarm.ts'
 import type { Disaster } from './bucket-run.ts'
+import { damageUnnoticed } from './object-damage.ts'
 import type { CheckedPoint } from './point-observer.ts'
+import { readRestored } from './restored-topics.ts'
 import { runStoreFault } from './store-faults.ts'
 
 const WITHIN_MS = 60_000
@@ -73,6 +74,7 @@ export class RestoreRun {
     await this.#expectInSync()
     const weir = await cluster.connect({ name: 'restorer' })
     const operator = new Operator(this.#target, weir.admin)
+    await damageUnnoticed(operator, this.#point, this.#selected)
     await Promise.all([this.#restore(operator), this.#runFaults()])
     // The point may have a temporary ACL or quota.
     if (this.#source.has('ACLs'))
@@ -126,14 +128,9 @@ export class RestoreRun {
   }
 
   async #checkRecords(weir: Weir): Promise<void> {
-    const { topics, world } = this.#target
+    const { topics } = this.#target
     if (topics.length === 0) return
-    const consumer = weir.consumer({ topics, from: 'start', until: 'end', isolation: 'read_committed' })
-    const records: ReadRecord[] = []
-    for (const endMs = world.nowMs + WITHIN_MS; !consumer.finished && world.nowMs < endMs; ) {
-      records.push(...((await consumer.poll(500).catch(this.#target.note)) ?? []).map(readRecord))
-    }
-    await consumer.close()
+    const records = await readRestored(this.#target, weir, topics)
     for (const [log, cut] of this.#cuts) {
       const own = records.filter(({ partition, topic }) => `${topic}-${partition}` === log.name)
       const difference = findCutDifference(log, cut, own)
@@ -163,7 +160,10 @@ export class RestoreRun {
       [...records.values()].filter((one) => isCommittedAt(one, cut))
     )
     const copied = new Set(copies.map(({ id }) => writes.originOf(id)?.source))
+    const { endOffset, isStale } = this.#cuts.get(input)!
     for (const record of input.records.values()) {
+      // A stale input lacks these records, so they cannot be copied a second time.
+      if (isStale === true && record.offset >= endOffset) break
       const [isCopied, isConsumed] = [copied.has(record.id), record.offset < committedOffset]
       if (isCopied === isConsumed || !(isCopied || input.isRequired(record))) continue
       this.#fail(

@@ -24,6 +24,10 @@ export class TierObserver {
     this.#swarm = swarm
   }
 
+  keysOf(log: CommittedLog): readonly string[] {
+    return [...(this.#tiers.get(log)?.keys ?? [])]
+  }
+
   needs(key: string): boolean {
     const { deletedTopics, topics } = this.#swarm.cluster.image!
     return [...this.#tiers].some(
