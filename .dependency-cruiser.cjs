@@ -167,7 +167,7 @@ module.exports = {
       'src/schema/errors[.]ts$',
       'src/(base|client|os)/'
     ),
-    only('src/drill/', ports, 'src/(base|client)/'),
+    only('src/drill/', ports, 'src/metadata/remote[.]ts$', 'src/(archive|base|client)/'),
     only('src/bench/', ports, 'src/(base|client|drill|records|rpc)/'),
     only('src/testing/', 'src/', '(controller|broker)/server[.]ts$'),
 

@@ -4,7 +4,6 @@ import { listPoints } from '../../archive/backup/point.ts'
 import type { Bucket } from '../../archive/bucket.ts'
 import { sleep } from '../../base/async.ts'
 import { WeirError, weirError } from '../../base/error-code.ts'
-import { DAY_MS } from '../../config/key.ts'
 import { ObjectStoreError } from '../../ports.ts'
 import { RECOVERY_MAX_MS, until } from '../polling.ts'
 import {
@@ -86,7 +85,7 @@ export class DamageMatrix {
     await this.#runCases('running', kinds, (kind, name) => this.#expectRepair(context, kind, name))
     await this.#runCases('cold', kinds.filter(isTierKind), (kind, name) => this.#expectReport(context, kind, name))
     await this.#settle(context)
-    await admin.alterConfigs({ scope: 'broker', name: '' }, { set: { 'remote.backup.retention.ms': String(DAY_MS) } })
+    await admin.alterConfigs({ scope: 'broker', name: '' }, { set: { 'remote.backup.retention.ms': '3600000' } })
     await this.#upload(context, 1)
     const { point } = await this.#settle(context)
     await this.#upload(context, 1)
@@ -122,12 +121,21 @@ export class DamageMatrix {
     kinds: readonly string[],
     runCase: (kind: string, name: DamageName) => Promise<DamageOutcome>
   ): Promise<void> {
-    for (const kind of kinds)
-      for (const damage of DAMAGES) this.#options.onCase({ cluster, kind, damage, ...(await runCase(kind, damage)) })
+    for (const kind of kinds) {
+      for (const damage of DAMAGES) {
+        // A running cluster can replace and sweep the chosen object before it is damaged.
+        const result = (await runCase(kind, damage).catch(ignoreDamage)) ?? (await runCase(kind, damage))
+        this.#options.onCase({ cluster, kind, damage, ...result })
+      }
+    }
   }
 
   /** The cluster is idle and gets no hint, so only its background verification can lead to the repair. */
   async #expectRepair(context: TrialContext, kind: string, name: DamageName): Promise<DamageOutcome> {
+    await poll(context, 'the backup to become idle', async () => {
+      const { newest, oldest } = await context.weir.admin.describeBackup()
+      return newest?.sequence === oldest?.sequence ? newest : undefined
+    })
     const before = await this.#settle(context)
     const pieces = piecesOf(before, kind).filter(({ records }) => records?.topic !== 'cold')
     return this.#withDamage(context, pieces, name, async () => {
