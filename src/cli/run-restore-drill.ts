@@ -35,6 +35,8 @@ import { parseBucket, parseBucketUrl, type BucketLocation, type BucketOptions } 
 
 /** A consumer would wait forever for a missing object. */
 const CLUSTER_MAX_MS = 300_000
+/** One cluster runs more than half of the cases, and each that fails takes 30 s. */
+const DAMAGED_CLUSTER_MAX_MS = 1_200_000
 
 interface Options extends BucketOptions {
   readonly trials: number
@@ -51,7 +53,7 @@ export async function runRestoreDrill(
   script: DrillScript,
   options: Options
 ): Promise<RestoreDrillReport> {
-  const withCluster = clusterRunner(run, options, RESTORE_BROKER_CONFIG)
+  const withCluster = clusterRunner(run, options, RESTORE_BROKER_CONFIG, CLUSTER_MAX_MS)
   const results: RestoreTrialResult[] = []
   for (let trial = 1; trial <= options.trials; trial++) {
     await withPrefix(options, async (bucket) => {
@@ -77,7 +79,7 @@ export async function runDamageDrill(
   script: DrillScript,
   options: Options
 ): Promise<DamageDrillReport> {
-  const withCluster = clusterRunner(run, options, DAMAGE_BROKER_CONFIG)
+  const withCluster = clusterRunner(run, options, DAMAGE_BROKER_CONFIG, DAMAGED_CLUSTER_MAX_MS)
   const cases: DamageCase[] = []
   const textOf = (one: DamageCase) => `${one.damage} ${one.kind} (${one.cluster}): ${one.problem || one.outcome}`
   const onCase = (result: DamageCase) => {
@@ -95,7 +97,8 @@ export async function runDamageDrill(
 function clusterRunner(
   run: CommandRun,
   options: Options,
-  brokerConfig: Readonly<Record<string, string>>
+  brokerConfig: Readonly<Record<string, string>>,
+  limitMs: number
 ): MatrixOptions['withCluster'] {
   const random = seededRandom(options.seed)
   const choose = (count: number) => random.below(count)
@@ -106,9 +109,9 @@ function clusterRunner(
       const disconnect = () => aborter.abort()
       const weir = await run.io.connect({ bootstrap: cluster.bootstrap, timeoutMs: 30_000, signal: aborter.signal })
       const context = { cluster, weir, choose, disconnect, clock: systemClock(), timers: systemTimers() }
-      const timedOut = () => weirError('REQUEST_TIMED_OUT', `the trial did not finish within ${CLUSTER_MAX_MS} ms`)
+      const timedOut = () => weirError('REQUEST_TIMED_OUT', `the trial did not finish within ${limitMs} ms`)
       const result = Promise.race([use(context), interrupted])
-      return await withTimeout(context.timers, result, CLUSTER_MAX_MS, timedOut).finally(disconnect)
+      return await withTimeout(context.timers, result, limitMs, timedOut).finally(disconnect)
     })
   }
 }
