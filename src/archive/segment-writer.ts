@@ -4,7 +4,7 @@ import { assert } from '../base/assert.ts'
 import { noop } from '../base/async.ts'
 import type { Random } from '../ports.ts'
 import { batchBytes, lastOffset, maxTimestamp, recordCount } from '../records/batch.ts'
-import { crc32c } from '../records/crc32c.ts'
+import { batchesCrc } from '../records/batches-crc.ts'
 import { encodeObject } from './envelope.ts'
 import { newTierKey, partKey, type TierTarget } from './keys.ts'
 import type { ManifestEntry } from './manifest-node.ts'
@@ -109,7 +109,7 @@ export class SegmentWriter {
       at += batchBytes(batches, at)
     } while (at < batches.length && at + batchBytes(batches, at) <= room)
     const added = batches.subarray(0, at)
-    const crc = crc32c(added, block.crc)
+    const crc = batchesCrc(added, block.crc)
     this.#blocks.push({ ...block, bytes: block.bytes + at, crc, endOffset: this.#endOffset, maxTimestamp: largest })
     this.#pending.push(added)
     this.#pendingBytes += at

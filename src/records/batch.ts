@@ -16,7 +16,7 @@ const LEADER_EPOCH_AT = 12
 const MAGIC_AT = 16
 const CRC_AT = 17
 /** The checksum covers everything from the attributes to the end of the batch. */
-const CRC_FROM = 21
+export const CRC_FROM = 21
 const ATTRIBUTES_AT = 21
 const LAST_OFFSET_DELTA_AT = 23
 const BASE_TIMESTAMP_AT = 27

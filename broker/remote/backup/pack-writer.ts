@@ -6,6 +6,7 @@ import type { ObjectSink } from '../../../src/archive/object-ref.ts'
 import { noop } from '../../../src/base/async.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { batchBytes, lastOffset, partitionLeaderEpoch } from '../../../src/records/batch.ts'
+import { batchesCrc } from '../../../src/records/batches-crc.ts'
 import { crc32c } from '../../../src/records/crc32c.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 
@@ -53,7 +54,7 @@ export class PackWriter {
     const last = extents.at(-1)
     const joined = last?.level === 0 && last.pack === pack && last.position + last.bytes === position ? last : undefined
     const bytes = (joined?.bytes ?? 0) + part.length
-    const crc = crc32c(part, joined?.crc)
+    const crc = batchesCrc(part, joined?.crc)
     const extent = { pack, position: joined?.position ?? position, bytes, crc, level: 0, batchBytes: bytes, ...end }
     return [...(joined ? extents.slice(0, -1) : extents), extent]
   }
