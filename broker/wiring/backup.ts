@@ -21,6 +21,7 @@ import { atBackupCoordinator } from '../remote/backup/routing.ts'
 import { backupCoordinatorOf } from '../remote/backup/selection.ts'
 import { BackupStatus } from '../remote/backup/status.ts'
 import { VerifyJobs } from '../remote/backup/verify-jobs.ts'
+import { TransferSlots } from '../remote/tier/transfer-slots.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { readLetterSource } from '../share/dead/letter-topics.ts'
 import type { Coordinators } from './coordinators.ts'
@@ -89,6 +90,7 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
     close: () => {
       isClosed = true
       coordinator?.close()
+      delegate.close()
       participant.close()
       jobs.close()
     }
@@ -116,14 +118,15 @@ function dependenciesOf(
       if (await new MetadataBarrier({ calls: adminCalls, clock, timers, image }).catchUp(NODE)) return image()
       throw weirError('NOT_CONTROLLER', 'no active controller responds')
     },
-    commit: (round) => {
-      const request = { ...round, brokerId, brokerEpoch: brokerEpoch() }
+    commit: (round, damagedKeys = []) => {
+      const request = { ...round, damagedKeys, brokerId, brokerEpoch: brokerEpoch() }
       return link.call(methods.brokerLink.commitBackup, request, COMMIT_TIMEOUT_MS, { isIdempotent: true })
     },
     pause: () => yieldToEventLoop(timers),
     publishedOffset: () => metadata.publishedOffset,
     partitions: () => replicas.partitions(),
     packMemoryBytes: memory.remoteTransferBytes / 4,
+    downloads: new TransferSlots(memory.remoteTransferBytes / 4),
     letterSourceOf: (batch) => readLetterSource(replicas.recompress, batch),
     transactions: coordinators.transactions
   }

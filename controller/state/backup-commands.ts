@@ -2,7 +2,8 @@
 // one, so two brokers that both coordinate cannot fork the backup.
 
 import { err, errFrom } from '../../src/base/error-code.ts'
-import { currentBackup, type BackupState, type RoundRef } from '../../src/metadata/backup.ts'
+import { backupRecord, currentBackup, DAMAGED_KEYS_MAX, UPKEEP_LEVEL, upkeepOf, type BackupState, type RoundRef } from '../../src/metadata/backup.ts'
+import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { currentArchive } from '../../src/metadata/remote.ts'
 import { pinnedSequence } from '../../src/metadata/restore.ts'
@@ -10,14 +11,16 @@ import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 const KEY_LENGTH_MAX = 200
+const UPKEEP_ROLES = ['next-floor', 'identity', 'damage']
 
 export interface CommitBackup extends RoundRef {
   readonly kind: 'commitBackup'
   readonly brokerId: number
   readonly brokerEpoch: number
   readonly archiveId: string
-  /** One of `progress`, `point` and `floor`. */
+  /** See CommitBackupRequest. */
   readonly role: string
+  readonly damagedKeys?: readonly string[]
 }
 
 export function commitBackup(image: MetadataImage, command: CommitBackup): CommandResult<undefined> {
@@ -26,25 +29,42 @@ export function commitBackup(image: MetadataImage, command: CommitBackup): Comma
   if (stale !== undefined) return errFrom(stale)
   if (currentArchive(image)?.id !== archiveId) return err('INVALID_UPDATE_VERSION', 'the archive is no longer current')
   const isValidKey = key.startsWith(`${archiveId}/`) && key.length <= KEY_LENGTH_MAX
-  if (!isValidKey || !['progress', 'point', 'floor'].includes(role) || !Number.isSafeInteger(timeMs))
+  if (!isValidKey || !['progress', 'point', 'floor', ...UPKEEP_ROLES].includes(role) || !Number.isSafeInteger(timeMs))
     return err('INVALID_REQUEST', 'invalid key, role or time of a backup round')
   const state = currentBackup(image)
   const round = { sequence, key, timeMs }
-  if (role === 'floor') {
+  if (role === 'floor' || role === 'next-floor') {
     if (state?.newest === undefined || sequence > state.newest.sequence)
       return err('INVALID_REQUEST', 'the newest restore point cannot expire')
     if (sequence > pinnedSequence(image))
       return err('INVALID_UPDATE_VERSION', 'a topic is being restored from an earlier point')
-    return sequence > state.floor!.sequence ? save({ ...state, floor: round }) : accept(undefined, [])
+    if (sequence <= state.floor!.sequence) return accept(undefined, [])
+    if (role === 'floor') return save({ ...state, floor: round })
   }
+  if (UPKEEP_ROLES.includes(role)) return saveUpkeep(image, command)
   if (state?.latest.key === key) return accept(undefined, [])
   const expected = (state?.latest.sequence ?? 0) + 1
   if (sequence !== expected)
     return err('INVALID_UPDATE_VERSION', `the next backup round is ${expected}, not ${sequence}`)
   const newest = role === 'point' ? round : state?.newest
-  return save({ archiveId, latest: round, newest, floor: state?.floor ?? newest })
+  return save({ ...state, archiveId, latest: round, newest, floor: state?.floor ?? newest })
+}
+
+function saveUpkeep(image: MetadataImage, command: CommitBackup): CommandResult<undefined> {
+  const { damagedKeys = [], role, sequence, timeMs } = command
+  const unsupported = checkFeatureLevel(image, UPKEEP_LEVEL, 'recording the upkeep of the backup')
+  if (unsupported !== undefined) return errFrom(unsupported)
+  const state = currentBackup(image)
+  if (state === undefined) return err('INVALID_UPDATE_VERSION', 'the archive has no backup round')
+  if (damagedKeys.length > DAMAGED_KEYS_MAX || damagedKeys.some(({ length }) => length > KEY_LENGTH_MAX))
+    return err('INVALID_REQUEST', `expected at most ${DAMAGED_KEYS_MAX} keys of ${KEY_LENGTH_MAX} characters`)
+  const upkeep = { ...upkeepOf(state) }
+  if (role === 'identity') upkeep.createdMs = timeMs
+  else if (role === 'damage') upkeep.damagedKeys = damagedKeys
+  else upkeep.nextFloorSequence = Math.max(upkeep.nextFloorSequence, sequence)
+  return save({ ...state, upkeep })
 }
 
 function save(state: BackupState): CommandResult<undefined> {
-  return accept(undefined, [{ kind: 'backup', state }])
+  return accept(undefined, [backupRecord(state)])
 }

@@ -2,7 +2,7 @@
 // command can be repeated.
 
 import { err, errFrom, fault, valueOf, type Fault } from '../../src/base/error-code.ts'
-import { currentBackup } from '../../src/metadata/backup.ts'
+import { currentBackup, upkeepOf } from '../../src/metadata/backup.ts'
 import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
@@ -64,7 +64,8 @@ export function restoreTopic(image: MetadataImage, command: RestoreTopic): Comma
 function checkSource(image: MetadataImage, { archiveId, pointSequence }: RestoreTopic['source']): Fault | undefined {
   if (isRestoring(image)) return fault('INVALID_REQUEST', 'the cluster is being restored', 'wait until that is done')
   const backup = currentBackup(image)
-  if (backup?.archiveId === archiveId && pointSequence < (backup.floor?.sequence ?? 0))
+  const oldest = Math.max(backup?.floor?.sequence ?? 0, upkeepOf(backup).nextFloorSequence)
+  if (backup?.archiveId === archiveId && pointSequence < oldest)
     return fault('RESOURCE_NOT_FOUND', `restore point ${pointSequence} has expired`, 'choose a later time')
   if ([...image.topics.values()].filter(({ source }) => source?.isDone === false).length >= RUNNING_MAX)
     return fault('POLICY_VIOLATION', `${RUNNING_MAX} topics are already being restored`, 'wait for one, or delete it')

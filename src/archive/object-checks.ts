@@ -43,6 +43,8 @@ export interface Walk {
   pace(): Promise<void>
   /** Called between slices of decoding. */
   readonly pause?: () => Promise<void>
+  /** Delays a download of batches until there is memory for it. */
+  readonly downloads?: { run<T>(bytes: number, download: () => Promise<T>): Promise<T> }
   readonly topicIds?: ReadonlySet<string>
   /** Selects packs and tier objects to leave out, together with what they refer to. */
   skips?(key: string): boolean
@@ -81,7 +83,10 @@ export class ObjectChecks implements ObjectSource {
 
   readonly get: Bucket['get'] = async (key, decode, range) => {
     await this.walk.pace()
-    return await this.walk.bucketOf(archiveIdOf(key)).get(key, decode, range)
+    const { downloads } = this.walk
+    const download = () => this.walk.bucketOf(archiveIdOf(key)).get(key, decode, range)
+    // A store holds both the received chunks and their concatenation.
+    return await (downloads && range ? downloads.run(2 * range.length, download) : download())
   }
 
   /** Yields `needed`, and returns the result of `load`, or undefined after damage. */

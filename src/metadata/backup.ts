@@ -9,6 +9,20 @@ export interface RoundRef {
   readonly timeMs: number
 }
 
+export const UPKEEP_LEVEL = 4
+/** Every round's record repeats the damaged keys. */
+export const DAMAGED_KEYS_MAX = 100
+
+/** What verification, repair and expiry must remember across a failover. */
+export interface BackupUpkeep {
+  /** The time in the archive's identity object, or -1 until a coordinator has read it. */
+  readonly createdMs: number
+  /** The next floor. The markers before it are being deleted, so no restore may start from them. */
+  readonly nextFloorSequence: number
+  /** Objects of the newest point or the tiers. A check of existence would not find a flipped bit again. */
+  readonly damagedKeys: readonly string[]
+}
+
 export interface BackupState {
   readonly archiveId: string
   /** The round that the next one continues. */
@@ -17,12 +31,24 @@ export interface BackupState {
   readonly newest: RoundRef | undefined
   /** The oldest retained restore point. Objects that only earlier rounds reach may be deleted. */
   readonly floor: RoundRef | undefined
+  readonly upkeep?: BackupUpkeep
 }
 
-/** Replaces the state. Needs feature level 3. */
+/** Replaces the state. Needs feature level 3, or `UPKEEP_LEVEL` with `upkeep`. */
 export interface BackupRecord {
   readonly kind: 'backup'
-  readonly state: BackupState | undefined
+  readonly state: Omit<BackupState, 'upkeep'> | undefined
+  readonly upkeep?: BackupUpkeep
+}
+
+export function backupRecord(whole: BackupState | undefined): BackupRecord {
+  if (whole?.upkeep === undefined) return { kind: 'backup', state: whole }
+  const { upkeep, ...state } = whole
+  return { kind: 'backup', state, upkeep }
+}
+
+export function upkeepOf(state: BackupState | undefined): BackupUpkeep {
+  return state?.upkeep ?? { createdMs: -1, nextFloorSequence: 0, damagedKeys: [] }
 }
 
 /** Returns undefined until a round has been committed in the current archive. */

@@ -7,7 +7,7 @@
 // To add a field, append it as `extended`. A record that does not set it is still written in the previous version.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
-import type { BackupState, RoundRef } from './backup.ts'
+import type { BackupState, BackupUpkeep, RoundRef } from './backup.ts'
 import { RELEASE_VERSION } from '../base/release.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from './acl.ts'
 import { NEWEST_FEATURE_LEVEL } from './feature-level.ts'
@@ -201,7 +201,8 @@ const mirrorSecrets = struct<MirrorSecrets>({ password: longText, token: longTex
 const nameFilter = struct<NameFilter>({ include: listOf(text), exclude: listOf(text) })
 const objectRef = struct<StoredRef>({ key: text, bytes: int, crc: offset })
 const round = struct<RoundRef>({ sequence: offset, key: text, timeMs: offset })
-const backup = struct<BackupState>({ archiveId: text, latest: round, newest: optional(round), floor: optional(round) })
+const backup = struct<Omit<BackupState, 'upkeep'>>({ archiveId: text, latest: round, newest: optional(round), floor: optional(round) })
+const backupUpkeep = struct<BackupUpkeep>({ createdMs: offset, nextFloorSequence: offset, damagedKeys: listOf(text) })
 const tierHead = struct<TierHead>({
   sequence: offset,
   root: optional(objectRef),
@@ -490,7 +491,7 @@ const SCHEMAS: Schemas = {
   tierHead: { number: 39, version: 0, level: 3, fields: { topicId, partition: int, head: tierHead } },
   purgeTier: { number: 40, version: 0, level: 3, fields: { topicId, metadataOffset: offset } },
   removeTier: { number: 41, version: 0, level: 3, fields: { topicId } },
-  backup: { number: 42, version: 0, level: 3, fields: { state: optional(backup) } },
+  backup: { number: 42, version: 0, level: ({ upkeep }) => (upkeep === undefined ? 3 : 4), fields: { state: optional(backup), upkeep: extended(backupUpkeep) } },
   origin: { number: 23, version: 0, level: 2, fields: { timeMs: offset, json: longText } },
   restore: {
     number: 44,

@@ -4,6 +4,7 @@
 import { assert, unreachable } from '../base/assert.ts'
 import { getOrCreate } from '../base/maps.ts'
 import { aclKey, type Acl } from './acl.ts'
+import { backupRecord } from './backup.ts'
 import { deletedNameRecords, withDeletedNames } from './deleted-topic-names.ts'
 import {
   NO_CONFIGS,
@@ -228,7 +229,7 @@ export class MetadataDelta {
       case 'removeTier':
         return this.#remote.replay(record)
       case 'backup':
-        this.#backup = record.state
+        this.#backup = record.state && record.upkeep ? { ...record.state, upkeep: record.upkeep } : record.state
         return
       case 'topicMirror':
         return this.#setMirror(record)
@@ -635,7 +636,7 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   for (const name of base.mirrors.keys()) yield { kind: 'removeMirror', name }
   yield* mirrorRecords(next.mirrors)
   yield* remoteDifference(base.remote, next.remote)
-  if (base.backup !== next.backup) yield { kind: 'backup', state: next.backup }
+  if (base.backup !== next.backup) yield backupRecord(next.backup)
   // Evicted requests need no record. `apply` enforces the size limits itself, so it evicts exactly the requests that
   // are missing from `next`.
   for (const [requestId, completed] of next.requests) {

@@ -3,7 +3,7 @@
 
 import { byNumber, byText } from '../base/compare.ts'
 import type { Acl } from './acl.ts'
-import type { BackupState } from './backup.ts'
+import { backupRecord, type BackupState } from './backup.ts'
 import { encodeRecords } from './codec.ts'
 import { deletedNameRecords, type DeletedTopicNames } from './deleted-topic-names.ts'
 import { OLDEST_FEATURE_LEVEL } from './feature-level.ts'
@@ -298,7 +298,7 @@ function liveRecords(image: MetadataImage): MetadataRecord[] {
   }
   for (const record of mirrorRecords(image.mirrors)) records.push(record)
   for (const record of remoteRecords(image.remote)) records.push(record)
-  if (image.backup !== undefined) records.push({ kind: 'backup', state: image.backup })
+  if (image.backup !== undefined) records.push(backupRecord(image.backup))
   for (const [requestId, completed] of image.requests) records.push({ kind: 'request', requestId, ...completed })
   return records
 }

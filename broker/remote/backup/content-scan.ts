@@ -8,7 +8,7 @@ import { walkRound, walkTier, type Needed, type Walk } from '../../../src/archiv
 import { sleep } from '../../../src/base/async.ts'
 import { currentBackup } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { changedHeads, NO_REMOTE, tierHeadOf } from '../../../src/metadata/remote.ts'
+import { changedHeads, currentArchive, NO_REMOTE, tierHeadOf } from '../../../src/metadata/remote.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { RequestBudget } from './request-budget.ts'
 import { sweepPeriodMs, SWEEPS_PER_RETENTION } from './sweeper.ts'
@@ -56,7 +56,9 @@ export class ContentScan {
   async #scan(image: MetadataImage, known: MetadataImage | undefined): Promise<boolean> {
     let isComplete = true
     const skips = (key: string) => {
-      if (this.#deps.archives.isReadable(archiveIdOf(key)) !== false) return known !== undefined && isKnown(known, key)
+      const id = archiveIdOf(key)
+      // A fault of the current archive must fail the scan, which is then repeated.
+      if (id === currentArchive(image)?.id || this.#deps.archives.isReadable(id) !== false) return known !== undefined && isKnown(known, key)
       isComplete = false
       return true
     }

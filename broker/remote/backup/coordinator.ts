@@ -3,25 +3,24 @@
 import { ErrorBoundary, INTERNAL_ERROR } from '../../../src/error-boundary.ts'
 import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
 import type { Timer } from '../../../src/ports.ts'
-import type { BackupProblem } from '../../../src/rpc/messages.ts'
+import type { BackupFindings, BackupProblem } from '../../../src/rpc/messages.ts'
 import { Delegation } from './delegation.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { GATHER_MS, NOT_COORDINATING, PointRequests } from './last-point.ts'
 import { BackupMaintenance } from './maintenance.ts'
-import { CATCHING_UP, problemOf, STALE } from './problems.ts'
+import { CATCHING_UP, problemOf, STALE, TOLERATED_MS } from './problems.ts'
 import { RESTORING, Rounds } from './rounds.ts'
 
 /** The delay of the first round, which lets a failover finish. */
 const START_MS = 1_000
 const RETRY_FIRST_MS = 250
 const RETRY_MAX_MS = 15_000
-/** A failover makes rounds fail too, so failures only affect the cluster's health after this long. */
-const TOLERATED_MS = 15_000
 
 export class BackupCoordinator {
   readonly archiveId: string
   readonly rounds: Rounds
-  readonly maintenance: BackupMaintenance
+  /** It is idle while another broker runs the rounds. */
+  maintenance: BackupMaintenance
   /** Why the latest attempt has not produced a restore point. */
   problems: readonly BackupProblem[] = []
   readonly #deps: BackupDependencies
@@ -29,6 +28,7 @@ export class BackupCoordinator {
   readonly #inherited: RoundRef | undefined
   readonly #delegation: Delegation
   readonly #requests = new PointRequests()
+  #delegatedFindings: BackupFindings | undefined
   #timer: Timer
   #isRunning = false
   #isClosed = false
@@ -68,23 +68,25 @@ export class BackupCoordinator {
     return this.#completeMs !== undefined
   }
 
+  get findings(): BackupFindings {
+    return this.#delegatedFindings ?? this.maintenance.findings
+  }
+
   /** Sentences for the health report. They name no topics. */
   get healthProblems(): string[] {
     const problem = this.problems.find(isFailure)
     if (problem === undefined || this.#deps.clock.monotonicMs() - this.#failingSinceMs < TOLERATED_MS)
-      return this.maintenance.healthProblems
+      return [...this.findings.healthProblems]
     const reason =
       problem.topic === '' ? problem.message : 'a partition is unavailable; see `weir cluster backup status`'
-    return [`the backup is failing: ${reason}`, ...this.maintenance.healthProblems]
+    return [`the backup is failing: ${reason}`, ...this.findings.healthProblems]
   }
 
   get healthWarnings(): string[] {
-    const isOverdue = this.#deps.clock.monotonicMs() - this.#startMs >= TOLERATED_MS
     const behind = this.problems.find(({ code }) => code === CATCHING_UP)
     return [
       ...(behind ? [`the backup is catching up: ${behind.message}`] : []),
-      ...(isOverdue && this.maintenance.isUnverified ? ['the backup has not been verified yet'] : []),
-      ...this.maintenance.healthWarnings
+      ...this.findings.healthWarnings
     ]
   }
 
@@ -121,7 +123,7 @@ export class BackupCoordinator {
   }
 
   async #run(): Promise<void> {
-    this.maintenance.beforeRound()
+    if (this.#delegatedFindings === undefined) this.maintenance.beforeRound()
     const startMs = this.#deps.clock.monotonicMs()
     let problems: readonly BackupProblem[] = [{ code: 'round', topic: '', message: INTERNAL_ERROR.message }]
     this.#isRunning = true
@@ -156,7 +158,18 @@ export class BackupCoordinator {
     )
     this.#requests.finishRound(problems)
     if (this.#requests.isWaiting) this.#hurry()
-    this.maintenance.afterRound()
+    this.#maintain()
+  }
+
+  #maintain(): void {
+    const { findings } = this.#delegation
+    if (findings === undefined) this.maintenance.afterRound()
+    else if (this.#delegatedFindings === undefined) {
+      // This broker's findings will be outdated when it runs the rounds again.
+      this.maintenance.verifier.close()
+      this.maintenance = new BackupMaintenance(this.#deps, this.archiveId, this.rounds)
+    }
+    this.#delegatedFindings = findings
   }
 }
 

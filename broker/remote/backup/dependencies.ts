@@ -1,5 +1,6 @@
 // What the components of the backup need from the broker, and the helpers that they share.
 
+import type { Walk } from '../../../src/archive/walk.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import type { BrokerConfig } from '../../../src/config/keys.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
@@ -22,7 +23,9 @@ export interface BackupDependencies
   readonly image: () => MetadataImage
   /** Resolves with metadata that has every change that was committed before the call. Rejects with WeirError. */
   readonly currentImage: () => Promise<MetadataImage>
-  readonly commit: (round: Omit<CommitBackupRequest, 'brokerId' | 'brokerEpoch'>) => Promise<unknown>
+  readonly commit: (round: Omit<CommitBackupRequest, 'brokerId' | 'brokerEpoch' | 'damagedKeys'>, damagedKeys?: readonly string[]) => Promise<unknown>
+  /** Limits the memory of all verifications of this broker. */
+  readonly downloads: NonNullable<Walk['downloads']>
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>
 }

@@ -2,13 +2,14 @@
 
 import type { Damage } from '../../../src/archive/walk.ts'
 import { ErrorBoundary } from '../../../src/error-boundary.ts'
-import { currentBackup } from '../../../src/metadata/backup.ts'
+import { currentBackup, upkeepOf } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { BackupProblem } from '../../../src/rpc/messages.ts'
+import type { BackupFindings, BackupProblem } from '../../../src/rpc/messages.ts'
+import { DAMAGE_MAX, withTopicName } from '../point-check.ts'
 import { ContentScan } from './content-scan.ts'
 import { openArchive, type BackupDependencies } from './dependencies.ts'
 import { identityRepair } from './identity-repair.ts'
-import { problemOf, PROBLEMS_MAX } from './problems.ts'
+import { problemOf, PROBLEMS_MAX, TOLERATED_MS } from './problems.ts'
 import type { Rounds } from './rounds.ts'
 import { BackupSweeper } from './sweeper.ts'
 import { BackupVerifier } from './verifier.ts'
@@ -41,12 +42,14 @@ export class BackupMaintenance {
   readonly #failures = new Map<Step, { readonly count: number; readonly message: string }>()
   /** A finding goes to one round. The next pass creates a new one if the damage remains. */
   readonly #handedOver = new WeakSet<Damage>()
+  readonly #startMs: number
   #repairCursor = 0
 
   constructor(deps: BackupDependencies, archiveId: string, rounds: Rounds) {
     this.#deps = deps
     this.#archiveId = archiveId
     this.#rounds = rounds
+    this.#startMs = deps.clock.monotonicMs()
     this.#boundary = new ErrorBoundary(deps, { task: 'backup maintenance' })
     this.verifier = new BackupVerifier(deps, rounds)
     this.#sweeper = new BackupSweeper(deps, this.verifier.walk('structure'), (key) => this.verifier.suspect(key))
@@ -59,8 +62,21 @@ export class BackupMaintenance {
     return this.#hasInherited && this.verifier.existenceVerifiedMs === undefined
   }
 
+  get findings(): BackupFindings {
+    const { verifier } = this
+    const damage = [...verifier.damage('current'), ...verifier.damage('older')].slice(0, DAMAGE_MAX)
+    return {
+      problems: this.#problems,
+      damage: damage.map((one) => withTopicName(this.#deps.image(), one)),
+      existenceVerifiedMs: verifier.existenceVerifiedMs,
+      contentVerifiedMs: verifier.contentVerifiedMs,
+      healthProblems: this.#healthProblems,
+      healthWarnings: this.#healthWarnings
+    }
+  }
+
   /** Why the newest point may not be restorable. */
-  get problems(): BackupProblem[] {
+  get #problems(): BackupProblem[] {
     const image = this.#deps.image()
     const damage = this.verifier.damage('current').slice(0, PROBLEMS_MAX)
     const reasons = this.#failuresOf('verify')
@@ -71,14 +87,17 @@ export class BackupMaintenance {
     ]
   }
 
-  get healthProblems(): string[] {
-    if (this.verifier.damage('current').length === 0) return []
+  get #healthProblems(): string[] {
+    const inherited = this.isUnverified ? upkeepOf(currentBackup(this.#deps.image())).damagedKeys : []
+    if (this.verifier.damage('current').length + inherited.length === 0) return []
     return [`the newest restore point or a remote tier has missing or corrupt objects; ${SEE_STATUS}`]
   }
 
-  get healthWarnings(): string[] {
+  get #healthWarnings(): string[] {
     const older = this.verifier.damage('older').slice(0, 1)
+    const isOverdue = this.isUnverified && this.#deps.clock.monotonicMs() - this.#startMs >= TOLERATED_MS
     return [
+      ...(isOverdue ? ['the backup has not been verified yet'] : []),
       ...older.map(() => `an older restore point or a deleted topic has missing or corrupt objects; ${SEE_STATUS}`),
       ...this.#failuresOf('sweep', 'verify', 'scanAll', 'scanNew').slice(0, 1)
     ]

@@ -10,6 +10,8 @@ export const CATCHING_UP = 'catching-up'
 /** The code of a topic with partitions that a partial point repeats from an earlier point. */
 export const STALE = 'stale'
 export const STALE_TOPICS_MAX = 1_000
+/** A failover makes rounds fail too, so failures only affect the cluster's health after this long. */
+export const TOLERATED_MS = 15_000
 
 export function staleProblem(topic: string, partitions: readonly number[]): BackupProblem {
   const subject =

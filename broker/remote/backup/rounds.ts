@@ -81,6 +81,8 @@ export class Rounds {
   /** The last round that this broker committed, unless one of its objects is damaged. */
   #last: CommittedRound | undefined
   #hasBucketFailed = false
+  /** The last committed round that began all chains again. They have no earlier object. */
+  #restartSequence = 0
 
   constructor(deps: BackupDependencies) {
     this.#deps = deps
@@ -132,6 +134,7 @@ export class Rounds {
       const isPoint = isComplete || partial !== undefined
       if (isPoint || uploads.some(({ uploadedBytes }) => uploadedBytes > 0)) {
         await this.#save(archive, { absent, image, isPoint, partial, previousKey, target, uploads })
+        if (previousKey === '') this.#restartSequence = next.sequence
         if (this.repairs === repairs) this.repairs = NO_REPAIRS
       }
       return [...problems.slice(0, PROBLEMS_MAX), ...(partial?.problems.slice(0, STALE_TOPICS_MAX) ?? [])]
@@ -154,8 +157,9 @@ export class Rounds {
     const own = last ? [last, last.round.metadata, ...last.round.indexes] : []
     const hasBadMarker = damage.some(({ key }) => parseMarkerKey(key)?.sequence === last?.round.sequence)
     if (hasBadMarker || own.some(({ key }) => keys.has(key))) this.#last = undefined
-    // Brokers of release 0.4 ignore the list of damaged objects, so they must upload everything.
-    const isLost = ({ key }: Damage) => sequenceOfBackupKey(key) !== undefined && /\.(pack|index)$/.test(key)
+    // Brokers of release 0.4 ignore the list of damaged objects, so they must upload everything. That can take many
+    // rounds, during which the newest point still has the damage.
+    const isLost = ({ key }: Damage) => (sequenceOfBackupKey(key) ?? -1) >= this.#restartSequence && /\.(pack|index)$/.test(key)
     if (image.featureLevel < PARTIAL_POINT_LEVEL && damage.some(isLost)) return ''
     return currentBackup(image)?.latest.key ?? ''
   }

@@ -9,7 +9,6 @@ import { currentArchive, REMOTE_LEVEL } from '../../../src/metadata/remote.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type { BackupProblem, DescribeBackupResponse } from '../../../src/rpc/messages.ts'
-import { DAMAGE_MAX, withTopicName } from '../point-check.ts'
 import type { BackupCoordinator } from './coordinator.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { describeEarlierArchives } from './earlier-archives.ts'
@@ -39,7 +38,7 @@ export class BackupStatus {
     const oldest = newest && (state?.floor ?? newest)
     const newestImage = await this.#imageOf(newest)
     const verifier = coordinator?.maintenance.verifier
-    const damage = verifier ? [...verifier.damage('current'), ...verifier.damage('older')] : []
+    const verified = coordinator?.findings
     const findings = [...(verifier?.findings.values() ?? [])]
     const { earlierArchives, problems } = describeEarlierArchives(this.#deps, findings, verifier?.unusedArchives)
     return {
@@ -53,13 +52,13 @@ export class BackupStatus {
       retentionMs: config['remote.backup.retention.ms'],
       problems: [
         ...(coordinator?.problems ?? this.#whyNotStarted(image)),
-        ...(coordinator?.maintenance.problems ?? []),
+        ...(verified?.problems ?? []),
         ...problems
       ],
       earlierArchives,
-      damage: damage.slice(0, DAMAGE_MAX).map((one) => withTopicName(image, one)),
-      existenceVerifiedMs: verifier?.existenceVerifiedMs,
-      contentVerifiedMs: verifier?.contentVerifiedMs,
+      damage: verified?.damage ?? [],
+      existenceVerifiedMs: verified?.existenceVerifiedMs,
+      contentVerifiedMs: verified?.contentVerifiedMs,
       leftOut: archive ? leftOut(image, newestImage ?? image) : []
     }
   }

@@ -7,7 +7,7 @@ import { backupPrefix, sequenceOfBackupKey } from '../../../src/archive/backup/k
 import { listPoints } from '../../../src/archive/backup/point.ts'
 import { walkRound, type Walk } from '../../../src/archive/walk.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
-import { currentBackup, type BackupState, type RoundRef } from '../../../src/metadata/backup.ts'
+import { currentBackup, UPKEEP_LEVEL, upkeepOf, type BackupState, type RoundRef } from '../../../src/metadata/backup.ts'
 import { pinnedSequence } from '../../../src/metadata/restore.ts'
 import type { WritableArchive } from '../archives.ts'
 import { deleteExpired } from '../garbage.ts'
@@ -66,16 +66,21 @@ export class BackupSweeper {
     const { clock, commit, config, currentImage } = this.#deps
     const listed = await listPoints(archive.bucket, archive.id)
     if (!listed.some(({ sequence }) => sequence >= newest.sequence)) this.#suspect(newest.key)
-    const sequenceMax = Math.min(newest.sequence, pinnedSequence(await currentImage()))
+    const image = await currentImage()
+    const sequenceMax = Math.min(newest.sequence, pinnedSequence(image))
+    const { nextFloorSequence } = upkeepOf(currentBackup(image))
     const horizonMs = clock.wallMs() - config['remote.backup.retention.ms']
     const retained = listed.filter(({ sequence }) => sequence >= old.sequence && sequence <= sequenceMax)
-    const firstYoung = retained.findIndex(({ timeMs }) => timeMs > horizonMs)
+    const firstYoung = retained.findIndex(({ sequence, timeMs }) => timeMs > horizonMs && sequence > nextFloorSequence)
     const found = retained.at(firstYoung < 0 ? -1 : Math.max(firstYoung - 1, 0)) ?? old
     const { key, sequence, timeMs } = found.sequence > old.sequence ? found : old
     const expired = listed.filter((point) => point.sequence < sequence).map((point) => point.key)
+    const floor = { archiveId: archive.id, key, sequence, timeMs }
+    // The controller rejects either this or a topic restore that would lose its marker.
+    if (sequence > old.sequence && image.featureLevel >= UPKEEP_LEVEL) await commit({ ...floor, role: 'next-floor' })
     // The markers go first, so that every listed point can be restored.
     await deleteExpired(archive, sequence - 1, expired)
-    if (sequence > old.sequence) await commit({ archiveId: archive.id, role: 'floor', key, sequence, timeMs })
+    if (sequence > old.sequence) await commit({ ...floor, role: 'floor' })
     return { key, sequence, timeMs }
   }
 

@@ -17,7 +17,7 @@ import {
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { changedHeads, NO_REMOTE } from '../../../src/metadata/remote.ts'
+import { changedHeads, currentArchive, NO_REMOTE } from '../../../src/metadata/remote.ts'
 import type { Archives, WritableArchive } from '../archives.ts'
 
 /** The limit for each age in one pass. Further damage is found once this has been repaired. */
@@ -97,7 +97,9 @@ export class VerificationPass {
         if (checked.has(key)) return true
         if ((parseTierKey(key)?.startOffset ?? -1) >= from) checked.add(key)
         found.archiveIds[age].add(archiveIdOf(key))
-        const isUnreadable = this.#archives.isReadable(archiveIdOf(key)) === false
+        // A fault of the current archive must fail the pass, or its tiers would count as intact.
+        const isEarlier = archiveIdOf(key) !== currentArchive(this.#image)?.id
+        const isUnreadable = isEarlier && this.#archives.isReadable(archiveIdOf(key)) === false
         if (isUnreadable && key.endsWith('.node')) found.hasAllArchives = false
         return isUnreadable
       }

@@ -6,7 +6,7 @@
 import { archiveIdOf } from '../../../src/archive/keys.ts'
 import type { Damage, Walk } from '../../../src/archive/walk.ts'
 import { weirError } from '../../../src/base/error-code.ts'
-import { currentBackup } from '../../../src/metadata/backup.ts'
+import { currentBackup, DAMAGED_KEYS_MAX, UPKEEP_LEVEL, upkeepOf, type BackupState } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isRestoring } from '../../../src/metadata/restore.ts'
 import type { WritableArchive } from '../archives.ts'
@@ -14,11 +14,16 @@ import type { BackupDependencies } from './dependencies.ts'
 import { unusedArchives } from './earlier-archives.ts'
 import { RequestBudget } from './request-budget.ts'
 import type { Rounds } from './rounds.ts'
-import { sweepPeriodMs } from './sweeper.ts'
+import { sweepPeriodMs, SWEEPS_PER_RETENTION } from './sweeper.ts'
 import { BACKUP_SCOPE, FINDINGS_MAX, scopeOf, VerificationPass, type ScopeFindings } from './verification-pass.ts'
 
-/** With a long retention, existence is still checked once in this many upload intervals. */
-const INTERVALS_MAX = 60
+const INTERVALS_MIN = 60
+
+/** Returns the upload intervals between full passes. A pass lists all kept rounds, so they grow in proportion. */
+export function intervalsPerPass(state: BackupState | undefined): number {
+  const kept = state?.floor === undefined ? 0 : state.latest.sequence - state.floor.sequence
+  return Math.max(INTERVALS_MIN, kept / SWEEPS_PER_RETENTION)
+}
 
 export class BackupVerifier {
   /** The wall clock times at which the last complete checks began. */
@@ -65,13 +70,13 @@ export class BackupVerifier {
 
   /** Returns a walk that ends when this broker stops coordinating. */
   walk(depth: Walk['depth'], budget?: RequestBudget): Walk {
-    const { archives, pause } = this.#deps
+    const { archives, downloads, pause } = this.#deps
     const pace = () => {
       this.checkOpen()
       budget?.spend(1)
       return Promise.resolve()
     }
-    return { depth, pause, pace, bucketOf: (id) => archives.bucketOf(id) }
+    return { depth, downloads, pause, pace, bucketOf: (id) => archives.bucketOf(id) }
   }
 
   checkOpen(): void {
@@ -85,14 +90,15 @@ export class BackupVerifier {
   /** Runs a pass if one is due, and resolves with true after a full one. Rejects with WeirError or ObjectStoreError. */
   async run(archive: WritableArchive): Promise<boolean> {
     const { archives, clock, config, image } = this.#deps
-    const periodMs = Math.min(sweepPeriodMs(this.#deps), INTERVALS_MAX * config['remote.upload.interval.ms'])
+    const state = currentBackup(image())
+    const periodMs = Math.min(sweepPeriodMs(this.#deps), intervalsPerPass(state) * config['remote.upload.interval.ms'])
     const isDue =
       this.#last?.situation !== this.#situation(image()) || clock.monotonicMs() - this.#last.startMs >= periodMs
     if (isDue && this.#budgets.full.waitMs === 0) {
       await this.#pass(archive, undefined)
       return true
     }
-    const scopes = new Set([...this.#suspects].map(scopeOf))
+    const scopes = new Set([...this.#suspects, ...upkeepOf(state).damagedKeys].map(scopeOf))
     for (const [scope, { archiveIds, damage }] of this.findings) {
       const lacksArchive = [...archiveIds.current].some((id) => archives.isReadable(id) === false)
       if (damage.current.length > 0 || lacksArchive) scopes.add(scope)
@@ -115,9 +121,10 @@ export class BackupVerifier {
     const scannedMs = this.#scannedMs
     const unconfirmed = [...this.#suspects]
     const corrupt = [...this.damage('current'), ...this.damage('older')].filter(({ code }) => code === 'corrupt')
-    const suspects = new Set([...unconfirmed, ...corrupt.map(({ key }) => key)])
-    const walk = { ...this.walk('existence', this.#budgets[scopes ? 'recheck' : 'full']), suspects }
     const image = await currentImage()
+    const stored = upkeepOf(currentBackup(image)).damagedKeys
+    const suspects = new Set([...unconfirmed, ...stored, ...corrupt.map(({ key }) => key)])
+    const walk = { ...this.walk('existence', this.#budgets[scopes ? 'recheck' : 'full']), suspects }
     await walk.pace()
     await archives.verify(archive.id)
     const situation = this.#situation(image)
@@ -134,6 +141,7 @@ export class BackupVerifier {
       if (scope !== BACKUP_SCOPE && !pass.tiers.has(scope)) this.findings.delete(scope)
     for (const scope of pass.tiers.keys())
       if (scopes?.has(scope) ?? true) await this.#save(archive, image, scope, await pass.checkTier(scope))
+    await this.#storeDamage(image, scopes)
     if (pass.isTruncated) return this.invalidate()
     for (const key of unconfirmed) this.#suspects.delete(key)
     this.contentVerifiedMs = this.#suspects.size === 0 ? this.#scannedMs : scannedMs
@@ -141,6 +149,23 @@ export class BackupVerifier {
     this.#last = { startMs, situation }
     this.existenceVerifiedMs = timeMs
     this.unusedArchives = unusedArchives(image, pass.floorImage, [...this.findings.values()])
+  }
+
+  /** Lets the next coordinator read the damaged objects in its first pass. */
+  async #storeDamage(image: MetadataImage, scopes: ReadonlySet<string> | undefined): Promise<void> {
+    const { archives, commit } = this.#deps
+    const state = currentBackup(image)
+    if (state === undefined || image.featureLevel < UPKEEP_LEVEL) return
+    const stored = upkeepOf(state).damagedKeys
+    const unchecked = stored.filter((key) => {
+      if (scopes?.has(scopeOf(key)) === false) return true
+      const needed = this.findings.get(scopeOf(key))?.archiveIds.current ?? []
+      return [...needed].some((id) => archives.isReadable(id) === false)
+    })
+    const keysOf = (code: Damage['code']) => this.damage('current').flatMap((one) => (one.code === code ? one.key : []))
+    const keys = [...new Set([...unchecked, ...keysOf('corrupt'), ...keysOf('missing')])].slice(0, DAMAGED_KEYS_MAX)
+    this.checkOpen()
+    if (keys.sort().join() !== stored.join()) await commit({ ...state.latest, archiveId: state.archiveId, role: 'damage' }, keys)
   }
 
   async #save(archive: WritableArchive, image: MetadataImage, scope: string, found: ScopeFindings): Promise<void> {

@@ -93,7 +93,7 @@ export class VerifyJobs {
   }
 
   async #run(job: Job, request: VerifyBackupRequest, walk: Pick<PointCheck, 'depth' | 'pace'>): Promise<void> {
-    const { archives, pause } = this.#deps
+    const { archives, downloads, pause } = this.#deps
     if (request.url === '') checkHasBucket(this.#deps)
     try {
       await archives.withBuckets(async (open) => {
@@ -106,7 +106,7 @@ export class VerifyJobs {
             const url = remote.archives.get(id)?.url
             return url === undefined || url === remote.archives.get(archiveIdOf(point.key))?.url ? bucket : open(url)
           }
-          if (await this.#check(job, { ...walk, pause, bucket, bucketOf, topics: request.topics }, point)) return
+          if (await this.#check(job, { ...walk, downloads, pause, bucket, bucketOf, topics: request.topics }, point)) return
         }
         const hint = 'increase remote.backup.retention.ms'
         throw weirError(

@@ -1,4 +1,4 @@
-// Keeps the buffers of a broker's tier transfers within their share of the memory budget.
+// Keeps the buffers of a broker's tier transfers and verifications within their share of the memory budget.
 
 const TRANSFERS_MAX = 16
 const SMALL_UPLOAD_BYTES = 4 * 1024 * 1024
@@ -16,7 +16,7 @@ export function tierSlots(bytes: number): TierSlots {
 }
 
 /** Transfers start in the order of their arrival. Each task of a partition has at most one waiting. */
-class TransferSlots {
+export class TransferSlots {
   readonly #bytesMax: number
   readonly #waiting = new Set<{ readonly bytes: number; start(): void }>()
   #bytes = 0

@@ -45,6 +45,7 @@ export type AppendPublishedResponse = Message<import('./weir/v1/AppendPublishedR
 export type AssignedPartition = Message<import('./weir/v1/AssignedPartition.ts').AssignedPartition__Output>
 export type BackedUpLog = Message<import('./weir/v1/BackedUpLog.ts').BackedUpLog__Output>
 export type BackupDamage = Message<import('./weir/v1/BackupDamage.ts').BackupDamage__Output>
+export type BackupFindings = Message<import('./weir/v1/BackupFindings.ts').BackupFindings__Output>
 export type BackupProblem = Message<import('./weir/v1/BackupProblem.ts').BackupProblem__Output>
 export type BackupQuorumRequest = Message<import('./weir/v1/BackupQuorumRequest.ts').BackupQuorumRequest__Output>
 export type BackupQuorumResponse = Message<import('./weir/v1/BackupQuorumResponse.ts').BackupQuorumResponse__Output>

@@ -12,6 +12,7 @@ import type { AppendPublishedResponse as _weir_v1_AppendPublishedResponse, Appen
 import type { AssignedPartition as _weir_v1_AssignedPartition, AssignedPartition__Output as _weir_v1_AssignedPartition__Output } from './weir/v1/AssignedPartition.ts';
 import type { BackedUpLog as _weir_v1_BackedUpLog, BackedUpLog__Output as _weir_v1_BackedUpLog__Output } from './weir/v1/BackedUpLog.ts';
 import type { BackupDamage as _weir_v1_BackupDamage, BackupDamage__Output as _weir_v1_BackupDamage__Output } from './weir/v1/BackupDamage.ts';
+import type { BackupFindings as _weir_v1_BackupFindings, BackupFindings__Output as _weir_v1_BackupFindings__Output } from './weir/v1/BackupFindings.ts';
 import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as _weir_v1_BackupProblem__Output } from './weir/v1/BackupProblem.ts';
 import type { BackupsClient as _weir_v1_BackupsClient, BackupsDefinition as _weir_v1_BackupsDefinition } from './weir/v1/Backups.ts';
 import type { BrokerUsage as _weir_v1_BrokerUsage, BrokerUsage__Output as _weir_v1_BrokerUsage__Output } from './weir/v1/BrokerUsage.ts';
@@ -214,6 +215,7 @@ export interface ProtoGrpcType {
       AssignedPartition: MessageTypeDefinition<_weir_v1_AssignedPartition, _weir_v1_AssignedPartition__Output>
       BackedUpLog: MessageTypeDefinition<_weir_v1_BackedUpLog, _weir_v1_BackedUpLog__Output>
       BackupDamage: MessageTypeDefinition<_weir_v1_BackupDamage, _weir_v1_BackupDamage__Output>
+      BackupFindings: MessageTypeDefinition<_weir_v1_BackupFindings, _weir_v1_BackupFindings__Output>
       BackupProblem: MessageTypeDefinition<_weir_v1_BackupProblem, _weir_v1_BackupProblem__Output>
       Backups: SubtypeConstructor<typeof grpc.Client, _weir_v1_BackupsClient> & { service: _weir_v1_BackupsDefinition }
       BrokerUsage: MessageTypeDefinition<_weir_v1_BrokerUsage, _weir_v1_BrokerUsage__Output>

@@ -10,6 +10,7 @@ export interface CommitBackupRequest {
   'sequence'?: (number | string | Long);
   'key'?: (string);
   'timeMs'?: (number | string | Long);
+  'damagedKeys'?: (string)[];
 }
 
 export interface CommitBackupRequest__Output {
@@ -20,4 +21,5 @@ export interface CommitBackupRequest__Output {
   'sequence': (number);
   'key': (string);
   'timeMs': (number);
+  'damagedKeys': (string)[];
 }
