@@ -2,7 +2,15 @@
 // one, so two brokers that both coordinate cannot fork the backup.
 
 import { err, errFrom } from '../../src/base/error-code.ts'
-import { backupRecord, currentBackup, DAMAGED_KEYS_MAX, UPKEEP_LEVEL, upkeepOf, type BackupState, type RoundRef } from '../../src/metadata/backup.ts'
+import {
+  backupRecord,
+  currentBackup,
+  DAMAGED_KEYS_MAX,
+  UPKEEP_LEVEL,
+  upkeepOf,
+  type BackupState,
+  type RoundRef
+} from '../../src/metadata/backup.ts'
 import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { currentArchive } from '../../src/metadata/remote.ts'

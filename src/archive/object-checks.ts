@@ -26,6 +26,8 @@ export interface Needed extends ObjectSpan {
   readonly position: number
   readonly bytes: number
   readonly damage?: Damage
+  /** True if the damage keeps the walk from reaching other objects. */
+  readonly hidesObjects?: boolean
 }
 
 export interface Batches extends Needed {
@@ -95,7 +97,7 @@ export class ObjectChecks implements ObjectSource {
     try {
       value = await load()
     } catch (error) {
-      yield damaged(needed, codeOrThrow(error))
+      yield { ...damaged(needed, codeOrThrow(error)), hidesObjects: true }
       return undefined
     }
     yield needed

@@ -201,7 +201,12 @@ const mirrorSecrets = struct<MirrorSecrets>({ password: longText, token: longTex
 const nameFilter = struct<NameFilter>({ include: listOf(text), exclude: listOf(text) })
 const objectRef = struct<StoredRef>({ key: text, bytes: int, crc: offset })
 const round = struct<RoundRef>({ sequence: offset, key: text, timeMs: offset })
-const backup = struct<Omit<BackupState, 'upkeep'>>({ archiveId: text, latest: round, newest: optional(round), floor: optional(round) })
+const backup = struct<Omit<BackupState, 'upkeep'>>({
+  archiveId: text,
+  latest: round,
+  newest: optional(round),
+  floor: optional(round)
+})
 const backupUpkeep = struct<BackupUpkeep>({ createdMs: offset, nextFloorSequence: offset, damagedKeys: listOf(text) })
 const tierHead = struct<TierHead>({
   sequence: offset,
@@ -491,7 +496,12 @@ const SCHEMAS: Schemas = {
   tierHead: { number: 39, version: 0, level: 3, fields: { topicId, partition: int, head: tierHead } },
   purgeTier: { number: 40, version: 0, level: 3, fields: { topicId, metadataOffset: offset } },
   removeTier: { number: 41, version: 0, level: 3, fields: { topicId } },
-  backup: { number: 42, version: 0, level: ({ upkeep }) => (upkeep === undefined ? 3 : 4), fields: { state: optional(backup), upkeep: extended(backupUpkeep) } },
+  backup: {
+    number: 42,
+    version: 0,
+    level: ({ upkeep }) => (upkeep === undefined ? 3 : 4),
+    fields: { state: optional(backup), upkeep: extended(backupUpkeep) }
+  },
   origin: { number: 23, version: 0, level: 2, fields: { timeMs: offset, json: longText } },
   restore: {
     number: 44,

@@ -58,14 +58,15 @@ export class ContentScan {
     const skips = (key: string) => {
       const id = archiveIdOf(key)
       // A fault of the current archive must fail the scan, which is then repeated.
-      if (id === currentArchive(image)?.id || this.#deps.archives.isReadable(id) !== false) return known !== undefined && isKnown(known, key)
+      if (id === currentArchive(image)?.id || this.#deps.archives.isReadable(id) !== false)
+        return known !== undefined && isKnown(known, key)
       isComplete = false
       return true
     }
     const walk = { ...this.#verifier.walk('content'), skips, pace: () => this.#pace() }
     let owedMs = 0
-    for await (const { bytes, damage, key } of this.#objects(walk, image, known)) {
-      if (damage !== undefined && (!this.#verifier.suspect(key) || !/\.(pack|part)$/.test(key))) isComplete = false
+    for await (const { bytes, damage, hidesObjects, key } of this.#objects(walk, image, known)) {
+      if (damage !== undefined && (!this.#verifier.suspect(key) || hidesObjects)) isComplete = false
       // Saved requests must not become a burst of downloads, which would slow down producers.
       owedMs += (bytes / PART_BYTES_MAX) * this.#budget.requestMs
       for (; owedMs >= PAUSE_MS; owedMs -= PAUSE_MS) await this.#sleep(PAUSE_MS)

@@ -5,7 +5,12 @@ import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts
 import { NODE } from '../../../src/base/principal.ts'
 import { currentArchive } from '../../../src/metadata/remote.ts'
 import { ObjectStoreError, type Timer } from '../../../src/ports.ts'
-import type { BackupFindings, BackupProblem, RunBackupRoundRequest, RunBackupRoundResponse } from '../../../src/rpc/messages.ts'
+import type {
+  BackupFindings,
+  BackupProblem,
+  RunBackupRoundRequest,
+  RunBackupRoundResponse
+} from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { openArchive, uploadTimeoutMs, type BackupDependencies } from './dependencies.ts'
 import { BackupMaintenance } from './maintenance.ts'

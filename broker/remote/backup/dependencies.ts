@@ -23,7 +23,10 @@ export interface BackupDependencies
   readonly image: () => MetadataImage
   /** Resolves with metadata that has every change that was committed before the call. Rejects with WeirError. */
   readonly currentImage: () => Promise<MetadataImage>
-  readonly commit: (round: Omit<CommitBackupRequest, 'brokerId' | 'brokerEpoch' | 'damagedKeys'>, damagedKeys?: readonly string[]) => Promise<unknown>
+  readonly commit: (
+    round: Omit<CommitBackupRequest, 'brokerId' | 'brokerEpoch' | 'damagedKeys'>,
+    damagedKeys?: readonly string[]
+  ) => Promise<unknown>
   /** Limits the memory of all verifications of this broker. */
   readonly downloads: NonNullable<Walk['downloads']>
   /** Yields to the event loop. */

@@ -159,7 +159,8 @@ export class Rounds {
     if (hasBadMarker || own.some(({ key }) => keys.has(key))) this.#last = undefined
     // Brokers of release 0.4 ignore the list of damaged objects, so they must upload everything. That can take many
     // rounds, during which the newest point still has the damage.
-    const isLost = ({ key }: Damage) => (sequenceOfBackupKey(key) ?? -1) >= this.#restartSequence && /\.(pack|index)$/.test(key)
+    const isLost = ({ key }: Damage) =>
+      (sequenceOfBackupKey(key) ?? -1) >= this.#restartSequence && /\.(pack|index)$/.test(key)
     if (image.featureLevel < PARTIAL_POINT_LEVEL && damage.some(isLost)) return ''
     return currentBackup(image)?.latest.key ?? ''
   }

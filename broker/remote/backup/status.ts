@@ -50,11 +50,7 @@ export class BackupStatus {
       ageMeasured: newest !== undefined && coordinator?.isAgeMeasured === true,
       intervalMs: config['remote.upload.interval.ms'],
       retentionMs: config['remote.backup.retention.ms'],
-      problems: [
-        ...(coordinator?.problems ?? this.#whyNotStarted(image)),
-        ...(verified?.problems ?? []),
-        ...problems
-      ],
+      problems: [...(coordinator?.problems ?? this.#whyNotStarted(image)), ...(verified?.problems ?? []), ...problems],
       earlierArchives,
       damage: verified?.damage ?? [],
       existenceVerifiedMs: verified?.existenceVerifiedMs,

@@ -6,7 +6,13 @@
 import { archiveIdOf } from '../../../src/archive/keys.ts'
 import type { Damage, Walk } from '../../../src/archive/walk.ts'
 import { weirError } from '../../../src/base/error-code.ts'
-import { currentBackup, DAMAGED_KEYS_MAX, UPKEEP_LEVEL, upkeepOf, type BackupState } from '../../../src/metadata/backup.ts'
+import {
+  currentBackup,
+  DAMAGED_KEYS_MAX,
+  UPKEEP_LEVEL,
+  upkeepOf,
+  type BackupState
+} from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isRestoring } from '../../../src/metadata/restore.ts'
 import type { WritableArchive } from '../archives.ts'
@@ -165,7 +171,8 @@ export class BackupVerifier {
     const keysOf = (code: Damage['code']) => this.damage('current').flatMap((one) => (one.code === code ? one.key : []))
     const keys = [...new Set([...unchecked, ...keysOf('corrupt'), ...keysOf('missing')])].slice(0, DAMAGED_KEYS_MAX)
     this.checkOpen()
-    if (keys.sort().join() !== stored.join()) await commit({ ...state.latest, archiveId: state.archiveId, role: 'damage' }, keys)
+    if (keys.sort().join() !== stored.join())
+      await commit({ ...state.latest, archiveId: state.archiveId, role: 'damage' }, keys)
   }
 
   async #save(archive: WritableArchive, image: MetadataImage, scope: string, found: ScopeFindings): Promise<void> {

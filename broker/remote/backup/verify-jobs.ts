@@ -106,7 +106,8 @@ export class VerifyJobs {
             const url = remote.archives.get(id)?.url
             return url === undefined || url === remote.archives.get(archiveIdOf(point.key))?.url ? bucket : open(url)
           }
-          if (await this.#check(job, { ...walk, downloads, pause, bucket, bucketOf, topics: request.topics }, point)) return
+          if (await this.#check(job, { ...walk, downloads, pause, bucket, bucketOf, topics: request.topics }, point))
+            return
         }
         const hint = 'increase remote.backup.retention.ms'
         throw weirError(

@@ -13,7 +13,7 @@ function urls({ store }: RestoreScenario, suffix: string): string[] {
 /** Returns a function that undoes the damage. */
 function flip({ store }: RestoreScenario, url: string): () => void {
   const intact = store.objects.get(url)!
-  store.objects.set(url, intact.with(-1, intact.at(-1)! ^ 1))
+  store.objects.set(url, intact.with(intact.length - 1, intact.at(-1)! ^ 1))
   return () => void store.objects.set(url, intact)
 }
 
@@ -112,7 +112,9 @@ describe('the upkeep of the backup', function () {
         affects: ({ operation, url }) => operation === 'delete' && url === marker && (isDeleting = true)
       })
       await until(() => isDeleting)
-      expect(await weir.admin.restoreTopic('t', { newName: 'copy', atMs }).then(() => 'started', String)).to.include('has expired')
+      expect(await weir.admin.restoreTopic('t', { newName: 'copy', atMs }).then(() => 'started', String)).to.include(
+        'has expired'
+      )
       await weir.admin.restoreTopic('t', { newName: 'copy' })
       await weir.admin.waitForRestore({ topic: 'copy', timeoutMs: 60_000 })
       expect(await contents(weir, 'copy')).to.have.length(2)
@@ -137,14 +139,14 @@ describe('the upkeep of the backup', function () {
       await weir.admin.createTopic({ name: 't', partitions: 1, configs: { 'remote.backup.enable': 'false' } })
       await weir.producer().send({ topic: 't', key: 'private', value: 'private', headers: { name: 'private' } })
       let attempts = 0
-      const worker = weir.worker({ group: 'q', topics: ['t'] }, () => {
+      const worker = weir.worker({ group: 'q', topics: ['t'], onSettled: () => {} }, () => {
         attempts++
         throw new Error('the reason')
       })
       await until(() => attempts >= 2)
       await worker.close()
       await backUp()
-      const stored = Buffer.concat([...store.objects.values()])
+      const stored = Buffer.concat([...store.objects.values()]).toString('latin1')
       expect(['the reason', 'private'].filter((text) => stored.includes(text))).to.deep.equal(['the reason'])
     }))
 

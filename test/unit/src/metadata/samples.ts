@@ -150,7 +150,10 @@ function recoverySamples(random: () => number) {
     removeTier: () => ({ topicId: text() }),
     backup: () => {
       const latest = { sequence: offset(), key: text(), timeMs: offset() }
-      return { state: { archiveId: text(), latest, newest: latest, floor: flag() ? latest : undefined } }
+      return {
+        state: { archiveId: text(), latest, newest: latest, floor: flag() ? latest : undefined },
+        ...(flag() && { upkeep: { createdMs: offset(), nextFloorSequence: offset(), damagedKeys: [text()] } })
+      }
     }
   } satisfies Partial<Bodies>
 }
