@@ -53,17 +53,23 @@ export class S3Store implements StoreCalls {
       ServerSideEncryption: (encryption || (kmsKeyId ? 'aws:kms' : undefined)) as ServerSideEncryption | undefined,
       SSEKMSKeyId: kmsKeyId || undefined
     })
+    const bodies: Readable[] = []
     // Only a stream shows progress. It replaces the bytes last, because hashing and a region redirect read them too.
     command.middlewareStack.add(
       (next) => (call) => {
         const body = Readable.from(chunksOf(bytes, CHUNK_BYTES, onProgress), { objectMode: false })
+        bodies.push(body)
         return next({ ...call, request: { ...(call.request as object), body } })
       },
       { step: 'deserialize', priority: 'low' }
     )
+    const closer = new AbortController()
     const { VersionId: version } = await this.#withClient(abortSignal, (client) =>
-      client.send(command, { abortSignal })
-    )
+      client.send(command, { abortSignal: closer.signal })
+    ).finally(() => {
+      // After an early response, Node.js stops reading the stream, and would keep its bytes and the connection.
+      if (abortSignal.aborted || bodies.some((body) => !body.readableEnded)) closer.abort()
+    })
     // While versioning is suspended, an object gets the version "null", which a deletion removes.
     return { isVersioned: Boolean(version) && version !== 'null' }
   }

@@ -3,7 +3,6 @@
 
 import { closeSync, constants, fsyncSync, ftruncateSync, openSync, writeFileSync } from 'node:fs'
 
-import { errnoOf } from '../disk-error.ts'
 import { chunksOf } from './store-calls.ts'
 
 const DIRECT_BYTES_MIN = 1024 * 1024
@@ -18,9 +17,8 @@ export function writeDurably(path: string, bytes: Uint8Array, onProgress: () => 
   if (bytes.length >= DIRECT_BYTES_MIN && 'O_DIRECT' in constants) {
     try {
       return write(path, bytes, onProgress, true)
-    } catch (error) {
-      // The file system has no direct I/O, or needs another alignment.
-      if (!['EINVAL', 'ENOTSUP', 'ENOSYS'].includes(errnoOf(error) ?? '')) throw error
+    } catch {
+      // File systems reject direct I/O or the truncation with various errors. Any other fault will occur again.
     }
   }
   write(path, bytes, onProgress, false)

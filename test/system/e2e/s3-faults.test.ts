@@ -195,6 +195,17 @@ describe('the S3 store with a faulty server', () => {
     expect(await slow.get('k', (bytes) => content.equals(bytes))).to.equal(true)
   })
 
+  it('leaves no upload unfinished that the server rejects before its end', async () => {
+    const ended = deferred<void>()
+    server.keepAliveTimeout = 0
+    server.removeAllListeners('request').on('request', (request: IncomingMessage, response: ServerResponse) => {
+      request.once('end', ended.resolve).socket.once('close', () => ended.resolve())
+      error(403, 'AccessDenied')(response)
+    })
+    expect(await storeFailure(bucket.put('k', Buffer.alloc(24 * 2 ** 20)))).to.match(/^denied/)
+    await ended.promise
+  })
+
   it('gives up on a hung credential provider, and asks it again', async () => {
     Object.assign(process.env, {
       AWS_ACCESS_KEY_ID: '',
