@@ -43,7 +43,7 @@ export function createTiering(
   { archives, loadNode, logs, memory, replicas }: TieringBackends
 ): Tiering {
   const points = new PointHeads(archives, ports.timers)
-  const slots = tierSlots(memory.remoteTransferBytes / 4)
+  const slots = tierSlots(memory.remoteTransferBytes)
   const context = { ...ports, archives, brokerEpoch, brokerId, config, image, link, loadNode, points, slots }
   const hasBucket = archives.url !== ''
   let keeper: ArchiveKeeper | undefined

@@ -5,13 +5,17 @@ const SMALL_UPLOAD_BYTES = 4 * 1024 * 1024
 
 export type TierSlots = Readonly<Record<'uploads' | 'checks', Pick<TransferSlots, 'run'>>>
 
-/** Divides `bytes`, so that neither the checks before a deletion nor small uploads wait for large uploads. */
-export function tierSlots(bytes: number): TierSlots {
-  const small = new TransferSlots(bytes / 8)
-  const large = new TransferSlots((bytes * 5) / 8)
+/**
+ * Divides tiering's 13/32 of `MemoryBudget.remoteTransferBytes`, so that neither the checks before a deletion nor small
+ * uploads wait for large uploads. At the maximum, two large uploads fit.
+ */
+export function tierSlots(remoteTransferBytes: number): TierSlots {
+  const slots = (share: number) => new TransferSlots((remoteTransferBytes * share) / 32)
+  const small = slots(1)
+  const large = slots(10)
   return {
     uploads: { run: (needed, transfer) => (needed <= SMALL_UPLOAD_BYTES ? small : large).run(needed, transfer) },
-    checks: new TransferSlots(bytes / 4)
+    checks: slots(2)
   }
 }
 

@@ -7,7 +7,7 @@
 import { ClientMemory, type Pools } from './client-memory.ts'
 import { MemoryPool, type MemoryDependencies } from './memory-pool.ts'
 
-/** The shares in 32nds. With a budget of 512 MiB, two requests of 100 MiB fit. */
+/** The shares in 32nds. With a budget of 512 MiB and no bucket, two requests of 100 MiB fit. */
 const SHARES = { requests: 4, largeRequests: 13, unauthenticated: 1, responses: 8, tailCache: 4, fetchSessions: 2 }
 export const REMOTE_CACHE_BYTES_MAX = 192 * 1024 * 1024
 const REMOTE_TRANSFER_BYTES_MAX = 256 * 1024 * 1024
@@ -18,8 +18,8 @@ export class MemoryBudget {
   /** The cache for remote reads. A broker with a bucket takes it from the share for responses. */
   readonly remoteCacheBytes: number
   /**
-   * The buffers of backup, tiering, verification and restore, a quarter each. An upload counts twice, because the store
-   * copies it. A broker with a bucket takes this from the share for large requests.
+   * The buffers of tiering (13/32), backup and restore (8/32 each), and verification. An upload counts twice, because the
+   * store copies it. A broker with a bucket takes this from the share for large requests.
    */
   readonly remoteTransferBytes: number
   readonly #onEvicted: (peer: string) => void

@@ -8,9 +8,12 @@ import { segmentsToDelete } from '../../../../broker/log/retention.ts'
 import { tierSlots } from '../../../../broker/remote/tier/transfer-slots.ts'
 import { dueSegments } from '../../../../broker/remote/tier/upload-plan.ts'
 import { firstSegment } from '../../../../src/archive/manifest.ts'
-import { deferred } from '../../../../src/base/async.ts'
+import { uploadMemory } from '../../../../src/archive/segment-writer.ts'
+import { deferred, noop } from '../../../../src/base/async.ts'
+import { MemoryBudget } from '../../../../src/base/memory/memory-budget.ts'
 import { topicConfig } from '../../../../src/config/resolver.ts'
 import { NO_TIER } from '../../../../src/metadata/remote.ts'
+import { FakeTime } from '../../../support/fake-time.ts'
 
 const NOW_MS = 100
 const ROOT = { key: 'root', bytes: 0, crc: 0 }
@@ -58,7 +61,7 @@ describe('the rules of a tiered log', () => {
   })
 
   it('limit transfers by memory, but hold up no small upload or check', async () => {
-    const { checks, uploads } = tierSlots(80e6)
+    const { checks, uploads } = tierSlots(160e6)
     const finished = deferred<void>()
     const started: number[] = []
     const large = [20e6, 30e6, 99e6, 5e6].map((bytes) =>
@@ -72,6 +75,18 @@ describe('the rules of a tiered log', () => {
     finished.resolve()
     await Promise.all(large)
     expect(started).to.deep.equal([20e6, 30e6, 99e6, 5e6])
+  })
+
+  it('upload two large segments at once with a memory budget of 2 GiB', async () => {
+    const time = new FakeTime()
+    const { uploads } = tierSlots(
+      new MemoryBudget({ clock: time, timers: time }, 2 ** 31, noop, true).remoteTransferBytes
+    )
+    let started = 0
+    for (let count = 0; count < 3; count++)
+      void uploads.run(uploadMemory(2 ** 30), () => new Promise(() => void started++))
+    await time.advance(1)
+    expect(started).to.equal(2)
   })
 
   it('upload sealed segments once either lag has passed', () => {
