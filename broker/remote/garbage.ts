@@ -3,7 +3,9 @@
 
 import { parseMarkerKey, sequenceOfBackupKey } from '../../src/archive/backup/keys.ts'
 import { archiveIdOf, parseTierKey, tierPrefix } from '../../src/archive/keys.ts'
+import type { ObjectSink } from '../../src/archive/object-ref.ts'
 import { assert } from '../../src/base/assert.ts'
+import { weirError } from '../../src/base/error-code.ts'
 import { isPurged } from '../../src/metadata/deleted-topics.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { WritableArchive } from './archives.ts'
@@ -30,4 +32,22 @@ export function deletePurged(
   const prefix = tierPrefix(archive.id, topicId)
   for (const key of keys) assert(key.startsWith(prefix), () => `deleted object ${key} must be under ${prefix}`)
   return archive.bucket.delete(keys)
+}
+
+/**
+ * Returns a sink for new tier objects. An upload has no deadline while it makes progress, so it can end after the last
+ * sweep of a purged topic. It is then deleted and rejected, so no head can reach it.
+ */
+export function sinkUntilPurged({ bucket }: WritableArchive, image: () => MetadataImage, topicId: string): ObjectSink {
+  const purged = () => weirError('UNKNOWN_TOPIC_ID', `topic ${topicId} was purged during an upload`)
+  return {
+    put: async (key, content) => {
+      if (isPurged(image(), topicId)) throw purged()
+      await bucket.put(key, content).finally(async () => {
+        if (!isPurged(image(), topicId)) return
+        await bucket.delete([key])
+        throw purged()
+      })
+    }
+  }
 }

@@ -5,7 +5,7 @@ import { readRef, writeRef, type ObjectRef, type ObjectSource } from './object-r
 
 /** Summarizes one segment, or all segments below a node. */
 export interface ManifestEntry {
-  /** Refers to a segment index at level 0, and to a node otherwise. */
+  /** Refers to a node, or at level 0 to a segment index, which may have further parts (see `copySegment`). */
   readonly ref: ObjectRef
   readonly level: number
   readonly startOffset: number

@@ -1,6 +1,6 @@
 // Reads and copies the whole parts of a remote segment. All functions reject with ObjectStoreError.
 
-import type { Random } from '../ports.ts'
+import { ObjectStoreError, type Random } from '../ports.ts'
 import { encodeObject } from './envelope.ts'
 import { newTierKey, partKey, type TierTarget } from './keys.ts'
 import type { ManifestEntry } from './manifest-node.ts'
@@ -19,8 +19,6 @@ export interface SegmentCopy {
   readonly sink: ObjectSink
   readonly random: Random
   readonly target: TierTarget
-  /** Collects the parts that could not be read. They are read first, so that a failing retry uploads nothing. */
-  readonly suspects: Set<string>
 }
 
 export function partsOf(indexKey: string, index: SegmentIndex): Part[] {
@@ -43,19 +41,66 @@ export function readPart(source: ObjectSource, { blocks, bytes: length, key }: P
   return source.get(key, verify, { position: 0, length })
 }
 
-/** Copies a segment to new keys, one verified part at a time. */
+/**
+ * Copies a segment to new keys, one verified part at a time, and resolves with the entries that replace it. The parts from
+ * the first to the last unreadable one keep an entry with the original index, because they may still return. Rejects
+ * without an upload if those are all parts.
+ */
 export async function copySegment(
-  { random, sink, source, suspects, target }: SegmentCopy,
+  copy: SegmentCopy,
   entry: ManifestEntry,
   index: SegmentIndex
-): Promise<ManifestEntry> {
-  const key = newTierKey(target, random, entry.startOffset, 'index')
-  const rank = (part: Part) => (suspects.has(part.key) ? 0 : 1)
-  for (const part of partsOf(entry.ref.key, index).sort((a, b) => rank(a) - rank(b))) {
-    suspects.add(part.key)
-    const bytes = await readPart(source, part)
-    suspects.delete(part.key)
-    await sink.put(partKey(key, part.blocks[0]!.part), bytes)
+): Promise<ManifestEntry[]> {
+  const { random, sink, source, target } = copy
+  const parts = partsOf(entry.ref.key, index).filter(
+    ({ startOffset }) => startOffset >= entry.startOffset && startOffset < entry.endOffset
+  )
+  let failure: ObjectStoreError | undefined
+  const tryRead = (part: Part) =>
+    readPart(source, part).catch((error: unknown) => {
+      if (!(error instanceof ObjectStoreError)) throw error
+      failure ??= error
+      return undefined
+    })
+  const entries: ManifestEntry[] = []
+  /** Resolves with the number of parts before the first that `read` does not return. */
+  const copyRun = async (run: readonly Part[], read: typeof tryRead) => {
+    const { startOffset } = run[0]!
+    const key = newTierKey(target, random, startOffset, 'index')
+    const copied: Part[] = []
+    for (const part of run) {
+      const bytes = await read(part)
+      if (bytes === undefined) break
+      await sink.put(partKey(key, copied.length), bytes)
+      copied.push(part)
+    }
+    if (copied.length === 0) return 0
+    const blocks = copied.flatMap((one, part) => one.blocks.map((block) => ({ ...block, part })))
+    // The producers are those at the original's end. Only those of a tier's last segment are used, which ends there.
+    const ref = await putObject(sink, key, encodeObject(SEGMENT_INDEX, { ...index, startOffset, blocks }))
+    entries.push({ ...narrowed(entry, index, copied), ref })
+    return copied.length
   }
-  return { ...entry, ref: await putObject(sink, key, encodeObject(SEGMENT_INDEX, index)) }
+  const from = await copyRun(parts, tryRead)
+  if (failure === undefined) return entries
+  let to = parts.length
+  while (to > from + 1 && (await tryRead(parts[to - 1]!)) !== undefined) to--
+  if (to - from === parts.length) throw failure
+  entries.push(narrowed(entry, index, parts.slice(from, to)))
+  if (to < parts.length) await copyRun(parts.slice(to), (part) => readPart(source, part))
+  return entries
+}
+
+/** The time for retention stays that of the whole segment. */
+function narrowed(entry: ManifestEntry, { epochs }: SegmentIndex, parts: readonly Part[]): ManifestEntry {
+  const blocks = parts.flatMap((part) => part.blocks)
+  const { endOffset } = blocks.at(-1)!
+  return {
+    ...entry,
+    startOffset: parts[0]!.startOffset,
+    endOffset,
+    lastEpoch: epochs.findLast(({ startOffset }) => startOffset < endOffset)?.epoch ?? -1,
+    bytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
+    maxTimestamp: blocks.reduce((max, { maxTimestamp }) => Math.max(max, maxTimestamp), -1)
+  }
 }

@@ -50,6 +50,7 @@ async function* readBlocks(search: TimeSearch, matches: (span: Span) => boolean)
   for await (const segment of segmentsOf(metadata.loadNode, root, isWanted)) {
     let { startOffset } = segment
     for (const block of (await metadata.loadIndex(segment.ref)).blocks) {
+      if (block.endOffset <= segment.startOffset || block.endOffset > segment.endOffset) continue
       if (isWanted({ startOffset, endOffset: block.endOffset, maxTimestamp: block.maxTimestamp })) {
         yield await search.read(Math.max(startOffset, fromOffset), Math.min(block.endOffset, endOffset))
       }

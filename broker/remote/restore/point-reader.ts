@@ -105,7 +105,12 @@ async function* locateInNode(source: ObjectSource, ref: ObjectRef, from: number,
   const node = await readNode(source, ref).catch(asDamage)
   if (node instanceof ObjectStoreError) return yield { endOffset: to, content: node }
   for (const entry of node.filter(({ endOffset, startOffset }) => endOffset > from && startOffset < to))
-    yield* (entry.level === 0 ? locateInSegment : locateInNode)(source, entry.ref, from, Math.min(to, entry.endOffset))
+    yield* (entry.level === 0 ? locateInSegment : locateInNode)(
+      source,
+      entry.ref,
+      Math.max(from, entry.startOffset),
+      Math.min(to, entry.endOffset)
+    )
 }
 
 async function* locateInSegment(source: ObjectSource, ref: ObjectRef, from: number, to: number): Located {

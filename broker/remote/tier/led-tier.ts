@@ -11,6 +11,7 @@ import { NO_TIER, tierHeadOf, type HeadProposal, type TierHead } from '../../../
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { WritableArchive } from '../archives.ts'
+import { sinkUntilPurged } from '../garbage.ts'
 import { TaskFault } from '../task-fault.ts'
 import { trimAdvice } from '../trim-advice.ts'
 import type { HeadCommits } from './head-commits.ts'
@@ -157,9 +158,11 @@ export class LedTier {
   }
 
   /** Resolves once all objects of the next head are durable, or with undefined if there is nothing to commit. */
-  async #nextHead({ bucket: sink, id: archiveId }: WritableArchive, base: TierHead): Promise<TierHead | undefined> {
+  async #nextHead(archive: WritableArchive, base: TierHead): Promise<TierHead | undefined> {
     const { index: partition, log, topicId } = this.partition
     const { loadNode: load, random } = this.#deps
+    const archiveId = archive.id
+    const sink = sinkUntilPurged(archive, () => this.#deps.image(), topicId)
     const sequence = base.sequence + 1
     const lostEnd = this.#isDiscarded && log.logStartOffset < log.localLogStartOffset ? log.localLogStartOffset : 0
     const empty = { ...NO_TIER, sequence, discardedOffset: Math.max(base.discardedOffset, base.endOffset, lostEnd) }

@@ -25,7 +25,6 @@ const MIXED_ARCHIVES_LEVEL = 4
 const PAUSE_INTERVALS_MAX = 16
 /** Uploads wait for a pass, so it pauses after this many damaged entries. */
 const SKIPS_PER_HEAD = 32
-const SUSPECTS_MAX = 1_000
 
 export interface Destination {
   readonly sink: ObjectSink
@@ -49,7 +48,6 @@ export class TierReplacements {
   readonly #context: TierContext
   readonly #log: PartitionLog
   readonly #damaged = new Map<string, StoredRange>()
-  readonly #suspects = new Set<string>()
   #pass: Pass | undefined
   #failedPasses = 0
   #hasBorrowed = false
@@ -147,7 +145,7 @@ export class TierReplacements {
     let children: readonly ManifestEntry[] = []
     try {
       if (!('level' in entry) || entry.level > 0) children = await this.#context.loadNode(entry.ref)
-      else if (isBorrowed) done.push({ entry, segments: [await this.#copy(to, entry)] })
+      else if (isBorrowed) done.push({ entry, segments: await this.#copy(to, entry) })
     } catch (error) {
       if (damageCodeOf(error) === undefined) throw error
       const segments = isBorrowed ? await this.#uploadAgain(to, entry) : undefined
@@ -164,7 +162,7 @@ export class TierReplacements {
     if (done.length === 0) pass.offset = entry.endOffset
   }
 
-  async #copy(to: Destination, entry: ManifestEntry): Promise<ManifestEntry> {
+  async #copy(to: Destination, entry: ManifestEntry): Promise<ManifestEntry[]> {
     const { archives: source, random, slots, timers } = this.#context
     const index = await readSegmentIndex(source, entry.ref)
     const persistent = persistentSink(timers, to.sink)
@@ -172,8 +170,7 @@ export class TierReplacements {
       if (!to.isLeader()) throw weirError('NOT_LEADER_OR_FOLLOWER', 'leadership was lost during a copy')
       return persistent.put(key, content)
     }
-    if (this.#suspects.size > SUSPECTS_MAX) this.#suspects.clear()
-    const copy = { source, sink: { put }, random, target: to.target, suspects: this.#suspects }
+    const copy = { source, sink: { put }, random, target: to.target }
     return slots.uploads.run(2 * Math.min(entry.bytes, PART_BYTES_MAX), () => copySegment(copy, entry, index))
   }
 

@@ -83,7 +83,7 @@ export class TierSweeper {
     return remaining
   }
 
-  /** The entry stays until the uploads that were in progress must have arrived or timed out. */
+  /** The entry stays for uploads that arrive after their sender gave up. See `sinkUntilPurged` for slower ones. */
   async #sweepPurged(archive: WritableArchive, image: MetadataImage, topicId: string): Promise<void> {
     const { bucket, id } = archive
     const { clock, commits, config } = this.#deps

@@ -35,7 +35,8 @@ export interface StoreRequest {
 }
 
 export interface StoreFault {
-  readonly kind: (typeof STORE_FAULTS)[number]
+  /** `trickle` is like `slow`, but an upload reports progress, so that it does not time out. */
+  readonly kind: (typeof STORE_FAULTS)[number] | 'trickle'
   /** Default: every request. */
   readonly affects?: (request: StoreRequest) => boolean
   /** The delay of a `slow` or `late` request. Default: 3000. */
@@ -102,7 +103,7 @@ export class SimObjectStore {
     return {
       put: (key, parts, signal, onProgress) => {
         const [put, bytes] = [request('put', key), new Uint8Array(Buffer.concat(parts))]
-        const send = () => this.#send(lifetime, put, () => this.#put(put, bytes))
+        const send = () => this.#send(lifetime, put, () => this.#put(put, bytes), onProgress)
         return this.bytesPerSecond === Infinity
           ? send()
           : this.#transfer(lifetime, bytes, signal, onProgress).then(send)
@@ -144,7 +145,12 @@ export class SimObjectStore {
     return bytes
   }
 
-  #send<T>(lifetime: ProcessLifetime, request: StoreRequest, apply: (fault?: StoreFault['kind']) => T): Promise<T> {
+  #send<T>(
+    lifetime: ProcessLifetime,
+    request: StoreRequest,
+    apply: (fault?: StoreFault['kind']) => T,
+    onProgress?: () => void
+  ): Promise<T> {
     const world = this.#world
     const oneWayMs = () => this.latencyMs * (0.25 + unit(this.#random) / 2)
     return new Promise((resolve, reject) => {
@@ -168,7 +174,9 @@ export class SimObjectStore {
           fail(error)
         }
       }
-      const extraMs = kind === 'slow' || kind === 'late' ? delayMs : 0
+      if (kind === 'trickle' && onProgress !== undefined)
+        for (let ms = 0; ms < delayMs; ms += 100) world.after(ms, lifetime, 'object chunk', onProgress)
+      const extraMs = kind === 'slow' || kind === 'trickle' || kind === 'late' ? delayMs : 0
       world.after(oneWayMs() + extraMs, undefined, request.operation, arrive, request.url)
     })
   }

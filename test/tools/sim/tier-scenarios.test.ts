@@ -251,6 +251,24 @@ describe('retention of a tiered topic', () => {
   )
 
   it(
+    'leaves nothing of a slow upload that ends long after the purge',
+    scenario(
+      async ({ cluster, objects, offload, send, store, until, weir, world }) => {
+        await offload(VALUES)
+        let isStarted = false
+        store.inject({ kind: 'trickle', delayMs: 30_000, affects: (one) => isTierPut(one) && (isStarted = true) })
+        await send(['late'])
+        await until(() => isStarted)
+        await weir.admin.deleteTopic(topic, { purge: true })
+        await until(() => objects().length + cluster.image!.remote.purgedTiers.size === 0, 25_000)
+        await world.sleep(35_000)
+        expect(objects()).to.deep.equal([])
+      },
+      { brokerConfig: { ...BROKER_CONFIG, 'remote.storage.timeout.ms': '2000' } }
+    )
+  )
+
+  it(
     'empties the tier when tiering is turned off, and can start again',
     scenario(async ({ objects, offload, read, send, set, until }) => {
       await offload(VALUES)
@@ -767,6 +785,50 @@ describe('segments in an earlier archive', () => {
       },
       { controllerConfig: { 'initial.feature.level': '3' } }
     )
+  )
+
+  it(
+    'keep their archive needed while their topic is deleted, and are copied after an undelete',
+    scenario(async ({ objects, offload, read, store, until, weir, world }) => {
+      const isNeeded = async () => (await weir.admin.describeBackup()).earlierArchives[0]!.needed
+      await offload(VALUES)
+      const originals = objects()
+      await weir.admin.deleteTopic(topic)
+      await weir.admin.alterConfigs(CLUSTER, NEXT_GENERATION)
+      await world.sleep(10_000)
+      expect(await isNeeded()).to.equal(true)
+      await weir.admin.undeleteTopic(topic)
+      await until(async () => !(await isNeeded()), 30_000)
+      for (const url of originals) store.objects.delete(url)
+      expect(await read()).to.deep.equal(VALUES)
+    })
+  )
+
+  it(
+    'are copied around a missing part',
+    scenario(async ({ objects, offload, read, send, set, store, untilNotice, weir }) => {
+      const values = numbered('v', 20).map((value) => value.padEnd(900_000))
+      await set({
+        'internal.segment.bytes': '30000000',
+        'local.retention.bytes': '-2',
+        'remote.backup.enable': 'false'
+      })
+      await send(values)
+      await set({ 'local.retention.bytes': '0' })
+      await offload()
+      const originals = objects()
+      const parts = objects('.part')
+      expect(parts).to.have.length(3)
+      const bytes = store.objects.get(parts[1]!)!
+      store.objects.delete(parts[1]!)
+      await weir.admin.alterConfigs(CLUSTER, NEXT_GENERATION)
+      await untilNotice('cannot be copied')
+      for (const url of parts) store.objects.delete(url)
+      store.objects.set(parts[1]!, bytes)
+      await untilNotice('cannot be copied', false)
+      for (const url of originals) store.objects.delete(url)
+      expect((await read()).map((value) => value.trimEnd())).to.deep.equal(numbered('v', 20))
+    })
   )
 
   it(

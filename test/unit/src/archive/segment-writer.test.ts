@@ -2,6 +2,8 @@
 
 import { expect } from 'chai'
 
+import { RemoteReader } from '../../../../broker/remote/read/remote-reader.ts'
+import { readPieces } from '../../../../broker/remote/restore/point-reader.ts'
 import { decodeObject, encodeObject } from '../../../../src/archive/envelope.ts'
 import { partKey } from '../../../../src/archive/keys.ts'
 import { MANIFEST_NODE } from '../../../../src/archive/manifest-node.ts'
@@ -14,25 +16,45 @@ import { batch, concat, emptyBatch } from '../../broker/log/samples.ts'
 import { STATE, TierFixture } from './tier-fixture.ts'
 
 describe('copy of a remote segment', () => {
-  it('rejects a corrupt part, uploads nothing while it stays corrupt, and keeps the order of the parts', async () => {
-    const tier = new TierFixture()
-    const { bucket, objects, target } = tier
-    const batches = Array.from({ length: 20 }, (_, at) => batch(at))
-    const entry = await tier.addSegment(batches, { partBytesMax: 500, blockBytesMax: 200 })
-    const index = await readSegmentIndex(bucket, entry.ref)
-    const parts = tier.keys('.part').map((key) => objects.get(key)!)
-    const options = { ...tier.ports, source: bucket, sink: bucket, target, suspects: new Set<string>() }
-    const before = objects.size
-    parts[2]![0]! ^= 1
-    for (let attempt = 0; attempt < 2; attempt++) {
-      expect(await tier.time.result(copySegment(options, entry, index).catch(String))).to.include('CRC-32C mismatch')
-      expect(objects.size).to.equal(before + 2)
-    }
-    parts[2]![0]! ^= 1
-    const { ref } = await copySegment(options, entry, index)
-    expect(parts.map((_, part) => objects.get(partKey(ref.key, part)))).to.deep.equal(parts)
-    expect(await readSegmentIndex(bucket, ref)).to.deep.equal(index)
-  })
+  for (const bad of [[0], [2], [4], [1, 3]]) {
+    it(`leaves only the span of the corrupt parts ${bad.join()} behind, until they return`, async () => {
+      const tier = new TierFixture()
+      const { bucket, objects, time } = tier
+      const batches = Array.from({ length: 10 }, (_, at) => batch(at))
+      const size = batches[0]!.length
+      const entry = await tier.addSegment(batches, { partBytesMax: 2 * size, blockBytesMax: size })
+      const index = await readSegmentIndex(bucket, entry.ref)
+      const originals = tier.keys('.part')
+      const options = { ...tier.ports, source: bucket, sink: bucket, target: tier.target }
+      const flip = () => bad.forEach((part) => void (objects.get(originals[part]!)![0]! ^= 1))
+      const expectWhole = async () => {
+        const root = tier.root!.ref
+        const point = { image: { remote: { heads: new Map([['t', new Map([[0, { root }]])]]) } } }
+        const backup = { topicId: 't', partition: 0, baseOffset: 10, endOffset: 10, extents: [] }
+        const restored: unknown[] = []
+        for await (const { content } of readPieces(bucket, point as never, backup as never, 0)) restored.push(content)
+        expect(restored).to.deep.equal(batches)
+        expect(tier.root).to.include({ bytes: entry.bytes, lastEpoch: 0, maxTimestamp: entry.maxTimestamp })
+        const log = new RemoteReader({ ...tier.ports, source: bucket }, 2 ** 26).open(() => root)
+        for (let offset = 0; offset < 10; offset++)
+          expect(await log.offsetForTimestamp(0, offset)).to.include({ offset })
+      }
+      flip()
+      const segments = await time.result(copySegment(options, entry, index))
+      await tier.update({ replace: [{ entry, segments }] })
+      const rest = segments.find(({ ref }) => ref === entry.ref)!
+      expect(rest).to.include({ startOffset: 2 * bad[0]!, endOffset: 2 * bad.at(-1)! + 2 })
+      const before = objects.size
+      expect(await time.result(copySegment(options, rest, index).catch(String))).to.include('CRC-32C mismatch')
+      expect(objects.size).to.equal(before)
+      flip()
+      for (const key of originals.filter((_, part) => part < bad[0]! || part > bad.at(-1)!)) objects.delete(key)
+      await expectWhole()
+      await tier.update({ replace: [{ entry: rest, segments: await copySegment(options, rest, index) }] })
+      for (const key of [...originals, entry.ref.key]) objects.delete(key)
+      await expectWhole()
+    })
+  }
 })
 
 describe('remote segment writer', () => {
