@@ -3,6 +3,7 @@
 
 import { closeSync, constants, fsyncSync, ftruncateSync, openSync, writeFileSync } from 'node:fs'
 
+import { errnoOf } from '../disk-error.ts'
 import { chunksOf } from './store-calls.ts'
 
 const DIRECT_BYTES_MIN = 1024 * 1024
@@ -17,8 +18,9 @@ export function writeDurably(path: string, bytes: Uint8Array, onProgress: () => 
   if (bytes.length >= DIRECT_BYTES_MIN && 'O_DIRECT' in constants) {
     try {
       return write(path, bytes, onProgress, true)
-    } catch {
+    } catch (error) {
       // File systems reject direct I/O or the truncation with various errors. Any other fault will occur again.
+      if (errnoOf(error) === undefined) throw error
     }
   }
   write(path, bytes, onProgress, false)
