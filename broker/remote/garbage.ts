@@ -43,11 +43,12 @@ export function sinkUntilPurged({ bucket }: WritableArchive, image: () => Metada
   return {
     put: async (key, content) => {
       if (isPurged(image(), topicId)) throw purged()
-      await bucket.put(key, content).finally(async () => {
-        if (!isPurged(image(), topicId)) return
-        await bucket.delete([key])
-        throw purged()
-      })
+      const upload = bucket.put(key, content)
+      // A failed upload may have been stored too.
+      await Promise.allSettled([upload])
+      if (!isPurged(image(), topicId)) return upload
+      await bucket.delete([key])
+      throw purged()
     }
   }
 }
