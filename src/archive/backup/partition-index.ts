@@ -1,9 +1,7 @@
 // The index that one broker writes in a round. It locates the batches of each partition that the broker leads.
 
-import { noop } from '../../base/async.ts'
 import { readList, writeList, type ObjectFormat } from '../envelope.ts'
-import { extentReader, extentWriter, readExtent, walkExtents, type Extent } from './extent.ts'
-import type { ObjectSource } from '../object-ref.ts'
+import { extentReader, extentWriter, type Extent } from './extent.ts'
 
 /** A copy of a log, from `baseOffset` to the end of the last extent. */
 export interface Chain {
@@ -105,21 +103,4 @@ export function chainsOf(backup: PartitionBackup): readonly Chain[] {
 
 export function chainEnd({ baseOffset, extents }: Chain): number {
   return extents.at(-1)?.endOffset ?? baseOffset
-}
-
-/**
- * Yields the verified batches from `fromOffset` on, one extent at a time, while the next extent is being downloaded.
- * The first batch may start before that offset. Throws ObjectStoreError.
- */
-export async function* readBatches(source: ObjectSource, chain: Chain, fromOffset = 0): AsyncGenerator<Uint8Array> {
-  const from = Math.max(fromOffset, chain.baseOffset)
-  let previous: Promise<Uint8Array> | undefined
-  for await (const extent of walkExtents(source, chain.extents, from)) {
-    if (extent.level > 0) continue
-    const next = readExtent(source, extent, from)
-    next.catch(noop)
-    if (previous !== undefined) yield await previous
-    previous = next
-  }
-  if (previous !== undefined) yield await previous
 }

@@ -3,11 +3,12 @@
 import { expect } from 'chai'
 
 import { parseMarkerKey } from '../../../src/archive/backup/keys.ts'
-import { partitionKey, readBatches } from '../../../src/archive/backup/partition-index.ts'
+import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
 import { readPoint } from '../../../src/archive/backup/point.ts'
 import { noop } from '../../../src/base/async.ts'
 import { baseOffset, batchBytes } from '../../../src/records/batch.ts'
 import { batchesIn } from '../../../src/records/record.ts'
+import { readBatches } from '../../support/backup-chains.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
 import { contents, fill, restore, restoreScenario, type RestoreScenario } from './restore-scenario.ts'
 import { numbered } from './scenario-records.ts'

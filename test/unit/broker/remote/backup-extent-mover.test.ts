@@ -6,11 +6,12 @@ import { ExtentMover, moveOutOf, type Move, type UploadPass } from '../../../../
 import { PackWriter } from '../../../../broker/remote/backup/pack-writer.ts'
 import { walkExtents, type Extent } from '../../../../src/archive/backup/extent.ts'
 import { newBackupKey } from '../../../../src/archive/backup/keys.ts'
-import { readBatches, type Chain } from '../../../../src/archive/backup/partition-index.ts'
+import type { Chain } from '../../../../src/archive/backup/partition-index.ts'
 import { concat } from '../../../../src/base/bytes.ts'
 import { baseOffset } from '../../../../src/records/batch.ts'
 import { paddingBatch } from '../../../../src/records/padding.ts'
 import { batchesIn } from '../../../../src/records/record.ts'
+import { readBatches } from '../../../support/backup-chains.ts'
 
 const OFFSETS = [0, 1, 2, 3, 4, 5, 6, 7]
 const NO_LOG = { isCompacted: false, readAll: () => Promise.resolve('unreadable' as const) }

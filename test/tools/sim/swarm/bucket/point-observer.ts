@@ -5,7 +5,6 @@ import {
   chainsOf,
   INDEX_FORMAT,
   partitionKey,
-  readBatches,
   type Chain,
   type PartitionBackup
 } from '../../../../../src/archive/backup/partition-index.ts'
@@ -16,6 +15,7 @@ import { getOrCreate } from '../../../../../src/base/maps.ts'
 import { tierHeadOf } from '../../../../../src/metadata/remote.ts'
 import { isControl, isTransactional, lastOffset, producerId, recordCount } from '../../../../../src/records/batch.ts'
 import { markerAt, recordsOf } from '../../../../../src/records/record.ts'
+import { readBatches } from '../../../../support/backup-chains.ts'
 import type { CommittedLog } from '../../checkers/committed-log.ts'
 import {
   findCutDifference,
