@@ -3,7 +3,7 @@
 import type { Access } from '../../../src/access/authorizer.ts'
 import { throwIf, weirError } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
-import { aclKey, matchesAcl, type Acl } from '../../../src/metadata/acl.ts'
+import { aclKey, matchesAcl, WILDCARD, type Acl } from '../../../src/metadata/acl.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import type { BackupProblem } from '../../../src/rpc/messages.ts'
 
@@ -25,7 +25,10 @@ export function planAccess(
   // As in an undelete, a producer's permission to create topics must not bring back what an operator has deleted.
   if (!exists) throwIf(access.authorize(principal, 'deleteTopic', original.name))
   // ACLs are often removed with their topic, or granted to the next owner of the name.
-  const needed = aclsAs(exists ? image : old, original.name, newName)
+  const needed = new Map(aclsAs(exists ? image : old, original.name, newName))
+  const current = aclsAs(image, original.name, newName)
+  // Choosing an early point must not escape a later denial.
+  for (const [key, acl] of current) if (acl.permission === 'DENY') needed.set(key, acl)
   const present = aclsAs(image, newName, newName)
   const acls = [...needed].flatMap(([key, acl]) => (present.has(key) ? [] : acl))
   const others = [...present.keys()].filter((key) => !needed.has(key)).length
@@ -37,10 +40,28 @@ export function planAccess(
       'a user with ALTER permission on the cluster can restore it'
     )
   }
+  const readers = [...needed.values(), ...current.values()].filter(allowsReading)
+  const added = [...present.values()].find((acl) => allowsReading(acl) && !readers.some((one) => includes(one, acl)))
+  if (added !== undefined) {
+    throw weirError(
+      'POLICY_VIOLATION',
+      `${added.principal} may read the name ${newName}, but no ACL of the original topic allows that`,
+      'choose another name with --as, or allow it for the original first'
+    )
+  }
   const message =
     `topic ${newName} gets the ACLs that the original ${exists ? 'has' : 'had at the restore point'} ` +
     `(added: ${acls.length}, others that already apply to the name: ${others})`
   return { acls, warnings: [{ code: 'acls', message, topic: newName }] }
+}
+
+function allowsReading({ operation, permission }: Acl): boolean {
+  return permission === 'ALLOW' && (operation === 'READ' || operation === 'ALL')
+}
+
+/** True if `wide` applies to every user and host that `narrow` applies to. */
+function includes(wide: Acl, narrow: Acl): boolean {
+  return [narrow.principal, `User:${WILDCARD}`].includes(wide.principal) && [narrow.host, WILDCARD].includes(wide.host)
 }
 
 /** Returns the ACLs that apply to `name` as literal ACLs of `newName`, keyed by `aclKey`. */

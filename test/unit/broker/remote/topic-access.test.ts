@@ -48,4 +48,19 @@ describe('the ACLs of a restored topic', () => {
     expect(() => plan('pay.in', [TEAM], { exists: false })).to.throw('deleteTopic')
     expect(() => plan('pay.in', [{ ...TEAM, principal: 'User:next' }], deleted)).to.throw('could expose')
   })
+
+  it('include a denial that was added to a deleted topic after the point', () => {
+    const deleted = { exists: false, granted: ['deleteTopic'], before: [TEAM] }
+    expect(() => plan('pay.copy', [TEAM, DENIAL], deleted)).to.throw('could expose')
+    const copied = plan('pay.copy', [TEAM, DENIAL], { ...deleted, granted: ['deleteTopic', 'alterCluster'] })
+    expect(copied).to.deep.equal([{ ...DENIAL, resourceName: 'pay.copy' }])
+  })
+
+  it('keep even an administrator from a name that has more readers', () => {
+    const options = { granted: ['alterCluster'] }
+    const open = { ...TEAM, resourceName: 'public.', principal: 'User:*' }
+    expect(() => plan('public.in', [TEAM, open], options)).to.throw('User:* may read')
+    expect(plan('public.in', [TEAM, { ...open, operation: 'DESCRIBE' }], options)).to.have.length(1)
+    expect(plan('public.in', [TEAM, { ...open, principal: 'User:team', operation: 'ALL' }], options)).to.have.length(1)
+  })
 })
