@@ -11,6 +11,7 @@ import { ErrorCode } from '../../src/base/error-code.ts'
 import type { TopicConfig } from '../../src/config/keys.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import { replicationFactor } from '../../src/metadata/reassignment.ts'
+import type { RestoreGap } from '../../src/metadata/restore.ts'
 import type { MissingRecords } from '../../src/rpc/messages.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { BatchRecompression, type RecompressBatch } from './produce/batch-recompression.ts'
@@ -18,6 +19,7 @@ import { PartitionLeader, type PartitionLeaderDependencies } from './partition-l
 import type { Waiter } from './purgatory.ts'
 import type { HeldWrites } from './produce/held-writes.ts'
 import { TransactionAdmission } from './produce/transaction-admission.ts'
+import { truncateAtGaps } from './recovery/restore-gaps.ts'
 import { Watchers } from './watchers.ts'
 
 export interface PartitionDependencies extends PartitionLeaderDependencies {
@@ -271,10 +273,11 @@ export class Partition {
   }
 
   /** Becomes a follower, even if the partition has no leader yet. The caller starts replication once this resolves. */
-  follow(image: PartitionImage): Promise<void> {
+  follow(image: PartitionImage, gaps?: readonly RestoreGap[]): Promise<void> {
     this.#leaveRole(image)
     return this.transitions.run(async () => {
       if (this.#endsBeforeCopy) await this.#restartCopy()
+      if (gaps !== undefined && this.#canTakeRole(image)) await truncateAtGaps(this.log, this.index, gaps)
       if (this.#canTakeRole(image)) this.#isFollower = true
     })
   }

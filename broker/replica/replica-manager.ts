@@ -399,7 +399,7 @@ export class ReplicaManager {
     const partition = await this.#host(change, image)
     if (partition === undefined) return
     this.#unfollow(partition)
-    await this.#guard(change, () => partition.follow(change.image))
+    await this.#guard(change, () => partition.follow(change.image, image.topics.get(change.topicId)?.gaps))
     const leader = change.image.leader
     if (this.#closed || leader < 0 || leader === this.#deps.brokerId || partition.image !== change.image) return
     this.#followerOf(leader).add(partition)
@@ -411,7 +411,7 @@ export class ReplicaManager {
     if (partition === undefined) return
     this.#unfollow(partition)
     if (needsFileCheck(partition, change.image)) await partition.log.confirmFiles()
-    await this.#guard(change, () => partition.follow(change.image))
+    await this.#guard(change, () => partition.follow(change.image, image.topics.get(change.topicId)?.gaps))
   }
 
   /**

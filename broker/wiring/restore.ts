@@ -50,7 +50,7 @@ export function createRestore(
   const restorer = new LogRestorer(deps, memory.remoteTransferBytes / 4)
   const running = new Map<string, RunningRestore>()
   let isClosed = false
-  const start = (id: string) => getOrCreate(running, id, () => new RunningRestore(deps, id))
+  const start = (id: string) => getOrCreate(running, id, () => new RunningRestore(deps, replicas, id))
   const refresh = () => {
     for (const [id, restore] of running) {
       if (isRunning(image(), id) && !isClosed) continue
@@ -79,7 +79,7 @@ export function createRestore(
     admin: new RestoreAdmin(deps, access, logs),
     forBrokers: [
       unary(methods.replica.inspectRestore, ({ topicId = WHOLE_CLUSTER }) =>
-        Promise.resolve(running.get(topicId)?.inspect(replicas) ?? { restored: [], problems: [] })
+        Promise.resolve(running.get(topicId)?.inspect() ?? { restored: [], problems: [] })
       )
     ],
     problems: () =>

@@ -9,16 +9,24 @@ import { unary, type Clock, type Handler } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { nextEpoch } from '../quorum/quorum-recovery.ts'
 import { clientOrigin } from './request-origin.ts'
-import { placementOptions, waitForBrokers, type TopicServiceDependencies } from './topic-service.ts'
+import {
+  checkMutationQuota,
+  MUTATIONS,
+  placementOptions,
+  waitForBrokers,
+  type TopicServiceDependencies
+} from './topic-service.ts'
 
 export function restoreService(
-  deps: Pick<TopicServiceDependencies, 'config' | 'controller' | 'random' | 'sessions'> & { readonly clock: Clock }
+  deps: Pick<TopicServiceDependencies, 'config' | 'controller' | 'quotas' | 'random' | 'sessions'> & {
+    readonly clock: Clock
+  }
 ): readonly Handler[] {
   const { clock, controller } = deps
   return [
     unary(
       methods.brokerLink.alterRestore,
-      async ({ begin, brokerEpoch, brokerId, finish, finishedTopicId, loss, step, topic }) => {
+      async ({ begin, brokerEpoch, brokerId, droppedTier, finish, finishedTopicId, loss, step, topic }) => {
         const common = { brokerId, brokerEpoch, placement: placementOptions(deps) }
         if (begin) {
           const { archiveId, archives, pointSequence, pointTimeMs, topics, url } = begin
@@ -40,9 +48,16 @@ export function restoreService(
           checkNames([archiveId, sourceTopicId, topic.topic.topicId])
           const source = { sourceTopicId, archiveId, pointSequence, pointTimeMs, acceptsLoss }
           const command = { ...common, topic: topic.topic, records: decodeRecords(topic.records), source, validateOnly }
+          const [type = '', ...name] = topic.principal.split(':')
+          const principal = { type, name: name.join(':') }
+          const isNew = !controller.image.topics.has(topic.topic.topicId)
+          if (isNew) throwIf(checkMutationQuota(deps, principal))
           await controller.submit({ kind: 'restoreTopic', ...command }, '', clientOrigin(topic.principal, topic.host))
+          if (isNew && !validateOnly) deps.quotas.record({ principal }, MUTATIONS, topic.topic.endOffsets.length)
         } else if (loss) {
           await controller.submit({ kind: 'recordRestoreLoss', ...loss, ...common })
+        } else if (droppedTier) {
+          await controller.submit({ kind: 'dropBorrowedTier', ...droppedTier, ...common })
         } else if (finishedTopicId) {
           await controller.submit({ kind: 'finishTopicRestore', ...common, topicId: finishedTopicId })
         } else if (finish === true) await controller.submit({ kind: 'finishRestore', ...common })

@@ -160,8 +160,14 @@ export function checkTopicChange(
   action: ActionName,
   name: string
 ): Fault | undefined {
-  const denied = access.authorize(principal, action, name)
-  if (denied !== undefined || quotas.delayMs({ principal }, MUTATIONS) === 0) return denied
+  return access.authorize(principal, action, name) ?? checkMutationQuota({ quotas }, principal)
+}
+
+export function checkMutationQuota(
+  { quotas }: Pick<TopicServiceDependencies, 'quotas'>,
+  principal: Principal
+): Fault | undefined {
+  if (quotas.delayMs({ principal }, MUTATIONS) === 0) return undefined
   return fault('THROTTLING_QUOTA_EXCEEDED', `user ${principal.name} has exceeded the ${MUTATIONS} quota`, 'retry later')
 }
 

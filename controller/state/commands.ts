@@ -31,7 +31,7 @@ import { completeMoves, movePartitions } from './reassignment-commands.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { alterPartition } from './alter-partition.ts'
 import { addPartitions, createTopics } from './topic-commands.ts'
-import { finishTopicRestore, recordRestoreLoss, restoreTopic } from './topic-restore-commands.ts'
+import { dropBorrowedTier, finishTopicRestore, recordRestoreLoss, restoreTopic } from './topic-restore-commands.ts'
 import {
   deleteTopics,
   discardDeletedTopics,
@@ -125,6 +125,7 @@ const HANDLERS = {
   restoreTopic,
   finishTopicRestore,
   recordRestoreLoss,
+  dropBorrowedTier,
   electNewestLogs,
   reportMissingRecords,
   reconcileLeaders,

@@ -1,11 +1,12 @@
 // The commands that restore one topic into a running cluster, and that record what any restore loses of a topic. Every
 // command can be repeated.
 
-import { err, errFrom, fault, valueOf, type Fault } from '../../src/base/error-code.ts'
+import { errFrom, fault, valueOf, type Fault } from '../../src/base/error-code.ts'
 import { currentBackup, upkeepOf } from '../../src/metadata/backup.ts'
 import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { NO_TIER, tierHeadOf } from '../../src/metadata/remote.ts'
 import {
   epochCeiling,
   isRestoring,
@@ -17,6 +18,7 @@ import { createAcls } from './acl-commands.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { lossRecords, PARTITION_LOSSES_MAX } from './data-loss-commands.ts'
+import { renewLeaderEpoch } from './leaders/elector.ts'
 import { checkImport, type ImportRestored, type RestoreCommand } from './restore-commands.ts'
 import { createTopics } from './topic-commands.ts'
 
@@ -82,23 +84,48 @@ export function finishTopicRestore(
   return accept(undefined, source?.isDone === false ? [{ kind: 'topicSource', topicId, ...source, isDone: true }] : [])
 }
 
-/** See `RestoreLossChange`. */
-export interface RecordRestoreLoss extends RestoreCommand, RestoreGap {
-  readonly kind: 'recordRestoreLoss'
+interface RestorerCommand extends RestoreCommand {
   readonly topicId: string
+  readonly partition: number
   readonly leaderEpoch: number
+}
+
+/** Rejects a former leader, because the next one may already have written the real batches. */
+function checkRestorer(image: MetadataImage, command: RestorerCommand): Fault | undefined {
+  const { brokerEpoch, brokerId, leaderEpoch, partition, topicId } = command
+  const topic = image.topics.get(topicId)
+  const state = topic?.partitions[partition]
+  if (topic?.restored === undefined || state?.leader !== brokerId || state.leaderEpoch !== leaderEpoch)
+    return fault('FENCED_LEADER_EPOCH', `broker ${brokerId} no longer restores the partition`)
+  return checkBrokerEpoch(image, brokerId, brokerEpoch)
+}
+
+/** Removes the head that a restore has borrowed, so that the leader downloads what is left of that tier. */
+export function dropBorrowedTier(
+  image: MetadataImage,
+  command: RestorerCommand & { readonly kind: 'dropBorrowedTier' }
+): CommandResult<undefined> {
+  const { partition, topicId } = command
+  const stale = checkRestorer(image, command)
+  if (stale !== undefined) return errFrom(stale)
+  const { root, sequence } = tierHeadOf(image, topicId, partition)
+  // A head of this cluster may have records that the restore point lacks.
+  const isBorrowed = root !== undefined && image.remote.archives.get(root.key.split('/')[0]!)?.state === 'foreign'
+  if (!isBorrowed || !isRestoring(image) || image.restore?.options?.acceptsLoss !== true) return accept(undefined, [])
+  return accept(undefined, [{ kind: 'tierHead', topicId, partition, head: { ...NO_TIER, sequence: sequence + 1 } }])
+}
+
+/** See `RestoreLossChange`. */
+export interface RecordRestoreLoss extends RestorerCommand, RestoreGap {
+  readonly kind: 'recordRestoreLoss'
   readonly firstLostOffset: number
 }
 
 export function recordRestoreLoss(image: MetadataImage, command: RecordRestoreLoss): CommandResult<undefined> {
-  const { brokerEpoch, brokerId, firstLostOffset, fromOffset, partition, toOffset, topicId } = command
-  const stale = checkBrokerEpoch(image, brokerId, brokerEpoch)
+  const { brokerId, firstLostOffset, fromOffset, partition, toOffset, topicId } = command
+  const stale = checkRestorer(image, command)
   if (stale !== undefined) return errFrom(stale)
-  const topic = image.topics.get(topicId)
-  const state = topic?.partitions[partition]
-  // The next leader may already have written the real batches.
-  if (topic?.restored === undefined || state?.leader !== brokerId || state.leaderEpoch !== command.leaderEpoch)
-    return err('FENCED_LEADER_EPOCH', `broker ${brokerId} no longer restores the partition`)
+  const topic = image.topics.get(topicId)!
   const gaps = topic.gaps?.filter((gap) => gap.partition === partition) ?? []
   if (gaps.some((gap) => gap.fromOffset <= fromOffset && gap.toOffset >= toOffset)) return accept(undefined, [])
   // Losses of one epoch are merged, so each gap gets a number of its own. These precede the topic's first epoch, and
@@ -106,7 +133,10 @@ export function recordRestoreLoss(image: MetadataImage, command: RecordRestoreLo
   const leaderEpoch = Math.min(gaps.length, PARTITION_LOSSES_MAX - 1)
   const loss = { topicId, partition, leaderEpoch, fromOffset: firstLostOffset, toOffset, brokerId }
   const records: MetadataRecord[] = lossRecords(image, { ...loss, cause: 'disk-fault' })
-  if (toOffset > fromOffset && image.featureLevel >= TOPIC_RESTORE_LEVEL)
+  if (toOffset > fromOffset && image.featureLevel >= TOPIC_RESTORE_LEVEL) {
     records.push({ kind: 'restoreGap', topicId, partition, fromOffset, toOffset })
+    // An earlier leader may have the real batches. It removes them when it takes its role in the new epoch.
+    if (command.leaderEpoch > topic.restored!.leaderEpoch) records.push(renewLeaderEpoch(topic, partition))
+  }
   return accept(undefined, records)
 }

@@ -47,7 +47,8 @@ export function describeEarlierArchives(
   }
   const earlierArchives = ids.flatMap((archiveId) => {
     const url = image.remote.archives.get(archiveId)?.url ?? archives.url
-    const needed = unused?.has(archiveId) !== true || isRestoring(image)
+    const isSource = [...image.topics.values()].some(({ source }) => source?.archiveId === archiveId && !source.isDone)
+    const needed = isSource || unused?.has(archiveId) !== true || isRestoring(image)
     return needed || !unreadable.includes(archiveId) ? { archiveId, url, needed } : []
   })
   return { earlierArchives, problems: [...problems.values()].slice(0, PROBLEMS_MAX) }

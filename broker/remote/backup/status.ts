@@ -9,6 +9,7 @@ import { currentArchive, REMOTE_LEVEL } from '../../../src/metadata/remote.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type { BackupProblem, DescribeBackupResponse } from '../../../src/rpc/messages.ts'
+import { findStoppedRestores } from '../restore/restore-calls.ts'
 import type { BackupCoordinator } from './coordinator.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { describeEarlierArchives } from './earlier-archives.ts'
@@ -31,6 +32,7 @@ export class BackupStatus {
 
   async describe(): Promise<DescribeBackupResponse> {
     const { archives, config } = this.#deps
+    const stoppedRestores = await findStoppedRestores(this.#deps, this.#deps.image())
     const [image, coordinator] = [this.#deps.image(), this.#coordinator()]
     const [archive, state] = [currentArchive(image), currentBackup(image)]
     const newest = coordinator === undefined ? state?.newest : coordinator.newest
@@ -50,7 +52,12 @@ export class BackupStatus {
       ageMeasured: newest !== undefined && coordinator?.isAgeMeasured === true,
       intervalMs: config['remote.upload.interval.ms'],
       retentionMs: config['remote.backup.retention.ms'],
-      problems: [...(coordinator?.problems ?? this.#whyNotStarted(image)), ...(verified?.problems ?? []), ...problems],
+      problems: [
+        ...(coordinator?.problems ?? this.#whyNotStarted(image)),
+        ...(verified?.problems ?? []),
+        ...problems,
+        ...stoppedRestores
+      ],
       earlierArchives,
       damage: verified?.damage ?? [],
       existenceVerifiedMs: verified?.existenceVerifiedMs,

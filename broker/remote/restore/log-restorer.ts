@@ -13,17 +13,17 @@ import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
 import { recordCodec } from '../../group/group-record-codec.ts'
 import { CopyWriter } from '../../replica/copy-writer.ts'
 import type { PreparationRun } from '../../replica/leader-preparations.ts'
+import { truncateAtGaps } from '../../replica/recovery/restore-gaps.ts'
 import { isExcluded } from '../backup/selection.ts'
 import { GroupRepairs } from './group-repairs.ts'
 import { PieceWriter, recordLoss } from './piece-writer.ts'
 import { readPieces, type SalvagedPoint } from './point-reader.ts'
-import type { RestoreDependencies } from './restore-calls.ts'
+import { damageRemedy, type RestoreDependencies } from './restore-calls.ts'
 
 /** Each download holds two extents in memory. */
 const DOWNLOAD_BYTES = 2 * 1024 * 1024
 const DOWNLOADS_MAX = 8
 const BATCH_BYTES = 128 * 1024
-export const DAMAGE_REMEDY = 'put the object back, or repeat the restore with --accept-loss'
 
 /** The methods reject with ObjectStoreError. */
 export interface PointSource {
@@ -48,7 +48,9 @@ export class LogRestorer {
 
   /** A log that inherits a tier must have been restarted at its head. After a rejection, the next call continues. */
   async restore(run: PreparationRun, source: PointSource, endOffset: number): Promise<void> {
-    const { log, topic } = run.partition
+    const { index, log, topic, topicId } = run.partition
+    const { gaps } = this.#deps.image().topics.get(topicId)!
+    if (gaps !== undefined && !(await run.change(() => truncateAtGaps(log, index, gaps)))) return
     const offset = log.copy!.startOffset
     if (log.logEndOffset < offset) {
       const point = { offset, logStartOffset: offset, epochs: [], producers: encodeProducers([]) }
@@ -92,7 +94,8 @@ export class LogRestorer {
       // In a bucket that is not mounted, every object is missing.
       await source.findPoint()
       if (this.#acceptsLoss(run, source)) return
-      throw new ObjectStoreError(code, `offsets ${log.logEndOffset} to ${toOffset - 1}: ${message}; ${DAMAGE_REMEDY}`)
+      const remedy = damageRemedy(this.#deps.image())
+      throw new ObjectStoreError(code, `offsets ${log.logEndOffset} to ${toOffset - 1}: ${message}; ${remedy}`)
     })
     const pieces =
       backup?.endOffset === endOffset

@@ -2,7 +2,7 @@
 // batch before it, so replication cannot tell it from the real batches. Each gap is therefore committed to the metadata
 // before it is written, and every later leader writes it too.
 
-import { throwIf, valueOf } from '../../../src/base/error-code.ts'
+import { throwIf, valueOf, weirError } from '../../../src/base/error-code.ts'
 import { TOPIC_RESTORE_LEVEL, type RestoreGap } from '../../../src/metadata/restore.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import { batchBytes, lastOffset } from '../../../src/records/batch.ts'
@@ -100,6 +100,9 @@ export class PieceWriter {
     const toOffset = canStoreGap && this.#gaps().length < GAPS_MAX ? this.#lostUntil : this.#endOffset
     const firstLostOffset = this.#openTransactions()[0]?.currentTxnStartOffset ?? fromOffset
     await recordLoss(this.#deps, this.#run, { firstLostOffset, fromOffset, toOffset })
+    // The gap may come with a new leader epoch. Until then, a follower could keep the real batches.
+    if (canStoreGap && !this.#gaps().some((gap) => gap.fromOffset <= fromOffset && gap.toOffset >= toOffset))
+      throw weirError('LEADER_NOT_AVAILABLE', 'waiting for the metadata that records a gap')
     // With the new epoch, a replica that has the real batches notices that its log differs.
     await (canStoreGap ? this.#fill(toOffset) : this.#padToEnd(this.#run.partition.leaderEpoch))
   }

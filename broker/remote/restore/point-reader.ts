@@ -1,6 +1,6 @@
 // Reads a restore point and its batches. Damage is returned instead of thrown, so that a restore can continue after it.
 
-import { PAGE_FORMAT, readExtent, type Extent } from '../../../src/archive/backup/extent.ts'
+import { readExtent, readPage, type Extent } from '../../../src/archive/backup/extent.ts'
 import {
   chainEnd,
   INDEX_FORMAT,
@@ -9,11 +9,10 @@ import {
 } from '../../../src/archive/backup/partition-index.ts'
 import { readMetadata, readRound, type RestorePoint } from '../../../src/archive/backup/point.ts'
 import { readSliced, type Pause } from '../../../src/archive/backup/slices.ts'
-import { decodeObject } from '../../../src/archive/envelope.ts'
 import { partKey } from '../../../src/archive/keys.ts'
 import { readNode } from '../../../src/archive/manifest-node.ts'
 import { damageCodeOf } from '../../../src/archive/object-checks.ts'
-import { verifyBytes, type ObjectRef, type ObjectSource } from '../../../src/archive/object-ref.ts'
+import type { ObjectRef, ObjectSource } from '../../../src/archive/object-ref.ts'
 import { readSegmentIndex } from '../../../src/archive/segment-index.ts'
 import { noop } from '../../../src/base/async.ts'
 import { tierHeadOf } from '../../../src/metadata/remote.ts'
@@ -77,11 +76,12 @@ type Located = AsyncGenerator<Piece<Extent>, void, void>
 
 async function* locate(source: ObjectSource, point: SalvagedPoint, backup: PartitionBackup, from: number): Located {
   const { baseOffset, endOffset, extents, partition, topicId } = backup
-  const { root } = tierHeadOf(point.image, topicId, partition)
-  if (from < baseOffset) {
-    if (root !== undefined) yield* locateInNode(source, root, from, baseOffset)
-    else yield { endOffset: baseOffset, content: new ObjectStoreError('missing', 'the point has no tier for them') }
-  }
+  const { endOffset: tierEnd, root } = tierHeadOf(point.image, topicId, partition)
+  const tieredUntil = root === undefined ? 0 : Math.min(tierEnd, baseOffset)
+  if (from < tieredUntil) yield* locateInNode(source, root!, from, tieredUntil)
+  // Without its overriding index, a stale partition has an older tier than its chain continues.
+  if (Math.max(from, tieredUntil) < baseOffset)
+    yield { endOffset: baseOffset, content: new ObjectStoreError('missing', 'the point has no tier for them') }
   yield* locateInChain(source, extents, Math.max(from, baseOffset))
   // The lost index may have overridden this entry because its upload was unfinished.
   if (point.indexError !== undefined && chainEnd(backup) < endOffset) yield { endOffset, content: point.indexError }
@@ -89,13 +89,12 @@ async function* locate(source: ObjectSource, point: SalvagedPoint, backup: Parti
 
 async function* locateInChain(source: ObjectSource, extents: readonly Extent[], from: number): Located {
   for (const extent of extents.filter(({ endOffset }) => endOffset > from)) {
-    const { bytes: length, endOffset, level, pack, position } = extent
+    const { endOffset, level } = extent
     if (level === 0) {
       yield { endOffset, content: extent }
       continue
     }
-    const decode = (bytes: Uint8Array) => decodeObject(PAGE_FORMAT, verifyBytes(bytes, extent))
-    const page = await source.get(pack.key, decode, { position, length }).catch(asDamage)
+    const page = await readPage(source, extent).catch(asDamage)
     if (page instanceof ObjectStoreError) yield { endOffset, content: page }
     else yield* locateInChain(source, page, from)
   }

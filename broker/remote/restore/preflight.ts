@@ -1,10 +1,12 @@
 // Checks that the objects of a restore point exist, before a restore changes anything.
 
-import type { ListedPoint } from '../../../src/archive/backup/keys.ts'
+import { backupPrefix, sequenceOfBackupKey, type ListedPoint } from '../../../src/archive/backup/keys.ts'
+import { listPoints, pointAt, readRound } from '../../../src/archive/backup/point.ts'
+import { archiveIdOf } from '../../../src/archive/keys.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { timeText } from '../../../src/base/time-text.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
-import type { BackupDamage } from '../../../src/rpc/messages.ts'
+import type { BackupDamage, BackupProblem } from '../../../src/rpc/messages.ts'
 import { DAMAGE_MAX, findEarlierPoint, openPoint, withTopicName, type PointCheck } from '../point-check.ts'
 import { asDamage, salvagePoint, type SalvagedPoint } from './point-reader.ts'
 
@@ -12,6 +14,8 @@ const NAMED_MAX = 3
 
 export interface Preflight extends Omit<PointCheck, 'depth' | 'pace'> {
   readonly acceptsLoss: boolean
+  /** Lets a restore begin without some of its packs. It then waits for them, as in release 0.4. */
+  readonly waitsForPacks?: boolean
 }
 
 export interface CheckedPoint {
@@ -26,7 +30,9 @@ export async function checkPoint(preflight: Preflight, listed: ListedPoint): Pro
   const check = { ...preflight, depth: 'existence', pace: () => Promise.resolve() } as const
   const found = await findDamage(check, listed).catch(asDamage)
   const isUnreadable = found instanceof ObjectStoreError
-  if (!isUnreadable && (found.damage.length === 0 || check.acceptsLoss)) return found
+  const isAwaited = ({ key }: BackupDamage) => check.waitsForPacks === true && key.endsWith('.pack')
+  if (!isUnreadable && (check.acceptsLoss || (found.damagedTiers.size === 0 && found.damage.every(isAwaited))))
+    return found
   const earlier = await findEarlierPoint(check, listed)
   const remedies = [
     'put the objects back',
@@ -60,4 +66,29 @@ function damageText(damage: readonly BackupDamage[]): string {
     return `${key} is ${code}${records}`
   })
   return named.join(', ') + (damage.length > NAMED_MAX ? ', and more, which `weir cluster backup verify` lists' : '')
+}
+
+/**
+ * Warns if `atMs` would select a later round than `listed`, had that round a marker. It cannot be restored instead,
+ * because only the marker shows that a round was committed and is consistent.
+ */
+export async function checkLaterRounds(
+  { bucket }: Pick<PointCheck, 'bucket'>,
+  listed: ListedPoint,
+  atMs: number | undefined
+): Promise<BackupProblem[]> {
+  if (atMs === listed.timeMs) return []
+  const archiveId = archiveIdOf(listed.key)
+  let key: string | undefined
+  for await (const keys of bucket.list(backupPrefix(archiveId)))
+    key ??= keys.find((one) => one.endsWith('.round') && sequenceOfBackupKey(one) === listed.sequence + 1)
+  if (key === undefined) return []
+  const round = await readRound(bucket, key).catch(asDamage)
+  if (!(round instanceof ObjectStoreError) && pointAt([{ ...round, key }], atMs) === undefined) return []
+  // A running cluster may have published it meanwhile.
+  if ((await listPoints(bucket, archiveId)).some(({ sequence }) => sequence === listed.sequence + 1)) return []
+  const message =
+    `the backup continues after the point of ${timeText(listed.timeMs)} with ${key}, which has no marker and is not ` +
+    `restored; either that upload never finished, or an object in ${archiveId}/points/ is missing and should be put back`
+  return [{ code: 'unpublished', topic: '', message }]
 }

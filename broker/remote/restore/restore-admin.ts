@@ -27,7 +27,7 @@ import type {
 import type { LogManager } from '../../log/log-manager.ts'
 import { isExcluded } from '../backup/selection.ts'
 import { singleTopic } from './metadata-steps.ts'
-import { checkPoint, type CheckedPoint } from './preflight.ts'
+import { checkLaterRounds, checkPoint, type CheckedPoint } from './preflight.ts'
 import { alterRestore, isRunning, measureProgress, WHOLE_CLUSTER, type RestoreDependencies } from './restore-calls.ts'
 import { planRestore, planTopicRestore, requireTopics } from './restore-plan.ts'
 import { selectTopics } from './restored-topics.ts'
@@ -84,7 +84,7 @@ export class RestoreAdmin {
           (sum, { partitions, replicationFactor }) => sum + partitions * replicationFactor,
           0
         ),
-        acceptsLoss: request.acceptLoss,
+        acceptsLoss: request.acceptLoss === true,
         downloadedTopics,
         validateOnly: request.dryRun,
         principal: principalText(principal),
@@ -114,7 +114,7 @@ export class RestoreAdmin {
     const taken = weirError('TOPIC_ALREADY_EXISTS', `topic ${newName} already exists`, 'choose another name with --as')
     const running = existing?.source
     if (existing !== undefined && running?.isDone !== false) throw taken
-    const { damage, original, point } = await this.#findTopic({
+    const { damage, original, point, unpublished } = await this.#findTopic({
       ...request,
       atMs: request.atMs ?? running?.pointTimeMs,
       acceptLoss: request.acceptLoss || running?.acceptsLoss === true
@@ -139,7 +139,7 @@ export class RestoreAdmin {
         host: principal.host
       }
     })
-    return { ...plan, acls: acls.length, damage, warnings: [...plan.warnings, ...warnings] }
+    return { ...plan, acls: acls.length, damage, warnings: [...unpublished, ...plan.warnings, ...warnings] }
   }
 
   /** With an empty name, describes the restore of the cluster. */
@@ -189,7 +189,7 @@ export class RestoreAdmin {
     )
   }
 
-  #findPoint({ acceptLoss, archiveId, atMs, topics, url }: RestoreClusterRequest) {
+  #findPoint({ acceptLoss, archiveId, atMs, dryRun, topics, url }: RestoreClusterRequest) {
     const image = this.#deps.image()
     // A repeated command means the running restore, even if the old cluster has published a newer point since.
     const running = isRestoring(image) && image.restore?.url === url ? image.restore : undefined
@@ -203,7 +203,8 @@ export class RestoreAdmin {
       const check = {
         bucket: open(url),
         // Once a restore has begun, an earlier point is no remedy, and the leaders report what they still lack.
-        acceptsLoss: acceptLoss || image.restore !== undefined,
+        acceptsLoss: acceptLoss === true || image.restore !== undefined,
+        waitsForPacks: acceptLoss === undefined && !dryRun,
         pause: this.#pause,
         bucketOf: (id: string, old: MetadataImage) =>
           open(
@@ -211,7 +212,8 @@ export class RestoreAdmin {
           ),
         topics
       }
-      return { ...(await checkPoint(check, listed)), warnings }
+      const checked = await checkPoint(check, listed)
+      return { ...checked, warnings: [...warnings, ...(await checkLaterRounds(check, listed, query.atMs))] }
     })
   }
 
@@ -223,7 +225,8 @@ export class RestoreAdmin {
       const { damage, point } = await checkPoint({ ...check, topics: [topic], omitsInternal: true }, listed)
       requireTopics(point, [topic])
       const original = selectTopics(point, [topic]).find(({ name }) => name === topic)
-      if (original !== undefined && !isExcluded(point.image, original)) return { damage, original, point }
+      if (original !== undefined && !isExcluded(point.image, original))
+        return { damage, original, point, unpublished: await checkLaterRounds(check, listed, atMs) }
       throw weirError('INVALID_REQUEST', `the restore point excludes topic ${topic}`, 'choose another point with --at')
     })
   }

@@ -4,7 +4,7 @@ import { weirError } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
 import { topicSetting } from '../../../src/config/resolver.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../../src/metadata/image.ts'
-import { isRestoring } from '../../../src/metadata/restore.ts'
+import { isRestoring, TOPIC_RESTORE_LEVEL } from '../../../src/metadata/restore.ts'
 import { NetworkError, type Ports } from '../../../src/ports.ts'
 import type { AlterRestoreRequest, BackupProblem, DescribeRestoreResponse } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -16,6 +16,7 @@ import type { Archives } from '../archives.ts'
 const ALTER_TIMEOUT_MS = 15_000
 const INSPECT_TIMEOUT_MS = 2_000
 const PROBLEMS_MAX = 10
+export const DAMAGE_REMEDY = 'put the object back, or repeat the restore with --accept-loss'
 
 export interface RestoreDependencies
   extends BrokerIdentity,
@@ -55,7 +56,7 @@ export function isRunning(image: MetadataImage, restoreId: string | undefined): 
 
 /** Asks every unfenced broker which of the restore's partitions in `image` are complete. */
 export async function measureProgress(
-  { brokerCalls }: RestoreDependencies,
+  { brokerCalls }: Pick<RestoreDependencies, 'brokerCalls'>,
   image: MetadataImage,
   restoreId: string
 ): Promise<Pick<DescribeRestoreResponse, 'partitions' | 'problems' | 'restoredPartitions'>> {
@@ -92,4 +93,27 @@ export async function measureProgress(
 /** Damage comes first, because clients stop waiting only if they see it. */
 export function firstProblems(problems: readonly BackupProblem[]): BackupProblem[] {
   return problems.toSorted((a, b) => Number(b.code === 'damaged') - Number(a.code === 'damaged')).slice(0, PROBLEMS_MAX)
+}
+
+/** Returns the remedy for damaged records. */
+export function damageRemedy({ featureLevel }: MetadataImage): string {
+  if (featureLevel >= TOPIC_RESTORE_LEVEL) return DAMAGE_REMEDY
+  return 'put the object back, or give up the rest of the partition by setting remote.backup.enable=false on the topic'
+}
+
+/** Returns a problem for each topic restore that cannot continue, because the bucket grows until it ends. */
+export async function findStoppedRestores(
+  deps: Pick<RestoreDependencies, 'brokerCalls'>,
+  image: MetadataImage
+): Promise<BackupProblem[]> {
+  const running = [...image.topics.values()].filter(({ source }) => source?.isDone === false)
+  const progress = await Promise.all(running.map(({ id }) => measureProgress(deps, image, id)))
+  return running.flatMap(({ name }, at) => {
+    const cause = progress[at]!.problems.find(({ code }) => code !== 'broker')
+    if (cause === undefined) return []
+    const message =
+      `restore points cannot expire while the restore of ${name} is stopped; ` +
+      `delete the topic, or resolve this: ${cause.message}`
+    return { code: 'topic-restore', topic: name, message }
+  })
 }

@@ -13,11 +13,12 @@ import { ObjectStoreError, type Timer } from '../../../src/ports.ts'
 import type { BackupProblem, InspectRestoreResponse } from '../../../src/rpc/messages.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
-import { DAMAGE_REMEDY, type PointSource } from './log-restorer.ts'
+import type { PointSource } from './log-restorer.ts'
 import { metadataSteps } from './metadata-steps.ts'
 import { salvagePoint, type SalvagedPoint } from './point-reader.ts'
 import {
   alterRestore,
+  DAMAGE_REMEDY,
   firstProblems,
   measureProgress,
   restoreIdOf,
@@ -29,6 +30,7 @@ const CHECK_MS = 500
 
 export class RunningRestore implements PointSource {
   readonly #deps: RestoreDependencies
+  readonly #replicas: ReplicaManager
   readonly #id: string
   readonly #source: Pick<RestoreSource, 'archiveId' | 'pointSequence'>
   readonly #boundary: ErrorBoundary
@@ -38,7 +40,8 @@ export class RunningRestore implements PointSource {
   #timer: Timer | undefined
 
   /** See `restoreIdOf` for `id`. */
-  constructor(deps: RestoreDependencies, id: string) {
+  constructor(deps: RestoreDependencies, replicas: ReplicaManager, id: string) {
+    this.#replicas = replicas
     this.#deps = deps
     this.#id = id
     this.#source = deps.image().topics.get(id)?.source ?? deps.image().restore!
@@ -56,7 +59,8 @@ export class RunningRestore implements PointSource {
     return (this.#id === WHOLE_CLUSTER ? restore?.options : topics.get(this.#id)?.source)?.acceptsLoss === true
   }
 
-  inspect(replicas: ReplicaManager): InspectRestoreResponse {
+  inspect(): InspectRestoreResponse {
+    const replicas = this.#replicas
     const image = this.#deps.image()
     const { failures, obstacles } = replicas.preparations
     const own = replicas.partitions().filter(({ topicId }) => restoreIdOf(image.topics.get(topicId)) === this.#id)
@@ -65,7 +69,9 @@ export class RunningRestore implements PointSource {
       .filter((partition) => failures.has(partition))
       .map((partition) => ({
         code: damageCodeOf(obstacles.get(partition)) === undefined ? 'partition' : 'damaged',
-        message: `cannot restore ${partition.topic}-${partition.index}: ${failures.get(partition)}`,
+        message:
+          `cannot restore ${partition.topic}-${partition.index}: ${failures.get(partition)}` +
+          (this.#hasDamagedTier(partition) ? `; ${DAMAGE_REMEDY}` : ''),
         topic: partition.topic
       }))
     if (this.#problem !== undefined) problems.unshift(this.#problem)
@@ -87,6 +93,7 @@ export class RunningRestore implements PointSource {
 
   async #check(): Promise<void> {
     try {
+      if (this.#id === WHOLE_CLUSTER && this.acceptsLoss) await this.#dropDamagedTiers()
       await this.#advance()
       this.#problem = undefined
     } catch (error) {
@@ -96,6 +103,22 @@ export class RunningRestore implements PointSource {
       this.#problem = { code: damageCodeOf(error) === undefined ? 'metadata' : 'damaged', message: reason, topic: '' }
     } finally {
       if (this.#timer !== undefined) this.#schedule(CHECK_MS)
+    }
+  }
+
+  #hasDamagedTier(partition: Partition): boolean {
+    const obstacle = this.#replicas.preparations.obstacles.get(partition)
+    return damageCodeOf(obstacle) !== undefined && partition.log.tier.needsRestart
+  }
+
+  async #dropDamagedTiers(): Promise<void> {
+    const stopped = [...this.#replicas.preparations.failures.keys()].filter((one) => this.#hasDamagedTier(one))
+    // In a bucket that is not mounted, every object is missing.
+    if (stopped.length > 0) await this.findPoint()
+    for (const partition of stopped) {
+      const { index, leaderEpoch, topicId } = partition
+      if (this.#hasDamagedTier(partition))
+        await alterRestore(this.#deps, { droppedTier: { topicId, partition: index, leaderEpoch } })
     }
   }
 

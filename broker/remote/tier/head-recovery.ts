@@ -83,6 +83,8 @@ async function restartAtHead(context: TierContext, run: PreparationRun): Promise
     ? { epochs: [], producers: encodeProducers([]) }
     : await readSegmentIndex(context.archives, last!.ref)
   await run.change(() => {
+    // A restore may have dropped a borrowed head meanwhile.
+    if (log.tier.endOffset < 0) return undefined
     const offset = head.endOffset
     context.logger.info('restarting the log at the end of its remote tier', {
       topic,

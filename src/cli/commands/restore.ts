@@ -78,8 +78,12 @@ async function restoreCluster(run: CommandRun, options: ClusterOptions): Promise
       : undefined
   if (found?.intact === false && !acceptLoss) return await rejectDamaged(run, found)
   const request = { ...selected, acceptLoss, downloadedTopics: found ? damagedTiers(draft, found) : [] }
+  const revised =
+    request.downloadedTopics.length > 0 && (await admin.restoreCluster({ ...request, validateOnly: true }))
+  // A request for an exact point is not warned of later rounds.
+  const unpublished = draft.warnings.filter(({ code }) => code === 'unpublished')
   const plan = {
-    ...(request.downloadedTopics.length > 0 ? await admin.restoreCluster({ ...request, validateOnly: true }) : draft),
+    ...(revised ? { ...revised, warnings: [...unpublished, ...revised.warnings] } : draft),
     ...(found && { damage: found.damage, omittedDamage: found.omittedDamage }),
     dryRun
   }

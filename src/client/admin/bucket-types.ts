@@ -160,7 +160,10 @@ export interface RestoreOptions {
   readonly atMs?: number | undefined
   /** Resolves with the plan without changing anything. */
   readonly validateOnly?: boolean | undefined
-  /** Skips the records of missing and corrupt objects, also in a running restore. `listDataLosses` reports them. */
+  /**
+   * Skips the records of missing and corrupt objects, also in a running restore. `listDataLosses` reports them. If it is
+   * omitted rather than false, a cluster restore that lacks only packs begins and waits for them.
+   */
   readonly acceptLoss?: boolean | undefined
   /** The topics whose tiered records are downloaded, instead of being served from the old archive. */
   readonly downloadedTopics?: readonly string[] | undefined

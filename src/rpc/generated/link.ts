@@ -112,6 +112,7 @@ import type { DiscardDeletedTopicsResponse as _weir_v1_DiscardDeletedTopicsRespo
 import type { DiscardedTopic as _weir_v1_DiscardedTopic, DiscardedTopic__Output as _weir_v1_DiscardedTopic__Output } from './weir/v1/DiscardedTopic.ts';
 import type { DrainBrokerRequest as _weir_v1_DrainBrokerRequest, DrainBrokerRequest__Output as _weir_v1_DrainBrokerRequest__Output } from './weir/v1/DrainBrokerRequest.ts';
 import type { DrainBrokerResponse as _weir_v1_DrainBrokerResponse, DrainBrokerResponse__Output as _weir_v1_DrainBrokerResponse__Output } from './weir/v1/DrainBrokerResponse.ts';
+import type { DropBorrowedTierChange as _weir_v1_DropBorrowedTierChange, DropBorrowedTierChange__Output as _weir_v1_DropBorrowedTierChange__Output } from './weir/v1/DropBorrowedTierChange.ts';
 import type { ElectLeadersRequest as _weir_v1_ElectLeadersRequest, ElectLeadersRequest__Output as _weir_v1_ElectLeadersRequest__Output } from './weir/v1/ElectLeadersRequest.ts';
 import type { ElectLeadersResponse as _weir_v1_ElectLeadersResponse, ElectLeadersResponse__Output as _weir_v1_ElectLeadersResponse__Output } from './weir/v1/ElectLeadersResponse.ts';
 import type { ElectPartition as _weir_v1_ElectPartition, ElectPartition__Output as _weir_v1_ElectPartition__Output } from './weir/v1/ElectPartition.ts';
@@ -412,6 +413,7 @@ export interface ProtoGrpcType {
       DiscardedTopic: MessageTypeDefinition<_weir_v1_DiscardedTopic, _weir_v1_DiscardedTopic__Output>
       DrainBrokerRequest: MessageTypeDefinition<_weir_v1_DrainBrokerRequest, _weir_v1_DrainBrokerRequest__Output>
       DrainBrokerResponse: MessageTypeDefinition<_weir_v1_DrainBrokerResponse, _weir_v1_DrainBrokerResponse__Output>
+      DropBorrowedTierChange: MessageTypeDefinition<_weir_v1_DropBorrowedTierChange, _weir_v1_DropBorrowedTierChange__Output>
       ElectLeadersRequest: MessageTypeDefinition<_weir_v1_ElectLeadersRequest, _weir_v1_ElectLeadersRequest__Output>
       ElectLeadersResponse: MessageTypeDefinition<_weir_v1_ElectLeadersResponse, _weir_v1_ElectLeadersResponse__Output>
       ElectPartition: MessageTypeDefinition<_weir_v1_ElectPartition, _weir_v1_ElectPartition__Output>

@@ -166,6 +166,7 @@ export type DiscardedTopic = Message<import('./weir/v1/DiscardedTopic.ts').Disca
 export type Divergence = Message<import('./weir/v1/Divergence.ts').Divergence__Output>
 export type DrainBrokerRequest = Message<import('./weir/v1/DrainBrokerRequest.ts').DrainBrokerRequest__Output>
 export type DrainBrokerResponse = Message<import('./weir/v1/DrainBrokerResponse.ts').DrainBrokerResponse__Output>
+export type DropBorrowedTierChange = Message<import('./weir/v1/DropBorrowedTierChange.ts').DropBorrowedTierChange__Output>
 export type EarlierArchive = Message<import('./weir/v1/EarlierArchive.ts').EarlierArchive__Output>
 export type ElectLeadersRequest = Message<import('./weir/v1/ElectLeadersRequest.ts').ElectLeadersRequest__Output>
 export type ElectLeadersResponse = Message<import('./weir/v1/ElectLeadersResponse.ts').ElectLeadersResponse__Output>

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { deferred, noop } from '../../../src/base/async.ts'
 import { dataLosses } from '../../../src/metadata/data-loss.ts'
+import { tierHeadOf } from '../../../src/metadata/remote.ts'
 import { BUCKET_URL, type BucketCluster } from './bucket-scenario.ts'
 import {
   contents,
@@ -17,6 +18,7 @@ import {
 import { produce } from './scenario-records.ts'
 
 const ONE = { brokers: 1 }
+const LEVEL_3 = { ...ONE, controllerConfig: { 'initial.feature.level': '3' } }
 
 /** Uploads each value on its own. The values are large enough to stay in their packs. */
 async function upload({ backUp, weir }: RestoreScenario, ...values: string[]): Promise<void> {
@@ -74,7 +76,7 @@ describe('a restore from a damaged or shared bucket', function () {
       const { weir } = await old.addCluster('r', ONE)
       const dryRun = await weir.admin.restoreCluster({ from: BUCKET_URL, validateOnly: true }).then(() => 'ok', String)
       expect(dryRun).to.match(/\.pack is missing \(t-0, offsets 1 to 1\)/)
-      const hint = await restore(weir).then(String, (error: { hint: string }) => error.hint)
+      const hint = await restore(weir, { acceptLoss: false }).then(String, (error: { hint: string }) => error.hint)
       await restore(weir, { atMs: Date.parse(/--at (\S+Z)/.exec(hint)![1]!) })
       expect(await contents(weir, 't')).to.deep.equal(['t-0@0=first'])
     }))
@@ -197,8 +199,8 @@ describe('a restore from a damaged or shared bucket', function () {
         const gone = [...old.store.objects].filter(([url]) => url.endsWith(suffix))
         const next = await old.addCluster('r', ONE)
         const heal = old.store.inject({ kind: 'denied', affects: () => next.cluster.image!.topics.size > 0 })
-        const downloads = suffix === '' && { downloadedTopics: ['t'] }
-        await next.weir.admin.restoreCluster({ from: BUCKET_URL, acceptLoss: true, ...downloads })
+        const downloads = suffix === '' && { acceptLoss: true, downloadedTopics: ['t'] }
+        await next.weir.admin.restoreCluster({ from: BUCKET_URL, ...downloads })
         await old.until(() => next.cluster.image!.topics.size > 0)
         for (const [url] of gone) old.store.objects.delete(url)
         heal()
@@ -228,5 +230,90 @@ describe('a restore from a damaged or shared bucket', function () {
       leader.start()
       await old.until(() => next.cluster.isFullyUp)
       expect(await contents(next.weir, 't')).to.deep.equal(['t-0@1=second', 't-0@2=third', 't-0@3=fourth'])
+    }))
+
+  it('warns that a later point has lost its marker', () =>
+    restoreScenario(ONE, async (old) => {
+      await old.weir.admin.createTopic({ name: 't', partitions: 1 })
+      await upload(old, 'first', 'second')
+      await old.destroy()
+      const { admin } = (await old.addCluster('r', ONE)).weir
+      const plan = (atMs?: number) => admin.restoreCluster({ from: BUCKET_URL, validateOnly: true, atMs })
+      const isWarned = async (atMs?: number) => (await plan(atMs)).warnings.some(({ code }) => code === 'unpublished')
+      const { timeMs } = (await plan()).point
+      expect(await isWarned()).to.equal(false)
+      const markers = old.store.urls().filter((url) => url.endsWith('.point'))
+      old.store.objects.delete(markers.sort().at(-1)!)
+      expect([await isWarned(), await isWarned(timeMs), await isWarned(timeMs - 1)]).to.deep.equal([true, true, false])
+    }))
+
+  it('removes from a former leader the batches that its successor has given up', () =>
+    restoreScenario({}, async (old) => {
+      await old.weir.admin.createTopic({ name: 't', partitions: 1 })
+      await upload(old, 'first', 'second', 'third', 'fourth')
+      await old.destroy()
+      const putBack = damage(old, 'fourth ', 'flip')
+      // The checkers reject a substitute with the epoch of a batch that was ever written, even if it was truncated.
+      const next = await old.addCluster('r', { isChecked: false })
+      expect(await restore(next.weir).catch(String)).to.include('offsets 3 to 3')
+      const former = next.cluster.leaderOf('t')
+      former.kill()
+      putBack()
+      damage(old, 'second ', 'flip')
+      await old.until(() => next.cluster.image!.brokers.get(former.id)!.fenced)
+      former.start()
+      await old.world.sleep(3_000)
+      await restore(next.weir, { acceptLoss: true })
+      await old.world.sleep(3_000)
+      expect(losses(next)).to.deep.equal([[1, 2]])
+      for (const { broker } of next.cluster.brokers) {
+        const { log } = broker!.replicas.partition(next.cluster.image!.topicIdByName.get('t')!, 0)!
+        const { bytes } = await log.read({ offset: 0, endOffset: 4, maxBytes: 1e6, atLeastOneBatch: true })
+        expect(
+          Buffer.from(bytes)
+            .toString()
+            .match(/first|second|third|fourth/g)
+        ).to.deep.equal(['first', 'third', 'fourth'])
+      }
+    }))
+
+  it('downloads the rest of a borrowed tier whose last index disappears after the check', () =>
+    restoreScenario(ONE, async (old) => {
+      const before = await tiered(old)
+      const indexes = old.store.urls().filter((url) => url.includes('/tier/') && url.endsWith('.index'))
+      const last = indexes.sort().at(-1)!
+      const next = await old.addCluster('r')
+      const heal = old.store.inject({ kind: 'denied', affects: () => next.cluster.image!.topics.size > 0 })
+      await next.weir.admin.restoreCluster({ from: BUCKET_URL })
+      await old.until(() => next.cluster.image!.topics.size > 0)
+      old.store.objects.delete(last)
+      heal()
+      const failure = await restore(next.weir).catch(String)
+      await restore(next.weir, { acceptLoss: true })
+      const [from, to] = losses(next)[0]!
+      expect(from).to.equal(Number(/-(\d{16})-/.exec(last)![1]))
+      const isKept = (value: number) => value < from || value >= to
+      await old.until(
+        () => tierHeadOf(next.cluster.image!, next.cluster.image!.topicIdByName.get('t')!, 0).root !== undefined
+      )
+      expect(await contents(next.weir, 't')).to.deep.equal(before.filter((one) => isKept(Number(one.split('=')[1]))))
+      expect(failure).to.include('--accept-loss')
+    }))
+
+  it('passes a missing pack at feature level 3 as release 0.4 does, and records the loss', () =>
+    restoreScenario(LEVEL_3, async (old) => {
+      await old.weir.admin.createTopic({ name: 't', partitions: 1 })
+      await upload(old, 'first', 'second', 'third')
+      expect(await old.weir.admin.restoreTopic('t', { newName: 'copy' }).catch(String)).to.include('level 4')
+      await old.destroy()
+      damage(old, 'second ', 'delete')
+      const next = await old.addCluster('r', LEVEL_3)
+      expect(await restore(next.weir, { acceptLoss: true }).catch(String)).to.include('level 4')
+      expect(await restore(next.weir).catch(String)).to.match(/has stopped.*remote.backup.enable=false/)
+      await next.weir.admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'remote.backup.enable': 'false' } })
+      await restore(next.weir)
+      await produce(next.weir, 't', ['new'])
+      expect(await contents(next.weir, 't')).to.deep.equal(['t-0@0=first', 't-0@3=new'])
+      expect(losses(next)).to.deep.equal([[1, 3]])
     }))
 })

@@ -113,7 +113,7 @@ describe('a restore', function () {
       await restore(other.weir, { archiveId })
     }))
 
-  it('names a corrupt object, serves nothing of its partition, and continues when it is back', () =>
+  it('names a missing object, serves nothing of its partition, and continues when it is back', () =>
     restoreScenario({}, async ({ addCluster, destroy, store, until, weir }) => {
       for (const name of ['t', 'dropped']) {
         await weir.admin.createTopic({ name, partitions: 1 })
@@ -121,7 +121,7 @@ describe('a restore', function () {
       }
       await destroy()
       const packs = [...store.objects].filter(([url]) => url.endsWith('.pack'))
-      for (const [url, bytes] of packs) store.objects.set(url, new Uint8Array(bytes.length))
+      for (const [url] of packs) store.objects.delete(url)
       const next = await addCluster('r')
       const { admin } = next.weir
       await admin.restoreCluster({ from: BUCKET_URL })
@@ -162,7 +162,7 @@ describe('a restore', function () {
       expect(await contents(next.weir, 't3')).to.have.length(3)
     }))
 
-  it('gives up the records of corrupt objects, also those of groups, once the operator excludes the topic', () =>
+  it('gives up the records from a lost object on, once the operator excludes the topic', () =>
     restoreScenario({}, async ({ addCluster, backUp, destroy, store, until, weir }) => {
       await weir.admin.createTopic({ name: 't', partitions: 1 })
       await produce(weir, 't', ['intact'])
@@ -175,8 +175,7 @@ describe('a restore', function () {
       await consumer.commit()
       await consumer.close()
       await destroy()
-      for (const [url, { length }] of store.objects)
-        if (url.endsWith('.pack') && !intact.has(url)) store.objects.set(url, new Uint8Array(length))
+      for (const url of store.urls()) if (url.endsWith('.pack') && !intact.has(url)) store.objects.delete(url)
       const next = await addCluster('r')
       const { admin } = next.weir
       await admin.restoreCluster({ from: BUCKET_URL })

@@ -2,7 +2,11 @@
 
 import { expect } from 'chai'
 
+import { recoveredImage } from '../../../controller/state/recovered-metadata.ts'
+import { decodeRecord, encodeRecords } from '../../../src/metadata/codec.ts'
 import { dataLosses } from '../../../src/metadata/data-loss.ts'
+import { MetadataDelta } from '../../../src/metadata/delta.ts'
+import { EMPTY_IMAGE, recordsOf, topicByName } from '../../../src/metadata/image.ts'
 import { contents, fill, localStart, restoreScenario, TIERED } from './restore-scenario.ts'
 import { produce } from './scenario-records.ts'
 
@@ -83,9 +87,28 @@ describe('a topic restore', function () {
       expect(await admin.waitForRestore(COPY).catch(String)).to.include('copy-0: offsets 0 to 0')
       await backUp()
       await world.sleep(20_000)
+      const stopped = async () => (await admin.describeBackup()).problems.find(({ code }) => code === 'topic-restore')
+      expect((await stopped())?.message).to.match(/cannot expire.*delete the topic.*--accept-loss/)
       await admin.restoreTopic('t', { newName: 'copy', acceptLoss: true })
       await admin.waitForRestore(COPY)
       expect(await contents(weir, 'copy')).to.deep.equal(['copy-0@1=second'])
       expect(dataLosses(cluster.image!)[0]).to.include({ topic: 'copy', fromOffset: 0, toOffset: 1 })
+      expect(await stopped()).to.equal(undefined)
+      const reloaded = new MetadataDelta(EMPTY_IMAGE)
+      for (const bytes of encodeRecords(recordsOf(recoveredImage(cluster.image!, 1e8))))
+        reloaded.replay(decodeRecord(bytes))
+      const { gaps, source } = topicByName(reloaded.apply(1e8), 'copy')!
+      expect(gaps).to.deep.equal([{ partition: 0, fromOffset: 0, toOffset: 1 }])
+      expect(source).to.include({ acceptsLoss: true, isDone: true, pointTimeMs: atMs })
+    }))
+
+  it('counts toward the mutation quota, unless it is a dry run', () =>
+    restoreScenario({ brokers: 1 }, async ({ backUp, weir: { admin } }) => {
+      await admin.createTopic({ name: 't', partitions: 4 })
+      await backUp()
+      await admin.setQuota({ user: 'ANONYMOUS' }, { controller_mutation_rate: 0.001 })
+      await admin.restoreTopic('t', { newName: 'copy', validateOnly: true })
+      await admin.restoreTopic('t', { newName: 'copy' })
+      expect(await admin.restoreTopic('t', { newName: 'other' }).then(() => 'restored', String)).to.include('quota')
     }))
 })

@@ -11,6 +11,7 @@ export interface RestoreClusterRequest {
   'acceptLoss'?: (boolean);
   'downloadedTopics'?: (string)[];
   '_atMs'?: "atMs";
+  '_acceptLoss'?: "acceptLoss";
 }
 
 export interface RestoreClusterRequest__Output {
@@ -19,7 +20,8 @@ export interface RestoreClusterRequest__Output {
   'topics': (string)[];
   'atMs'?: (number);
   'dryRun': (boolean);
-  'acceptLoss': (boolean);
+  'acceptLoss'?: (boolean);
   'downloadedTopics': (string)[];
   '_atMs'?: "atMs";
+  '_acceptLoss'?: "acceptLoss";
 }
