@@ -11,3 +11,8 @@ export function timeText(ms: number): string {
   const { day, hour, minute, month, second, year } = Object.fromEntries(parts.map(({ type, value }) => [type, value]))
   return `${year}-${month}-${day}T${hour}:${minute}:${second}Z`
 }
+
+/** Like `timeText`, with milliseconds. */
+export function exactTimeText(ms: number): string {
+  return timeText(ms).replace('Z', `.${String(ms % 1000).padStart(3, '0')}Z`)
+}

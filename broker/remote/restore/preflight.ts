@@ -4,7 +4,7 @@ import { backupPrefix, sequenceOfBackupKey, type ListedPoint } from '../../../sr
 import { listPoints, pointAt, readRound } from '../../../src/archive/backup/point.ts'
 import { archiveIdOf } from '../../../src/archive/keys.ts'
 import { weirError } from '../../../src/base/error-code.ts'
-import { timeText } from '../../../src/base/time-text.ts'
+import { exactTimeText, timeText } from '../../../src/base/time-text.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type { BackupDamage, BackupProblem } from '../../../src/rpc/messages.ts'
 import { DAMAGE_MAX, findEarlierPoint, openPoint, withTopicName, type PointCheck } from '../point-check.ts'
@@ -36,7 +36,7 @@ export async function checkPoint(preflight: Preflight, listed: ListedPoint): Pro
   const earlier = await findEarlierPoint(check, listed)
   const remedies = [
     'put the objects back',
-    ...(earlier ? [`restore an earlier point with --at ${new Date(earlier.timeMs).toISOString()}`] : []),
+    ...(earlier ? [`restore an earlier point with --at ${exactTimeText(earlier.timeMs)}`] : []),
     ...(isUnreadable ? [] : ['give up the damaged records with --accept-loss'])
   ]
   const reason = isUnreadable ? found.message : damageText(found.damage)
