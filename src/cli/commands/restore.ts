@@ -62,7 +62,19 @@ async function restoreCluster(run: CommandRun, options: ClusterOptions): Promise
   const { acceptLoss = false, archive, at, content = false, dryRun = false, topic, yes } = options
   const asked = { from: parseBucketUrl(options.from), topics: topic, archiveId: archive, atMs: at }
   const { admin } = await run.connect({ timeoutMs: run.timeoutOr(BUCKET_TIMEOUT_MS) })
-  const draft = await admin.restoreCluster({ ...asked, acceptLoss, validateOnly: true })
+  const depth = content ? 'content' : 'downloads'
+  let draft: RestorePlan
+  try {
+    draft = await admin.restoreCluster({ ...asked, acceptLoss, validateOnly: true })
+  } catch (error) {
+    if (acceptLoss || !(error instanceof WeirError) || error.name !== 'INVALID_REQUEST') throw error
+    // The broker checks only existence, so --accept-loss could skip more records than its error names.
+    const lossy = await admin.restoreCluster({ ...asked, acceptLoss: true, validateOnly: true }).catch(() => undefined)
+    if (lossy === undefined) throw error
+    const all = await tryVerify(run, admin, { ...asked, archiveId: lossy.archiveId, atMs: lossy.point.timeMs, depth })
+    if (all?.intact !== false) throw error
+    return await rejectDamaged(run, all)
+  }
   const { archiveId, point, state } = await admin.describeRestore()
   if (state === 'done' && archiveId === draft.archiveId && point?.sequence === draft.point.sequence) {
     run.note('this cluster has already been restored from that restore point')
@@ -72,10 +84,7 @@ async function restoreCluster(run: CommandRun, options: ClusterOptions): Promise
   // The old cluster may still add restore points, so verify and restore the one that is shown.
   const selected = { ...asked, archiveId: draft.archiveId, atMs: draft.point.timeMs }
   // Another point can be chosen only while the cluster is empty, so corrupt records must be found before the start.
-  const found =
-    state === 'none'
-      ? await tryVerify(run, admin, { ...selected, depth: content ? 'content' : 'downloads' })
-      : undefined
+  const found = state === 'none' ? await tryVerify(run, admin, { ...selected, depth }) : undefined
   if (found?.intact === false && !acceptLoss) return await rejectDamaged(run, found)
   const request = { ...selected, acceptLoss, downloadedTopics: found ? damagedTiers(draft, found) : [] }
   const revised =

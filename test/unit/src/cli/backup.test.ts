@@ -89,6 +89,22 @@ describe('weir cluster restore', () => {
     })
   }
 
+  for (const canSkip of [true, false]) {
+    it(`${canSkip ? 'also lists the corrupt records' : 'keeps an error that --accept-loss does not avoid'} if an object is missing`, async () => {
+      const plan = { ...POINT, sourceClusterId: 'c', topics: [], users: 0, acls: 0, warnings: [], damage: [PART] }
+      const weir = new FakeWeir({
+        verifyBackup: () => Promise.resolve(DAMAGED),
+        restoreCluster: ({ acceptLoss, validateOnly }) => {
+          expect(validateOnly).to.equal(true)
+          return acceptLoss && canSkip ? Promise.resolve(plan) : Promise.reject(weirError('INVALID_REQUEST', 'missing'))
+        }
+      })
+      const { code, err } = await run([addCluster], ['cluster', 'restore', '--from', url, '--yes'], { weir })
+      expect(code).to.equal(1)
+      expect(err).to.match(canSkip ? /t +0 +5 to 8 +corrupt[^]*--accept-loss/ : /^error: missing/)
+    })
+  }
+
   it('restores the point that it verified, and downloads only the damaged tiers', async () => {
     const { out, started } = await restore('--yes --content --accept-loss', (options) => {
       expect(options).to.include({ archiveId: 'a', atMs: 2_000, depth: 'content' })
