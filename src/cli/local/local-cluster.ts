@@ -19,6 +19,7 @@ import { hostsOf, LOOPBACK, type HostOptions } from './local-hosts.ts'
 import { lockData } from './local-lock.ts'
 import { LocalNode } from './local-node.ts'
 import { fixedPorts, freePorts, withRegistryPorts, type NodePorts, type PortPlan } from './local-ports.ts'
+import { warnIfBucketOmitted } from './omitted-bucket.ts'
 import { RestartBackoff } from './restart-backoff.ts'
 import type { BucketLocation } from '../parse-bucket.ts'
 import { fileError, UsageError } from '../parse.ts'
@@ -241,6 +242,7 @@ class NodeSupervisor {
     }
     node.release = this.#options.release
     this.#configure.set(node, configure)
+    if (node.kind === 'broker' && node.id === 1) warnIfBucketOmitted(node.configFile, this.#options)
     configure()
     return node
   }
