@@ -33,6 +33,12 @@ async function withQueue(base: BucketScenario, configs: Record<string, string>) 
       for (let count = 0; count < 4; count++) await producer.send({ topic, value: ' '.repeat(bytes) })
       await until(() => logOf().localLogStartOffset >= end)
     },
+    /** Rounds and local deletions verify objects, and the store cannot tell those reads from the queue's. */
+    idleUploads: async () => {
+      await weir.admin.alterConfigs({ scope: 'cluster' }, { set: { 'remote.upload.interval.ms': '600000' } })
+      await weir.admin.alterConfigs({ scope: 'topic', name: topic }, { unset: ['local.retention.bytes'] })
+      await base.world.sleep(8_000)
+    },
     findings: async () => (await weir.admin.explain({ queue: 'q' })).findings.map(({ code }) => code)
   }
 }
@@ -78,7 +84,7 @@ describe('unreadable jobs', function () {
   ] as const) {
     it(
       `wait for the bucket while local jobs run (${kind}, ${JSON.stringify(options)})`,
-      scenario(TIERED, async ({ findings, offload, producer, started, store, until, work, world }) => {
+      scenario(TIERED, async ({ findings, idleUploads, offload, producer, started, store, until, work, world }) => {
         work(options)
         const dueMs = world.nowMs + 10_000
         const cold = numbered('cold', 3)
@@ -95,6 +101,7 @@ describe('unreadable jobs', function () {
         await until(() => started.includes('local'), 3_000)
         expect(started).to.deep.equal('ordering' in options ? ['local'] : ['same key', 'local'])
         expect(await findings()).to.include('jobs-unreadable')
+        await idleUploads()
         gets = 0
         await world.sleep(5_000)
         expect(gets).to.be.below(40)
@@ -169,13 +176,14 @@ describe('scattered tiered jobs', function () {
   it(
     'are downloaded without the records between them',
     scenario({ ...TIERED, 'internal.segment.bytes': '2000000' }, async (queue) => {
-      const { offload, producer, started, store, until, work } = queue
+      const { idleUploads, offload, producer, started, store, until, work } = queue
       work({ concurrency: 4 })
       for (let index = 0; index < 30; index++) {
         await producer.send({ topic, value: 'j'.repeat(10_000), delayMs: 20_000 + ((index * 7) % 30) * 200 })
         await producer.send({ topic, value: ' '.repeat(300_000) })
       }
       await offload(900_000)
+      await idleUploads()
       expect(started).to.have.length(0)
       store.downloadedBytes = 0
       await until(() => started.length === 30)
