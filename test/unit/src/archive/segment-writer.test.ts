@@ -29,7 +29,7 @@ describe('copy of a remote segment', () => {
       const flip = () => bad.forEach((part) => void (objects.get(originals[part]!)![0]! ^= 1))
       const expectWhole = async () => {
         const root = tier.root!.ref
-        const point = { image: { remote: { heads: new Map([['t', new Map([[0, { root }]])]]) } } }
+        const point = { image: { remote: { heads: new Map([['t', new Map([[0, { root, endOffset: 10 }]])]]) } } }
         const backup = { topicId: 't', partition: 0, baseOffset: 10, endOffset: 10, extents: [] }
         const restored: unknown[] = []
         for await (const { content } of readPieces(bucket, point as never, backup as never, 0)) restored.push(content)
