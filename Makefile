@@ -279,9 +279,9 @@ interop-mirrors: build
 	@$(MOCHA) --exit $(if $(SHORT),--grep @slow --invert) dist/test/system/interop/mirrors/mirrors.test.js
 
 # Tests tiering and restores on a directory, MinIO and SeaweedFS, which micromamba installs. STORES=directory,minio
-# selects stores.
+# selects stores. SHORT=1 omits the tests with `@slow` in their title.
 test-buckets: build
-	@.ci/with-object-servers $(MOCHA) --exit 'dist/test/system/buckets/*.test.js'
+	@.ci/with-object-servers $(MOCHA) --exit $(if $(SHORT),--fgrep @slow --invert) 'dist/test/system/buckets/*.test.js'
 
 # Tests deploy/ with Prometheus, Helm, Compose and network namespaces. A test is skipped, with the reason, if it lacks a
 # program or root privileges. SHORT=1 omits the tests with `@slow` in their title.

@@ -23,7 +23,7 @@ describeOnStores('weir drill restore', (server) => {
     expectGreen(280_000, '--trials', process.env['TRIALS'] ?? '1')
   })
 
-  it('repairs every kind of damaged object, or reports exactly the records that it costs', () => {
+  it('repairs every kind of damaged object, or reports exactly the records that it costs @slow', () => {
     expectGreen(780_000, '--damage', '--seed', process.env['SEED'] ?? '1')
   }).timeout(800_000)
 })
