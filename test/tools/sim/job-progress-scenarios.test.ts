@@ -35,7 +35,7 @@ async function withQueue(base: BucketScenario, configs: Record<string, string>) 
     },
     /** Rounds and local deletions verify objects, and the store cannot tell those reads from the queue's. */
     idleUploads: async () => {
-      await weir.admin.alterConfigs({ scope: 'cluster' }, { set: { 'remote.upload.interval.ms': '600000' } })
+      await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { set: { 'remote.upload.interval.ms': '600000' } })
       await weir.admin.alterConfigs({ scope: 'topic', name: topic }, { unset: ['local.retention.bytes'] })
       await base.world.sleep(8_000)
     },
