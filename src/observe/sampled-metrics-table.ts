@@ -147,7 +147,7 @@ export const BROKER_METRICS: readonly MetricRow[] = [
   ),
   gauge(
     'weir_log_hold_warning',
-    'Is 1 while the holds of a topic need attention. The reason is large, unknown or rejecting.',
+    'Is 1 while the holds of a topic need attention, or 0 if none do. The reason is large, unknown or rejecting.',
     ['topic', 'reason']
   ),
   gauge('weir_queue_paused', 'Whether a queue is paused.', ['group']),

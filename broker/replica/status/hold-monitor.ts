@@ -48,6 +48,8 @@ export class HoldMonitor {
         for (const { kind, localBytes } of byKind) samples.add('weir_log_held_bytes', localBytes, { topic, kind })
         if (warning !== '') samples.add('weir_log_hold_warning', 1, { topic, reason: warning })
       }
+      if (this.#topics.every(({ warning }) => warning === ''))
+        samples.add('weir_log_hold_warning', 0, { topic: '', reason: '' })
     })
   }
 

@@ -7,6 +7,8 @@ import { NODE } from '../../../../../src/base/principal.ts'
 import { createMetrics } from '../../../../../src/observe/metrics.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
 
+const NO_WARNING = '{topic="",reason=""} 0'
+
 const hold = (kind: string, bytes: number, name = '') => ({
   kind,
   name,
@@ -49,7 +51,7 @@ describe('HoldMonitor', () => {
       small: [hold('delayed-job', 10)],
       tiered: [hold('tier', 5_000)]
     })
-    expect(await samples()).to.deep.equal([])
+    expect(await samples()).to.deep.equal([NO_WARNING])
     expect(await samples('weir_log_held_bytes')).to.include('{topic="big",kind="queue"} 1000')
     state.spareBytes = 5_000
     expect(await samples()).to.deep.equal(['{topic="big",reason="large"} 1'])
@@ -63,7 +65,8 @@ describe('HoldMonitor', () => {
       topics.t = [hold(kind, 1)]
       return samples()
     }
-    expect([await at(0), await at(5, 'queue'), await at(10), await at(24)].flat()).to.deep.equal([])
+    for (const early of [await at(0), await at(5, 'queue'), await at(10), await at(24)])
+      expect(early).to.deep.equal([NO_WARNING])
     expect(await at(25)).to.deep.equal(['{topic="t",reason="unknown"} 1'])
   })
 
