@@ -2,11 +2,11 @@
 // their offsets and leader epochs, so any replica's log is a prefix of the same records, and the next leader continues it.
 
 import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
-import { noop, Semaphore, yieldToEventLoop } from '../../../src/base/async.ts'
+import { noop, yieldToEventLoop } from '../../../src/base/async.ts'
 import { throwIf, valueOf, weirError } from '../../../src/base/error-code.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { UNKNOWN_END } from '../../../src/metadata/restore.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import { buildBatch, type NewRecord } from '../../../src/records/builder.ts'
 import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
@@ -15,9 +15,10 @@ import { CopyWriter } from '../../replica/copy-writer.ts'
 import type { PreparationRun } from '../../replica/leader-preparations.ts'
 import { truncateAtGaps } from '../../replica/recovery/restore-gaps.ts'
 import { isExcluded } from '../backup/selection.ts'
+import { DownloadSlots } from './download-slots.ts'
 import { GroupRepairs } from './group-repairs.ts'
 import { PieceWriter, recordLoss } from './piece-writer.ts'
-import { readPieces, type SalvagedPoint } from './point-reader.ts'
+import { estimateBytes, readPieces, type SalvagedPoint } from './point-reader.ts'
 import { damageRemedy, type RestoreDependencies } from './restore-calls.ts'
 
 /** Each download holds two extents in memory. */
@@ -35,15 +36,15 @@ export interface PointSource {
 
 export class LogRestorer {
   readonly #deps: RestoreDependencies
-  readonly #downloads: Semaphore
-  /** Groups must not wait for the largest topics. */
-  readonly #groupDownloads: Semaphore
+  readonly #downloads: DownloadSlots
+  /** Groups and schemas must not wait for users' topics, whose consumers need them. */
+  readonly #stateDownloads: DownloadSlots
 
   constructor(deps: RestoreDependencies, memoryBytes: number) {
     const downloads = Math.min(Math.floor(memoryBytes / DOWNLOAD_BYTES / 1.5), DOWNLOADS_MAX)
     this.#deps = deps
-    this.#downloads = new Semaphore(Math.max(downloads, 1))
-    this.#groupDownloads = new Semaphore(Math.max(downloads >> 1, 1))
+    this.#downloads = new DownloadSlots(downloads)
+    this.#stateDownloads = new DownloadSlots(downloads >> 1)
   }
 
   /** A log that inherits a tier must have been restarted at its head. After a rejection, the next call continues. */
@@ -56,12 +57,17 @@ export class LogRestorer {
       const point = { offset, logStartOffset: offset, epochs: [], producers: encodeProducers([]) }
       if (!(await run.change(() => log.truncation.restart(point)))) return
     }
-    const downloads = topic === OFFSETS_TOPIC ? this.#groupDownloads : this.#downloads
+    const downloads = topic === OFFSETS_TOPIC || topic === SCHEMAS_TOPIC ? this.#stateDownloads : this.#downloads
     // Accepted damage must not be reported while this attempt waits for its turn.
     if (this.#acceptsLoss(run, source)) await run.change(noop)
     if (endOffset === UNKNOWN_END && source.acceptsLoss) await this.#reportLostIndex(run, source)
-    if (log.logEndOffset < endOffset) await downloads.run(() => this.#download(run, source, endOffset))
-    if (topic === OFFSETS_TOPIC) await downloads.run(() => this.#repairGroups(run, endOffset))
+    if (log.logEndOffset < endOffset) {
+      const point = await source.loadPoint()
+      const backup = point.partitions.get(partitionKey({ topicId: this.#sourceTopicId(run), partition: index }))
+      const bytes = backup === undefined ? 0 : estimateBytes(point, backup, log.logEndOffset)
+      await downloads.run(bytes, () => this.#download(run, source, endOffset))
+    }
+    if (topic === OFFSETS_TOPIC) await downloads.run(log.sizeBytes, () => this.#repairGroups(run, endOffset))
     await run.change(async () => {
       // The log start may have moved after the head was committed.
       if (log.logStartOffset < offset) log.retention.deleteRecordsBefore(offset)

@@ -51,6 +51,12 @@ export async function salvagePoint(source: ObjectSource, key: string, pause?: Pa
   return { ...round, image: await readMetadata(source, round, pause), partitions, indexError }
 }
 
+/** Returns an upper bound on the size of the batches that `readPieces` yields. */
+export function estimateBytes(point: SalvagedPoint, backup: PartitionBackup, from: number): number {
+  const tierBytes = from < backup.baseOffset ? tierHeadOf(point.image, backup.topicId, backup.partition).bytes : 0
+  return backup.extents.reduce((sum, { batchBytes, endOffset }) => sum + (endOffset > from ? batchBytes : 0), tierBytes)
+}
+
 /** Yields the tier and then the chain from the offset `from` on, while the next piece is being downloaded. */
 export async function* readPieces(
   source: ObjectSource,

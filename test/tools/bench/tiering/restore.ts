@@ -2,6 +2,7 @@
 
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 
 import type { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
@@ -16,6 +17,7 @@ import { createTopic, RECORDS_OF_1_KIB, withBucket, withWeir } from './sides.ts'
 const RECORDS_PER_TOPIC = reduced(Math.ceil(1e9 / 1024))
 const BACKUP = { 'remote.upload.interval.ms': '5000' }
 const TIMEOUT_MS = 1_800_000
+const POLL_MS = 100
 
 export function restoreFromBackup(clients: KafkaClients): Promise<Row[]> {
   const topics = Array.from({ length: countFromEnvironment('RESTORE_GB', 1) }, (_, index) => `gigabyte${index}`)
@@ -32,16 +34,31 @@ export function restoreFromBackup(clients: KafkaClients): Promise<Row[]> {
     })
     return withWeir(clients, 1, brokerConfig, async (_side, cluster): Promise<Row[]> => {
       const idleMib = peakRssMib(cluster)
-      const startMs = performance.now()
-      await runCli(cluster, 'cluster', 'restore', '--from', url, '--yes')
-      const seconds = (performance.now() - startMs) / 1_000
+      const { firstSeconds, seconds } = await timeRestore(cluster, url)
       await checkRestored(cluster, topics)
       return [
         { label: `restore of ${size}, s`, value: seconds, against: ['produce and back up', writeSeconds] },
+        { label: 'until the first partition serves, s', value: firstSeconds, against: ['whole restore', seconds] },
         { label: 'peak RSS of its broker, MiB', value: peakRssMib(cluster), against: ['before', idleMib] }
       ]
     })
   })
+}
+
+/** Both times include the command's verification. */
+async function timeRestore(cluster: LocalCluster, url: string): Promise<{ firstSeconds: number; seconds: number }> {
+  const weir = await connect({ bootstrap: cluster.bootstrap })
+  const startMs = performance.now()
+  const elapsed = () => (performance.now() - startMs) / 1_000
+  const awaitFirst = async () => {
+    while ((await weir.admin.describeRestore()).restoredPartitions === 0) await sleep(POLL_MS)
+  }
+  try {
+    const restored = runCli(cluster, 'cluster', 'restore', '--from', url, '--yes').then(elapsed)
+    return { firstSeconds: await Promise.race([awaitFirst().then(elapsed), restored]), seconds: await restored }
+  } finally {
+    await weir.close()
+  }
 }
 
 async function runCli({ bootstrap }: LocalCluster, ...args: string[]): Promise<void> {
