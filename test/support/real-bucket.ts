@@ -35,10 +35,8 @@ export function useBuckets(): (
     const config = {
       'remote.storage.endpoint': endpoint,
       'remote.storage.region': '',
-      ...settings,
-      get 'remote.storage.timeout.ms'() {
-        return settings['remote.storage.timeout.ms'] ?? 120_000
-      }
+      'remote.storage.timeout.ms': 120_000,
+      ...settings
     }
     buckets.push(new Bucket(BUCKET_PORTS, config, url))
     return buckets.at(-1)!

@@ -41,11 +41,6 @@ const page = (keys: string[], token = '') =>
 const cutShort: Reply = (response) =>
   response.writeHead(200, { 'content-length': 5 }).write('wh', () => response.destroy())
 
-async function* throttled(chunks: AsyncIterable<Buffer> | Iterable<Buffer>): AsyncGenerator<Buffer> {
-  const bytesPerMs = 7_000
-  for await (const chunk of chunks) yield await sleep(chunk.length / bytesPerMs, chunk)
-}
-
 describe('the S3 store with a faulty server', () => {
   const open = useBuckets()
   const newDir = scratch('s3')
@@ -176,23 +171,37 @@ describe('the S3 store with a faulty server', () => {
     expect(found).to.deep.equal([false, true, false])
   })
 
-  it('completes an upload and a download that take longer than the timeout', async () => {
+  // The unit tests of Bucket show on virtual time that each report postpones the timeout.
+  it('reports progress again whenever a stalled upload or download continues', async () => {
     const content = randomBytes(24 * 2 ** 20)
-    const settings = { 'remote.storage.timeout.ms': 120_000 }
-    const slow = open(location, settings)
-    // The first request loads the SDK.
-    replies = [reply(200)]
-    await slow.put('first', Buffer.from('x'))
-    settings['remote.storage.timeout.ms'] = 1_000
+    const store = openObjectStore(location)
+    const { signal } = new AbortController()
+    let reports = 0
+    let reportsMidway = 0
+    /** Delays the transfer until it has been reported three times, and by more than the interval between reports. */
+    async function* paced(chunks: AsyncIterable<Buffer> | Iterable<Buffer>): AsyncGenerator<Buffer> {
+      for await (const chunk of chunks) {
+        if (reports < 3) await sleep(25)
+        reportsMidway = reports
+        yield chunk
+      }
+    }
     const stored: Buffer[] = []
     const serve = async (request: IncomingMessage, response: ServerResponse) => {
-      for await (const chunk of throttled(request)) stored.push(chunk)
+      for await (const chunk of paced(request)) stored.push(chunk)
       if (request.method === 'PUT') response.end()
-      else await pipeline(throttled(stored), response.writeHead(200, { 'content-length': content.length }))
+      else await pipeline(paced(stored), response.writeHead(200, { 'content-length': content.length }))
     }
     server.removeAllListeners('request').on('request', (request, response) => void serve(request, response).catch(noop))
-    await slow.put('k', content)
-    expect(await slow.get('k', (bytes) => content.equals(bytes))).to.equal(true)
+    try {
+      await store.put('k', [content], signal, () => reports++)
+      expect(reportsMidway).to.be.at.least(3)
+      reports = 0
+      expect(content.equals(await store.get('k', undefined, signal, () => reports++))).to.equal(true)
+      expect(reportsMidway).to.be.at.least(3)
+    } finally {
+      store.close()
+    }
   })
 
   it('leaves no upload unfinished that the server rejects before its end', async () => {

@@ -65,7 +65,8 @@ describe('interop: share groups', function () {
       const limit = [EXPLICIT, 'share.acquire.mode=record_limit', 'max.poll.records=2']
       using first = consumerOf('strict', ...limit)
       using second = consumerOf('strict', ...limit)
-      expect(summaryOf(await first.receive())).to.equal('a#1 b#1')
+      // Every poll requests a fetch. A second poll that crosses the response would make this consumer lock c and d too.
+      expect(summaryOf(await first.poll(100_000))).to.equal('a#1 b#1')
       expect(summaryOf(await second.receive())).to.equal('c#1 d#1')
       expect(await second.commit('ACCEPT', 'ACCEPT')).to.deep.equal([])
       first.kill()
