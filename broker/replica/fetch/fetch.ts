@@ -10,6 +10,7 @@ import { releaseBuffer } from '../../log/buffer-pool.ts'
 import { authorizeAndFindReplica, type ReadScope } from '../lookup.ts'
 import { downloadWaitMs, failOverdueDownloads } from './download-wait.ts'
 import {
+  hasRecords,
   readPartition,
   type FetchOutcome,
   type Isolation,
@@ -151,8 +152,8 @@ export async function fetch(
       }
       for (const { download } of outcomes) download?.then(move.signalChange, move.signalChange)
       memory?.release()
+      if (outcomes.some(hasRecords)) progress = advanceProgress(progress, outcomes)
       release(outcomes)
-      if (outcomes.some(({ bytes }) => bytes > 0)) progress = advanceProgress(progress, outcomes)
       if (waiterLimit.full) {
         // Too many requests are already waiting. Fetch has no error code for overload, so respond after a short delay.
         // The delay keeps clients from retrying in a tight loop.
@@ -232,7 +233,7 @@ function isEnough(
   let left = maxBytes
   for (const [index, outcome] of outcomes.entries()) {
     if (outcome.fault !== undefined) continue
-    const bytes = progress[index]!.bytes + outcome.bytes
+    const bytes = progress[index]!.bytes + (outcome.isFull || hasRecords(outcome) ? outcome.bytes : 0)
     const limit = Math.max(partitions[index]!.maxBytes, 0)
     found += outcome.isFull ? Math.max(Math.min(limit, left), bytes) : bytes
     allowed += limit
@@ -292,7 +293,7 @@ async function readAll(
     const outcome = read instanceof Promise ? await read : read
     work += outcome.bytes > 0 ? READ_WEIGHT : 1
     left -= outcome.bytes
-    isFirst &&= outcome.bytes === 0
+    isFirst &&= !hasRecords(outcome)
     outcomes.push(outcome)
   }
   return outcomes

@@ -83,6 +83,16 @@ export interface FetchOutcome {
 }
 
 const NONE_ABORTED: readonly AbortedTransaction[] = []
+/** Bounds the padding by which a response can exceed its size limit. */
+const PADDING_READS_MAX = 1_000
+
+/**
+ * Returns false if there is at most padding. kafkajs does not advance past that, so it would stall if padding counted as
+ * the first batch, and fetch in a tight loop if padding ended a long poll.
+ */
+export function hasRecords({ parts, ranges }: Pick<FetchOutcome, 'parts' | 'ranges'>): boolean {
+  return ranges !== undefined || !parts.every(isOnlyPadding)
+}
 
 /**
  * Returns an error if `offset` is outside the log. An offset between the high watermark and the log end offset is
@@ -185,13 +195,15 @@ class BatchCollector {
     const { admit, atLeastOneBatch, borrows, defersDownload } = this.#limits
     const defers = defersDownload === true && this.#log.tier.head !== undefined
     const maxBytes = this.#limits.maxBytes === 0 && atLeastOneBatch ? 1 : this.#limits.maxBytes
-    while (this.nextOffset < this.endOffset && this.bytes < maxBytes) {
+    if (maxBytes <= 0) return undefined
+    while (this.nextOffset < this.endOffset) {
+      const needsBatch = atLeastOneBatch && this.parts.length < PADDING_READS_MAX && !hasRecords(this)
+      if (this.bytes >= maxBytes && !needsBatch) break
       const result = this.#log.read({
         offset: this.nextOffset,
         endOffset: this.endOffset,
-        maxBytes: maxBytes - this.bytes,
-        // kafkajs does not advance after a response without records, so padding does not count as the first batch.
-        atLeastOneBatch: atLeastOneBatch && this.ranges === undefined && this.parts.every(isOnlyPadding),
+        maxBytes: Math.max(maxBytes - this.bytes, 1),
+        atLeastOneBatch: needsBatch,
         borrows,
         admit,
         onDownload: defers
@@ -219,7 +231,7 @@ class BatchCollector {
   /** Returns true if more may be read. A remote read is never combined with other records, so one index covers all. */
   #add({ aborted, bytes, nextOffset }: LogRead): boolean {
     if (bytes.length === 0) return false
-    if (aborted !== undefined && (this.ranges !== undefined || !this.parts.every(isOnlyPadding))) return false
+    if (aborted !== undefined && hasRecords(this)) return false
     this.remoteAborted = aborted
     this.parts.push(bytes)
     this.bytes += bytes.length

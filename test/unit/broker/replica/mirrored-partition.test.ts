@@ -3,10 +3,12 @@
 import { expect } from 'chai'
 
 import { deleteRecordsBefore } from '../../../../broker/replica/delete-records.ts'
+import { fetch } from '../../../../broker/replica/fetch/fetch.ts'
 import { readPartition } from '../../../../broker/replica/fetch/partition-read.ts'
 import { abortHangingTransaction } from '../../../../broker/replica/produce/hanging-transaction.ts'
 import { produce } from '../../../../broker/replica/produce/produce.ts'
 import { writeMarker } from '../../../../broker/replica/produce/write-marker.ts'
+import type { Quotas } from '../../../../src/access/quotas.ts'
 import { ErrorCode, fault, valueOf, type Fault } from '../../../../src/base/error-code.ts'
 import { NODE } from '../../../../src/base/principal.ts'
 import type { TopicMirror } from '../../../../src/metadata/mirror.ts'
@@ -70,12 +72,32 @@ describe('a mirrored partition', () => {
       reader: NODE,
       scope: 'leader',
       isolation: 'committed',
-      maxBytes: 200,
       atLeastOneBatch: true,
       borrows: false
     } as const
-    const { parts } = await readPartition(dependencies(), { ...ORDERS, offset: 40 }, limits)
-    expect(outline(concat(...parts))).to.equal('40-49@0 50-50@0')
+    for (const maxBytes of [200, 1]) {
+      const { parts } = await readPartition(dependencies(), { ...ORDERS, offset: 40 }, { ...limits, maxBytes })
+      expect(outline(concat(...parts))).to.equal('40-49@0 50-50@0')
+    }
+  })
+
+  it('returns padding at the end of the log only when the wait of a fetch is over', async () => {
+    await copy(batch(50, inTransaction(0, 0)))
+    const quotas = { perSecond: () => Infinity, delayMs: () => 0, record: () => 0 } as unknown as Quotas
+    const deps = { ...dependencies(), quotas }
+    const partitions = [{ ...ORDERS, offset: 40, maxBytes: 1_000 }]
+    const request = {
+      scope: 'leader',
+      isolation: 'committed',
+      maxWaitMs: 500,
+      minBytes: 1,
+      maxBytes: 1_000,
+      partitions
+    } as const
+    const startMs = deps.clock.monotonicMs()
+    const [outcome] = await pair.time.result(fetch(deps, request, { ...CALLER, signal: new AbortController().signal }))
+    expect(outline(concat(...outcome!.parts))).to.equal('40-49@0')
+    expect(deps.clock.monotonicMs() - startMs).to.be.at.least(500)
   })
 
   it('rejects every other write, and names the mirror', async () => {
