@@ -7,6 +7,9 @@ import { aclKey, matchesAcl, WILDCARD, type Acl } from '../../../src/metadata/ac
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import type { BackupProblem } from '../../../src/rpc/messages.ts'
 
+/** No ACL and no entry of super.users can name this user. */
+const STRANGER: Principal = { type: 'User', name: '' }
+
 export interface TopicCopy {
   /** The metadata now, and at the restore point. */
   readonly image: MetadataImage
@@ -17,22 +20,32 @@ export interface TopicCopy {
 
 /** Returns the ACLs to create with the topic. Throws a WeirError if the restore would let `principal` expose records. */
 export function planAccess(
-  access: Pick<Access, 'authorize' | 'isAuthorized'>,
+  access: Pick<Access, 'authorize' | 'isAuthorized' | 'isEnforced'>,
   principal: Principal,
   { image, newName, old, original }: TopicCopy
 ): { readonly acls: readonly Acl[]; readonly warnings: readonly BackupProblem[] } {
   const exists = image.topics.has(original.id)
   // As in an undelete, a producer's permission to create topics must not bring back what an operator has deleted.
   if (!exists) throwIf(access.authorize(principal, 'deleteTopic', original.name))
-  // ACLs are often removed with their topic, or granted to the next owner of the name.
-  const needed = new Map(aclsAs(exists ? image : old, original.name, newName))
   const current = aclsAs(image, original.name, newName)
-  // Choosing an early point must not escape a later denial.
-  for (const [key, acl] of current) if (acl.permission === 'DENY') needed.set(key, acl)
+  const earlier = exists ? current : aclsAs(old, original.name, newName)
+  // A grant must exist at both times, because it may have been revoked, or be meant for the next owner of the name.
+  const needed = new Map(
+    [...earlier, ...current].filter(([key, acl]) => acl.permission === 'DENY' || (earlier.has(key) && current.has(key)))
+  )
   const present = aclsAs(image, newName, newName)
+  const losesAll = needed.size + present.size === 0 && earlier.size + current.size > 0
+  if (losesAll && access.isEnforced && access.isAuthorized(STRANGER, 'restoreTopic', newName)) {
+    throw weirError(
+      'POLICY_VIOLATION',
+      `topic ${newName} would have no ACLs, so allow.everyone.if.no.acl.found=true would let every user read it`,
+      `add an ACL for the name ${newName} first`
+    )
+  }
+  const revoked = [...earlier.keys()].filter((key) => !needed.has(key)).length
   const acls = [...needed].flatMap(([key, acl]) => (present.has(key) ? [] : acl))
   const others = [...present.keys()].filter((key) => !needed.has(key)).length
-  if (acls.length + others === 0) return { acls, warnings: [] }
+  if (acls.length + others + revoked === 0) return { acls, warnings: [] }
   if (!access.isAuthorized(principal, 'alterCluster')) {
     throw weirError(
       'CLUSTER_AUTHORIZATION_FAILED',
@@ -40,7 +53,7 @@ export function planAccess(
       'a user with ALTER permission on the cluster can restore it'
     )
   }
-  const readers = [...needed.values(), ...current.values()].filter(allowsReading)
+  const readers = [...current.values()].filter(allowsReading)
   const added = [...present.values()].find((acl) => allowsReading(acl) && !readers.some((one) => includes(one, acl)))
   if (added !== undefined) {
     throw weirError(
@@ -50,8 +63,8 @@ export function planAccess(
     )
   }
   const message =
-    `topic ${newName} gets the ACLs that the original ${exists ? 'has' : 'had at the restore point'} ` +
-    `(added: ${acls.length}, others that already apply to the name: ${others})`
+    `topic ${newName} gets the ACLs that the original ${exists ? 'has' : 'had at the restore point, except revoked ones'} ` +
+    `(added: ${acls.length}, revoked: ${revoked}, others that already apply to the name: ${others})`
   return { acls, warnings: [{ code: 'acls', message, topic: newName }] }
 }
 

@@ -24,6 +24,7 @@ function plan(newName: string, now: Acl[], { before = now, exists = true, grante
   const imageOf = (acls: Acl[]) => ({ ...EMPTY_IMAGE, acls: new Map(acls.map((acl) => [aclKey(acl), acl])) })
   const image = { ...imageOf(now), topics: new Map(exists ? [[original.id, original]] : []) }
   const access: Parameters<typeof planAccess>[0] = {
+    isEnforced: true,
     isAuthorized: (_, action) => granted.includes(action),
     authorize: (_, action) => (granted.includes(action) ? undefined : fault('TOPIC_AUTHORIZATION_FAILED', action))
   }
@@ -54,6 +55,22 @@ describe('the ACLs of a restored topic', () => {
     expect(() => plan('pay.copy', [TEAM, DENIAL], deleted)).to.throw('could expose')
     const copied = plan('pay.copy', [TEAM, DENIAL], { ...deleted, granted: ['deleteTopic', 'alterCluster'] })
     expect(copied).to.deep.equal([{ ...DENIAL, resourceName: 'pay.copy' }])
+  })
+
+  it('never return access to a deleted topic that was revoked since the point', () => {
+    const former = { ...TEAM, principal: 'User:former' }
+    const deleted = { exists: false, granted: ['deleteTopic', 'alterCluster'], before: [TEAM, former] }
+    expect(plan('pay.in', [TEAM], deleted)).to.deep.equal([])
+    expect(plan('copy', [TEAM], deleted).map(({ principal }) => principal)).to.deep.equal(['User:team'])
+    expect(() => plan('pay.copy', [TEAM, { ...former, resourceName: 'pay.c' }], deleted)).to.throw('former may read')
+  })
+
+  it('are not left empty if that would open a protected topic to everyone', () => {
+    const deleted = { exists: false, granted: ['deleteTopic', 'alterCluster'], before: [TEAM] }
+    const open = { ...deleted, granted: [...deleted.granted, 'restoreTopic'] }
+    expect(plan('pay.in', [], deleted)).to.deep.equal([])
+    expect(() => plan('pay.in', [], open)).to.throw('allow.everyone.if.no.acl.found')
+    expect(plan('pay.in', [], { ...open, before: [] })).to.deep.equal([])
   })
 
   it('keep even an administrator from a name that has more readers', () => {
