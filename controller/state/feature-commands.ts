@@ -57,7 +57,7 @@ export function finalizeUpgrade(image: MetadataImage, command: FinalizeUpgrade):
   const { level, validateOnly } = command
   const reply = { previousLevel: image.featureLevel, level }
   if (level === image.featureLevel) return accept(reply, [])
-  const error = checkLevelRange(image, level) ?? checkNodes(image, command)
+  const error = checkLevelRange(image, level) ?? checkRestore(image) ?? checkNodes(image, command)
   const records: MetadataRecord[] = [...dropIneffectiveSettings(image, level), { kind: 'featureLevel', level }]
   if (image.featureLevel < JOB_TOPIC_LEVEL && level >= JOB_TOPIC_LEVEL) {
     for (const { id: topicId, partitions } of image.topics.values())
@@ -81,6 +81,16 @@ function checkLevelRange(image: MetadataImage, level: number): Err | undefined {
   return err(
     'INVALID_UPDATE_VERSION',
     `cannot lower the feature level from ${image.featureLevel} to ${level}, because a finalized level is permanent`
+  )
+}
+
+/** The steps of a restore depend on the level, so a broker that continued at another one could skip topics. */
+function checkRestore({ restore }: MetadataImage): Err | undefined {
+  if (restore?.state !== 'metadata') return undefined
+  return err(
+    'INVALID_UPDATE_VERSION',
+    'cannot finalize while a restore is creating its topics',
+    'retry when they exist'
   )
 }
 

@@ -2,6 +2,7 @@
 // command can be repeated.
 
 import { errFrom, fault, valueOf, type Fault } from '../../src/base/error-code.ts'
+import { BACKUP_DAMAGE } from '../../src/base/loss-text.ts'
 import { currentBackup, upkeepOf } from '../../src/metadata/backup.ts'
 import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -132,7 +133,7 @@ export function recordRestoreLoss(image: MetadataImage, command: RecordRestoreLo
   // therefore permit no replica to truncate its log.
   const leaderEpoch = Math.min(gaps.length, PARTITION_LOSSES_MAX - 1)
   const loss = { topicId, partition, leaderEpoch, fromOffset: firstLostOffset, toOffset, brokerId }
-  const records: MetadataRecord[] = lossRecords(image, { ...loss, cause: 'disk-fault' })
+  const records: MetadataRecord[] = lossRecords(image, { ...loss, cause: 'disk-fault', detail: BACKUP_DAMAGE })
   if (toOffset > fromOffset && image.featureLevel >= TOPIC_RESTORE_LEVEL) {
     records.push({ kind: 'restoreGap', topicId, partition, fromOffset, toOffset })
     // An earlier leader may have the real batches. It removes them when it takes its role in the new epoch.

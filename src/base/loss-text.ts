@@ -2,6 +2,9 @@
 
 import type { TopicPartition } from './topic-partition.ts'
 
+/** The detail of a loss whose records a restore has skipped. */
+export const BACKUP_DAMAGE = 'backup-damage'
+
 /** `toOffset` is exclusive. An offset is -1 if it is unknown. */
 interface LostRange {
   readonly fromOffset: number
@@ -16,14 +19,14 @@ export function offsetsText({ fromOffset, toOffset }: LostRange): string {
 }
 
 export function lossText(
-  loss: TopicPartition & LostRange & { readonly cause: string; readonly leaderEpoch: number }
+  loss: TopicPartition &
+    LostRange & { readonly cause: string; readonly detail?: string | undefined; readonly leaderEpoch: number }
 ): string {
   const { topic, partition, toOffset, cause, leaderEpoch } = loss
   if (partition < 0) return 'committed records of further deleted topics were lost'
-  return (
-    `committed records at ${offsetsText(loss)} of ${topic}:${partition} ${toOffset < 0 ? 'may have been' : 'were'} lost ` +
-    `${cause === 'disk-fault' ? 'to a disk fault' : 'in an unclean election'} (leader epoch ${leaderEpoch})`
-  )
+  const lost = `committed records at ${offsetsText(loss)} of ${topic}:${partition} ${toOffset < 0 ? 'may have been' : 'were'} lost`
+  if (loss.detail === BACKUP_DAMAGE) return `${lost} in a restore from a damaged backup`
+  return `${lost} ${cause === 'disk-fault' ? 'to a disk fault' : 'in an unclean election'} (leader epoch ${leaderEpoch})`
 }
 
 const JOB_LOSS_REASONS: Readonly<Record<string, string>> = {

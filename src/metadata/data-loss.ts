@@ -28,6 +28,8 @@ export interface DataLoss {
   /** The broker whose log showed these offsets. */
   readonly brokerId: number
   readonly cause: DataLossCause
+  /** Refines `cause`, because earlier releases present any other cause as an unclean election. */
+  readonly detail?: string
   readonly acknowledged: boolean
 }
 
@@ -82,8 +84,8 @@ function compareLosses(a: DataLoss, b: DataLoss): number {
 
 /** Returns the record that stores a loss. It is readable text, because the history of release 0.3 shows it as it is. */
 export function storeLossRecord(loss: DataLoss): ConfigRecord {
-  const { fromOffset, toOffset, brokerId, cause, acknowledged } = loss
-  const value = `from=${fromOffset} to=${toOffset} broker=${brokerId} cause=${cause}`
+  const { fromOffset, toOffset, brokerId, cause, detail, acknowledged } = loss
+  const value = `from=${fromOffset} to=${toOffset} broker=${brokerId} cause=${cause}${detail ? ` detail=${detail}` : ''}`
   return { ...removeLossRecord(loss), value: acknowledged ? `${value} acknowledged` : value }
 }
 
@@ -100,6 +102,7 @@ export function isLossRecord({ scope, name }: ConfigRecord): boolean {
 export function decodeLoss(key: string, value: string): DataLoss {
   const [, topic = '', partition, leaderEpoch, topicId = ''] = key.split(':')
   const fields = new Map(value.split(' ').map((field) => field.split('=') as [string, string | undefined]))
+  const detail = fields.get('detail')
   return {
     topic,
     topicId,
@@ -109,6 +112,7 @@ export function decodeLoss(key: string, value: string): DataLoss {
     toOffset: Number(fields.get('to') ?? -1),
     brokerId: Number(fields.get('broker') ?? -1),
     cause: fields.get('cause') === 'disk-fault' ? 'disk-fault' : 'unclean-election',
+    ...(detail !== undefined && { detail }),
     acknowledged: fields.has('acknowledged')
   }
 }

@@ -30,8 +30,10 @@ export async function checkPoint(preflight: Preflight, listed: ListedPoint): Pro
   const check = { ...preflight, depth: 'existence', pace: () => Promise.resolve() } as const
   const found = await findDamage(check, listed).catch(asDamage)
   const isUnreadable = found instanceof ObjectStoreError
-  const isAwaited = ({ key }: BackupDamage) => check.waitsForPacks === true && key.endsWith('.pack')
-  if (!isUnreadable && (check.acceptsLoss || (found.damagedTiers.size === 0 && found.damage.every(isAwaited))))
+  if (
+    !isUnreadable &&
+    (check.acceptsLoss || found.damage.length === 0 || (check.waitsForPacks && lacksOnlyPacks(found)))
+  )
     return found
   const earlier = await findEarlierPoint(check, listed)
   const remedies = [
@@ -45,6 +47,10 @@ export async function checkPoint(preflight: Preflight, listed: ListedPoint): Pro
     `the restore point of ${timeText(listed.timeMs)} is damaged: ${reason}`,
     remedies.join(', or ')
   )
+}
+
+export function lacksOnlyPacks({ damage, damagedTiers }: CheckedPoint): boolean {
+  return damagedTiers.size === 0 && damage.every(({ key }) => key.endsWith('.pack'))
 }
 
 async function findDamage(check: PointCheck, { key }: ListedPoint): Promise<CheckedPoint> {

@@ -6,15 +6,16 @@ import type { Bucket } from '../../../src/archive/bucket.ts'
 import { archiveIdOf } from '../../../src/archive/keys.ts'
 import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { bucketUrlFault } from '../../../src/base/bucket-url.ts'
-import { fault, throwIf, weirError, type Fault } from '../../../src/base/error-code.ts'
+import { fault, throwIf, weirError, WeirError, type Fault } from '../../../src/base/error-code.ts'
 import { principalText, type Principal } from '../../../src/base/principal.ts'
+import { exactTimeText } from '../../../src/base/time-text.ts'
 import { encodeJoined } from '../../../src/metadata/codec.ts'
 import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import { checkItemCount } from '../../../src/metadata/item-limit.ts'
 import { REMOTE_LEVEL } from '../../../src/metadata/remote.ts'
-import { epochCeiling, isRestoring, TOPIC_RESTORE_LEVEL } from '../../../src/metadata/restore.ts'
+import { epochCeiling, isRestoring, TOPIC_RESTORE_LEVEL, type TopicSource } from '../../../src/metadata/restore.ts'
 import { isReservedName, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type {
@@ -26,9 +27,17 @@ import type {
 } from '../../../src/rpc/messages.ts'
 import type { LogManager } from '../../log/log-manager.ts'
 import { isExcluded } from '../backup/selection.ts'
+import { absentTopicError, undeleteAdvice } from './absent-topic.ts'
 import { singleTopic } from './metadata-steps.ts'
-import { checkLaterRounds, checkPoint, type CheckedPoint } from './preflight.ts'
-import { alterRestore, isRunning, measureProgress, WHOLE_CLUSTER, type RestoreDependencies } from './restore-calls.ts'
+import { checkLaterRounds, checkPoint, lacksOnlyPacks, type CheckedPoint } from './preflight.ts'
+import {
+  alterRestore,
+  damageRemedy,
+  isRunning,
+  measureProgress,
+  WHOLE_CLUSTER,
+  type RestoreDependencies
+} from './restore-calls.ts'
 import { planRestore, planTopicRestore, requireTopics } from './restore-plan.ts'
 import { selectTopics } from './restored-topics.ts'
 import { selectOwnPoint, selectPoint } from './select-point.ts'
@@ -60,14 +69,22 @@ export class RestoreAdmin {
     throwIf(
       bucketUrlFault(request.url) ??
         [...request.topics, ...request.downloadedTopics].map(topicNameFault).find(Boolean) ??
-        checkFeatureLevel(deps.image(), REMOTE_LEVEL, 'a restore') ??
-        (request.acceptLoss ? checkFeatureLevel(deps.image(), TOPIC_RESTORE_LEVEL, '--accept-loss') : undefined)
+        checkFeatureLevel(deps.image(), REMOTE_LEVEL, 'a restore')
     )
     const url = request.url.replace(/\/$/, '')
     const topics = [...new Set(request.topics)].sort()
     const { warnings, ...checked } = await this.#findPoint({ ...request, url })
     const { damage, point } = checked
     requireTopics(point, topics)
+    const unskippable = request.acceptLoss
+      ? checkFeatureLevel(deps.image(), TOPIC_RESTORE_LEVEL, 'skipping damaged objects')
+      : undefined
+    // Release 0.4 cannot store gaps. A partition can wait for a higher level only if it lacks nothing but packs.
+    if (!lacksOnlyPacks(checked) || request.downloadedTopics.length > 0) throwIf(unskippable)
+    if (unskippable !== undefined) {
+      const message = `${unskippable.message}, so a damaged partition will wait; ${damageRemedy(deps.image())}`
+      warnings.push({ code: 'feature-level', message, topic: '' })
+    }
     const downloadedTopics = this.#chooseDownloads(checked, request)
     const plan = this.#plan(point, topics, downloadedTopics)
     await alterRestore(deps, {
@@ -84,7 +101,7 @@ export class RestoreAdmin {
           (sum, { partitions, replicationFactor }) => sum + partitions * replicationFactor,
           0
         ),
-        acceptsLoss: request.acceptLoss === true,
+        acceptsLoss: request.acceptLoss === true && unskippable === undefined,
         downloadedTopics,
         validateOnly: request.dryRun,
         principal: principalText(principal),
@@ -112,8 +129,9 @@ export class RestoreAdmin {
     if (internal !== undefined) throw weirError('INVALID_TOPIC_EXCEPTION', `topic ${internal} is internal`)
     const existing = topicByName(deps.image(), newName)
     const taken = weirError('TOPIC_ALREADY_EXISTS', `topic ${newName} already exists`, 'choose another name with --as')
+    if (existing?.source?.isDone) return await this.#repeatFinished(request, newName, existing.source)
     const running = existing?.source
-    if (existing !== undefined && running?.isDone !== false) throw taken
+    if (existing !== undefined && running === undefined) throw taken
     const { damage, original, point, unpublished } = await this.#findTopic({
       ...request,
       atMs: request.atMs ?? running?.pointTimeMs,
@@ -139,7 +157,37 @@ export class RestoreAdmin {
         host: principal.host
       }
     })
-    return { ...plan, acls: acls.length, damage, warnings: [...unpublished, ...plan.warnings, ...warnings] }
+    const undelete = undeleteAdvice(image, request.topic).map((message) => ({
+      code: 'undelete',
+      message,
+      topic: request.topic
+    }))
+    return {
+      ...plan,
+      acls: acls.length,
+      damage,
+      warnings: [...unpublished, ...plan.warnings, ...warnings, ...undelete]
+    }
+  }
+
+  /** Succeeds only if the request selects the same point again, because the topic has no records of a later one. */
+  async #repeatFinished(
+    request: RestoreTopicRequest,
+    name: string,
+    source: TopicSource
+  ): Promise<RestoreClusterResponse> {
+    const message = `topic ${name} already exists, and its restore from the point of ${exactTimeText(source.pointTimeMs)} has finished`
+    const hint = 'to restore again, delete it or choose another name with --as'
+    const found = await this.#findTopic({ ...request, acceptLoss: true }).catch((error: unknown) => {
+      if (!(error instanceof WeirError) || error.name === 'REQUEST_TIMED_OUT') throw error
+    })
+    // A request without consent must not succeed on a topic that lacks records.
+    const hasConsent = request.acceptLoss || !source.acceptsLoss
+    if (found?.original.id !== source.sourceTopicId || found.point.timeMs !== source.pointTimeMs || !hasConsent)
+      throw weirError('TOPIC_ALREADY_EXISTS', message, hint)
+    const plan = planTopicRestore(found.point, { ...found.original, name }, this.#deps.image())
+    const warnings = [{ code: 'finished', message: `${message}; ${hint}`, topic: name }]
+    return { ...plan, damage: source.acceptsLoss ? found.damage : [], warnings }
   }
 
   /** With an empty name, describes the restore of the cluster. */
@@ -223,7 +271,7 @@ export class RestoreAdmin {
       const listed = await selectOwnPoint(this.#deps.image(), bucketOf, atMs)
       const check = { bucket: bucketOf(archiveIdOf(listed.key)), bucketOf, acceptsLoss, pause: this.#pause }
       const { damage, point } = await checkPoint({ ...check, topics: [topic], omitsInternal: true }, listed)
-      requireTopics(point, [topic])
+      if (!point.image.topicIdByName.has(topic)) throw await absentTopicError(check, listed, this.#deps.image(), topic)
       const original = selectTopics(point, [topic]).find(({ name }) => name === topic)
       if (original !== undefined && !isExcluded(point.image, original))
         return { damage, original, point, unpublished: await checkLaterRounds(check, listed, atMs) }

@@ -98,7 +98,10 @@ export function firstProblems(problems: readonly BackupProblem[]): BackupProblem
 /** Returns the remedy for damaged records. */
 export function damageRemedy({ featureLevel }: MetadataImage): string {
   if (featureLevel >= TOPIC_RESTORE_LEVEL) return DAMAGE_REMEDY
-  return 'put the object back, or give up the rest of the partition by setting remote.backup.enable=false on the topic'
+  return (
+    'put the object back, or run `weir cluster upgrade finalize` and repeat the restore with --accept-loss, ' +
+    'or give up the rest of the partition by setting remote.backup.enable=false on the topic'
+  )
 }
 
 /** Returns a problem for each topic restore that cannot continue, because the bucket grows until it ends. */

@@ -77,7 +77,7 @@ async function list(run: CommandRun, { topic, all }: ListOptions): Promise<void>
   }
   if (total > losses.length) run.note(`${total - losses.length} more losses are not listed; select them with --topic`)
   if (losses.some(({ acknowledged }) => !acknowledged)) {
-    run.note('`weir explain TOPIC:PARTITION` says how to export the records and acknowledge the loss')
+    run.note('`weir explain TOPIC:PARTITION` says how to recover the records and acknowledge the loss')
   }
 }
 
@@ -111,7 +111,7 @@ function lossTable(losses: readonly DataLoss[]): string {
       loss.partition,
       loss.leaderEpoch,
       offsetsText(loss),
-      loss.cause,
+      loss.detail ?? loss.cause,
       loss.brokerId,
       loss.acknowledged ? 'yes' : 'no'
     ])

@@ -67,10 +67,10 @@ async function restoreCluster(run: CommandRun, options: ClusterOptions): Promise
   try {
     draft = await admin.restoreCluster({ ...asked, acceptLoss, validateOnly: true })
   } catch (error) {
-    if (acceptLoss || !(error instanceof WeirError) || error.name !== 'INVALID_REQUEST') throw error
+    if (!canBeDamage(error)) throw error
     // The broker checks only existence, so --accept-loss could skip more records than its error names.
     const lossy = await admin.restoreCluster({ ...asked, acceptLoss: true, validateOnly: true }).catch(() => undefined)
-    if (lossy === undefined) throw error
+    if (lossy === undefined) return await failWithDamage(run, error, await findMissing(run, admin, asked))
     const all = await tryVerify(run, admin, { ...asked, archiveId: lossy.archiveId, atMs: lossy.point.timeMs, depth })
     if (all?.intact !== false) throw error
     return await rejectDamaged(run, all)
@@ -131,16 +131,34 @@ async function tryVerify(
   }
 }
 
+function canBeDamage(error: unknown): boolean {
+  return error instanceof WeirError && error.name === 'INVALID_REQUEST'
+}
+
+/** A failure here must not replace the error that it is meant to explain. */
+function findMissing(run: CommandRun, admin: Admin, options: VerifyBackupOptions) {
+  return followVerification(run, admin, options).catch(() => undefined)
+}
+
+function failWithDamage(
+  run: CommandRun,
+  error: unknown,
+  { damage = [], earlierPoint, omittedDamage }: Partial<BackupVerification> = {}
+): Promise<ExitCode> {
+  if (damage.length === 0) return run.fail(error)
+  run.io.note(damageText({ damage, omittedDamage: omittedDamage ?? 0 }))
+  return run.fail(error, { damage, omittedDamage, earlierPoint })
+}
+
 function rejectDamaged(run: CommandRun, found: BackupVerification): Promise<ExitCode> {
-  const { damage, earlierPoint, omittedDamage, point } = found
-  run.io.note(damageText(found))
+  const { earlierPoint, point } = found
   const earlier = earlierPoint ? `restore an intact point with --at ${pointText(earlierPoint)}, ` : ''
   const error = weirError(
     'INVALID_REQUEST',
     `the restore point of ${pointText(point)} is damaged, and nothing was changed`,
     `put the objects back, ${earlier}or skip these records with --accept-loss`
   )
-  return run.fail(error, { damage, omittedDamage, earlierPoint })
+  return failWithDamage(run, error, found)
 }
 
 /** A consumer would stop at a corrupt object of a tier that stays in the bucket. A download skips it. */
@@ -155,16 +173,30 @@ async function restoreTopic(
   run: CommandRun,
   name: string,
   options: SharedOptions & { readonly as?: string }
-): Promise<void> {
+): Promise<ExitCode> {
   const { acceptLoss = false, as: newName = name, at, dryRun = false } = options
   const { admin } = await run.connect({ timeoutMs: run.timeoutOr(BUCKET_TIMEOUT_MS) })
-  const plan = await admin.restoreTopic(name, { newName, atMs: at, acceptLoss, validateOnly: dryRun })
-  if (dryRun) {
-    await run.print({ ...plan, dryRun }, () => topicPlanText(plan) + DRY_RUN)
-    return
+  const asked = { newName, atMs: at }
+  let plan: RestorePlan
+  try {
+    plan = await admin.restoreTopic(name, { ...asked, acceptLoss, validateOnly: dryRun })
+  } catch (error) {
+    if (!canBeDamage(error)) throw error
+    // Unlike a verification, this needs no permission on the cluster.
+    const lossy = await admin
+      .restoreTopic(name, { ...asked, acceptLoss: true, validateOnly: true })
+      .catch(() => undefined)
+    return await failWithDamage(run, error, lossy ?? (await findMissing(run, admin, { topics: [name], atMs: at })))
+  }
+  const finished = plan.warnings.find(({ code }) => code === 'finished')
+  if (finished !== undefined) run.note(finished.message)
+  if (dryRun || finished !== undefined) {
+    await run.print({ ...plan, dryRun }, () => (finished ? 'nothing was changed\n' : topicPlanText(plan) + DRY_RUN))
+    return EXIT.success
   }
   run.io.note(topicPlanText(plan))
   await followRestore(run, admin, newName)
   const renamed = newName === name ? '' : ` as ${newName}`
   await run.print({ ...plan, dryRun }, () => `restored topic ${name}${renamed}\n${acceptLoss ? SEE_LOSSES : ''}`)
+  return EXIT.success
 }

@@ -269,7 +269,10 @@ const LOSS_QUERY = shape<DataLossQuery>({ topic: STRING, partition: INTEGER, inc
 /** A misspelled key would select more losses. The other keys of a listed loss are ignored, so it can be passed back. */
 const LOSS_SELECTION = shape<{ all?: boolean; topic?: string; partition?: number; leaderEpoch?: number }>(
   { all: BOOLEAN, topic: STRING, partition: INTEGER, leaderEpoch: INTEGER },
-  { unknownKeys: 'reject', ignored: ['topicId', 'fromOffset', 'toOffset', 'brokerId', 'cause', 'acknowledged'] }
+  {
+    unknownKeys: 'reject',
+    ignored: ['topicId', 'fromOffset', 'toOffset', 'brokerId', 'cause', 'detail', 'acknowledged']
+  }
 )
 const JOB_LOSS_FILTER = { topic: STRING, partition: INTEGER, group: STRING }
 const JOB_LOSS_QUERY = shape<JobLossQuery>({ ...JOB_LOSS_FILTER, includeAcknowledged: BOOLEAN })

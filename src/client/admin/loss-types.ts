@@ -18,6 +18,8 @@ export interface DataLoss extends TopicPartition {
   readonly brokerId: number
   /** `unclean-election` or `disk-fault`. */
   readonly cause: string
+  /** A more exact cause: `backup-damage` if a restore skipped the records. Later releases may add values. */
+  readonly detail?: string | undefined
   readonly acknowledged: boolean
 }
 

@@ -1,6 +1,6 @@
 // Tells which records and jobs were lost, and which records the replicas disagree about. This module performs no I/O.
 
-import { conflictText, jobLossText, lossText } from '../../base/loss-text.ts'
+import { BACKUP_DAMAGE, conflictText, jobLossText, lossText } from '../../base/loss-text.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { DataLoss, Finding, JobLoss, LogConflict } from '../types.ts'
 import { groupBy } from './findings.ts'
@@ -35,16 +35,31 @@ export function assessJobLosses(losses: readonly JobLoss[]): Finding[] {
 
 function lossFinding(losses: readonly DataLoss[]): Finding {
   const { topic, partition } = losses[0]!
+  const skipped = losses.filter(({ detail }) => detail === BACKUP_DAMAGE)
+  const texts = losses.map((loss) => sentence(lossText(loss)))
+  const steps: string[] = []
+  // A restore pads the offsets that it knows.
+  if (skipped.length < losses.length || skipped.some(({ toOffset }) => toOffset < 0))
+    texts.push('New records may reuse offsets that were lost from the end of the log.')
+  if (skipped.length > 0) {
+    steps.push(
+      'Putting the objects back does not add the skipped records to this topic. If you need them, restore another ' +
+        'point or an intact copy of the bucket into a new topic or cluster, or send them again.'
+    )
+  }
+  if (skipped.length < losses.length) {
+    steps.push(
+      'If a replica still had the records, it keeps them for a limited time: on each broker of the partition, ' +
+        'see `weir log quarantine DATA_DIR` and `weir log export DIR`.'
+    )
+  }
   return {
     code: 'data-loss',
     severity: 'error',
     topic,
     partitions: [partition],
-    message: `${losses.map((loss) => sentence(lossText(loss))).join(' ')} New records may reuse offsets that were lost from the end of the log.`,
-    nextStep:
-      'If a replica still had the records, it keeps them for a limited time: on each broker of the partition, ' +
-      'see `weir log quarantine DATA_DIR` and ' +
-      `\`weir log export DIR\`. Then run ${command('loss acknowledge', `${topic}:${partition}`)}.`
+    message: texts.join(' '),
+    nextStep: `${steps.join(' ')} Then run ${command('loss acknowledge', `${topic}:${partition}`)}.`
   }
 }
 

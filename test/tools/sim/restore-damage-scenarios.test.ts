@@ -300,6 +300,26 @@ describe('a restore from a damaged or shared bucket', function () {
       expect(failure).to.include('--accept-loss')
     }))
 
+  it('begins with acceptLoss at feature level 3, and loses only the missing pack once the level is 4', () =>
+    restoreScenario(LEVEL_3, async (old) => {
+      for (const name of ['t', 'intact']) await old.weir.admin.createTopic({ name, partitions: 1 })
+      await upload(old, 'first', 'second', 'third')
+      await produce(old.weir, 'intact', ['a'])
+      await old.destroy()
+      damage(old, 'second ', 'delete')
+      const { cluster, weir } = await old.addCluster('r', LEVEL_3)
+      const heal = old.store.inject({ kind: 'denied', affects: () => cluster.image!.restore !== undefined })
+      const { warnings } = await weir.admin.restoreCluster({ from: BUCKET_URL, acceptLoss: true })
+      expect(warnings.map(({ code }) => code)).to.include('feature-level')
+      expect(await weir.admin.finalizeUpgrade().catch(String)).to.include('restore is creating')
+      heal()
+      expect(await restore(weir, { acceptLoss: true }).catch(String)).to.match(/has stopped.*upgrade finalize/)
+      expect(await contents(weir, 'intact')).to.have.length(1)
+      await weir.admin.finalizeUpgrade()
+      await restore(weir, { acceptLoss: true })
+      expect(await contents(weir, 't')).to.deep.equal(['t-0@0=first', 't-0@2=third'])
+    }))
+
   it('passes a missing pack at feature level 3 as release 0.4 does, and records the loss', () =>
     restoreScenario(LEVEL_3, async (old) => {
       await old.weir.admin.createTopic({ name: 't', partitions: 1 })
@@ -308,7 +328,6 @@ describe('a restore from a damaged or shared bucket', function () {
       await old.destroy()
       damage(old, 'second ', 'delete')
       const next = await old.addCluster('r', LEVEL_3)
-      expect(await restore(next.weir, { acceptLoss: true }).catch(String)).to.include('level 4')
       expect(await restore(next.weir).catch(String)).to.match(/has stopped.*remote.backup.enable=false/)
       await next.weir.admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'remote.backup.enable': 'false' } })
       await restore(next.weir)

@@ -94,6 +94,13 @@ describe('a topic restore', function () {
       expect(await contents(weir, 'copy')).to.deep.equal(['copy-0@1=second'])
       expect(dataLosses(cluster.image!)[0]).to.include({ topic: 'copy', fromOffset: 0, toOffset: 1 })
       expect(await stopped()).to.equal(undefined)
+      const [loss] = (await admin.listDataLosses()).losses
+      expect(loss).to.include({ cause: 'disk-fault', detail: 'backup-damage' })
+      const finding = (await admin.explain({ topic: 'copy' })).findings.find(({ code }) => code === 'data-loss')!
+      expect(finding.message + finding.nextStep)
+        .to.include('damaged backup')
+        .and.not.match(/quarantine|reuse|disk|epoch/)
+      expect(await admin.acknowledgeDataLosses(loss!)).to.deep.equal({ acknowledged: 1 })
       const reloaded = new MetadataDelta(EMPTY_IMAGE)
       for (const bytes of encodeRecords(recordsOf(recoveredImage(cluster.image!, 1e8))))
         reloaded.replay(decodeRecord(bytes))
@@ -101,6 +108,32 @@ describe('a topic restore', function () {
       expect(gaps).to.deep.equal([{ partition: 0, fromOffset: 0, toOffset: 1 }])
       expect(source).to.include({ acceptsLoss: true, isDone: true, pointTimeMs: atMs })
     }))
+
+  for (const isPurged of [false, true]) {
+    it(`offers the last point of a ${isPurged ? 'purged' : 'deleted'} topic, and can be repeated when it is done`, () =>
+      restoreScenario({ brokers: 1 }, async ({ backUp, weir }) => {
+        const { admin } = weir
+        const write = async (name: string, count: number) => {
+          await admin.createTopic({ name, partitions: 1 })
+          for (let index = 0; index < count; index++) await produce(weir, name, ['a']).then(() => backUp())
+        }
+        await write('before', 8)
+        await write('t', 2)
+        await admin.deleteTopic('t')
+        if (isPurged) await admin.purgeDeletedTopic('t')
+        await write('after', 9)
+        const hint = await admin.restoreTopic('t').then(String, (error: { hint: string }) => error.hint)
+        expect(hint).to.match(/--at \S+Z/)
+        expect(hint.includes('weir topic undelete t')).to.equal(!isPurged)
+        const atMs = Date.parse(/--at (\S+Z)/.exec(hint)![1]!)
+        const warnings = async () => (await admin.restoreTopic('t', { atMs })).warnings.map(({ code }) => code)
+        expect((await warnings()).includes('undelete')).to.equal(!isPurged)
+        await admin.waitForRestore({ ...COPY, topic: 't' })
+        expect(await warnings()).to.deep.equal(['finished'])
+        expect(await contents(weir, 't')).to.have.length(2)
+        expect(await admin.restoreTopic('t').catch(String)).to.match(/already exists.*restore.*has finished/)
+      }))
+  }
 
   it('counts toward the mutation quota, unless it is a dry run', () =>
     restoreScenario({ brokers: 1 }, async ({ backUp, weir: { admin } }) => {

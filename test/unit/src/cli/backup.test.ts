@@ -5,6 +5,7 @@ import { expect } from 'chai'
 import { damagedOffsets } from '../../../../src/base/backup-text.ts'
 import { weirError } from '../../../../src/base/error-code.ts'
 import { addCluster } from '../../../../src/cli/commands/cluster.ts'
+import { addTopic } from '../../../../src/cli/commands/topic.ts'
 import { assessBucket, assessTopicBackup } from '../../../../src/client/diagnosis/bucket-assessment.ts'
 import type {
   Admin,
@@ -101,7 +102,7 @@ describe('weir cluster restore', () => {
       })
       const { code, err } = await run([addCluster], ['cluster', 'restore', '--from', url, '--yes'], { weir })
       expect(code).to.equal(1)
-      expect(err).to.match(canSkip ? /t +0 +5 to 8 +corrupt[^]*--accept-loss/ : /^error: missing/)
+      expect(err).to.match(canSkip ? /t +0 +5 to 8 +corrupt[^]*--accept-loss/ : /^error: missing/m)
     })
   }
 
@@ -126,6 +127,36 @@ describe('weir cluster restore', () => {
     const slow = await restore('--yes', () => Promise.reject(weirError('REQUEST_TIMED_OUT', 'timed out')))
     expect(slow.started).to.deep.equal([])
   })
+})
+
+describe('a restore that the broker rejects', () => {
+  for (const command of ['topic restore t', `cluster restore --from ${url}`]) {
+    for (const canSkip of [true, false]) {
+      it(`lists ${canSkip ? 'skippable' : 'fatal'} damage in the JSON of ${command}`, async () => {
+        const plan = {
+          ...POINT,
+          sourceClusterId: 'c',
+          topics: [],
+          users: 0,
+          acls: 0,
+          warnings: [],
+          damage: DAMAGED.damage
+        }
+        const respond = ({ acceptLoss, validateOnly }: Partial<RestoreOptions> = {}) =>
+          acceptLoss && validateOnly && canSkip
+            ? Promise.resolve(plan)
+            : Promise.reject(weirError('INVALID_REQUEST', 'missing'))
+        const weir = new FakeWeir({
+          verifyBackup: () => Promise.resolve(DAMAGED),
+          restoreCluster: respond,
+          restoreTopic: (_, options) => respond(options)
+        })
+        const { code, json } = await run([addCluster, addTopic], `${command} --format json`.split(' '), { weir })
+        expect(code).to.equal(1)
+        expect(json()).to.deep.include({ damage: DAMAGED.damage })
+      })
+    }
+  }
 })
 
 describe('the state of the backup', () => {

@@ -29,7 +29,7 @@ const COLUMNS: readonly Column<DataLoss>[] = [
   },
   { header: 'From offset', numeric: true, cell: ({ fromOffset }) => formatOffset(fromOffset) },
   { header: 'To offset', numeric: true, cell: ({ toOffset }) => formatOffset(toOffset - 1) },
-  { header: 'Cause', secondary: true, cell: ({ cause }) => cause.replaceAll('-', ' ') }
+  { header: 'Cause', secondary: true, cell: ({ cause, detail }) => (detail ?? cause).replaceAll('-', ' ') }
 ]
 
 export function LossCard() {
@@ -76,8 +76,8 @@ function AcknowledgeDialog({ loss, onClose }: { readonly loss: DataLoss; readonl
       onClose={onClose}
     >
       <p>
-        The loss then no longer makes the cluster unhealthy, and stays in the history. No records are restored. If you
-        need them, export them from the quarantine of the brokers before it expires.
+        The loss then no longer makes the cluster unhealthy, and stays in the history. No records are restored.
+        {loss.detail === undefined && ' If you need them, export them from the quarantine of the brokers before it expires.'}
       </p>
     </ConfirmDialog>
   )

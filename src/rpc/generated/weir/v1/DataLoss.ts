@@ -12,6 +12,8 @@ export interface DataLoss {
   'brokerId'?: (number);
   'cause'?: (string);
   'acknowledged'?: (boolean);
+  'detail'?: (string);
+  '_detail'?: "detail";
 }
 
 export interface DataLoss__Output {
@@ -24,4 +26,6 @@ export interface DataLoss__Output {
   'brokerId': (number);
   'cause': (string);
   'acknowledged': (boolean);
+  'detail'?: (string);
+  '_detail'?: "detail";
 }
