@@ -3,6 +3,7 @@
 
 import type { Weir } from '../../../src/client/types.ts'
 import { ClusterCheckers } from './checkers/cluster-checkers.ts'
+import { unreadableSpans } from './checkers/restore-damage.ts'
 import { SimCluster, type SimClusterOptions } from './cluster.ts'
 import { KafkaClient } from './kafka-client.ts'
 import { ProcessLifetime } from './process-lifetime.ts'
@@ -50,7 +51,7 @@ export function bucketScenario(
   act: (scenario: BucketScenario) => Promise<void>
 ): Promise<void> {
   const world = new World(options.seed ?? 1)
-  const checkers: ClusterCheckers[] = []
+  const checkers = new Map<SimCluster, ClusterCheckers>()
   const until: BucketScenario['until'] = async (holds, withinMs = 60_000) => {
     if (await world.until(holds, withinMs, 100)) return
     throw new Error(`timed out after ${withinMs} ms waiting for ${String(holds)}`)
@@ -60,7 +61,7 @@ export function bucketScenario(
     const cluster = new SimCluster(world, { controllers: 1, ...own, brokerConfig })
     // A low limit on open files lets a broker accept only a few Kafka connections.
     for (const { disk } of cluster.brokers) disk.openFilesMax = Infinity
-    if (own.isChecked !== false) checkers.push(new ClusterCheckers(cluster))
+    if (own.isChecked !== false) checkers.set(cluster, new ClusterCheckers(cluster))
     cluster.start()
     await until(() => cluster.isFullyUp)
     return { cluster, weir: await cluster.connect() }
@@ -77,6 +78,9 @@ export function bucketScenario(
         KafkaClient.connect(network, { host: 'kafka', lifetime: new ProcessLifetime('kafka') }, kafkaAddress),
       until
     })
-    for (const one of checkers) one.checkAtEnd()
+    for (const [{ image }, one] of checkers) {
+      if (image !== undefined) one.replication.losses.unreadable = await unreadableSpans(image, network.objectStore)
+      one.checkAtEnd()
+    }
   })
 }

@@ -253,8 +253,7 @@ describe('a restore from a damaged or shared bucket', function () {
       await upload(old, 'first', 'second', 'third', 'fourth')
       await old.destroy()
       const putBack = damage(old, 'fourth ', 'flip')
-      // The checkers reject a substitute with the epoch of a batch that was ever written, even if it was truncated.
-      const next = await old.addCluster('r', { isChecked: false })
+      const next = await old.addCluster('r')
       expect(await restore(next.weir).catch(String)).to.include('offsets 3 to 3')
       const former = next.cluster.leaderOf('t')
       former.kill()

@@ -46,8 +46,8 @@ export interface StoreFault {
 export class SimObjectStore {
   /** The objects, keyed by URL. A test may remove or damage them. */
   readonly objects = new Map<string, Uint8Array>()
-  /** True once a read has found that a test has removed or changed an object. */
-  hasServedDamage = false
+  /** The objects that a test has changed, as a read has found them. A removed one is empty. */
+  readonly servedDamage = new Map<string, Uint8Array>()
   readonly #deleted = new Set<string>()
   /** The original content of the objects that `damage` has changed, until they are stored or deleted. */
   readonly damaged = new Map<string, Uint8Array>()
@@ -64,7 +64,7 @@ export class SimObjectStore {
   readonly #random: Random
   readonly #faults = new Set<StoreFault>()
   /** Every object that was ever stored. */
-  readonly #written = new Map<string, Uint8Array>()
+  readonly written = new Map<string, Uint8Array>()
 
   constructor(world: World) {
     this.#world = world
@@ -183,12 +183,12 @@ export class SimObjectStore {
 
   #put(request: StoreRequest, bytes: Uint8Array): void {
     const { host, url } = request
-    if (Buffer.compare(this.#written.get(url) ?? bytes, bytes) !== 0) {
+    if (Buffer.compare(this.written.get(url) ?? bytes, bytes) !== 0) {
       this.#world.fail('bucket', `O1: ${host} reuses a key for other content: ${url}`)
     }
     for (const listener of this.onChange) listener(request)
     this.damaged.delete(url)
-    this.#written.set(url, bytes.slice())
+    this.written.set(url, bytes.slice())
     this.objects.set(url, bytes)
   }
 
@@ -202,8 +202,9 @@ export class SimObjectStore {
 
   #get(url: string, range: ObjectRange | undefined, fault: StoreFault['kind'] | undefined): Uint8Array {
     const object = this.objects.get(url)
-    const written = this.#deleted.has(url) ? undefined : this.#written.get(url)
-    if (written && (object === undefined || Buffer.compare(written, object) !== 0)) this.hasServedDamage = true
+    const written = this.#deleted.has(url) ? undefined : this.written.get(url)
+    if (written && (object === undefined || Buffer.compare(written, object) !== 0))
+      this.servedDamage.set(url, new Uint8Array(object ?? []))
     if (object === undefined) throw new ObjectStoreError('missing', '404 NoSuchKey')
     const bytes = new Uint8Array(object.subarray(range?.position, range && range.position + range.length))
     this.downloadedBytes += bytes.length

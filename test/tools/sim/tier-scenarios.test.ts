@@ -754,8 +754,7 @@ describe('segments in an earlier archive', () => {
       await world.sleep(3_000)
       const originals = objects()
       await weir.admin.alterConfigs(CLUSTER, { set: { 'remote.backup.retention.ms': '20000' } })
-      // The checkers have not seen the restored records being produced.
-      const side = await addCluster('x', { isChecked: false, brokerConfig: { 'remote.storage.url': 's3://side' } })
+      const side = await addCluster('x', { brokerConfig: { 'remote.storage.url': 's3://side' } })
       await side.weir.admin.restoreCluster({ from: BUCKET_URL })
       await side.weir.admin.waitForRestore()
       await weir.admin.deleteTopic(topic, { purge: true })

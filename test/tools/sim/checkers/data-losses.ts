@@ -1,6 +1,7 @@
 // Decides whether a loss of committed records is within the fault model (docs/internals/fault-model.md), and which
 // losses the cluster may and must report. All exemptions from the durability invariants are in this file.
 
+import type { ObjectSpan } from '../../../../src/archive/walk.ts'
 import { topicSetting } from '../../../../src/config/resolver.ts'
 import { partitionLosses, type DataLoss } from '../../../../src/metadata/data-loss.ts'
 import { DISK_FAULT_LEVEL, LINEAGE_LEVEL } from '../../../../src/metadata/feature-level.ts'
@@ -22,6 +23,8 @@ import {
 const CLOCK_RATE_MAX = 1.006
 
 export class DataLosses {
+  /** What a restore could not read. The swarm restores only points that pass verification, and leaves this empty. */
+  unreadable: readonly ObjectSpan[] = []
   /** The names (`topic-partition`) of the partitions that may have lost acknowledged records. */
   readonly lossy = new Set<string>()
   /** The reasons for which a faulty disk has been allowed to lose records. */
@@ -206,10 +209,15 @@ export class DataLosses {
     return this.#histories.of(partition).isLossUndetectable
   }
 
-  wasPossible({ leaderEpoch, partition: index, toOffset, topicId }: DataLoss): boolean {
-    const { image, network } = this.#cluster
-    const isFromRestore = leaderEpoch < (image?.topics.get(topicId)?.restored?.leaderEpoch ?? -1)
-    if (isFromRestore) return network?.objectStore.hasServedDamage === true
+  wasPossible({ fromOffset, leaderEpoch, partition: index, toOffset, topicId }: DataLoss): boolean {
+    const { gaps = [], restored } = this.#cluster.image?.topics.get(topicId) ?? {}
+    if (leaderEpoch < (restored?.leaderEpoch ?? -1)) {
+      const spans = this.unreadable.filter((span) => span.topicId === topicId && span.partition === index)
+      const isDamagedIn = (from: number, to: number) =>
+        spans.some((span) => span.fromOffset < to && span.toOffset > from)
+      const starts = gaps.flatMap((gap) => (gap.partition === index ? gap.fromOffset : []))
+      return isDamagedIn(fromOffset, toOffset) && starts.every((start) => isDamagedIn(start, start + 1))
+    }
     const { doubtfulEpoch, hadUncleanElection, isLossy, mayReportLoss } = this.#histories.of({ topicId, index })
     return isLossy || hadUncleanElection || mayReportLoss || (toOffset < 0 && leaderEpoch >= doubtfulEpoch)
   }

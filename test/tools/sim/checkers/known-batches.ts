@@ -3,6 +3,7 @@
 
 import { checkBatch, partitionLeaderEpoch } from '../../../../src/records/batch.ts'
 import { crc32c } from '../../../../src/records/crc32c.ts'
+import { isLossPadding, isSubstituteMarker } from '../../../../src/records/padding.ts'
 import { LogScanner, type BatchView } from './log-scanner.ts'
 import type { FilesView } from './observed-cluster.ts'
 
@@ -11,6 +12,7 @@ interface BatchSummary {
   readonly next: number
   readonly epoch: number
   readonly sum: number
+  readonly isSubstitute: boolean
   /** The name of the replica from which the batch was read. */
   readonly from: string
 }
@@ -23,16 +25,21 @@ export class KnownBatches {
   readonly #written = new Map<number, BatchSummary>()
   /** Every batch that was ever below a high watermark, keyed by offset. */
   readonly #committed = new Map<number, BatchSummary>()
+  /** The substitutes in a restore's committed gaps. They may differ only from originals that were never committed. */
+  readonly #substitutes = new Map<number, BatchSummary>()
+  readonly #isInGap: (base: number, next: number) => boolean
 
-  constructor(fail: (what: string) => void) {
+  constructor(fail: (what: string) => void, isInGap: (base: number, next: number) => boolean) {
+    this.#isInGap = isInGap
     this.#fail = fail
   }
 
   addWritten(batch: BatchSummary): void {
     const replica = batch.from
     const key = batch.base * EPOCHS + batch.epoch
-    const known = this.#written.get(key)
-    if (known === undefined) this.#written.set(key, batch)
+    const written = batch.isSubstitute && this.#isInGap(batch.base, batch.next) ? this.#substitutes : this.#written
+    const known = written.get(key)
+    if (known === undefined) written.set(key, batch)
     else if (known.sum !== batch.sum) {
       this.#fail(
         `${replica}: the batch at offset ${batch.base} in epoch ${batch.epoch} differs from the batch on ${known.from}`
@@ -118,7 +125,15 @@ export class ReplicaLogReader {
     const corruption = this.#isFirst ? checkBatch(bytes, 0, bytes.length) : undefined
     if (corruption !== undefined)
       this.#fail(`${this.#replica}: restarted with a corrupt batch at offset ${base}: ${corruption}`)
-    const batch = { base, next, epoch: partitionLeaderEpoch(bytes), sum: crc32c(bytes), from: this.#replica }
+    const isSubstitute = isLossPadding(bytes) || isSubstituteMarker(bytes)
+    const batch = {
+      base,
+      next,
+      epoch: partitionLeaderEpoch(bytes),
+      sum: crc32c(bytes),
+      isSubstitute,
+      from: this.#replica
+    }
     if (batch.epoch < this.#epoch) {
       this.#fail(`${this.#replica}: the leader epoch decreased from ${this.#epoch} to ${batch.epoch} at offset ${base}`)
     }

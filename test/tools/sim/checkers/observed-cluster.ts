@@ -11,7 +11,6 @@ export interface ObservedCluster {
     readonly coverage: Pick<Coverage, 'reached'>
     readonly nowMs?: number
   }
-  readonly network?: { readonly objectStore: { readonly hasServedDamage: boolean } }
   readonly controllers: readonly ControllerNode[]
   readonly brokers: readonly BrokerNode[]
   /** The latest committed image that any controller has applied. */

@@ -87,9 +87,11 @@ export class PartitionHistories {
     if (ofTopic === undefined) this.#histories.set(topicId, (ofTopic = []))
     let history = ofTopic[index]
     if (history === undefined) {
-      const knownBatches = new KnownBatches((what) => {
-        this.fail(what)
-      })
+      const isInGap = (base: number, next: number) => {
+        const { gaps = [] } = this.#cluster.image?.topics.get(topicId) ?? {}
+        return gaps.some((gap) => gap.partition === index && gap.fromOffset <= base && next <= gap.toOffset)
+      }
+      const knownBatches = new KnownBatches((what) => this.fail(what), isInGap)
       history = {
         leaders: new Map(),
         followerEpochs: new Map(),

@@ -44,8 +44,6 @@ export async function damageUnnoticed(
     world.note('nemesis', step, `${damage} ${url}: ${isKept ? 'kept' : 'undone'}`)
     world.coverage.reached(`bucket: damage ${isKept ? 'passes' : 'fails'} verification`)
   }
-  // What verification has read must not excuse a loss that the restore records.
-  store.hasServedDamage = false
 }
 
 async function passes(

@@ -161,10 +161,12 @@ export class RestoreRun {
     )
     const copied = new Set(copies.map(({ id }) => writes.originOf(id)?.source))
     const { endOffset, isStale } = this.#cuts.get(input)!
+    // The copier may have read beyond a stale input. The restore must then have moved it back to exactly the end.
+    const copiedEnd = ([...input.records.values()].findLast(({ id }) => copied.has(id))?.offset ?? -1) + 1
+    const wasMovedBack = isStale === true && copiedEnd > endOffset && committedOffset === endOffset
     for (const record of input.records.values()) {
-      // A stale input lacks these records, so they cannot be copied a second time.
-      if (isStale === true && record.offset >= endOffset) break
-      const [isCopied, isConsumed] = [copied.has(record.id), record.offset < committedOffset]
+      const isCopied = copied.has(record.id)
+      const isConsumed = record.offset < (wasMovedBack ? copiedEnd : committedOffset)
       if (isCopied === isConsumed || !(isCopied || input.isRequired(record))) continue
       this.#fail(
         `the copier is at ${input.name}@${committedOffset}, but offset ${record.offset} has ${isCopied ? 'a' : 'no'} copy`
