@@ -3,6 +3,7 @@
 import { Bucket, type BucketConfig, type BucketFault, type BucketPorts } from '../../src/archive/bucket.ts'
 import { readIdentity } from '../../src/archive/identity.ts'
 import { archiveIdOf } from '../../src/archive/keys.ts'
+import { noop } from '../../src/base/async.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { currentArchive, type Archive } from '../../src/metadata/remote.ts'
@@ -17,6 +18,8 @@ export interface WritableArchive {
 export class Archives {
   /** The value of remote.storage.url, which may be empty. */
   readonly url: string
+  /** Called whenever a read through any bucket of this broker finds an object missing or corrupt. */
+  onDamage: (key: string) => void = noop
   readonly #ports: BucketPorts
   readonly #config: BucketConfig
   readonly #image: () => MetadataImage
@@ -110,7 +113,7 @@ export class Archives {
   async withBuckets<T>(use: (open: (url: string) => Bucket) => Promise<T>): Promise<T> {
     const opened = new Map<string, Bucket>()
     try {
-      return await use((url) => getOrCreate(opened, url, () => new Bucket(this.#ports, this.#config, url)))
+      return await use((url) => getOrCreate(opened, url, () => this.#open(url)))
     } finally {
       for (const bucket of opened.values()) bucket.close()
     }
@@ -121,8 +124,12 @@ export class Archives {
     for (const bucket of this.#buckets.values()) bucket.close()
   }
 
+  #open(url: string): Bucket {
+    return new Bucket(this.#ports, this.#config, url, (key) => this.onDamage(key))
+  }
+
   #bucketAt(url: string): Bucket {
-    const bucket = getOrCreate(this.#buckets, url, () => new Bucket(this.#ports, this.#config, url))
+    const bucket = getOrCreate(this.#buckets, url, () => this.#open(url))
     if (this.#isClosed) bucket.close()
     return bucket
   }

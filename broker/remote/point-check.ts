@@ -24,6 +24,8 @@ export interface PointCheck extends Pick<Walk, 'depth' | 'downloads' | 'pace' | 
   readonly topics: readonly string[]
   /** Leaves out the internal topics, which only a restore of the cluster needs. */
   readonly omitsInternal?: boolean
+  /** Gets the key of each damaged object and of the point, because a tier object's key does not say who needs it. */
+  readonly onDamage?: (key: string) => void
 }
 
 export function withTopicName(image: MetadataImage | undefined, damage: Damage): BackupDamage {
@@ -57,7 +59,13 @@ export async function openPoint(check: PointCheck, key: string): Promise<OpenedP
     ...(selected && { topicIds: new Set(selected.map(({ id }) => id)) })
   }
   const unknownTopic = image && topics.find((name) => !image.topicIdByName.has(name))
-  return { image, unknownTopic, objects: walkPoint(walk, key) }
+  async function* objects(): AsyncGenerator<Needed> {
+    for await (const needed of walkPoint(walk, key)) {
+      if (needed.damage !== undefined) for (const one of [key, needed.key]) check.onDamage?.(one)
+      yield needed
+    }
+  }
+  return { image, unknownTopic, objects: objects() }
 }
 
 /** Tries points at doubling distances, and then bisects, because consecutive points share a damaged object. */

@@ -17,9 +17,10 @@ import { Delegate } from '../remote/backup/delegation.ts'
 import { NOT_COORDINATING, takeLastPoint } from '../remote/backup/last-point.ts'
 import { inspectLogs } from '../remote/backup/log-changes.ts'
 import { BackupParticipant, type ParticipantDependencies } from '../remote/backup/participant.ts'
-import { atBackupCoordinator } from '../remote/backup/routing.ts'
+import { atBackupCoordinator, atVerifyingBroker } from '../remote/backup/routing.ts'
 import { backupCoordinatorOf } from '../remote/backup/selection.ts'
 import { BackupStatus } from '../remote/backup/status.ts'
+import { SuspectQueue } from '../remote/backup/suspects.ts'
 import { VerifyJobs } from '../remote/backup/verify-jobs.ts'
 import { TransferSlots } from '../remote/tier/transfer-slots.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
@@ -39,13 +40,16 @@ interface BackupBackends {
 }
 
 export function createBackup(ports: Ports, membership: ClusterMembership, backends: BackupBackends) {
-  const deps = dependenciesOf(ports, membership, backends)
+  const common = dependenciesOf(ports, membership, backends)
+  const suspects = new SuspectQueue(common)
+  const deps = { ...common, suspects }
+  deps.archives.onDamage = (key) => suspects.report(key)
   let coordinator: BackupCoordinator | undefined
   let isClosed = false
   const delegate = new Delegate(deps)
   const participant = new BackupParticipant(deps)
   const status = new BackupStatus(deps, () => coordinator)
-  const jobs = new VerifyJobs(deps, (key) => coordinator?.maintenance.verifier.suspect(key))
+  const jobs = new VerifyJobs(deps)
   membership.metadata.subscribe((_delta, _previous, next) => {
     const archive = currentArchive(next)
     const archiveId = archive && !isClosed && backupCoordinatorOf(next) === deps.brokerId ? archive.id : undefined
@@ -80,11 +84,7 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
       return atBackupCoordinator(deps, caller, { method: methods.backups.describeBackup, request: {}, local })
     },
     verify: (request: VerifyBackupRequest, caller: RoutedCaller) =>
-      atBackupCoordinator(deps, caller, {
-        method: methods.backups.verifyBackup,
-        request,
-        local: () => jobs.poll(request)
-      }),
+      atVerifyingBroker(deps, caller, request, () => jobs.poll(request)),
     problems: () => coordinator?.healthProblems ?? [],
     warnings: () => coordinator?.healthWarnings ?? [],
     close: () => {
@@ -93,6 +93,7 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
       delegate.close()
       participant.close()
       jobs.close()
+      suspects.close()
     }
   }
 }
@@ -101,7 +102,7 @@ function dependenciesOf(
   { clock, logger, metrics, onInternalError, random, timers }: Ports,
   { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link, live, metadata }: ClusterMembership,
   { archives, coordinators, memory, replicas }: BackupBackends
-): ParticipantDependencies {
+): Omit<ParticipantDependencies, 'suspects'> {
   return {
     clock,
     timers,
@@ -118,8 +119,8 @@ function dependenciesOf(
       if (await new MetadataBarrier({ calls: adminCalls, clock, timers, image }).catchUp(NODE)) return image()
       throw weirError('NOT_CONTROLLER', 'no active controller responds')
     },
-    commit: (round, damagedKeys = []) => {
-      const request = { ...round, damagedKeys, brokerId, brokerEpoch: brokerEpoch() }
+    commit: (round, keys = []) => {
+      const request = { ...round, keys, brokerId, brokerEpoch: brokerEpoch() }
       return link.call(methods.brokerLink.commitBackup, request, COMMIT_TIMEOUT_MS, { isIdempotent: true })
     },
     pause: () => yieldToEventLoop(timers),

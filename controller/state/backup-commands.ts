@@ -19,7 +19,7 @@ import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 const KEY_LENGTH_MAX = 200
-const UPKEEP_ROLES = ['next-floor', 'identity', 'damage']
+const UPKEEP_ROLES = ['next-floor', 'identity', 'damage', 'older-damage', 'suspect', 'checked', 'scan']
 
 export interface CommitBackup extends RoundRef {
   readonly kind: 'commitBackup'
@@ -28,7 +28,7 @@ export interface CommitBackup extends RoundRef {
   readonly archiveId: string
   /** See CommitBackupRequest. */
   readonly role: string
-  readonly damagedKeys?: readonly string[]
+  readonly keys?: readonly string[]
 }
 
 export function commitBackup(image: MetadataImage, command: CommitBackup): CommandResult<undefined> {
@@ -59,17 +59,23 @@ export function commitBackup(image: MetadataImage, command: CommitBackup): Comma
 }
 
 function saveUpkeep(image: MetadataImage, command: CommitBackup): CommandResult<undefined> {
-  const { damagedKeys = [], role, sequence, timeMs } = command
+  const { keys = [], role, sequence, timeMs } = command
   const unsupported = checkFeatureLevel(image, UPKEEP_LEVEL, 'recording the upkeep of the backup')
   if (unsupported !== undefined) return errFrom(unsupported)
   const state = currentBackup(image)
   if (state === undefined) return err('INVALID_UPDATE_VERSION', 'the archive has no backup round')
-  if (damagedKeys.length > DAMAGED_KEYS_MAX || damagedKeys.some(({ length }) => length > KEY_LENGTH_MAX))
+  if (keys.length > DAMAGED_KEYS_MAX || keys.some(({ length }) => length > KEY_LENGTH_MAX))
     return err('INVALID_REQUEST', `expected at most ${DAMAGED_KEYS_MAX} keys of ${KEY_LENGTH_MAX} characters`)
   const upkeep = { ...upkeepOf(state) }
   if (role === 'identity') upkeep.createdMs = timeMs
-  else if (role === 'damage') upkeep.damagedKeys = damagedKeys
+  else if (role === 'damage') upkeep.damagedKeys = keys
+  else if (role === 'older-damage') upkeep.olderKeys = keys
+  else if (role === 'suspect') upkeep.suspectKeys = [...new Set([...upkeep.suspectKeys, ...keys])]
+  else if (role === 'checked') upkeep.suspectKeys = upkeep.suspectKeys.filter((key) => !keys.includes(key))
+  else if (role === 'scan') Object.assign(upkeep, { scanCursor: keys[0] ?? '', scanStartMs: timeMs })
   else upkeep.nextFloorSequence = Math.max(upkeep.nextFloorSequence, sequence)
+  if (upkeep.suspectKeys.length > DAMAGED_KEYS_MAX)
+    return err('INVALID_UPDATE_VERSION', `at most ${DAMAGED_KEYS_MAX} objects can wait for their verification`)
   return save({ ...state, upkeep })
 }
 

@@ -44,11 +44,13 @@ export class Bucket {
   readonly #ports: BucketPorts
   readonly #config: BucketConfig
   readonly #faults = new Map<BucketOperation, BucketFault>()
+  readonly #onDamage: ((key: string) => void) | undefined
   #store: ObjectStore | undefined
   #isVersioned = false
 
-  /** Performs no I/O. `url` must have passed `bucketUrlFault`. */
-  constructor(ports: BucketPorts, config: BucketConfig, url: string) {
+  /** Performs no I/O. `url` must have passed `bucketUrlFault`. `onDamage` gets each missing or corrupt key. */
+  constructor(ports: BucketPorts, config: BucketConfig, url: string, onDamage?: (key: string) => void) {
+    this.#onDamage = onDamage
     this.url = url.replace(/\/$/, '')
     this.#ports = ports
     this.#config = config
@@ -148,6 +150,7 @@ export class Bucket {
       if (!(error instanceof ObjectStoreError)) throw error
       const { code } = error
       const message = `cannot ${operation} ${this.url}/${key}: ${error.message}`
+      if (operation === 'get' && (code === 'missing' || code === 'corrupt')) this.#onDamage?.(key)
       if (code === 'missing') this.#faults.delete(operation)
       else {
         const lastMs = clock.wallMs()

@@ -10,7 +10,7 @@ export interface RoundRef {
 }
 
 export const UPKEEP_LEVEL = 4
-/** Every round's record repeats the damaged keys. */
+/** Every round's record repeats the lists of keys, so each has this limit. */
 export const DAMAGED_KEYS_MAX = 100
 
 /** What verification, repair and expiry must remember across a failover. */
@@ -21,6 +21,24 @@ export interface BackupUpkeep {
   readonly nextFloorSequence: number
   /** Objects of the newest point or the tiers. A check of existence would not find a flipped bit again. */
   readonly damagedKeys: readonly string[]
+  /** Damaged objects that only older points need, and the markers of points that reach such objects in a tier. */
+  readonly olderKeys: readonly string[]
+  /** Objects that a broker could not read, and that no pass has checked yet. */
+  readonly suspectKeys: readonly string[]
+  /** The position of an unfinished content scan, or empty. */
+  readonly scanCursor: string
+  /** When that scan began, or -1 if it has left something out. */
+  readonly scanStartMs: number
+}
+
+const NO_UPKEEP: BackupUpkeep = {
+  createdMs: -1,
+  nextFloorSequence: 0,
+  damagedKeys: [],
+  olderKeys: [],
+  suspectKeys: [],
+  scanCursor: '',
+  scanStartMs: -1
 }
 
 export interface BackupState {
@@ -48,7 +66,7 @@ export function backupRecord(whole: BackupState | undefined): BackupRecord {
 }
 
 export function upkeepOf(state: BackupState | undefined): BackupUpkeep {
-  return state?.upkeep ?? { createdMs: -1, nextFloorSequence: 0, damagedKeys: [] }
+  return state?.upkeep ?? NO_UPKEEP
 }
 
 /** Returns undefined until a round has been committed in the current archive. */

@@ -207,7 +207,15 @@ const backup = struct<Omit<BackupState, 'upkeep'>>({
   newest: optional(round),
   floor: optional(round)
 })
-const backupUpkeep = struct<BackupUpkeep>({ createdMs: offset, nextFloorSequence: offset, damagedKeys: listOf(text) })
+const backupUpkeep = struct<BackupUpkeep>({
+  createdMs: offset,
+  nextFloorSequence: offset,
+  damagedKeys: listOf(text),
+  olderKeys: listOf(text),
+  suspectKeys: listOf(text),
+  scanCursor: text,
+  scanStartMs: offset
+})
 const tierHead = struct<TierHead>({
   sequence: offset,
   root: optional(objectRef),

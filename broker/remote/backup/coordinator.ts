@@ -93,6 +93,10 @@ export class BackupCoordinator {
     return this.#requests.add()
   }
 
+  checkSuspects(): void {
+    if (this.#delegatedFindings === undefined) this.maintenance.checkSuspects()
+  }
+
   #hurry(): void {
     const dueMs = this.#deps.clock.monotonicMs() + GATHER_MS
     this.#boundary.cancel(this.#timer)
@@ -114,6 +118,7 @@ export class BackupCoordinator {
   #schedule(dueMs: () => number): Timer {
     const remainingMs = () => Math.max(Math.ceil(dueMs() - this.#deps.clock.monotonicMs()), 0)
     return this.#boundary.after(Math.min(remainingMs(), START_MS), () => {
+      this.checkSuspects()
       if (remainingMs() > 0) this.#timer = this.#schedule(dueMs)
       else this.#boundary.spawn(this.#run())
     })
@@ -151,11 +156,16 @@ export class BackupCoordinator {
     const retryMs = Math.min(RETRY_FIRST_MS * 2 ** this.#failures, RETRY_MAX_MS)
     const hasPoint = problems.length === 0 || problems.some(({ code }) => code === STALE)
     this.#timer = this.#schedule(() =>
-      hasPoint ? startMs + this.#intervalMs : endMs + Math.min(retryMs, this.#intervalMs)
+      hasPoint ? startMs + this.#pauseAfter(startMs) : endMs + Math.min(retryMs, this.#intervalMs)
     )
     this.#requests.finishRound(problems)
     if (this.#requests.isWaiting) this.#hurry()
     this.#maintain()
+  }
+
+  /** A repair can take several rounds. After new damage they follow at once, and then at doubling distances. */
+  #pauseAfter(startMs: number): number {
+    return Math.min(Math.max(startMs - this.maintenance.verifier.damagedMs, START_MS), this.#intervalMs)
   }
 
   #maintain(): void {

@@ -14,18 +14,28 @@ export const UPLOAD_MS = 30_000
 /** The limit for an upload that makes progress. It allows for the last packs of a round on a very slow link. */
 export const ROUND_MAX_MS = 3_600_000
 
+export interface Suspects {
+  /** The suspects that are not in the metadata. A pass deletes those that it has checked. */
+  readonly keys: Set<string>
+  /** Has the next pass read an object, or walk the point of a marker. Returns false if too many are waiting. */
+  report(key: string): boolean
+  /** Has the next pass read the objects that are known to be damaged, because they may have been put back. */
+  recheckKnown(): void
+}
+
 export interface BackupDependencies
   extends Pick<Ports, 'clock' | 'timers' | 'random' | 'logger' | 'metrics' | 'onInternalError'> {
   readonly brokerId: number
   readonly config: BrokerConfig
   readonly archives: Archives
+  readonly suspects: Suspects
   readonly brokerCalls: BrokerCalls
   readonly image: () => MetadataImage
   /** Resolves with metadata that has every change that was committed before the call. Rejects with WeirError. */
   readonly currentImage: () => Promise<MetadataImage>
   readonly commit: (
-    round: Omit<CommitBackupRequest, 'brokerId' | 'brokerEpoch' | 'damagedKeys'>,
-    damagedKeys?: readonly string[]
+    round: Omit<CommitBackupRequest, 'brokerId' | 'brokerEpoch' | 'keys'>,
+    keys?: readonly string[]
   ) => Promise<unknown>
   /** Limits the memory of all verifications of this broker. */
   readonly downloads: NonNullable<Walk['downloads']>

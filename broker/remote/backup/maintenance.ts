@@ -5,6 +5,7 @@ import { ErrorBoundary } from '../../../src/error-boundary.ts'
 import { currentBackup, upkeepOf } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { BackupFindings, BackupProblem } from '../../../src/rpc/messages.ts'
+import type { WritableArchive } from '../archives.ts'
 import { DAMAGE_MAX, withTopicName } from '../point-check.ts'
 import { ContentScan } from './content-scan.ts'
 import { openArchive, type BackupDependencies } from './dependencies.ts'
@@ -44,6 +45,9 @@ export class BackupMaintenance {
   readonly #handedOver = new WeakSet<Damage>()
   readonly #startMs: number
   #repairCursor = 0
+  /** A failed pass waits for the next round, and a round that ends during a pass needs another one. */
+  #hasPassFailed = false
+  #isPassOwed = false
 
   constructor(deps: BackupDependencies, archiveId: string, rounds: Rounds) {
     this.#deps = deps
@@ -52,8 +56,11 @@ export class BackupMaintenance {
     this.#startMs = deps.clock.monotonicMs()
     this.#boundary = new ErrorBoundary(deps, { task: 'backup maintenance' })
     this.verifier = new BackupVerifier(deps, rounds)
-    this.#sweeper = new BackupSweeper(deps, this.verifier.walk('structure'), (key) => this.verifier.suspect(key))
-    this.#scan = new ContentScan(deps, this.verifier)
+    this.#sweeper = new BackupSweeper(deps, this.verifier.walk('structure'))
+    this.#scan = new ContentScan(deps, this.verifier, (step, error) => {
+      if (error === undefined) this.#failures.delete(step)
+      else this.#fail(step, error)
+    })
     this.#repairIdentity = identityRepair(deps, archiveId)
     this.#hasInherited = currentBackup(deps.image()) !== undefined || deps.image().remote.heads.size > 0
   }
@@ -81,6 +88,8 @@ export class BackupMaintenance {
     const damage = this.verifier.damage('current').slice(0, PROBLEMS_MAX)
     const reasons = this.#failuresOf('verify')
     if (reasons.length === 0 && this.isUnverified) reasons.push('the objects of the backup have not been verified yet')
+    if (reasons.length === 0 && this.verifier.hasSuspects && (this.#hasPassFailed || this.verifier.isOverBudget))
+      reasons.push('objects that a broker could not read have not been verified yet')
     return [
       ...damage.map((one) => damageProblem(image, one)),
       ...reasons.map((message) => ({ code: 'unverified', topic: '', message }))
@@ -123,15 +132,30 @@ export class BackupMaintenance {
     this.#start('identity', () => this.#attempt('identity', this.#repairIdentity))
     const archive = this.#deps.archives.writable
     if (archive?.id !== this.#archiveId) return
-    this.#start('verify', async () => {
-      await this.#attempt('sweep', () => this.#sweeper.run(archive))
-      await this.#verify()
-    })
+    this.#isPassOwed = true
+    this.#sweepAndVerify(archive)
     for (const step of ['scanAll', 'scanNew'] as const)
       this.#start(step, () => this.#attempt(step, () => this.#scan[step]()))
   }
 
+  /** Starts a pass between two rounds if one is needed. */
+  checkSuspects(): void {
+    const archive = this.#deps.archives.writable
+    if (archive?.id !== this.#archiveId || this.#hasPassFailed) return
+    if (this.#isPassOwed) this.#sweepAndVerify(archive)
+    else if (this.verifier.hasSuspects) this.#start('verify', () => this.#verify())
+  }
+
+  #sweepAndVerify(archive: WritableArchive): void {
+    this.#start('verify', async () => {
+      await this.#attempt('sweep', () => this.#sweeper.run(archive))
+      this.#isPassOwed = false
+      await this.#verify()
+    })
+  }
+
   #verify(): Promise<void> {
+    this.#hasPassFailed = false
     return this.#attempt('verify', async () => this.verifier.run(await openArchive(this.#deps, this.#archiveId)))
   }
 
@@ -146,10 +170,16 @@ export class BackupMaintenance {
     try {
       if ((await task()) !== false) this.#failures.delete(step)
     } catch (error) {
-      const { code, message } = problemOf(error)
-      if (step === 'verify') this.verifier.invalidate()
-      if (code === 'bucket') this.#failures.set(step, { count: (this.#failures.get(step)?.count ?? 0) + 1, message })
+      this.#fail(step, error)
     }
+  }
+
+  #fail(step: Step, error: unknown): void {
+    const { code, message } = problemOf(error)
+    if (code === 'bucket') this.#failures.set(step, { count: (this.#failures.get(step)?.count ?? 0) + 1, message })
+    if (step !== 'verify') return
+    this.verifier.invalidate()
+    this.#hasPassFailed = true
   }
 
   /** A single failure is not reported, because the step is repeated after the next round. */

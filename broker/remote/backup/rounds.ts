@@ -102,12 +102,14 @@ export class Rounds {
   }
 
   async #run(archive: WritableArchive, mayBePartial: boolean): Promise<readonly BackupProblem[]> {
-    const { clock, currentImage } = this.#deps
+    const { archives, clock, currentImage } = this.#deps
     const before = await currentImage()
     const state = currentBackup(before)
     const next = { archiveId: archive.id, sequence: (state?.latest.sequence ?? 0) + 1 }
     if (state?.newest !== undefined) await this.#ensurePublished(archive, state.newest)
     if (this.#hasBucketFailed) await this.#checkBucket(archive, next)
+    // An idle round sends no request. It must fail too, so that another broker takes over the maintenance.
+    if (archives.isReadable(archive.id) === false) await archives.verify(archive.id)
     const { leaders, problems: leaderless } = leadersOf(before)
     if (isRestoring(before)) return [RESTORING]
     if (leaderless.length > 0 && !mayBePartial) return leaderless

@@ -30,17 +30,14 @@ export function sweepPeriodMs({ config }: BackupDependencies): number {
 export class BackupSweeper {
   readonly #deps: BackupDependencies
   readonly #walk: Walk
-  readonly #suspect: (key: string) => void
   #sweptMs = -Infinity
   /** The packs that had unused bytes in the last sweep. Most of them are unused altogether by the next one. */
   #partlyUsed = new Set<string>()
   #sparsePacks: string[] = []
 
-  /** `suspect` is called for the objects that seem to be damaged. */
-  constructor(deps: BackupDependencies, walk: Walk, suspect: (key: string) => void) {
+  constructor(deps: BackupDependencies, walk: Walk) {
     this.#deps = deps
     this.#walk = walk
-    this.#suspect = suspect
   }
 
   /** Returns the packs that the next round should stop using. */
@@ -65,7 +62,7 @@ export class BackupSweeper {
   async #expire(archive: WritableArchive, old: RoundRef, newest: RoundRef): Promise<RoundRef> {
     const { clock, commit, config, currentImage } = this.#deps
     const listed = await listPoints(archive.bucket, archive.id)
-    if (!listed.some(({ sequence }) => sequence >= newest.sequence)) this.#suspect(newest.key)
+    if (!listed.some(({ sequence }) => sequence >= newest.sequence)) this.#deps.suspects.report(newest.key)
     const image = await currentImage()
     const sequenceMax = Math.min(newest.sequence, pinnedSequence(image))
     const { nextFloorSequence } = upkeepOf(currentBackup(image))
@@ -99,7 +96,7 @@ export class BackupSweeper {
       // A damaged index or page hides objects that later points need.
       if (oldest.isComplete) await deleteExpired(archive, floor.sequence, [...sizes.keys()].filter(isGarbage))
     }
-    for (const key of unseen) this.#suspect(key)
+    for (const key of unseen) this.#deps.suspects.report(key)
     this.#sparsePacks = [...partlyUsed].filter((key) => this.#partlyUsed.has(key)).sort()
     this.#partlyUsed = partlyUsed
   }
@@ -109,9 +106,7 @@ export class BackupSweeper {
     let isComplete = true
     for await (const { bytes, damage, key, position } of walkRound(this.#walk, round.key)) {
       getOrCreate(ranges, key, () => new Map()).set(position, bytes)
-      if (damage === undefined) continue
-      isComplete = false
-      this.#suspect(key)
+      if (damage !== undefined) isComplete = false
     }
     return { ranges, isComplete }
   }

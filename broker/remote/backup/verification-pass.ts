@@ -1,5 +1,7 @@
-// One check of the existence of everything that the latest round, the newest point, the tiers and the floor need.
+// One check of the existence of everything that the latest round, the newest point, the tiers and the floor need, and
+// of the points in between that may be damaged.
 
+import { parseMarkerKey, sequenceOfBackupKey, type ListedPoint } from '../../../src/archive/backup/keys.ts'
 import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
 import { listPoints, readRound } from '../../../src/archive/backup/point.ts'
 import { archiveIdOf, parseTierKey } from '../../../src/archive/keys.ts'
@@ -24,14 +26,18 @@ import type { Archives, WritableArchive } from '../archives.ts'
 export const FINDINGS_MAX = 10_000
 /** A scope is checked as a whole. This one has the backup's objects, and each tier has the scope of its partition. */
 export const BACKUP_SCOPE = ''
+/** A pass walks this many points between the floor and the newest, the latest first, because they expire last. */
+const OLDER_POINTS_MAX = 8
 
-/** `older` means that only the floor or a deleted topic needs the object. */
-type Age = 'current' | 'older'
+/** `older` means that only an older point or a deleted topic needs the object. */
+export type Age = 'current' | 'older'
 
 export interface ScopeFindings {
   readonly topicId: string
   readonly damage: Readonly<Record<Age, Damage[]>>
   readonly archiveIds: Readonly<Record<Age, Set<string>>>
+  /** The markers of the points between the floor and the newest through which a tier's damage was found. */
+  readonly olderPoints: Set<string>
   /** False if an object that refers to tier objects could not be read. */
   hasAllArchives: boolean
 }
@@ -41,15 +47,22 @@ export function scopeOf(key: string): string {
   return tier === undefined ? BACKUP_SCOPE : partitionKey(tier)
 }
 
+function sequenceOf(key: string): number {
+  return sequenceOfBackupKey(key) ?? parseMarkerKey(key)?.sequence ?? -1
+}
+
 function noFindings(topicId: string): ScopeFindings {
   const archiveIds = { current: new Set<string>(), older: new Set<string>() }
-  return { topicId, damage: { current: [], older: [] }, archiveIds, hasAllArchives: true }
+  return { topicId, damage: { current: [], older: [] }, archiveIds, olderPoints: new Set(), hasAllArchives: true }
 }
 
 /** The methods reject with WeirError or ObjectStoreError. */
 export class VerificationPass {
   /** Keyed by scope. It is complete after `checkBackup`. */
-  readonly tiers = new Map<string, (TierRange & { readonly age: Age })[]>()
+  readonly tiers = new Map<string, (TierRange & { readonly age: Age; readonly marker: string | undefined })[]>()
+  readonly damagedKeys = new Set<string>()
+  /** The leads that a later pass must follow. */
+  readonly skippedLeads: string[] = []
   floorImage: MetadataImage | undefined
   lacksMarker = false
   readonly #archives: Archives
@@ -71,7 +84,8 @@ export class VerificationPass {
     return this.#counts.current > FINDINGS_MAX
   }
 
-  async checkBackup(archive: WritableArchive): Promise<ScopeFindings> {
+  /** `leads` are keys that may be damaged. The first point that has such an object is walked too. */
+  async checkBackup(archive: WritableArchive, leads: readonly string[]): Promise<ScopeFindings> {
     const found = noFindings('')
     const { floor, latest, newest } = currentBackup(this.#image) ?? {}
     const walk = { ...this.#walk, listings: new Map() }
@@ -82,8 +96,41 @@ export class VerificationPass {
       for (const tier of tiersOf(contents)) this.#addTier(tier, age)
       if (key === floor?.key) this.floorImage = contents.image
     }
-    if (newest !== undefined) await this.#collect(this.#marker(archive, newest), found, 'current')
+    if (newest === undefined) return found
+    await walk.pace()
+    const listed = await listPoints(archive.bucket, archive.id)
+    await this.#collect(this.#marker(listed, newest), found, 'current')
+    const between = listed.filter(({ sequence }) => sequence > floor!.sequence && sequence < newest.sequence)
+    await this.#checkOlder(
+      walk,
+      between,
+      leads.filter((key) => sequenceOf(key) > floor!.sequence),
+      found
+    )
     return found
+  }
+
+  async #checkOlder(
+    walk: Walk,
+    points: readonly ListedPoint[],
+    leads: readonly string[],
+    found: ScopeFindings
+  ): Promise<void> {
+    const topics = [...this.#image.topics.values()]
+    const restoring = new Set(topics.flatMap(({ source }) => (source?.isDone === false ? source.pointSequence : [])))
+    const sources = points.flatMap(({ key, sequence }) => (restoring.has(sequence) ? key : []))
+    const walked = new Set<string>()
+    for (const lead of new Set([...sources, ...leads.toSorted((a, b) => sequenceOf(b) - sequenceOf(a))])) {
+      const first = sequenceOf(lead)
+      const key = this.damagedKeys.has(lead) ? undefined : points.find(({ sequence }) => sequence >= first)?.key
+      if (key === undefined || walked.has(key)) continue
+      if (walked.size >= OLDER_POINTS_MAX) this.skippedLeads.push(lead)
+      else {
+        walked.add(key)
+        for (const tier of tiersOf(await this.#collect(walkRound(walk, key), found, 'older')))
+          this.#addTier(tier, 'older', key)
+      }
+    }
   }
 
   async checkTier(scope: string): Promise<ScopeFindings> {
@@ -92,7 +139,7 @@ export class VerificationPass {
     const listings = new Map<string, ReadonlyMap<string, number>>()
     // The versions of a manifest share most of their objects.
     const checked = new Set<string>()
-    for (const { age, from, root, to } of tiers) {
+    for (const { age, from, marker, root, to } of tiers) {
       const skips = (key: string) => {
         if (checked.has(key)) return true
         if ((parseTierKey(key)?.startOffset ?? -1) >= from) checked.add(key)
@@ -103,18 +150,19 @@ export class VerificationPass {
         if (isUnreadable && key.endsWith('.node')) found.hasAllArchives = false
         return isUnreadable
       }
+      const before = found.damage.older.length
       await this.#collect(walkTier({ ...this.#walk, listings, skips }, root, from, to), found, age)
+      if (marker !== undefined && found.damage.older.length > before) found.olderPoints.add(marker)
     }
     return found
   }
 
-  #addTier(tier: TierRange, age: Age): void {
-    getOrCreate(this.tiers, scopeOf(tier.root.key), () => []).push({ ...tier, age })
+  #addTier(tier: TierRange, age: Age, marker?: string): void {
+    getOrCreate(this.tiers, scopeOf(tier.root.key), () => []).push({ ...tier, age, marker })
   }
 
-  async *#marker({ bucket, id }: WritableArchive, newest: RoundRef): AsyncGenerator<Needed> {
-    await this.#walk.pace()
-    const key = (await listPoints(bucket, id)).findLast(({ sequence }) => sequence === newest.sequence)?.key
+  async *#marker(listed: readonly ListedPoint[], newest: RoundRef): AsyncGenerator<Needed> {
+    const key = listed.findLast(({ sequence }) => sequence === newest.sequence)?.key
     const checks = new ObjectChecks(this.#walk)
     if (key === undefined) this.lacksMarker = true
     else yield* checks.read(wholeObject({ key, bytes: 0 }), () => readRound(checks, key))
@@ -128,6 +176,7 @@ export class VerificationPass {
       if (next.done) return next.value
       const { damage } = next.value
       if (damage === undefined || known.has(idOf(damage))) continue
+      this.damagedKeys.add(damage.key)
       if (damage.topicId === '' || damage.key.endsWith('.node')) found.hasAllArchives = false
       if (++this.#counts[age] <= FINDINGS_MAX) found.damage[age].push(damage)
     }

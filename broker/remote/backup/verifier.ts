@@ -21,7 +21,7 @@ import { unusedArchives } from './earlier-archives.ts'
 import { RequestBudget } from './request-budget.ts'
 import type { Rounds } from './rounds.ts'
 import { sweepPeriodMs, SWEEPS_PER_RETENTION } from './sweeper.ts'
-import { BACKUP_SCOPE, FINDINGS_MAX, scopeOf, VerificationPass, type ScopeFindings } from './verification-pass.ts'
+import { BACKUP_SCOPE, scopeOf, VerificationPass, type Age, type ScopeFindings } from './verification-pass.ts'
 
 const INTERVALS_MIN = 60
 
@@ -42,7 +42,9 @@ export class BackupVerifier {
   readonly #rounds: Rounds
   /** Separate budgets keep a large backup from delaying repairs, and lasting damage from delaying the full pass. */
   readonly #budgets: Readonly<Record<'full' | 'recheck', RequestBudget>>
-  readonly #suspects = new Set<string>()
+  #foundMs = -Infinity
+  /** The newest point of the last pass that found damage in it. */
+  #damagedPoint: string[] = []
   #last: { readonly startMs: number; readonly situation: string } | undefined
   /** The time of a content scan whose suspects are not confirmed yet. */
   #scannedMs: number | undefined
@@ -54,19 +56,30 @@ export class BackupVerifier {
     this.#budgets = { full: new RequestBudget(deps, 1 / 4), recheck: new RequestBudget(deps, 1 / 4) }
   }
 
-  damage(age: keyof ScopeFindings['damage']): Damage[] {
+  damage(age: Age): Damage[] {
     return [...this.findings.values()].flatMap(({ damage }) => damage[age])
   }
 
-  /** Has the next pass read an object, if it is still needed. Returns false if too many are waiting. */
-  suspect(key: string): boolean {
-    if (this.#suspects.size < FINDINGS_MAX) this.#suspects.add(key)
-    return this.#suspects.has(key)
+  /** The monotonic time at which the latest damage was found, or -Infinity if only older points have any. */
+  get damagedMs(): number {
+    return [...this.findings.values()].some(({ damage }) => damage.current.length > 0) ? this.#foundMs : -Infinity
+  }
+
+  get hasSuspects(): boolean {
+    return this.#suspects.length > 0
+  }
+
+  get isOverBudget(): boolean {
+    return this.#budgets.recheck.waitMs > 0
+  }
+
+  get #suspects(): string[] {
+    return [...this.#deps.suspects.keys, ...upkeepOf(currentBackup(this.#deps.image())).suspectKeys]
   }
 
   contentScanned(timeMs: number): void {
     this.#scannedMs = timeMs
-    if (this.#suspects.size === 0) this.contentVerifiedMs = timeMs
+    if (!this.hasSuspects) this.contentVerifiedMs = timeMs
   }
 
   /** Makes a full pass due. */
@@ -109,7 +122,10 @@ export class BackupVerifier {
       const lacksArchive = [...archiveIds.current].some((id) => archives.isReadable(id) === false)
       if (damage.current.length > 0 || lacksArchive) scopes.add(scope)
     }
-    if (scopes.size > 0 && this.#budgets.recheck.waitMs === 0) await this.#pass(archive, scopes)
+    // The last pass has walked only intact points, and has left others out.
+    const hasLeads = upkeepOf(state).olderKeys.some((key) => scopeOf(key) === BACKUP_SCOPE)
+    if (hasLeads && this.damage('older').length === 0) scopes.add(BACKUP_SCOPE)
+    if (scopes.size > 0 && !this.isOverBudget) await this.#pass(archive, scopes)
     return false
   }
 
@@ -125,18 +141,21 @@ export class BackupVerifier {
     const startMs = clock.monotonicMs()
     const timeMs = Math.floor(clock.wallMs())
     const scannedMs = this.#scannedMs
-    const unconfirmed = [...this.#suspects]
-    const corrupt = [...this.damage('current'), ...this.damage('older')].filter(({ code }) => code === 'corrupt')
+    const unconfirmed = this.#suspects
+    const known = [...this.damage('current'), ...this.damage('older')]
     const image = await currentImage()
-    const stored = upkeepOf(currentBackup(image)).damagedKeys
-    const suspects = new Set([...unconfirmed, ...stored, ...corrupt.map(({ key }) => key)])
+    const { damagedKeys, olderKeys } = upkeepOf(currentBackup(image))
+    const corrupt = known.flatMap(({ code, key }) => (code === 'corrupt' ? key : []))
+    const suspects = new Set([...unconfirmed, ...damagedKeys, ...olderKeys, ...corrupt])
+    const points = [...this.findings.values()].flatMap(({ olderPoints }) => [...olderPoints])
+    const leads = [...suspects, ...known.map(({ key }) => key), ...points, ...this.#damagedPoint]
     const walk = { ...this.walk('existence', this.#budgets[scopes ? 'recheck' : 'full']), suspects }
     await walk.pace()
     await archives.verify(archive.id)
     const situation = this.#situation(image)
     const pass = new VerificationPass(archives, walk, image)
     const { published } = this.#rounds
-    await this.#save(archive, image, BACKUP_SCOPE, await pass.checkBackup(archive))
+    await this.#save(archive, image, BACKUP_SCOPE, await pass.checkBackup(archive, leads))
     if (
       pass.lacksMarker &&
       this.#rounds.published === published &&
@@ -147,41 +166,71 @@ export class BackupVerifier {
       if (scope !== BACKUP_SCOPE && !pass.tiers.has(scope)) this.findings.delete(scope)
     for (const scope of pass.tiers.keys())
       if (scopes?.has(scope) ?? true) await this.#save(archive, image, scope, await pass.checkTier(scope))
-    await this.#storeDamage(image, scopes)
+    const newest = currentBackup(image)?.newest
+    this.#damagedPoint = newest && this.damage('current').length > 0 ? [newest.key] : []
+    await this.#storeDamage(image, scopes, pass.skippedLeads)
+    // The pass's own reads have made suspects of its findings.
+    await this.#dismiss([...pass.damagedKeys, ...unconfirmed])
     if (pass.isTruncated) return this.invalidate()
-    for (const key of unconfirmed) this.#suspects.delete(key)
-    this.contentVerifiedMs = this.#suspects.size === 0 ? this.#scannedMs : scannedMs
+    this.contentVerifiedMs = this.hasSuspects ? scannedMs : this.#scannedMs
     if (scopes !== undefined) return
     this.#last = { startMs, situation }
     this.existenceVerifiedMs = timeMs
     this.unusedArchives = unusedArchives(image, pass.floorImage, [...this.findings.values()])
   }
 
+  async #dismiss(keys: readonly string[]): Promise<void> {
+    const { commit, currentImage, image, suspects } = this.#deps
+    for (const key of keys) suspects.keys.delete(key)
+    const state = currentBackup(image())
+    const stored = upkeepOf(state).suspectKeys.filter((key) => keys.includes(key))
+    if (state === undefined || stored.length === 0) return
+    await commit({ ...state.latest, archiveId: state.archiveId, role: 'checked' }, stored)
+    await currentImage()
+  }
+
   /** Lets the next coordinator read the damaged objects in its first pass. */
-  async #storeDamage(image: MetadataImage, scopes: ReadonlySet<string> | undefined): Promise<void> {
+  async #storeDamage(
+    image: MetadataImage,
+    scopes: ReadonlySet<string> | undefined,
+    skippedLeads: readonly string[]
+  ): Promise<void> {
     const { archives, commit } = this.#deps
     const state = currentBackup(image)
     if (state === undefined || image.featureLevel < UPKEEP_LEVEL) return
-    const stored = upkeepOf(state).damagedKeys
-    const unchecked = stored.filter((key) => {
-      if (scopes?.has(scopeOf(key)) === false) return true
-      const needed = this.findings.get(scopeOf(key))?.archiveIds.current ?? []
-      return [...needed].some((id) => archives.isReadable(id) === false)
-    })
-    const keysOf = (code: Damage['code']) => this.damage('current').flatMap((one) => (one.code === code ? one.key : []))
-    const keys = [...new Set([...unchecked, ...keysOf('corrupt'), ...keysOf('missing')])].slice(0, DAMAGED_KEYS_MAX)
-    this.checkOpen()
-    if (keys.sort().join() !== stored.join())
-      await commit({ ...state.latest, archiveId: state.archiveId, role: 'damage' }, keys)
+    const store = async (role: string, age: Age, stored: readonly string[], points: readonly string[]) => {
+      const unchecked = stored.filter((key) => {
+        if (scopeOf(key) !== BACKUP_SCOPE && scopes?.has(scopeOf(key)) === false) return true
+        const needed = this.findings.get(scopeOf(key))?.archiveIds[age] ?? []
+        return [...needed].some((id) => archives.isReadable(id) === false)
+      })
+      const keysOf = (code: Damage['code']) => this.damage(age).flatMap((one) => (one.code === code ? one.key : []))
+      const all = new Set([
+        ...points.slice(0, DAMAGED_KEYS_MAX / 2),
+        ...unchecked,
+        ...keysOf('corrupt'),
+        ...keysOf('missing')
+      ])
+      const keys = [...all].slice(0, DAMAGED_KEYS_MAX).sort()
+      this.checkOpen()
+      if (keys.join() !== stored.join()) await commit({ ...state.latest, archiveId: state.archiveId, role }, keys)
+    }
+    const points = new Set([...this.findings.values()].flatMap(({ olderPoints }) => [...olderPoints]))
+    // In this order, a failover cannot lose a key that moves to the older ones.
+    await store('older-damage', 'older', upkeepOf(state).olderKeys, [...this.#damagedPoint, ...points, ...skippedLeads])
+    await store('damage', 'current', upkeepOf(state).damagedKeys, [])
   }
 
   async #save(archive: WritableArchive, image: MetadataImage, scope: string, found: ScopeFindings): Promise<void> {
     const damage = [...found.damage.current, ...found.damage.older]
     if (damage.length > 0) await this.#confirm(archive, image, damage)
     const needsEarlier = [...found.archiveIds.current, ...found.archiveIds.older].some((id) => id !== archive.id)
-    const [first] = found.damage.current
-    if (first !== undefined && first.key !== this.findings.get(scope)?.damage.current[0]?.key)
-      this.#deps.logger.warn('found a damaged object in the bucket', { ...first })
+    const known = new Set(this.findings.get(scope)?.damage.current.map(({ key }) => key))
+    const fresh = found.damage.current.find(({ key }) => !known.has(key))
+    if (fresh !== undefined) {
+      this.#deps.logger.warn('found a damaged object in the bucket', { ...fresh })
+      this.#foundMs = this.#deps.clock.monotonicMs()
+    }
     if (damage.length > 0 || needsEarlier || !found.hasAllArchives) this.findings.set(scope, found)
     else this.findings.delete(scope)
   }

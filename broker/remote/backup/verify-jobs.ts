@@ -47,17 +47,14 @@ interface Job {
 
 export class VerifyJobs {
   readonly #deps: BackupDependencies
-  readonly #suspect: (key: string) => void
   readonly #jobs = new Map<string, Job>()
   #isClosed = false
 
-  /** `suspect` is called for each damaged object, so that it is repaired if this cluster needs it. */
-  constructor(deps: BackupDependencies, suspect: (key: string) => void) {
+  constructor(deps: BackupDependencies) {
     this.#deps = deps
-    this.#suspect = suspect
   }
 
-  /** Rejects with WeirError. */
+  /** Rejects with WeirError. A job's id begins with that of its broker. */
   async poll(request: VerifyBackupRequest): Promise<VerifyBackupResponse> {
     const { clock, timers } = this.#deps
     const depth = validatedDepth(request)
@@ -79,7 +76,7 @@ export class VerifyJobs {
     if ([...this.#jobs.values()].filter(({ isRunning }) => isRunning).length >= RUNNING_MAX)
       throw weirError('REQUEST_TIMED_OUT', `${RUNNING_MAX} earlier verifications are still running`, 'retry')
     for (const [id, { isRunning }] of this.#jobs) if (!isRunning && this.#jobs.size >= KEPT_MAX) this.#jobs.delete(id)
-    const id = random.id()
+    const id = `${this.#deps.brokerId}-${random.id()}`
     const polledMs = clock.monotonicMs()
     const job: Job = { query, finished: Promise.resolve(), isRunning: true, polledMs, progress: NO_PROGRESS }
     const pace = () => {
@@ -95,6 +92,7 @@ export class VerifyJobs {
   async #run(job: Job, request: VerifyBackupRequest, walk: Pick<PointCheck, 'depth' | 'pace'>): Promise<void> {
     const { archives, downloads, pause } = this.#deps
     if (request.url === '') checkHasBucket(this.#deps)
+    this.#deps.suspects.recheckKnown()
     try {
       await archives.withBuckets(async (open) => {
         const bucket = open(request.url || archives.bucketOf(request.archiveId).url)
@@ -118,9 +116,7 @@ export class VerifyJobs {
       })
     } catch (error) {
       if (!(error instanceof ObjectStoreError)) throw error
-      // A retriable code would hide the cause until the client's timeout.
-      const hint = "check the URL, and the brokers' remote.storage.endpoint and credentials"
-      throw weirError('INVALID_REQUEST', error.message, hint)
+      throw weirError('KAFKA_STORAGE_ERROR', error.message)
     }
   }
 
@@ -138,14 +134,14 @@ export class VerifyJobs {
     const listed = pointAt(await listPoints(bucket, state.archiveId))
     if (listed !== undefined && listed.sequence >= state.newest.sequence) return listed
     // An older point must not pass for the newest. The marker is about to be written, or is written again.
-    this.#suspect(state.newest.key)
+    this.#deps.suspects.report(state.newest.key)
     return state.newest
   }
 
   /** Resolves with false if the point has expired. */
   async #check(job: Job, check: PointCheck, point: RoundRef): Promise<boolean> {
     const { key, sequence, timeMs } = point
-    const { image, objects, unknownTopic } = await openPoint(check, key)
+    const { image, objects, unknownTopic } = await openPoint({ ...check, onDamage: this.#deps.archives.onDamage }, key)
     if (unknownTopic !== undefined)
       throw weirError('RESOURCE_NOT_FOUND', `the restore point of ${timeText(timeMs)} has no topic ${unknownTopic}`)
     const damage: BackupDamage[] = []
@@ -159,7 +155,6 @@ export class VerifyJobs {
       previousKey = needed.key
       progress.bytes += needed.bytes
       if (needed.damage === undefined) continue
-      this.#suspect(needed.key)
       if (damage.length < DAMAGE_MAX) damage.push(withTopicName(image, needed.damage))
       else progress.omittedDamage++
     }

@@ -270,7 +270,8 @@ export class RestoreAdmin {
       const bucketOf = (id: string) => open(this.#deps.archives.bucketOf(id).url)
       const listed = await selectOwnPoint(this.#deps.image(), bucketOf, atMs)
       const check = { bucket: bucketOf(archiveIdOf(listed.key)), bucketOf, acceptsLoss, pause: this.#pause }
-      const { damage, point } = await checkPoint({ ...check, topics: [topic], omitsInternal: true }, listed)
+      const { onDamage } = this.#deps.archives
+      const { damage, point } = await checkPoint({ ...check, onDamage, topics: [topic], omitsInternal: true }, listed)
       if (!point.image.topicIdByName.has(topic)) throw await absentTopicError(check, listed, this.#deps.image(), topic)
       const original = selectTopics(point, [topic]).find(({ name }) => name === topic)
       if (original !== undefined && !isExcluded(point.image, original))

@@ -24,6 +24,7 @@ export function backupText(status: BackupStatus): string {
   if (url === '') return `there is no backup: set remote.storage.url on the brokers\n${lines('problem', problems)}`
   const state = backupState(status)
   const damaged = state === 'damaged' ? ', and the damaged records' : ''
+  const doubt = status.damage.length === 0 ? '' : '; some points are damaged, so verify the one that you need'
   const omitted = leftOut.map(({ message, topic }) => [topic, message])
   const earlier = status.earlierArchives.map((one) => [`${one.url}/${one.archiveId}`, one.needed ? 'keep' : 'unused'])
   return (
@@ -32,7 +33,7 @@ export function backupText(status: BackupStatus): string {
       ['bucket', url],
       ['archive', archiveId === '' ? 'none' : archiveId],
       ['newest restore point', pointText(newest)],
-      ['oldest restore point', pointText(oldest)],
+      ['oldest restore point', pointText(oldest) + doubt],
       ['a restore would lose', ageMs < 0 ? 'everything' : `the last ${durationText(ageMs)}${damaged}`],
       ['existence verified', verifiedText(status.existenceVerifiedMs)],
       ['content verified', verifiedText(status.contentVerifiedMs)],

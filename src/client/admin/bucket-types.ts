@@ -88,7 +88,7 @@ export interface BackupStatus {
    */
   readonly existenceVerifiedMs?: number | undefined
   readonly contentVerifiedMs?: number | undefined
-  /** What the newest point, the tiers and the oldest point lack, up to 1,000 entries. */
+  /** What the points and tiers are known to lack, up to 1,000 entries. If `current` is true, only older points do. */
   readonly damage: readonly BackupDamage[]
 }
 

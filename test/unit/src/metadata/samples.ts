@@ -152,7 +152,17 @@ function recoverySamples(random: () => number) {
       const latest = { sequence: offset(), key: text(), timeMs: offset() }
       return {
         state: { archiveId: text(), latest, newest: latest, floor: flag() ? latest : undefined },
-        ...(flag() && { upkeep: { createdMs: offset(), nextFloorSequence: offset(), damagedKeys: [text()] } })
+        ...(flag() && {
+          upkeep: {
+            createdMs: offset(),
+            nextFloorSequence: offset(),
+            damagedKeys: [text()],
+            olderKeys: [text()],
+            suspectKeys: [text()],
+            scanCursor: text(),
+            scanStartMs: offset()
+          }
+        })
       }
     }
   } satisfies Partial<Bodies>

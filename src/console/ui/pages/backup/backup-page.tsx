@@ -107,7 +107,7 @@ function Summary({ backup }: Pick<BackupView, 'backup'>) {
         <Stat
           label="Oldest restore point"
           value={oldest ? <Ago timeMs={oldest.timeMs} /> : NO_VALUE}
-          detail={`kept for ${formatDuration(retentionMs)}`}
+          detail={backup.damage.length > 0 ? 'some points are damaged' : `kept for ${formatDuration(retentionMs)}`}
         />
       </Stats>
       {backup.damage.length > 0 && (

@@ -10,7 +10,7 @@ export interface CommitBackupRequest {
   'sequence'?: (number | string | Long);
   'key'?: (string);
   'timeMs'?: (number | string | Long);
-  'damagedKeys'?: (string)[];
+  'keys'?: (string)[];
 }
 
 export interface CommitBackupRequest__Output {
@@ -21,5 +21,5 @@ export interface CommitBackupRequest__Output {
   'sequence': (number);
   'key': (string);
   'timeMs': (number);
-  'damagedKeys': (string)[];
+  'keys': (string)[];
 }
