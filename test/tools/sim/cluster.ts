@@ -72,7 +72,6 @@ export class SimCluster {
     const brokers = numbers(options.brokers ?? 3).map((id) => this.#addBroker(id))
     const image = () => this.image
     this.observed = {
-      network: this.network,
       world,
       brokers,
       controllers: this.#allControllers,
