@@ -149,6 +149,12 @@ function* clusterWarnings(old: MetadataImage, { enforcesAcls, image }: RestoreTa
       'the backup has ACLs, but this cluster has no super.users, so every client can read every record'
     )
   }
+  if (enforcesAcls && old.acls.size + old.users.size > 0) {
+    yield warning(
+      'revoked-access',
+      'users, passwords and ACLs return as of the restore point; repeat any later revocation before clients connect'
+    )
+  }
   const follower = schemaMirrorOf(old)
   if (follower !== undefined) {
     yield warning(

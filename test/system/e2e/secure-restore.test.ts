@@ -69,7 +69,9 @@ describe('restoring a secured cluster', function () {
     await next.admin.setUser('operator', 'new-password')
     const operator = await next.logIn('operator', 'new-password')
     expect(await operator.admin.restoreCluster({ from, validateOnly: true }).catch(String)).to.match(/not authorized/)
-    expect(await next.admin.restoreCluster({ from })).to.include({ users: 2, acls: 2 })
+    const plan = await next.admin.restoreCluster({ from })
+    expect(plan).to.include({ users: 2, acls: 2 })
+    expect(plan.warnings.map(({ code }) => code)).to.include('revoked-access')
     await next.admin.waitForRestore()
     const app = await next.logIn('app', 'old-password')
     const lastBytes = async (topic: string) => {
