@@ -2,6 +2,7 @@
 // docs/internals/remote-storage.md. The assertions compare only keys and bounds, so no content of a bucket can fail them.
 
 import { parseMarkerKey, sequenceOfBackupKey } from '../../src/archive/backup/keys.ts'
+import { originalKey } from '../../src/archive/copies.ts'
 import { archiveIdOf, parseTierKey, tierPrefix } from '../../src/archive/keys.ts'
 import type { ObjectSink } from '../../src/archive/object-ref.ts'
 import { assert } from '../../src/base/assert.ts'
@@ -12,7 +13,7 @@ import type { WritableArchive } from './archives.ts'
 
 /** Deletes tier objects, backup objects or markers that were written for a sequence of at most `sequenceMax`. */
 export function deleteExpired(archive: WritableArchive, sequenceMax: number, keys: readonly string[]): Promise<void> {
-  for (const key of keys) {
+  for (const key of keys.map(originalKey)) {
     const sequence = sequenceOfBackupKey(key) ?? (parseTierKey(key) ?? parseMarkerKey(key))?.sequence ?? Infinity
     assert(archiveIdOf(key) === archive.id, () => `deleted object ${key} must be in archive ${archive.id}`)
     assert(sequence <= sequenceMax, () => `deleted object ${key} must have a sequence of at most ${sequenceMax}`)

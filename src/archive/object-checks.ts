@@ -1,8 +1,9 @@
 // Checks the objects that a walk reaches, and distinguishes damage from a bucket that does not respond.
 
 import { groupByKey } from '../base/maps.ts'
-import { ObjectStoreError } from '../ports.ts'
+import { ObjectStoreError, type ObjectRange } from '../ports.ts'
 import type { Bucket } from './bucket.ts'
+import { originalKey, otherKey } from './copies.ts'
 import { isNewerFormat } from './envelope.ts'
 import { archiveIdOf } from './keys.ts'
 import { verifyBytes, type ObjectSource } from './object-ref.ts'
@@ -34,6 +35,19 @@ export interface Batches extends Needed {
   readonly crc: number
 }
 
+/** An original or a copy whose counterpart is intact, so that no record is affected. */
+export interface DamagedCopy extends Pick<Damage, 'key' | 'code'> {
+  /** The bytes that were checked, unless it was the whole object. */
+  readonly range: ObjectRange | undefined
+  /** Throws ObjectStoreError unless those bytes are intact. */
+  readonly verify: (bytes: Uint8Array) => unknown
+}
+
+export interface CopyCheck {
+  readonly archiveId: string
+  onDamage(damaged: DamagedCopy): Promise<void> | void
+}
+
 export interface Walk {
   bucketOf(archiveId: string): Pick<Bucket, 'get' | 'listSizes'>
   /**
@@ -47,6 +61,8 @@ export interface Walk {
   readonly pause?: () => Promise<void>
   /** Delays a download of batches until there is memory for it. */
   readonly downloads?: { run<T>(bytes: number, download: () => Promise<T>): Promise<T> }
+  /** Checks both copies of the objects in one archive. Otherwise a copy is read only in place of a damaged original. */
+  readonly copies?: CopyCheck | undefined
   readonly topicIds?: ReadonlySet<string>
   /** Selects packs and tier objects to leave out, together with what they refer to. */
   skips?(key: string): boolean
@@ -84,6 +100,23 @@ export class ObjectChecks implements ObjectSource {
   }
 
   readonly get: Bucket['get'] = async (key, decode, range) => {
+    const { copies } = this.walk
+    const other = otherKey(key)
+    if (other === undefined || copies?.archiveId !== archiveIdOf(key)) return await this.#download(key, decode, range)
+    const { length, value } = await this.#download(key, (bytes) => ({ length: bytes.length, value: decode(bytes) }), range)
+    // No content scan reaches a marker, so its copy is always read.
+    const trustsListing = key === originalKey(key) && this.#depthOf(key) === 'existence' && !key.endsWith('.point')
+    if (trustsListing && (await this.#listedBytes(other)) >= (range?.position ?? 0) + length) return value
+    const code = await this.#download(other, decode, range).then(() => undefined, codeOrThrow)
+    if (code !== undefined) await copies.onDamage({ key: other, code, range, verify: decode })
+    return value
+  }
+
+  #depthOf(key: string): Walk['depth'] {
+    return this.walk.suspects?.has(key) ? 'content' : this.walk.depth
+  }
+
+  async #download<T>(key: string, decode: (bytes: Uint8Array) => T, range: ObjectRange | undefined): Promise<T> {
     await this.walk.pace()
     const { downloads } = this.walk
     const download = () => this.walk.bucketOf(archiveIdOf(key)).get(key, decode, range)
@@ -121,7 +154,7 @@ export class ObjectChecks implements ObjectSource {
 
   async #findDamage(ranges: readonly Batches[]): Promise<Damage['code'] | undefined> {
     const { key } = ranges[0]!
-    const depth = this.walk.suspects?.has(key) ? 'content' : this.walk.depth
+    const depth = this.#depthOf(key)
     if (depth === 'structure') return undefined
     const end = ranges.reduce((max, { bytes, position }) => Math.max(max, position + bytes), 0)
     if (depth === 'existence') {

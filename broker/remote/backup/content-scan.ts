@@ -6,6 +6,7 @@
 import { sequenceOfBackupKey } from '../../../src/archive/backup/keys.ts'
 import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
 import type { Bucket } from '../../../src/archive/bucket.ts'
+import { originalKey } from '../../../src/archive/copies.ts'
 import { archiveIdOf, parseTierKey } from '../../../src/archive/keys.ts'
 import { damageCodeOf, ObjectChecks, type Batches } from '../../../src/archive/object-checks.ts'
 import { PART_BYTES_MAX } from '../../../src/archive/segment-writer.ts'
@@ -93,7 +94,11 @@ export class ContentScan {
     }
     const get = this.#patientReader(known === undefined ? 'scanAll' : 'scanNew')
     const bucketOf = (id: string) => ({ get, listSizes: (prefix: string) => archives.bucketOf(id).listSizes(prefix) })
-    const walk: Walk = { bucketOf, depth: 'content', pause, skips, pace: () => this.#pace() }
+    const copies: Walk['copies'] = {
+      archiveId: currentArchive(image)?.id ?? '',
+      onDamage: ({ key }) => void suspects.report(originalKey(key))
+    }
+    const walk: Walk = { bucketOf, copies, depth: 'content', pause, skips, pace: () => this.#pace() }
     let owedMs = 0
     for (const objects of [packs(walk, image, progress), this.#tiers(walk, image, known, progress)]) {
       for await (const { bytes, damage, hidesObjects, key } of objects) {

@@ -1,6 +1,8 @@
 // Collects batches and pages in packs, and uploads a few packs at a time.
 
 import { PAGE_FORMAT, batchBytesOf, type Extent, type Pack } from '../../../src/archive/backup/extent.ts'
+import type { PackSuffix } from '../../../src/archive/backup/keys.ts'
+import { putWithCopy } from '../../../src/archive/copies.ts'
 import { encodeObject } from '../../../src/archive/envelope.ts'
 import type { ObjectSink } from '../../../src/archive/object-ref.ts'
 import { noop } from '../../../src/base/async.ts'
@@ -34,13 +36,13 @@ export function endOf(batches: Uint8Array): Pick<Extent, 'endOffset' | 'lastEpoc
 export class PackWriter {
   totalBytes = 0
   readonly #sink: ObjectSink
-  readonly #newKey: () => string
+  readonly #newKey: (suffix: PackSuffix) => string
   readonly #uploadBytesMax: number
   readonly #uploads: (Pack & { readonly done: Promise<void> })[] = []
   readonly #open = new Map<PackKind, OpenPack>()
 
   /** One upload at a time is allowed however low `memoryBytes` is. */
-  constructor(sink: ObjectSink, newKey: () => string, memoryBytes: number) {
+  constructor(sink: ObjectSink, newKey: (suffix: PackSuffix) => string, memoryBytes: number) {
     this.#sink = sink
     this.#newKey = newKey
     // One pack is being filled, and a store may copy the parts of the others.
@@ -99,7 +101,7 @@ export class PackWriter {
     const { pack, parts } = getOrCreate(
       this.#open,
       kind,
-      (): OpenPack => ({ pack: { key: this.#newKey(), bytes: 0 }, parts: [] })
+      (): OpenPack => ({ pack: { key: this.#newKey(typeof kind === 'number' ? 'pages.pack' : 'pack'), bytes: 0 }, parts: [] })
     )
     parts.push(part)
     pack.bytes += part.length
@@ -113,7 +115,7 @@ export class PackWriter {
     this.#open.delete(kind)
     const { pack, parts } = open
     while (this.#uploads.length > 0 && !this.#hasRoomFor(pack.bytes)) await this.#uploads.shift()!.done
-    const done = this.#sink.put(pack.key, parts).then(() => parts.forEach(releaseBuffer))
+    const done = putWithCopy(this.#sink, pack.key, parts).then(() => parts.forEach(releaseBuffer))
     done.catch(noop)
     this.#uploads.push({ ...pack, done })
   }

@@ -5,6 +5,7 @@ import {
   newMarkerKey,
   parseMarkerKey,
   sequenceOfBackupKey,
+  type IndexSuffix,
   type PointTimes,
   type RoundTarget
 } from '../../../src/archive/backup/keys.ts'
@@ -19,6 +20,7 @@ import {
   type Round
 } from '../../../src/archive/backup/point.ts'
 import { encodeSliced, readSliced } from '../../../src/archive/backup/slices.ts'
+import { putWithCopy } from '../../../src/archive/copies.ts'
 import { encodeObject } from '../../../src/archive/envelope.ts'
 import { putObject, type ObjectRef } from '../../../src/archive/object-ref.ts'
 import type { Damage } from '../../../src/archive/walk.ts'
@@ -28,6 +30,7 @@ import { isRestoring } from '../../../src/metadata/restore.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type { BackupProblem, UploadBackupResponse } from '../../../src/rpc/messages.ts'
 import type { WritableArchive } from '../archives.ts'
+import { copiesMarkers } from '../copy-repair.ts'
 import { Attempt } from './attempt.ts'
 import { unlessLost, type BackupDependencies } from './dependencies.ts'
 import { planPartialPoint, type IncompleteRound, type PartialPoint } from './partial-point.ts'
@@ -148,7 +151,7 @@ export class Rounds {
   /** Keeps the brokers from uploading again and again what this one cannot commit. The sweeper deletes the object. */
   async #checkBucket(archive: WritableArchive, target: RoundTarget): Promise<void> {
     await this.#deps.archives.verify(archive.id)
-    await this.#putIndex(archive, target, [])
+    await this.#putIndex(archive, target, 'index', [])
     this.#hasBucketFailed = false
   }
 
@@ -182,6 +185,7 @@ export class Rounds {
     const { absent, image, isPoint, partial, previousKey, target, uploads } = uploaded
     const last = this.#last?.key === previousKey ? this.#last : undefined
     const ownIndex = async (
+      suffix: IndexSuffix,
       old: OwnIndex | undefined,
       keys: readonly string[],
       load: () => Promise<readonly PartitionBackup[]>
@@ -190,11 +194,11 @@ export class Rounds {
       if (keys.length === 0) return undefined
       return old?.partitions === partitions
         ? old
-        : { partitions, ref: await this.#putIndex(archive, target, await load()) }
+        : { partitions, ref: await this.#putIndex(archive, target, suffix, await load()) }
     }
     const stale = partial?.entries ?? []
-    const carried = await ownIndex(last?.carried, absent, () => this.#readProgress(archive, previousKey, absent))
-    const overriding = await ownIndex(last?.overriding, stale.map(partitionKey), () => Promise.resolve(stale))
+    const carried = await ownIndex('index', last?.carried, absent, () => this.#readProgress(archive, previousKey, absent))
+    const overriding = await ownIndex('overriding.index', last?.overriding, stale.map(partitionKey), () => Promise.resolve(stale))
     // A restore uses the last entry of a partition, and the next round continues the first.
     const indexes = [
       ...uploads.map((one) => ({ key: one.indexKey, bytes: one.indexBytes, crc: one.indexCrc })),
@@ -221,12 +225,13 @@ export class Rounds {
   async #putIndex(
     { bucket }: WritableArchive,
     target: RoundTarget,
+    suffix: IndexSuffix,
     entries: readonly PartitionBackup[]
   ): Promise<ObjectRef> {
     const { pause, random } = this.#deps
     return await putObject(
       bucket,
-      newBackupKey(target, random, 'index'),
+      newBackupKey(target, random, suffix),
       await encodeSliced(INDEX_FORMAT, entries, pause)
     )
   }
@@ -278,7 +283,9 @@ export class Rounds {
   }
 
   async #publish({ bucket }: WritableArchive, key: string, round: Round): Promise<void> {
-    await bucket.put(newMarkerKey(round, this.#deps.random), encodeObject(ROUND_FORMAT, round))
+    const markerKey = newMarkerKey(round, this.#deps.random)
+    const marker = encodeObject(ROUND_FORMAT, round)
+    await (copiesMarkers(this.#deps.image()) ? putWithCopy(bucket, markerKey, marker) : bucket.put(markerKey, marker))
     this.published = { key, sequence: round.sequence, timeMs: round.timeMs }
     this.#deps.metrics.count('weir_backup_points_total')
   }

@@ -5,6 +5,7 @@
 
 import { backupPrefix, sequenceOfBackupKey } from '../../../src/archive/backup/keys.ts'
 import { listPoints } from '../../../src/archive/backup/point.ts'
+import { originalKey, otherKey } from '../../../src/archive/copies.ts'
 import { walkRound, type Walk } from '../../../src/archive/walk.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { currentBackup, UPKEEP_LEVEL, upkeepOf, type BackupState, type RoundRef } from '../../../src/metadata/backup.ts'
@@ -71,7 +72,7 @@ export class BackupSweeper {
     const firstYoung = retained.findIndex(({ sequence, timeMs }) => timeMs > horizonMs && sequence > nextFloorSequence)
     const found = retained.at(firstYoung < 0 ? -1 : Math.max(firstYoung - 1, 0)) ?? old
     const { key, sequence, timeMs } = found.sequence > old.sequence ? found : old
-    const expired = listed.filter((point) => point.sequence < sequence).map((point) => point.key)
+    const expired = listed.filter((point) => point.sequence < sequence).flatMap((point) => [point.key, otherKey(point.key)!])
     const floor = { archiveId: archive.id, key, sequence, timeMs }
     // The controller rejects either this or a topic restore that would lose its marker.
     if (sequence > old.sequence && image.featureLevel >= UPKEEP_LEVEL) await commit({ ...floor, role: 'next-floor' })
@@ -94,7 +95,7 @@ export class BackupSweeper {
         if ([...current.ranges.get(key)!.values()].reduce((sum, used) => sum + used) < bytes) partlyUsed.add(key)
       }
       // A damaged index or page hides objects that later points need.
-      if (oldest.isComplete) await deleteExpired(archive, floor.sequence, [...sizes.keys()].filter(isGarbage))
+      if (oldest.isComplete) await deleteExpired(archive, floor.sequence, [...sizes.keys()].filter((key) => isGarbage(originalKey(key))))
     }
     for (const key of unseen) this.#deps.suspects.report(key)
     this.#sparsePacks = [...partlyUsed].filter((key) => this.#partlyUsed.has(key)).sort()

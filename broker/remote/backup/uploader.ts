@@ -94,7 +94,7 @@ export class Uploader {
         if (previous.has(key)) entries.set(key, previous.get(key)!)
       }
     })
-    const packs = new PackWriter(archive.bucket, () => newBackupKey(request, random, 'pack'), packMemoryBytes)
+    const packs = new PackWriter(archive.bucket, (suffix) => newBackupKey(request, random, suffix), packMemoryBytes)
     const pass = this.#startPass(cut, archive, packs, UPLOAD_MS)
     await forEachYielding(timers, uploads, 1, (upload) => upload.run(pass))
     await repair(uploads, request.damage, pass)

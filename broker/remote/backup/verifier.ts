@@ -16,6 +16,7 @@ import {
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isRestoring } from '../../../src/metadata/restore.ts'
 import type { WritableArchive } from '../archives.ts'
+import { copyRepair } from '../copy-repair.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { unusedArchives } from './earlier-archives.ts'
 import { RequestBudget } from './request-budget.ts'
@@ -149,7 +150,8 @@ export class BackupVerifier {
     const suspects = new Set([...unconfirmed, ...damagedKeys, ...olderKeys, ...corrupt])
     const points = [...this.findings.values()].flatMap(({ olderPoints }) => [...olderPoints])
     const leads = [...suspects, ...known.map(({ key }) => key), ...points, ...this.#damagedPoint]
-    const walk = { ...this.walk('existence', this.#budgets[scopes ? 'recheck' : 'full']), suspects }
+    const copies = copyRepair(this.#deps, archive)
+    const walk = { ...this.walk('existence', this.#budgets[scopes ? 'recheck' : 'full']), copies, suspects }
     await walk.pace()
     await archives.verify(archive.id)
     const situation = this.#situation(image)

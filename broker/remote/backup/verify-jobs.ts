@@ -2,7 +2,9 @@
 
 import { listPoints, pointAt } from '../../../src/archive/backup/point.ts'
 import type { Bucket } from '../../../src/archive/bucket.ts'
+import { originalKey } from '../../../src/archive/copies.ts'
 import { archiveIdOf } from '../../../src/archive/keys.ts'
+import type { DamagedCopy } from '../../../src/archive/object-checks.ts'
 import { noop, withTimeout } from '../../../src/base/async.ts'
 import { bucketUrlFault } from '../../../src/base/bucket-url.ts'
 import { throwIf, weirError } from '../../../src/base/error-code.ts'
@@ -12,9 +14,10 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { checkItemCount } from '../../../src/metadata/item-limit.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
-import type { BackupDamage, VerifyBackupRequest, VerifyBackupResponse } from '../../../src/rpc/messages.ts'
+import type { BackupDamage, BackupProblem, VerifyBackupRequest, VerifyBackupResponse } from '../../../src/rpc/messages.ts'
 import { DAMAGE_MAX, findEarlierPoint, openPoint, withTopicName, type PointCheck } from '../point-check.ts'
-import { selectPoint } from '../restore/select-point.ts'
+import { checkLaterRounds } from '../restore/preflight.ts'
+import { selectPoint, type PointQuery } from '../restore/select-point.ts'
 import { checkHasBucket, type BackupDependencies } from './dependencies.ts'
 
 const DEPTHS = ['existence', 'downloads', 'content'] as const
@@ -32,8 +35,14 @@ const NO_PROGRESS = {
   objects: 0,
   bytes: 0,
   damage: [],
+  warnings: [],
   omittedDamage: 0,
   earlierPoint: null
+}
+
+interface SelectedPoint {
+  readonly point: RoundRef
+  readonly warnings: readonly BackupProblem[]
 }
 
 interface Job {
@@ -97,14 +106,14 @@ export class VerifyJobs {
       await archives.withBuckets(async (open) => {
         const bucket = open(request.url || archives.bucketOf(request.archiveId).url)
         for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-          const point = await this.#select(bucket, request)
+          const selected = await this.#select(bucket, request)
           const bucketOf = (id: string, { remote }: MetadataImage) => {
             if (request.url === '') return open(archives.bucketOf(id).url)
             // As in a restore, the archives that were beside the point's are expected beside it.
             const url = remote.archives.get(id)?.url
-            return url === undefined || url === remote.archives.get(archiveIdOf(point.key))?.url ? bucket : open(url)
+            return url === undefined || url === remote.archives.get(archiveIdOf(selected.point.key))?.url ? bucket : open(url)
           }
-          if (await this.#check(job, { ...walk, downloads, pause, bucket, bucketOf, topics: request.topics }, point))
+          if (await this.#check(job, { ...walk, downloads, pause, bucket, bucketOf, topics: request.topics }, selected))
             return
         }
         const hint = 'increase remote.backup.retention.ms'
@@ -120,32 +129,43 @@ export class VerifyJobs {
     }
   }
 
-  async #select(bucket: Bucket, { archiveId, atMs, url }: VerifyBackupRequest): Promise<RoundRef> {
+  async #select(bucket: Bucket, { archiveId, atMs, url }: VerifyBackupRequest): Promise<SelectedPoint> {
     const { archives, currentImage, image, pause } = this.#deps
+    const search = async (query: PointQuery) => {
+      const { point, warnings } = await selectPoint(bucket, query, pause)
+      return { point, warnings: [...warnings, ...(await checkLaterRounds({ bucket }, point, atMs))] }
+    }
     if (url !== '' || archiveId !== '') {
       const own = [...image().remote.archives.values()].filter(({ state }) => state !== 'foreign')
-      return (await selectPoint(bucket, { archiveId, atMs, ownIds: own.map(({ id }) => id) }, pause)).point
+      return await search({ archiveId, atMs, ownIds: own.map(({ id }) => id) })
     }
     const state = currentBackup(await currentImage())
     if (state?.newest === undefined) throw weirError('RESOURCE_NOT_FOUND', 'this cluster has no restore point yet')
     await archives.verify(state.archiveId)
     if (atMs !== undefined)
-      return (await selectPoint(bucket, { archiveId: state.archiveId, atMs, ownIds: [] }, pause)).point
+      return await search({ archiveId: state.archiveId, atMs, ownIds: [] })
     const listed = pointAt(await listPoints(bucket, state.archiveId))
-    if (listed !== undefined && listed.sequence >= state.newest.sequence) return listed
+    if (listed !== undefined && listed.sequence >= state.newest.sequence) return { point: listed, warnings: [] }
     // An older point must not pass for the newest. The marker is about to be written, or is written again.
     this.#deps.suspects.report(state.newest.key)
-    return state.newest
+    return { point: state.newest, warnings: [] }
   }
 
   /** Resolves with false if the point has expired. */
-  async #check(job: Job, check: PointCheck, point: RoundRef): Promise<boolean> {
+  async #check(job: Job, check: PointCheck, selected: SelectedPoint): Promise<boolean> {
+    const { point } = selected
     const { key, sequence, timeMs } = point
-    const { image, objects, unknownTopic } = await openPoint({ ...check, onDamage: this.#deps.archives.onDamage }, key)
+    const warnings = [...selected.warnings]
+    const onDamage = (copy: DamagedCopy) => {
+      this.#deps.suspects.report(originalKey(copy.key))
+      if (warnings.length === selected.warnings.length) warnings.push(singleCopy(copy))
+    }
+    const copies = { archiveId: archiveIdOf(key), onDamage }
+    const { image, objects, unknownTopic } = await openPoint({ ...check, copies, onDamage: this.#deps.archives.onDamage }, key)
     if (unknownTopic !== undefined)
       throw weirError('RESOURCE_NOT_FOUND', `the restore point of ${timeText(timeMs)} has no topic ${unknownTopic}`)
     const damage: BackupDamage[] = []
-    const progress = { ...NO_PROGRESS, archiveId: archiveIdOf(key), point: { sequence, timeMs }, damage }
+    const progress = { ...NO_PROGRESS, archiveId: archiveIdOf(key), point: { sequence, timeMs }, damage, warnings }
     job.progress = progress
     const packs = new Set<string>()
     let previousKey = ''
@@ -165,6 +185,14 @@ export class VerifyJobs {
     if (earlier) job.progress = { ...progress, earlierPoint: { sequence: earlier.sequence, timeMs: earlier.timeMs } }
     return true
   }
+}
+
+function singleCopy({ code, key }: DamagedCopy): BackupProblem {
+  // A key would reveal a topic's id and offsets to a caller who may not describe it.
+  const message =
+    `at least one object is stored only once, because a ${key.slice(key.indexOf('.'))} object is ${code}; no record is affected` +
+    (code === 'missing' && key !== originalKey(key) ? ', and this is expected for backups from before feature level 4' : '')
+  return { code: 'single-copy', topic: '', message }
 }
 
 function validatedDepth({ archiveId, depth, topics, url }: VerifyBackupRequest): PointCheck['depth'] {

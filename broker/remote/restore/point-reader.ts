@@ -1,8 +1,8 @@
 // Reads a restore point and its batches. Damage is returned instead of thrown, so that a restore can continue after it.
 
 import { readExtent, readPage, type Extent } from '../../../src/archive/backup/extent.ts'
+import { isOverridingIndex } from '../../../src/archive/backup/keys.ts'
 import {
-  chainEnd,
   INDEX_FORMAT,
   partitionKey,
   type PartitionBackup
@@ -35,7 +35,7 @@ export function asDamage(error: unknown): ObjectStoreError {
   return error as ObjectStoreError
 }
 
-/** Rejects with ObjectStoreError if the marker or the metadata is damaged. */
+/** Rejects with ObjectStoreError if the marker, the metadata or the overriding index is damaged. */
 export async function salvagePoint(source: ObjectSource, key: string, pause?: Pause): Promise<SalvagedPoint> {
   const round = await readRound(source, key)
   const partitions = new Map<string, PartitionBackup>()
@@ -45,6 +45,7 @@ export async function salvagePoint(source: ObjectSource, key: string, pause?: Pa
       for await (const slice of readSliced(source, INDEX_FORMAT, index, pause))
         for (const partition of slice) partitions.set(partitionKey(partition), partition)
     } catch (error) {
+      if (isOverridingIndex(index.key)) throw error
       indexError = asDamage(error)
     }
   }
@@ -81,16 +82,13 @@ export async function* readPieces(
 type Located = AsyncGenerator<Piece<Extent>, void, void>
 
 async function* locate(source: ObjectSource, point: SalvagedPoint, backup: PartitionBackup, from: number): Located {
-  const { baseOffset, endOffset, extents, partition, topicId } = backup
+  const { baseOffset, extents, partition, topicId } = backup
   const { endOffset: tierEnd, root } = tierHeadOf(point.image, topicId, partition)
   const tieredUntil = root === undefined ? 0 : Math.min(tierEnd, baseOffset)
   if (from < tieredUntil) yield* locateInNode(source, root!, from, tieredUntil)
-  // Without its overriding index, a stale partition has an older tier than its chain continues.
   if (Math.max(from, tieredUntil) < baseOffset)
     yield { endOffset: baseOffset, content: new ObjectStoreError('missing', 'the point has no tier for them') }
   yield* locateInChain(source, extents, Math.max(from, baseOffset))
-  // The lost index may have overridden this entry because its upload was unfinished.
-  if (point.indexError !== undefined && chainEnd(backup) < endOffset) yield { endOffset, content: point.indexError }
 }
 
 async function* locateInChain(source: ObjectSource, extents: readonly Extent[], from: number): Located {

@@ -1,6 +1,6 @@
 // Finds the restore point that a request means. Several clusters may have written to one URL.
 
-import type { ListedPoint } from '../../../src/archive/backup/keys.ts'
+import { backupPrefix, type ListedPoint } from '../../../src/archive/backup/keys.ts'
 import { listPoints, pointAt, readMetadata, readRound } from '../../../src/archive/backup/point.ts'
 import type { Bucket } from '../../../src/archive/bucket.ts'
 import { weirError } from '../../../src/base/error-code.ts'
@@ -45,8 +45,8 @@ interface InspectedCandidate extends Candidate, Pick<MetadataImage, 'clusterId' 
 
 /** Rejects with a WeirError if there is no such point or the choice is ambiguous, or with ObjectStoreError. */
 export async function selectPoint(bucket: Bucket, query: PointQuery, pause: () => Promise<void>): Promise<Selection> {
-  const candidates = await findCandidates(bucket, query)
-  if (candidates.length === 1) return { point: candidates[0]!.point!, warnings: [] }
+  const { candidates, warnings } = await findCandidates(bucket, query)
+  if (candidates.length === 1) return { point: candidates[0]!.point!, warnings }
   const inspected: InspectedCandidate[] = []
   for (const candidate of candidates) inspected.push(await inspect(bucket, candidate, pause))
   // An archive that is too new leaves the time to its predecessor, but never to an unrelated cluster.
@@ -58,7 +58,7 @@ export async function selectPoint(bucket: Bucket, query: PointQuery, pause: () =
   if (left.length === 1) {
     const { archiveId, point, points } = left[0]!
     if (point === undefined) throw tooEarly(`${bucket.url}/${archiveId}`, points[0]!.timeMs)
-    return { point, warnings: rehearsalWarnings(left[0]!, all) }
+    return { point, warnings: [...warnings, ...rehearsalWarnings(left[0]!, all)] }
   }
   const listed = all.map(
     ({ archiveId, clusterId, newest, topics }) =>
@@ -138,20 +138,32 @@ function continues({ formerIds, restore }: InspectedCandidate, earlier: Candidat
   return restore.topics.length === 0 && restore.pointSequence === earlier.newest.sequence
 }
 
-async function findCandidates(bucket: Bucket, query: PointQuery): Promise<readonly Candidate[]> {
+async function findCandidates(bucket: Bucket, query: PointQuery) {
+  const warnings: BackupProblem[] = []
   const candidates: Candidate[] = []
   let oldestMs = Infinity
   for (const archiveId of await listArchives(bucket, query)) {
     const points = await listPoints(bucket, archiveId)
     const point = pointAt(points, query.atMs)
     if (points.length > 0) candidates.push({ archiveId, points, newest: points.at(-1)!, point })
+    else warnings.push(...(await checkUnpublished(bucket, archiveId)))
     oldestMs = Math.min(oldestMs, points[0]?.timeMs ?? Infinity)
   }
-  if (candidates.some(({ point }) => point !== undefined)) return candidates
+  if (candidates.some(({ point }) => point !== undefined)) return { candidates, warnings }
   const place = query.archiveId === '' ? bucket.url : `${bucket.url}/${query.archiveId}`
   throw oldestMs === Infinity
-    ? weirError('RESOURCE_NOT_FOUND', `${place} has no restore point of another cluster`, urlHint(bucket.url))
+    ? weirError('RESOURCE_NOT_FOUND', `${place} has no restore point of another cluster`, warnings[0]?.message ?? urlHint(bucket.url))
     : tooEarly(place, oldestMs)
+}
+
+/** An archive that has lost its markers may be the one that is meant. */
+async function checkUnpublished(bucket: Bucket, archiveId: string): Promise<BackupProblem[]> {
+  const message =
+    `archive ${archiveId} has uploads but no restore point; either its first backup never finished, ` +
+    `or the objects in ${archiveId}/points/ are missing and should be put back`
+  for await (const keys of bucket.list(backupPrefix(archiveId)))
+    if (keys.some((key) => key.endsWith('.round'))) return [{ code: 'unpublished', topic: '', message }]
+  return []
 }
 
 function urlHint(url: string): string {

@@ -7,14 +7,16 @@ import { walkTier, type Damage, type Walk } from '../../../src/archive/walk.ts'
 import { noop } from '../../../src/base/async.ts'
 import type { CheckRemote } from '../../log/tier/remote-records.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { copyRepair } from '../copy-repair.ts'
 import type { TierContext } from './tier-context.ts'
 import type { TierRepairs } from './tier-repairs.ts'
 
 export function tierConfirmation(
-  { archives, loadNode, slots }: TierContext,
+  context: TierContext,
   replicas: ReplicaManager,
   repairs: () => TierRepairs | undefined
 ): CheckRemote {
+  const { archives, loadNode, slots } = context
   // A listing would cover the whole tier. Without one, the walk reads the last byte of each part.
   const bucket = { get: archives.get, async *listSizes() {} }
   return async ({ bytes, from, root, to }) => {
@@ -24,7 +26,8 @@ export function tierConfirmation(
     await readIdentity(archives.bucketOf(id), id)
     const findDamage = async (depth: Walk['depth']) => {
       const suspects = repairs()?.keys ?? new Set<string>()
-      const walk = { suspects, bucketOf: () => bucket, depth, pace: () => Promise.resolve() }
+      const copies = archives.writable && copyRepair(context, archives.writable)
+      const walk = { copies, suspects, bucketOf: () => bucket, depth, pace: () => Promise.resolve() }
       const found: Damage[] = []
       for await (const { damage } of walkTier(walk, root, from, to)) if (damage !== undefined) found.push(damage)
       return found

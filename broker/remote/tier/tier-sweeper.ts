@@ -1,6 +1,7 @@
 // Deletes the tier objects that no retained restore point needs: expired segments, replaced manifest nodes, uploads that
 // were never committed, and the tiers of purged topics.
 
+import { originalKey } from '../../../src/archive/copies.ts'
 import { parseTierKey, tierPrefix } from '../../../src/archive/keys.ts'
 import { isReachable } from '../../../src/archive/manifest.ts'
 import { isPurged } from '../../../src/metadata/deleted-topics.ts'
@@ -70,7 +71,7 @@ export class TierSweeper {
       if (!tier.isLeader) break
       const garbage: string[] = []
       for (const key of keys) {
-        const object = parseTierKey(key)
+        const object = parseTierKey(originalKey(key))
         if (object === undefined) continue
         tier.highestSequence = Math.max(tier.highestSequence, object.sequence)
         // A later head reaches an object of this sequence only if the floor does.

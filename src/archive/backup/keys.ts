@@ -1,13 +1,16 @@
 // The keys of a backup's objects. Each has the sequence of the round that it was written for:
 //
-//   ARCHIVE/backup/SEQUENCE-RANDOM.pack | .index | .metadata | .round
+//   ARCHIVE/backup/SEQUENCE-RANDOM.pack | .pages.pack | .index | .overriding.index | .metadata | .round
 //   ARCHIVE/points/SEQUENCE-TIME-END_TIME-RANDOM.point
 
 import type { Random } from '../../ports.ts'
 import { sortableNumber } from '../keys.ts'
 
-const BACKUP_KEY = /^[^/]+\/backup\/(\d{16})-[0-9a-f]{32}\.(pack|index|metadata|round)$/
+const BACKUP_KEY = /^[^/]+\/backup\/(\d{16})-[0-9a-f]{32}\.((pages\.)?pack|(overriding\.)?index|metadata|round)$/
 const MARKER_KEY = /^[^/]+\/points\/(\d{16})-(\d{16})-(\d{16})-[0-9a-f]{32}\.point$/
+
+export type PackSuffix = 'pack' | 'pages.pack'
+export type IndexSuffix = 'index' | 'overriding.index'
 
 export interface RoundTarget {
   readonly archiveId: string
@@ -38,7 +41,7 @@ export function markerPrefix(archiveId: string): string {
 export function newBackupKey(
   target: RoundTarget,
   random: Pick<Random, 'id'>,
-  kind: 'pack' | 'index' | 'metadata' | 'round'
+  kind: PackSuffix | IndexSuffix | 'metadata' | 'round'
 ): string {
   return `${backupPrefix(target.archiveId)}${sortableNumber(target.sequence)}-${random.id()}.${kind}`
 }
@@ -52,6 +55,11 @@ export function newMarkerKey(point: RoundTarget & PointTimes, random: Pick<Rando
 export function sequenceOfBackupKey(key: string): number | undefined {
   const match = BACKUP_KEY.exec(key)
   return match === null ? undefined : Number(match[1])
+}
+
+/** Without such an index, the other indexes of a point may split transactions. */
+export function isOverridingIndex(key: string): boolean {
+  return key.endsWith('.overriding.index')
 }
 
 export function parseMarkerKey(key: string): ListedPoint | undefined {

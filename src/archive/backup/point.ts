@@ -9,6 +9,7 @@ import { EMPTY_IMAGE, recordsOf, type MetadataImage } from '../../metadata/image
 import { withoutMirrorSecrets } from '../../metadata/mirror-records.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { Bucket } from '../bucket.ts'
+import { getOrCopy, originalKey } from '../copies.ts'
 import { decodeObject, readBlob, readList, writeBlob, writeList, type ObjectFormat } from '../envelope.ts'
 import { readRef, writeRef, type ObjectRef, type ObjectSource } from '../object-ref.ts'
 import { markerPrefix, parseMarkerKey, type ListedPoint, type PointTimes, type RoundTarget } from './keys.ts'
@@ -81,13 +82,11 @@ export function encodeMetadata(image: MetadataImage, pause?: Pause): Promise<Uin
   return encodeSliced(METADATA_FORMAT, recordsOf(backedUpMetadata(image)).map(withoutMirrorSecrets), pause)
 }
 
-/** Returns the markers of an archive, oldest first. A point that was published twice has two. */
+/** Returns the markers that exist or have a copy, oldest first. A point that was published twice has two. */
 export async function listPoints(bucket: Pick<Bucket, 'list'>, archiveId: string): Promise<ListedPoint[]> {
-  const points: ListedPoint[] = []
-  for await (const keys of bucket.list(markerPrefix(archiveId))) {
-    points.push(...keys.flatMap((key) => parseMarkerKey(key) ?? []))
-  }
-  return points.sort((a, b) => byText(a.key, b.key))
+  const markers = new Set<string>()
+  for await (const keys of bucket.list(markerPrefix(archiveId))) for (const key of keys) markers.add(originalKey(key))
+  return [...markers].sort(byText).flatMap((key) => parseMarkerKey(key) ?? [])
 }
 
 /** Returns the point whose time is exactly `atMs`, or else the newest one that has nothing from a later time. */
@@ -97,7 +96,7 @@ export function pointAt(points: readonly ListedPoint[], atMs = Infinity): Listed
 
 /** `key` is that of a round or a marker. */
 export function readRound(source: ObjectSource, key: string): Promise<Round> {
-  return source.get(key, (bytes) => decodeObject(ROUND_FORMAT, bytes))
+  return getOrCopy(source, key, (bytes) => decodeObject(ROUND_FORMAT, bytes))
 }
 
 export async function readMetadata(source: ObjectSource, round: Round, pause?: Pause): Promise<MetadataImage> {

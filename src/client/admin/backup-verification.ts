@@ -29,6 +29,7 @@ export async function verifyBackup(cluster: ClusterClient, options: VerifyBackup
       bytes,
       damage,
       omittedDamage,
+      warnings: response.warnings,
       ...(earlierPoint && { earlierPoint })
     }
   }

@@ -122,6 +122,8 @@ export interface BackupVerification {
   /** Up to 1,000 entries. `omittedDamage` counts the others. */
   readonly damage: readonly BackupDamage[]
   readonly omittedDamage: number
+  /** Findings that cost the point no records, such as `unpublished` if a later point may have lost its marker. */
+  readonly warnings: readonly BackupProblem[]
   /** With damage, an earlier point that passes the same check, if one was found. */
   readonly earlierPoint?: RestorePoint
 }

@@ -220,6 +220,7 @@ describe('the progress of the backup', function () {
       const pack = newest('.pack')
       for (const suffix of ['.index', '.metadata', '.point']) {
         const url = newest(suffix)
+        store.objects.delete(`${url}.copy`)
         store.objects.set(
           url,
           store.objects.get(url)!.map((byte, at) => (at === 20 ? byte ^ 1 : byte))
@@ -229,6 +230,28 @@ describe('the progress of the backup', function () {
       }
       expect(newest('.pack')).to.equal(pack)
       expect(await values(await rescue(scenario), 't')).to.deep.equal(['a'])
+    }))
+
+  it('restores a partial point from the copy of its overriding index, and never without one', () =>
+    restoreScenario({}, async (scenario) => {
+      const { addCluster, backUp, cluster, store, until, weir } = scenario
+      await createTopics(weir, ['t'])
+      await commit(weir, 'old', ['scratch', 't'])
+      await backUp()
+      const heal = store.inject({ kind: 'denied' })
+      await commit(weir, 'new', ['scratch', 't'])
+      cluster.leaderOf('scratch').kill()
+      heal()
+      await until(async () => (await staleTopics(weir)).includes('t'))
+      for (const node of cluster.nodes) node.kill()
+      const overriding = [...store.objects].filter(([url]) => url.endsWith('.overriding.index'))
+      for (const [url] of overriding) store.lose(url)
+      const next = (await addCluster('r', { brokers: 1 })).weir
+      const hint = await restore(next, { acceptLoss: true }).then(() => 'restored', (error: { hint: string }) => error.hint)
+      expect(hint).to.include('restore an earlier point')
+      for (const [url, bytes] of overriding) store.objects.set(`${url}.copy`, bytes)
+      await restore(next)
+      expect([await values(next, 'scratch'), await values(next, 't')]).to.deep.equal([['old'], ['old']])
     }))
 
   it('waits for an upload that takes minutes', () =>

@@ -459,7 +459,7 @@ describe('the backup', function () {
       await produce(weir, 't', ['a'])
       await backUp()
       for (const suffix of ['.pack', '.index', '.metadata', '.round', '.point']) {
-        for (const url of store.urls()) if (url.endsWith(suffix)) store.objects.delete(url)
+        for (const url of store.urls()) if (url.endsWith(suffix)) store.lose(url)
         await world.sleep(15_000)
         expect(await stored(store, 't'), suffix).to.deep.equal(['a'])
       }

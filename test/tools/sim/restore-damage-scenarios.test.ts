@@ -119,7 +119,7 @@ describe('a restore from a damaged or shared bucket', function () {
       restoreScenario(ONE, async (old) => {
         const before = await tiered(old)
         const urls = old.store.urls().filter((url) => url.includes('/tier/') && url.endsWith(suffix))
-        old.store.objects.delete(urls.sort()[1]!)
+        old.store.lose(urls.sort()[1]!)
         const next = await old.addCluster('r', ONE)
         await restore(next.weir, { acceptLoss: true })
         const [from, to] = urls.slice(1, 3).map((url) => Number(/-(\d{16})-/.exec(url)![1])) as [number, number]
@@ -134,7 +134,7 @@ describe('a restore from a damaged or shared bucket', function () {
       await old.weir.admin.createTopic({ name: 't', partitions: 1 })
       await upload(old, 'first')
       await old.destroy()
-      for (const url of old.store.urls()) if (url.endsWith('.index')) old.store.objects.delete(url)
+      for (const url of old.store.urls()) if (url.endsWith('.index')) old.store.lose(url)
       const next = await old.addCluster('r', ONE)
       expect(await restore(next.weir).catch(String)).to.include('.index is missing')
       await restore(next.weir, { acceptLoss: true })
@@ -202,7 +202,7 @@ describe('a restore from a damaged or shared bucket', function () {
         const downloads = suffix === '' && { acceptLoss: true, downloadedTopics: ['t'] }
         await next.weir.admin.restoreCluster({ from: BUCKET_URL, ...downloads })
         await old.until(() => next.cluster.image!.topics.size > 0)
-        for (const [url] of gone) old.store.objects.delete(url)
+        for (const [url] of gone) old.store.lose(url)
         heal()
         expect(await next.weir.admin.waitForRestore({ timeoutMs: 60_000 }).catch(String)).to.include('has stopped')
         for (const [url, bytes] of gone) old.store.objects.set(url, bytes)
@@ -243,8 +243,9 @@ describe('a restore from a damaged or shared bucket', function () {
       const { timeMs } = (await plan()).point
       expect(await isWarned()).to.equal(false)
       const markers = old.store.urls().filter((url) => url.endsWith('.point'))
-      old.store.objects.delete(markers.sort().at(-1)!)
+      old.store.lose(markers.sort().at(-1)!)
       expect([await isWarned(), await isWarned(timeMs), await isWarned(timeMs - 1)]).to.deep.equal([true, true, false])
+      expect((await admin.verifyBackup({ from: BUCKET_URL })).warnings[0]).to.include({ code: 'unpublished' })
     }))
 
   it('removes from a former leader the batches that its successor has given up', () =>
@@ -285,7 +286,7 @@ describe('a restore from a damaged or shared bucket', function () {
       const heal = old.store.inject({ kind: 'denied', affects: () => next.cluster.image!.topics.size > 0 })
       await next.weir.admin.restoreCluster({ from: BUCKET_URL })
       await old.until(() => next.cluster.image!.topics.size > 0)
-      old.store.objects.delete(last)
+      old.store.lose(last)
       heal()
       const failure = await restore(next.weir).catch(String)
       await restore(next.weir, { acceptLoss: true })

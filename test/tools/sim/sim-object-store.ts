@@ -88,6 +88,12 @@ export class SimObjectStore {
     }
   }
 
+  /** Deletes an object together with its copy. */
+  lose(url: string): void {
+    this.objects.delete(url)
+    this.objects.delete(`${url}.copy`)
+  }
+
   /** Returns the sorted URLs that begin with `prefix`. */
   urls(prefix = ''): string[] {
     return [...this.objects.keys()].filter((url) => url.startsWith(prefix)).sort()

@@ -602,7 +602,7 @@ describe('losses in a remote tier', () => {
       `name the offset to trim to (${suffix})`,
       scenario(async ({ logOf, objects, offload, read, store, untilNotice, weir }) => {
         await offload(['lost'])
-        for (const url of objects(suffix)) store.objects.delete(url)
+        for (const url of objects(suffix)) store.lose(url)
         await offload(VALUES)
         await logOf().tier.readCopy(0, 1).catch(String)
         await untilNotice('--before 1`')
@@ -664,8 +664,8 @@ describe('repair of a remote tier', () => {
         const start = Number(url.split('-').at(-2))
         const heal = store.inject({ kind: 'denied', affects: isTierPut })
         const damaged = DAMAGE[how](intact)
-        if (damaged === undefined) store.objects.delete(url)
-        else store.objects.set(url, damaged)
+        store.lose(url)
+        if (damaged !== undefined) store.objects.set(url, damaged)
         // No broker may have the node in its cache.
         if (suffix === '.node') await restart()
         await set(CONFIGS)
@@ -698,7 +698,7 @@ describe('repair of a remote tier', () => {
       await offload(VALUES)
       await untilSwept()
       const url = objects('.node')[0]!
-      store.objects.delete(url)
+      store.lose(url)
       await until(() => store.objects.has(url))
     })
   )
@@ -774,7 +774,7 @@ describe('segments in an earlier archive', () => {
         await weir.admin.alterConfigs(CLUSTER, NEXT_GENERATION)
         await world.sleep(3_000)
         expect(originals).to.include.members(objects())
-        for (const url of objects('.index').slice(0, 40)) store.objects.delete(url)
+        for (const url of objects('.index').slice(0, 40)) store.lose(url)
         await weir.admin.finalizeUpgrade()
         await untilNotice('cannot be copied')
         for (const url of originals) store.objects.delete(url)

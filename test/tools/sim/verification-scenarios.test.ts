@@ -84,7 +84,7 @@ describe('background verification', () => {
       await scenario.backUp()
       cluster.brokers[0]!.kill()
       for (const suffix of ['.part', '.node', '.pack', '.round', '.point'])
-        store.objects.delete(urls(scenario, suffix).at(-1)!)
+        store.lose(urls(scenario, suffix).at(-1)!)
       cluster.brokers[0]!.start()
       await until(async () => (await weir.admin.describeBackup()).current)
       await expectRestored(scenario, 22)
@@ -222,7 +222,7 @@ describe('the expiry of restore points', () => {
       const { store, until } = scenario
       await upload(scenario, 3)
       const packs = urls(scenario, '.pack')
-      for (const url of urls(scenario, '.index').slice(0, -1)) store.objects.delete(url)
+      for (const url of urls(scenario, '.index').slice(0, -1)) store.lose(url)
       await until(() => urls(scenario, '.point').length === 1 && urls(scenario, '.round').length === 1)
       expect(urls(scenario, '.pack')).to.deep.equal(packs)
     }))

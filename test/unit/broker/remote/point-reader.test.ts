@@ -9,8 +9,8 @@ import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.
 import { NO_TIER } from '../../../../src/metadata/remote.ts'
 import { ObjectStoreError } from '../../../../src/ports.ts'
 
-describe('reading a partial point without its overriding index', () => {
-  it('reports the offsets between the stale tier and the newer chain', async () => {
+describe('reading a point whose tier ends before its chain', () => {
+  it('reports the offsets between them', async () => {
     const root = { key: 'root', bytes: 1, crc: 0 }
     const heads = new Map([['t', new Map([[0, { ...NO_TIER, root, endOffset: 10 }]])]])
     const image: MetadataImage = { ...EMPTY_IMAGE, remote: { ...EMPTY_IMAGE.remote, heads } }

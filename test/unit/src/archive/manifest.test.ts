@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { originalKey, otherKey } from '../../../../src/archive/copies.ts'
 import { parseTierKey } from '../../../../src/archive/keys.ts'
 import type { LoadNode, ManifestEntry } from '../../../../src/archive/manifest-node.ts'
 import { firstSegment, isReachable, segmentAt, segmentsOf } from '../../../../src/archive/manifest.ts'
@@ -35,7 +36,7 @@ async function expectContent({ load, objects, root }: TierFixture, model: readon
   expect(await firstSegment(cached, root!.ref, recent)).to.deep.equal(found.find(recent))
   const needed = [...nodes.keys(), ...model.flatMap(({ ref }) => [ref.key, ref.key.replace('.index', '.0.part')])]
   for (const key of [...objects.keys()])
-    if (!(await isReachable(cached, root!.ref, parseTierKey(key)!))) objects.delete(key)
+    if (!(await isReachable(cached, root!.ref, parseTierKey(originalKey(key))!))) objects.delete(key)
   expect([...objects.keys()].sort()).to.deep.equal(needed.sort())
 }
 
@@ -67,7 +68,7 @@ describe('manifest of a remote tier', () => {
         await tier.update({ append: model })
         let entry = tier.root!
         while (entry.level > level) entry = (await tier.load(entry.ref)).find(({ endOffset }) => endOffset > offset)!
-        tier.objects.delete(entry.ref.key)
+        for (const key of [entry.ref.key, otherKey(entry.ref.key)!]) tier.objects.delete(key)
         const from = Math.max(entry.startOffset, 4)
         const again = await segments(tier, from, (entry.endOffset - from) / 2)
         const append = await segments(tier, 40, 2)

@@ -36,6 +36,7 @@ const DAMAGED: BackupVerification = {
   bytes: 9,
   damage: [PACK, PART],
   omittedDamage: 0,
+  warnings: [],
   earlierPoint: { sequence: 1, timeMs: 1_001 }
 }
 const STATUS: BackupStatus = {

@@ -2,6 +2,7 @@
 
 import type { RestorePointSummary as _weir_v1_RestorePointSummary, RestorePointSummary__Output as _weir_v1_RestorePointSummary__Output } from '../../weir/v1/RestorePointSummary.ts';
 import type { BackupDamage as _weir_v1_BackupDamage, BackupDamage__Output as _weir_v1_BackupDamage__Output } from '../../weir/v1/BackupDamage.ts';
+import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as _weir_v1_BackupProblem__Output } from '../../weir/v1/BackupProblem.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface VerifyBackupResponse {
@@ -14,6 +15,7 @@ export interface VerifyBackupResponse {
   'earlierPoint'?: (_weir_v1_RestorePointSummary | null);
   'archiveId'?: (string);
   'omittedDamage'?: (number | string | Long);
+  'warnings'?: (_weir_v1_BackupProblem)[];
 }
 
 export interface VerifyBackupResponse__Output {
@@ -26,4 +28,5 @@ export interface VerifyBackupResponse__Output {
   'earlierPoint': (_weir_v1_RestorePointSummary__Output | null);
   'archiveId': (string);
   'omittedDamage': (number);
+  'warnings': (_weir_v1_BackupProblem__Output)[];
 }

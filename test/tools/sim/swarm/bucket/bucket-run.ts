@@ -2,6 +2,7 @@
 // and restored from the objects that the bucket had at a random moment.
 
 import { parseMarkerKey, sequenceOfBackupKey } from '../../../../../src/archive/backup/keys.ts'
+import { originalKey } from '../../../../../src/archive/copies.ts'
 import { archiveIdOf, parseTierKey } from '../../../../../src/archive/keys.ts'
 import { DAY_MS } from '../../../../../src/config/key.ts'
 import { currentArchive, tierHeadOf } from '../../../../../src/metadata/remote.ts'
@@ -121,7 +122,7 @@ export class BucketRun {
 
   #checkChange({ host, operation, url }: StoreRequest): void {
     const { cluster, world } = this.#swarm
-    const key = keyOf(url)
+    const key = operation === 'put' ? keyOf(url) : originalKey(keyOf(url))
     const fail = (why: string) => world.fail('bucket', `O9: ${host} sends a ${operation} for ${why}: ${key}`)
     if (!cluster.machines.has(host)) {
       const archive = cluster.image?.remote.archives.get(archiveIdOf(key))
@@ -176,7 +177,7 @@ export class BucketRun {
     for (const ofTopic of heads.values()) for (const { root } of ofTopic.values()) tiers.segments(root)
     return this.#store
       .urls(`${this.#url}/${archiveId}/`)
-      .map(keyOf)
+      .map((url) => originalKey(keyOf(url)))
       .find((key) => {
         const tier = parseTierKey(key)
         if (oldest.keys.has(key) || tiers.keys.has(key)) return false

@@ -182,6 +182,7 @@ describe('remote reader', () => {
     await tier.addSegment(singles(0, 1))
     const key = tier.keys('.index')[0]!
     tier.objects.delete(key)
+    tier.objects.delete(`${key}.copy`)
     await time.result(log.offsetForTimestamp(0, 0).catch(String))
     expect(reader.problems().join()).to.include(key)
   })
@@ -216,6 +217,7 @@ describe('remote reader', () => {
         const key = tier.keys(suffix)[0]!
         const good = tier.objects.get(key)!
         // In a part, this byte belongs to a base offset, which the batch's own checksum does not cover.
+        tier.objects.delete(`${key}.copy`)
         tier.objects.set(key, fault === 'short' ? good.slice(0, -1) : good.with(7, good[7]! ^ 1))
         if (fault === 'missing') tier.objects.delete(key)
         expect(await time.result(read(log, 0).catch(String))).to.include(key)
@@ -245,6 +247,7 @@ describe('remote reader', () => {
     await tier.update({ startOffset: 2 })
     const current = tier.root
     tier.objects.delete(old.ref.key)
+    tier.objects.delete(`${old.ref.key}.copy`)
     tier.root = old
     const pending = read(log, 2)
     tier.root = current
