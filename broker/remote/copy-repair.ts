@@ -45,5 +45,6 @@ async function repair(deps: Dependencies, archive: WritableArchive, damaged: Dam
   }
   await deps.archives.verify(id)
   await (tier ? sinkUntilPurged(archive, () => deps.image(), tier.topicId) : bucket).put(key, content)
-  if (code === 'corrupt' || key === originalKey(key)) deps.logger.warn('repaired a damaged object in the bucket from its copy', { code, key })
+  if (code === 'corrupt' || key === originalKey(key))
+    deps.logger.warn('repaired a damaged object in the bucket from its copy', { code, key })
 }

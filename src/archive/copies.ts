@@ -17,14 +17,23 @@ export function otherKey(key: string): string | undefined {
   return COPIED.test(key) ? key + COPY : undefined
 }
 
-export async function putWithCopy(sink: Pick<Bucket, 'put'>, key: string, content: Uint8Array | readonly Uint8Array[]): Promise<void> {
+export async function putWithCopy(
+  sink: Pick<Bucket, 'put'>,
+  key: string,
+  content: Uint8Array | readonly Uint8Array[]
+): Promise<void> {
   const copy = otherKey(key)
   await sink.put(key, content)
   if (copy !== undefined) await sink.put(copy, content)
 }
 
 /** Like `Bucket.get`. If the copy is damaged too, it rejects with the error of the original. */
-export async function getOrCopy<T>(source: Pick<Bucket, 'get'>, key: string, decode: (bytes: Uint8Array) => T, range?: ObjectRange): Promise<T> {
+export async function getOrCopy<T>(
+  source: Pick<Bucket, 'get'>,
+  key: string,
+  decode: (bytes: Uint8Array) => T,
+  range?: ObjectRange
+): Promise<T> {
   try {
     return await source.get(key, decode, range)
   } catch (error) {

@@ -103,7 +103,11 @@ export class ObjectChecks implements ObjectSource {
     const { copies } = this.walk
     const other = otherKey(key)
     if (other === undefined || copies?.archiveId !== archiveIdOf(key)) return await this.#download(key, decode, range)
-    const { length, value } = await this.#download(key, (bytes) => ({ length: bytes.length, value: decode(bytes) }), range)
+    const { length, value } = await this.#download(
+      key,
+      (bytes) => ({ length: bytes.length, value: decode(bytes) }),
+      range
+    )
     // No content scan reaches a marker, so its copy is always read.
     const trustsListing = key === originalKey(key) && this.#depthOf(key) === 'existence' && !key.endsWith('.point')
     if (trustsListing && (await this.#listedBytes(other)) >= (range?.position ?? 0) + length) return value

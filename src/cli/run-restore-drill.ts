@@ -149,6 +149,8 @@ function openBucket({ endpoint, url }: BucketLocation): Bucket {
   const config = {
     'remote.storage.endpoint': endpoint ?? env['WEIR_REMOTE_STORAGE_ENDPOINT'] ?? '',
     'remote.storage.region': env['WEIR_REMOTE_STORAGE_REGION'] ?? '',
+    'remote.storage.encryption': env['WEIR_REMOTE_STORAGE_ENCRYPTION'] ?? '',
+    'remote.storage.kms.key.id': env['WEIR_REMOTE_STORAGE_KMS_KEY_ID'] ?? '',
     'remote.storage.timeout.ms': REMOTE_KEYS['remote.storage.timeout.ms'].default
   }
   return new Bucket(ports, config, url)

@@ -101,7 +101,10 @@ export class PackWriter {
     const { pack, parts } = getOrCreate(
       this.#open,
       kind,
-      (): OpenPack => ({ pack: { key: this.#newKey(typeof kind === 'number' ? 'pages.pack' : 'pack'), bytes: 0 }, parts: [] })
+      (): OpenPack => ({
+        pack: { key: this.#newKey(typeof kind === 'number' ? 'pages.pack' : 'pack'), bytes: 0 },
+        parts: []
+      })
     )
     parts.push(part)
     pack.bytes += part.length

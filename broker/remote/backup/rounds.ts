@@ -197,8 +197,12 @@ export class Rounds {
         : { partitions, ref: await this.#putIndex(archive, target, suffix, await load()) }
     }
     const stale = partial?.entries ?? []
-    const carried = await ownIndex('index', last?.carried, absent, () => this.#readProgress(archive, previousKey, absent))
-    const overriding = await ownIndex('overriding.index', last?.overriding, stale.map(partitionKey), () => Promise.resolve(stale))
+    const carried = await ownIndex('index', last?.carried, absent, () =>
+      this.#readProgress(archive, previousKey, absent)
+    )
+    const overriding = await ownIndex('overriding.index', last?.overriding, stale.map(partitionKey), () =>
+      Promise.resolve(stale)
+    )
     // A restore uses the last entry of a partition, and the next round continues the first.
     const indexes = [
       ...uploads.map((one) => ({ key: one.indexKey, bytes: one.indexBytes, crc: one.indexCrc })),

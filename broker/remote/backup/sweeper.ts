@@ -72,7 +72,9 @@ export class BackupSweeper {
     const firstYoung = retained.findIndex(({ sequence, timeMs }) => timeMs > horizonMs && sequence > nextFloorSequence)
     const found = retained.at(firstYoung < 0 ? -1 : Math.max(firstYoung - 1, 0)) ?? old
     const { key, sequence, timeMs } = found.sequence > old.sequence ? found : old
-    const expired = listed.filter((point) => point.sequence < sequence).flatMap((point) => [point.key, otherKey(point.key)!])
+    const expired = listed
+      .filter((point) => point.sequence < sequence)
+      .flatMap((point) => [point.key, otherKey(point.key)!])
     const floor = { archiveId: archive.id, key, sequence, timeMs }
     // The controller rejects either this or a topic restore that would lose its marker.
     if (sequence > old.sequence && image.featureLevel >= UPKEEP_LEVEL) await commit({ ...floor, role: 'next-floor' })
@@ -95,7 +97,12 @@ export class BackupSweeper {
         if ([...current.ranges.get(key)!.values()].reduce((sum, used) => sum + used) < bytes) partlyUsed.add(key)
       }
       // A damaged index or page hides objects that later points need.
-      if (oldest.isComplete) await deleteExpired(archive, floor.sequence, [...sizes.keys()].filter((key) => isGarbage(originalKey(key))))
+      if (oldest.isComplete)
+        await deleteExpired(
+          archive,
+          floor.sequence,
+          [...sizes.keys()].filter((key) => isGarbage(originalKey(key)))
+        )
     }
     for (const key of unseen) this.#deps.suspects.report(key)
     this.#sparsePacks = [...partlyUsed].filter((key) => this.#partlyUsed.has(key)).sort()

@@ -14,7 +14,12 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { checkItemCount } from '../../../src/metadata/item-limit.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
-import type { BackupDamage, BackupProblem, VerifyBackupRequest, VerifyBackupResponse } from '../../../src/rpc/messages.ts'
+import type {
+  BackupDamage,
+  BackupProblem,
+  VerifyBackupRequest,
+  VerifyBackupResponse
+} from '../../../src/rpc/messages.ts'
 import { DAMAGE_MAX, findEarlierPoint, openPoint, withTopicName, type PointCheck } from '../point-check.ts'
 import { checkLaterRounds } from '../restore/preflight.ts'
 import { selectPoint, type PointQuery } from '../restore/select-point.ts'
@@ -111,7 +116,9 @@ export class VerifyJobs {
             if (request.url === '') return open(archives.bucketOf(id).url)
             // As in a restore, the archives that were beside the point's are expected beside it.
             const url = remote.archives.get(id)?.url
-            return url === undefined || url === remote.archives.get(archiveIdOf(selected.point.key))?.url ? bucket : open(url)
+            return url === undefined || url === remote.archives.get(archiveIdOf(selected.point.key))?.url
+              ? bucket
+              : open(url)
           }
           if (await this.#check(job, { ...walk, downloads, pause, bucket, bucketOf, topics: request.topics }, selected))
             return
@@ -142,8 +149,7 @@ export class VerifyJobs {
     const state = currentBackup(await currentImage())
     if (state?.newest === undefined) throw weirError('RESOURCE_NOT_FOUND', 'this cluster has no restore point yet')
     await archives.verify(state.archiveId)
-    if (atMs !== undefined)
-      return await search({ archiveId: state.archiveId, atMs, ownIds: [] })
+    if (atMs !== undefined) return await search({ archiveId: state.archiveId, atMs, ownIds: [] })
     const listed = pointAt(await listPoints(bucket, state.archiveId))
     if (listed !== undefined && listed.sequence >= state.newest.sequence) return { point: listed, warnings: [] }
     // An older point must not pass for the newest. The marker is about to be written, or is written again.
@@ -191,7 +197,9 @@ function singleCopy({ code, key }: DamagedCopy): BackupProblem {
   // A key would reveal a topic's id and offsets to a caller who may not describe it.
   const message =
     `at least one object is stored only once, because a ${key.slice(key.indexOf('.'))} object is ${code}; no record is affected` +
-    (code === 'missing' && key !== originalKey(key) ? ', and this is expected for backups from before feature level 4' : '')
+    (code === 'missing' && key !== originalKey(key)
+      ? ', and this is expected for backups from before feature level 4'
+      : '')
   return { code: 'single-copy', topic: '', message }
 }
 

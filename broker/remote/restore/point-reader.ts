@@ -2,11 +2,7 @@
 
 import { readExtent, readPage, type Extent } from '../../../src/archive/backup/extent.ts'
 import { isOverridingIndex } from '../../../src/archive/backup/keys.ts'
-import {
-  INDEX_FORMAT,
-  partitionKey,
-  type PartitionBackup
-} from '../../../src/archive/backup/partition-index.ts'
+import { INDEX_FORMAT, partitionKey, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
 import { readMetadata, readRound, type RestorePoint } from '../../../src/archive/backup/point.ts'
 import { readSliced, type Pause } from '../../../src/archive/backup/slices.ts'
 import { partKey } from '../../../src/archive/keys.ts'

@@ -152,7 +152,11 @@ async function findCandidates(bucket: Bucket, query: PointQuery) {
   if (candidates.some(({ point }) => point !== undefined)) return { candidates, warnings }
   const place = query.archiveId === '' ? bucket.url : `${bucket.url}/${query.archiveId}`
   throw oldestMs === Infinity
-    ? weirError('RESOURCE_NOT_FOUND', `${place} has no restore point of another cluster`, warnings[0]?.message ?? urlHint(bucket.url))
+    ? weirError(
+        'RESOURCE_NOT_FOUND',
+        `${place} has no restore point of another cluster`,
+        warnings[0]?.message ?? urlHint(bucket.url)
+      )
     : tooEarly(place, oldestMs)
 }
 

@@ -61,7 +61,9 @@ export function verificationText(found: BackupVerification): string {
       ['archive', archiveId],
       ['restore point', pointText(point)],
       ['verified', checkedText(found)]
-    ]) + (intact ? '' : `${damageText(found)}${earlier}\n`) + lines('warning', found.warnings)
+    ]) +
+    (intact ? '' : `${damageText(found)}${earlier}\n`) +
+    lines('warning', found.warnings)
   )
 }
 

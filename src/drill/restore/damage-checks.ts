@@ -28,7 +28,7 @@ export interface ObjectDamage {
 }
 
 export interface DamageOutcome {
-  readonly outcome: 'repaired' | 'reported' | 'harmless' | 'earlier point' | 'failed'
+  readonly outcome: 'repaired' | 'reported' | 'harmless' | 'failed'
   /** The records that the damage costs. */
   readonly records: number
   /** Empty unless the case failed. */
@@ -45,7 +45,16 @@ export interface DamageCase extends DamageOutcome {
 /** Returns the directory and the suffix of a key, such as `tier/part`, so that a new kind joins the matrix by itself. */
 export function kindOf(key: string): string {
   const directory = key.split('/')[1]!
-  return key.includes('.') ? `${directory}/${key.split('.').at(-1)}` : directory
+  const suffixes = key
+    .split('.')
+    .slice(1)
+    .filter((suffix) => !/^\d+$/.test(suffix))
+  return suffixes.length > 0 ? `${directory}/${suffixes.join('.')}` : directory
+}
+
+/** Damage to any other kind must cost nothing. */
+export function hasRecords(kind: string): boolean {
+  return kind === 'backup/pack' || kind === 'tier/part'
 }
 
 /** Returns the new content of the object, or undefined to delete it. */
@@ -66,10 +75,16 @@ export function recordName({ partition, topic }: TopicPartition, offset: number)
   return `${topic}-${partition}@${offset}`
 }
 
-export function recordsIn(ranges: readonly OffsetRange[]): ReadonlySet<string> {
-  const namesOf = (range: OffsetRange) =>
-    Array.from({ length: range.toOffset - range.fromOffset }, (_, at) => recordName(range, range.fromOffset + at))
-  return new Set(ranges.flatMap(namesOf))
+export function recordsIn(
+  ranges: readonly OffsetRange[],
+  isCounted: (topic: string, offset: number) => boolean = () => true
+): ReadonlySet<string> {
+  const names = new Set<string>()
+  for (const range of ranges) {
+    for (let offset = range.fromOffset; offset < range.toOffset; offset++)
+      if (isCounted(range.topic, offset)) names.add(recordName(range, offset))
+  }
+  return names
 }
 
 /** Fails unless each of the sets in `found` has exactly the records that the damage costs. */

@@ -4,16 +4,17 @@ import { listPoints } from '../../archive/backup/point.ts'
 import type { Bucket } from '../../archive/bucket.ts'
 import { sleep } from '../../base/async.ts'
 import { WeirError, weirError } from '../../base/error-code.ts'
+import { groupByKey } from '../../base/maps.ts'
 import { ObjectStoreError } from '../../ports.ts'
-import { RECOVERY_MAX_MS, until } from '../polling.ts'
+import { RECOVERY_MAX_MS } from '../polling.ts'
 import {
   costOf,
   damagedBytes,
   DAMAGES,
   failed,
+  hasRecords,
   judgeCost,
   kindOf,
-  recordName,
   recordsIn,
   type DamageCase,
   type DamageName,
@@ -21,6 +22,7 @@ import {
   type ObjectDamage,
   type Piece
 } from './damage-checks.ts'
+import { DamageWorkload, isCommitted } from './damage-workload.ts'
 import { restoreDamaged } from './damaged-restore.ts'
 import { keysOf, readInventory, type Inventory } from './point-inventory.ts'
 import { waitForPoint, type TrialContext } from './restore-trial.ts'
@@ -32,12 +34,6 @@ export const DAMAGE_BROKER_CONFIG = {
   'remote.backup.retention.ms': '1000',
   'remote.verify.requests.per.hour': '3600000'
 }
-const TIERED = { 'remote.storage.enable': 'true', 'segment.bytes': '1024' }
-const TOPICS = { plain: {}, tiered: TIERED, cold: { ...TIERED, 'local.retention.ms': '1' } }
-const PARTITIONS = [0, 1]
-/** Each upload adds one batch to every partition, which fills a segment of a tiered one. */
-const BATCH_RECORDS = 10
-const VALUE_BYTES = 80
 const POLL_MS = 100
 
 export interface MatrixOptions {
@@ -47,11 +43,16 @@ export interface MatrixOptions {
   readonly onCase: (result: DamageCase) => void
 }
 
+interface DamagePlan {
+  readonly kinds: readonly string[]
+  readonly damage: DamageName
+}
+
 export class DamageMatrix {
   readonly #options: MatrixOptions
   readonly #bucket: Bucket
+  readonly #workload = new DamageWorkload()
   #archiveId = ''
-  #endOffset = 0
 
   constructor(options: MatrixOptions) {
     this.#options = options
@@ -60,56 +61,33 @@ export class DamageMatrix {
 
   async run(): Promise<void> {
     const { bucket, withCluster } = this.#options
-    const firstKept = await withCluster(2, bucket.url, (context) => this.#runSource(context))
-    const points: Inventory[] = []
-    for (const point of await listPoints(bucket, this.#archiveId))
-      if (point.sequence >= firstKept) points.push(await readInventory(bucket, point))
-    const newest = points.at(-1)!
-    await this.#runCases('destroyed', await this.#listKinds(), (kind, name) =>
+    await withCluster(2, bucket.url, (context) => this.#runSource(context))
+    const newest = await readInventory(bucket, (await listPoints(bucket, this.#archiveId)).at(-1)!)
+    await this.#runCases('destroyed', await this.#listKinds(), (plan) =>
       withCluster(1, `${bucket.url}/restored`, (context) =>
-        this.#withDamage(context, piecesOf(newest, kind), name, (damage) =>
-          restoreDamaged(context.weir, bucket.url, points, damage)
+        this.#withDamage(context, newest.pieces, plan, (damages) =>
+          restoreDamaged(context.weir, bucket.url, newest, damages)
         )
       )
     )
   }
 
-  /** Resolves with the sequence of a point from which on none has expired. */
-  async #runSource(context: TrialContext): Promise<number> {
-    const { admin } = context.weir
+  async #runSource(context: TrialContext): Promise<void> {
     this.#archiveId = (await waitForPoint(context, 0)).archiveId
-    for (const [name, configs] of Object.entries(TOPICS))
-      await admin.createTopic({ name, partitions: PARTITIONS.length, replicationFactor: 2, configs })
-    await this.#upload(context, 3)
-    const kinds = await this.#listKinds()
-    await this.#runCases('running', kinds, (kind, name) => this.#expectRepair(context, kind, name))
-    await this.#runCases('cold', kinds.filter(isTierKind), (kind, name) => this.#expectReport(context, kind, name))
+    await this.#workload.createTopics(context)
+    await this.#workload.addTransactions(context, 3)
+    const all = await this.#listKinds()
+    await this.#runCases('running', all, (plan) => this.#expectRepair(context, plan, false))
+    await this.#runCases('cold', all.filter(isTierKind), (plan) =>
+      plan.kinds.some(hasRecords) ? this.#expectReport(context, plan) : this.#expectRepair(context, plan, true)
+    )
     await this.#settle(context)
-    await admin.alterConfigs({ scope: 'broker', name: '' }, { set: { 'remote.backup.retention.ms': '3600000' } })
-    await this.#upload(context, 1)
-    const { point } = await this.#settle(context)
-    await this.#upload(context, 1)
+    await context.weir.admin.alterConfigs(
+      { scope: 'broker', name: '' },
+      { set: { 'remote.backup.retention.ms': '3600000' } }
+    )
+    await this.#workload.addTransactions(context, 3)
     await this.#settle(context)
-    return point.sequence
-  }
-
-  async #upload(context: TrialContext, times: number): Promise<void> {
-    const { clock, weir } = context
-    const producer = weir.producer({ acks: 'all', lingerMs: 20 })
-    const targets = Object.keys(TOPICS).flatMap((topic) => PARTITIONS.map((partition) => ({ topic, partition })))
-    for (let left = times; left > 0; left--) {
-      const sealedEnd = this.#endOffset
-      const offsets = Array.from({ length: BATCH_RECORDS }, () => this.#endOffset++)
-      const records = targets.flatMap((to) => offsets.map((at) => ({ ...to, value: recordName(to, at) })))
-      await Promise.all(records.map((one) => producer.send({ ...one, value: one.value.padEnd(VALUE_BYTES) })))
-      await until(context, 'the sealed segments to be tiered', async () => {
-        const [tiered, cold] = await Promise.all([weir.admin.describeTier('tiered'), weir.admin.describeTier('cold')])
-        const ends = [...tiered.map((one) => one.remoteEndOffset), ...cold.map((one) => one.localStartOffset)]
-        return ends.every((end) => Math.max(end, 0) >= sealedEnd)
-      })
-      await waitForPoint(context, clock.wallMs())
-    }
-    await producer.close()
   }
 
   async #listKinds(): Promise<string[]> {
@@ -119,42 +97,47 @@ export class DamageMatrix {
   async #runCases(
     cluster: DamageCase['cluster'],
     kinds: readonly string[],
-    runCase: (kind: string, name: DamageName) => Promise<DamageOutcome>
+    runCase: (plan: DamagePlan) => Promise<DamageOutcome>
   ): Promise<void> {
-    for (const kind of kinds) {
+    for (const group of groupByKey(kinds, (kind) => groupOf(cluster, kind)).values()) {
       for (const damage of DAMAGES) {
+        const plan = { kinds: group, damage }
         // A running cluster can replace and sweep the chosen object before it is damaged.
-        const result = (await runCase(kind, damage).catch(ignoreDamage)) ?? (await runCase(kind, damage))
-        this.#options.onCase({ cluster, kind, damage, ...result })
+        const result = (await runCase(plan).catch(ignoreDamage)) ?? (await runCase(plan))
+        for (const kind of group) this.#options.onCase({ cluster, kind, damage, ...result })
       }
     }
   }
 
   /** The cluster is idle and gets no hint, so only its background verification can lead to the repair. */
-  async #expectRepair(context: TrialContext, kind: string, name: DamageName): Promise<DamageOutcome> {
+  async #expectRepair(context: TrialContext, plan: DamagePlan, isCold: boolean): Promise<DamageOutcome> {
     await poll(context, 'the backup to become idle', async () => {
       const { newest, oldest } = await context.weir.admin.describeBackup()
       return newest?.sequence === oldest?.sequence ? newest : undefined
     })
     const before = await this.#settle(context)
-    const pieces = piecesOf(before, kind).filter(({ records }) => records?.topic !== 'cold')
-    return this.#withDamage(context, pieces, name, async () => {
+    const pieces = before.pieces.filter(({ records }) => (records?.topic === 'cold') === isCold)
+    return this.#withDamage(context, pieces, plan, async () => {
       await this.#settle(
         context,
-        (now) => now.point.sequence >= before.point.sequence && piecesOf(now, kind).length > 0
+        (now) =>
+          now.point.sequence >= before.point.sequence && plan.kinds.every((kind) => ofKind(now.pieces, kind).length > 0)
       )
       return { outcome: 'repaired', records: 0, problem: '' }
     })
   }
 
-  async #expectReport(context: TrialContext, kind: string, name: DamageName): Promise<DamageOutcome> {
-    const pieces = piecesOf(await this.#settle(context), kind).filter(({ records }) => records?.topic === 'cold')
-    return this.#withDamage(context, pieces, name, async (damage) => {
+  async #expectReport(context: TrialContext, plan: DamagePlan): Promise<DamageOutcome> {
+    const pieces = (await this.#settle(context)).pieces.filter(({ records }) => records?.topic === 'cold')
+    return this.#withDamage(context, pieces, plan, async (damages) => {
+      const damage = damages[0]!
       const reported = await poll(context, 'the status to report the damage', async () => {
         const status = await context.weir.admin.describeBackup()
         return !status.current && status.damage.some(({ key }) => key === damage.key) ? status.damage : undefined
       })
-      return judgeCost(recordsIn(costOf(pieces, damage)), { 'the status reports': recordsIn(reported) })
+      const cost = costOf(pieces, damage)
+      const judged = judgeCost(recordsIn(cost), { 'the status reports': recordsIn(reported) })
+      return { ...judged, records: recordsIn(cost, isCommitted).size }
     })
   }
 
@@ -165,36 +148,49 @@ export class DamageMatrix {
       const point = (await listPoints(this.#bucket, this.#archiveId)).at(-1)
       if (!current || damage.length > 0 || point === undefined) return undefined
       const newest = await readInventory(this.#bucket, point).catch(ignoreDamage)
-      const written = Object.keys(TOPICS).length * PARTITIONS.length * this.#endOffset
+      const written = recordsIn(this.#workload.written).size
       return newest && recordsIn(newest.partitions).size === written && isWanted(newest) ? newest : undefined
     })
   }
 
-  /** Damages a random byte of one of the pieces, and puts the object back after `check`. */
+  /** Damages a random byte of one piece of each kind, and puts the objects back after `check`. */
   async #withDamage(
     { choose }: TrialContext,
     pieces: readonly Piece[],
-    damage: DamageName,
-    check: (damage: ObjectDamage) => Promise<DamageOutcome>
+    { damage, kinds }: DamagePlan,
+    check: (damages: readonly ObjectDamage[]) => Promise<DamageOutcome>
   ): Promise<DamageOutcome> {
-    if (pieces.length === 0) return failed('the drill does not know what needs this kind of object')
-    const { key, span } = pieces[choose(pieces.length)]!
-    const original = await this.#bucket.get(key, (bytes) => bytes)
-    const position = (span?.position ?? 0) + choose(span?.bytes ?? original.length)
-    const damaged = damagedBytes(original, damage, position)
-    await (damaged === undefined ? this.#bucket.delete([key]) : this.#bucket.put(key, damaged))
+    const targets: (ObjectDamage & { readonly original: Uint8Array })[] = []
+    for (const kind of kinds) {
+      const byTopic = [...groupByKey(ofKind(pieces, kind), ({ records }) => records?.topic).values()]
+      if (byTopic.length === 0) return failed(`the drill does not know what needs an object of the kind ${kind}`)
+      const ofTopic = byTopic[choose(byTopic.length)]!
+      const { key, span } = ofTopic[choose(ofTopic.length)]!
+      const original = await this.#bucket.get(key, (bytes) => bytes)
+      targets.push({ damage, key, original, position: (span?.position ?? 0) + choose(span?.bytes ?? original.length) })
+    }
+    for (const { key, original, position } of targets) {
+      const damaged = damagedBytes(original, damage, position)
+      await (damaged === undefined ? this.#bucket.delete([key]) : this.#bucket.put(key, damaged))
+    }
     try {
-      return await check({ damage, key, position })
+      return await check(targets)
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
       return failed(error.message)
     } finally {
-      await this.#bucket.put(key, original)
+      for (const { key, original } of targets) await this.#bucket.put(key, original)
     }
   }
 }
 
-function piecesOf({ pieces }: Inventory, kind: string): readonly Piece[] {
+/** The kinds of a group are damaged at once, which saves clusters. The repair of the identity needs the round. */
+function groupOf(cluster: DamageCase['cluster'], kind: string): string {
+  if (hasRecords(kind) || (cluster === 'running' && (kind === 'identity' || kind === 'backup/round'))) return kind
+  return kind.endsWith('.copy') ? 'copies' : 'originals'
+}
+
+function ofKind(pieces: readonly Piece[], kind: string): readonly Piece[] {
   return pieces.filter(({ key }) => kindOf(key) === kind)
 }
 

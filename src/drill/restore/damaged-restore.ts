@@ -1,10 +1,11 @@
-// Restores an empty cluster from a bucket with one damaged object, and compares what it lacks with what it reports.
+// Restores an empty cluster from a bucket with damaged objects, and compares what it lacks with what it reports.
 
 import { WeirError } from '../../base/error-code.ts'
-import type { BackupVerification, Weir } from '../../client/types.ts'
+import type { Weir } from '../../client/types.ts'
 import {
   costOf,
   failed,
+  hasRecords,
   judgeCost,
   kindOf,
   recordName,
@@ -13,41 +14,42 @@ import {
   type ObjectDamage,
   type OffsetRange
 } from './damage-checks.ts'
+import { isCommitted, withOpenTransaction } from './damage-workload.ts'
 import type { Inventory } from './point-inventory.ts'
 
-/** Without one of these, nothing of a point can be restored. */
-const VITAL_KINDS = new Set(['points/point', 'backup/metadata'])
-
-/** `points` describe the intact bucket, oldest first. Rejects with WeirError if the restore fails or hangs. */
+/** `newest` describes the intact bucket. Rejects with WeirError if the restore fails or hangs. */
 export async function restoreDamaged(
   weir: Weir,
   from: string,
-  points: readonly Inventory[],
-  damage: ObjectDamage
+  newest: Inventory,
+  damages: readonly ObjectDamage[]
 ): Promise<DamageOutcome> {
   const { admin } = weir
+  const costly = damages.filter(({ key }) => hasRecords(kindOf(key)))
   const verification = await admin.verifyBackup({ from, depth: 'content' })
-  const other = verification.damage.find(({ key }) => key !== damage.key)
-  if (other !== undefined) return failed(`verification reports the intact object ${other.key}`)
-  if (!verification.intact && damage.damage !== 'flip' && !(await dryRunError(weir, from)).includes(damage.key))
-    return failed('a dry run does not name the object')
-  if (VITAL_KINDS.has(kindOf(damage.key))) return restoreEarlier(weir, from, points, verification)
-  const { partitions, pieces } = points.at(-1)!
-  const downloadedTopics = verification.damage.map(({ topic }) => topic).filter((topic) => topic !== '')
+  if (verification.point.sequence !== newest.point.sequence) return failed('verification selects an earlier point')
+  const other = verification.damage.find(({ key }) => !costly.some((one) => one.key === key))
+  if (other !== undefined) return failed(`verification reports ${other.key}, which costs no records`)
+  if (costly.length === 0 && !verification.warnings.some(({ code }) => code === 'single-copy'))
+    return failed('verification does not warn that an object is stored only once')
+  for (const { damage, key } of costly)
+    if (damage !== 'flip' && !(await dryRunError(weir, from)).includes(key))
+      return failed('a dry run does not name the object')
+  const downloadedTopics = verification.damage.map(({ topic }) => topic)
   await admin.restoreCluster({ from, acceptLoss: !verification.intact, downloadedTopics })
   await admin.waitForRestore()
   const { losses } = await admin.listDataLosses()
-  const cost = recordsIn(costOf(pieces, damage))
-  const absent = { 'the restored cluster lacks': await findWrongRecords(weir, partitions) }
-  if (kindOf(damage.key) !== 'backup/index') {
-    const reported = { 'verification reports': recordsIn(verification.damage), 'the losses have': recordsIn(losses) }
-    return judgeCost(cost, { ...absent, ...reported })
-  }
-  // Only the index had the offsets of its partitions.
-  const named = partitions.filter((one) =>
-    losses.some(({ partition, topic }) => topic === one.topic && partition === one.partition)
+  if (losses.some(({ fromOffset }) => fromOffset < 0)) return failed('a loss has unknown offsets')
+  const damaged = costly.flatMap((damage) => costOf(newest.pieces, damage))
+  const lost = damaged.map(withOpenTransaction)
+  const verified = judgeCost(recordsIn(damaged), { 'verification reports': recordsIn(verification.damage) })
+  const recorded = judgeCost(recordsIn(lost), { 'the losses have': recordsIn(losses) })
+  const read = judgeCost(recordsIn(lost, isCommitted), {
+    'the restored cluster lacks': await findWrongRecords(weir, newest.partitions)
+  })
+  return (
+    [verified, recorded, read].find(({ outcome }) => outcome === 'failed') ?? { ...recorded, records: read.records }
   )
-  return judgeCost(cost, { ...absent, 'the partitions with losses have': recordsIn(named) })
 }
 
 async function dryRunError({ admin }: Weir, from: string): Promise<string> {
@@ -60,27 +62,9 @@ async function dryRunError({ admin }: Weir, from: string): Promise<string> {
   }
 }
 
-async function restoreEarlier(
-  weir: Weir,
-  from: string,
-  points: readonly Inventory[],
-  verification: BackupVerification
-): Promise<DamageOutcome> {
-  // A point without a marker is not listed, so verification has already selected the one before it.
-  const offered = verification.intact ? verification.point : verification.earlierPoint
-  const earlier = points.slice(0, -1).find(({ point }) => point.sequence === offered?.sequence)
-  if (earlier === undefined) return failed('verification offers no recent earlier point')
-  await weir.admin.restoreCluster({ from, atMs: earlier.point.timeMs })
-  await weir.admin.waitForRestore()
-  const [wrong] = await findWrongRecords(weir, earlier.partitions)
-  if (wrong !== undefined) return failed(`the restore of the earlier point differs from it in ${wrong}`)
-  const records = recordsIn(points.at(-1)!.partitions).size - recordsIn(earlier.partitions).size
-  return { outcome: 'earlier point', records, problem: '' }
-}
-
-/** Names the records that are absent, and describes any that is unexpected. The value of a record is its name. */
+/** Names the records that are absent, and describes any that is unexpected. */
 async function findWrongRecords(weir: Weir, expected: readonly OffsetRange[]): Promise<ReadonlySet<string>> {
-  const wrong = new Set(recordsIn(expected))
+  const wrong = new Set(recordsIn(expected, isCommitted))
   const topics = [...new Set(expected.map(({ topic }) => topic))]
   for await (const record of weir.consumer({ topics, from: 'start', until: 'end' })) {
     const name = recordName(record, record.offset)

@@ -7,10 +7,11 @@ import { INDEX_FORMAT, type PartitionBackup } from '../../archive/backup/partiti
 import { readMetadata, readRound } from '../../archive/backup/point.ts'
 import { readSliced } from '../../archive/backup/slices.ts'
 import type { Bucket } from '../../archive/bucket.ts'
+import { otherKey } from '../../archive/copies.ts'
 import { identityKey, readIdentity } from '../../archive/identity.ts'
 import { partKey } from '../../archive/keys.ts'
 import { readNode } from '../../archive/manifest-node.ts'
-import { verifyBytes, type ObjectRef } from '../../archive/object-ref.ts'
+import { verifyBytes, type ObjectRef, type ObjectSource } from '../../archive/object-ref.ts'
 import { readSegmentIndex } from '../../archive/segment-index.ts'
 import { tierHeadOf } from '../../metadata/remote.ts'
 import type { OffsetRange, Piece } from './damage-checks.ts'
@@ -27,10 +28,17 @@ export async function keysOf(bucket: Bucket, prefix = ''): Promise<string[]> {
   return keys
 }
 
-/** Rejects with ObjectStoreError if an object is missing or corrupt. */
+/** Rejects with ObjectStoreError if an object or its copy is missing or corrupt. */
 export async function readInventory(bucket: Bucket, point: ListedPoint): Promise<Inventory> {
-  const round = await readRound(bucket, point.key)
-  const image = await readMetadata(bucket, round)
+  const both: ObjectSource = {
+    get: async (key, decode, range) => {
+      const other = otherKey(key)
+      if (other !== undefined) await bucket.get(other, decode, range)
+      return await bucket.get(key, decode, range)
+    }
+  }
+  const round = await readRound(both, point.key)
+  const image = await readMetadata(both, round)
   await readIdentity(bucket, round.archiveId)
   const pieces: Piece[] = [point.key, round.metadata.key, identityKey(round.archiveId)].map((key) => ({ key }))
   for (const key of await keysOf(bucket, backupPrefix(round.archiveId))) {
@@ -39,21 +47,25 @@ export async function readInventory(bucket: Bucket, point: ListedPoint): Promise
   }
   const partitions: OffsetRange[] = []
   for (const index of round.indexes) {
-    for await (const entries of readSliced(bucket, INDEX_FORMAT, index)) {
-      for (const entry of entries) {
+    for await (const entries of readSliced(both, INDEX_FORMAT, index)) {
+      for (const entry of entries.filter(({ isExcluded }) => !isExcluded)) {
         const { endOffset: toOffset, logStartOffset: fromOffset, partition, topicId } = entry
         const records = { topic: image.topics.get(topicId)!.name, partition, fromOffset, toOffset }
         const { endOffset, root } = tierHeadOf(image, topicId, partition)
         partitions.push(records)
-        pieces.push({ key: index.key, records }, ...(await readChain(bucket, entry, records)))
-        if (root !== undefined) pieces.push(...(await readTier(bucket, root, { ...records, toOffset: endOffset })))
+        pieces.push({ key: index.key, records }, ...(await readChain(both, entry, records)))
+        if (root !== undefined) pieces.push(...(await readTier(both, root, { ...records, toOffset: endOffset })))
       }
     }
   }
-  return { point, partitions, pieces }
+  const copies = pieces.flatMap((piece) => {
+    const key = otherKey(piece.key)
+    return key === undefined ? [] : { ...piece, key }
+  })
+  return { point, partitions, pieces: [...pieces, ...copies] }
 }
 
-async function readChain(bucket: Bucket, entry: PartitionBackup, all: OffsetRange): Promise<Piece[]> {
+async function readChain(bucket: ObjectSource, entry: PartitionBackup, all: OffsetRange): Promise<Piece[]> {
   const pieces: Piece[] = []
   let fromOffset = entry.baseOffset
   for await (const extent of walkExtents(bucket, entry.extents, fromOffset)) {
@@ -65,14 +77,14 @@ async function readChain(bucket: Bucket, entry: PartitionBackup, all: OffsetRang
   return pieces
 }
 
-async function readTier(bucket: Bucket, node: ObjectRef, records: OffsetRange): Promise<Piece[]> {
+async function readTier(bucket: ObjectSource, node: ObjectRef, records: OffsetRange): Promise<Piece[]> {
   const pieces: Piece[] = [{ key: node.key, records }]
   for (const { endOffset: toOffset, level, ref, startOffset: fromOffset } of await readNode(bucket, node))
     pieces.push(...(await (level > 0 ? readTier : readSegment)(bucket, ref, { ...records, fromOffset, toOffset })))
   return pieces
 }
 
-async function readSegment(bucket: Bucket, index: ObjectRef, records: OffsetRange): Promise<Piece[]> {
+async function readSegment(bucket: ObjectSource, index: ObjectRef, records: OffsetRange): Promise<Piece[]> {
   const pieces: Piece[] = [{ key: index.key, records }]
   let { fromOffset } = records
   for (const block of (await readSegmentIndex(bucket, index)).blocks) {

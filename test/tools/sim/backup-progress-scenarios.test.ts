@@ -247,7 +247,10 @@ describe('the progress of the backup', function () {
       const overriding = [...store.objects].filter(([url]) => url.endsWith('.overriding.index'))
       for (const [url] of overriding) store.lose(url)
       const next = (await addCluster('r', { brokers: 1 })).weir
-      const hint = await restore(next, { acceptLoss: true }).then(() => 'restored', (error: { hint: string }) => error.hint)
+      const hint = await restore(next, { acceptLoss: true }).then(
+        () => 'restored',
+        (error: { hint: string }) => error.hint
+      )
       expect(hint).to.include('restore an earlier point')
       for (const [url, bytes] of overriding) store.objects.set(`${url}.copy`, bytes)
       await restore(next)

@@ -5,7 +5,15 @@ import { expect } from 'chai'
 import { damagedBytes, DAMAGES, type DamageName } from '../../../src/drill/restore/damage-checks.ts'
 import { dataLosses } from '../../../src/metadata/data-loss.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
-import { contents, fill, localStart, restore, restoreScenario, TIERED, type RestoreScenario } from './restore-scenario.ts'
+import {
+  contents,
+  fill,
+  localStart,
+  restore,
+  restoreScenario,
+  TIERED,
+  type RestoreScenario
+} from './restore-scenario.ts'
 import { produce } from './scenario-records.ts'
 
 const ONE = { brokers: 1 }
@@ -58,18 +66,23 @@ describe('the copies of objects without records', function () {
   }
 
   it('repair each other, and are swept together', () =>
-    restoreScenario({ ...ONE, brokerConfig: { 'remote.backup.retention.ms': '8000', 'remote.verify.requests.per.hour': '3600000' } }, async (old) => {
-      await load(old)
-      await old.world.sleep(30_000)
-      const { objects } = old.store
-      for (const isCopy of [false, true]) {
-        for (const how of DAMAGES) {
-          const found = KINDS.flatMap((kind) => damage(old, kind, how, isCopy))
-          await old.until(() => found.every(([url, bytes]) => objects.has(url) && Buffer.compare(objects.get(url)!, bytes) === 0))
+    restoreScenario(
+      { ...ONE, brokerConfig: { 'remote.backup.retention.ms': '8000', 'remote.verify.requests.per.hour': '3600000' } },
+      async (old) => {
+        await load(old)
+        await old.world.sleep(30_000)
+        const { objects } = old.store
+        for (const isCopy of [false, true]) {
+          for (const how of DAMAGES) {
+            const found = KINDS.flatMap((kind) => damage(old, kind, how, isCopy))
+            await old.until(() =>
+              found.every(([url, bytes]) => objects.has(url) && Buffer.compare(objects.get(url)!, bytes) === 0)
+            )
+          }
         }
+        expect(old.store.urls().filter((url) => !objects.has(url.replace(/\.copy$/, '')))).to.deep.equal([])
       }
-      expect(old.store.urls().filter((url) => !objects.has(url.replace(/\.copy$/, '')))).to.deep.equal([])
-    }))
+    ))
 
   it('are not needed to warn of an archive without markers beside the selected one', () =>
     restoreScenario(ONE, async (production) => {

@@ -37,7 +37,7 @@ async function expectContent({ load, objects, root }: TierFixture, model: readon
   const needed = [...nodes.keys(), ...model.flatMap(({ ref }) => [ref.key, ref.key.replace('.index', '.0.part')])]
   for (const key of [...objects.keys()])
     if (!(await isReachable(cached, root!.ref, parseTierKey(originalKey(key))!))) objects.delete(key)
-  expect([...objects.keys()].sort()).to.deep.equal(needed.sort())
+  expect([...objects.keys()].sort()).to.deep.equal([...needed, ...needed.flatMap((key) => otherKey(key) ?? [])].sort())
 }
 
 describe('manifest of a remote tier', () => {
