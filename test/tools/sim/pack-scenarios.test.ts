@@ -159,7 +159,7 @@ describe('the packs of a backup', function () {
 
   for (const [what, text, uploadsMax] of [
     ['an extent within a page', 'v3 ', 1],
-    ['a page', 'backup-page', 18],
+    ['a page without a copy', 'backup-page', 18],
     ['the last extent', 'v17 ', 2]
   ] as const) {
     it(`are repaired after a bit flips in ${what}`, () =>
@@ -172,7 +172,9 @@ describe('the packs of a backup', function () {
           await backUp()
         }
         const bytes = storedBytes(store)
-        const pack = store.objects.get(packsWith(store, text)[0]!)!
+        const url = packsWith(store, text)[0]!
+        const pack = store.objects.get(url)!
+        store.objects.delete(`${url}.copy`)
         pack[Buffer.from(pack).indexOf(text)]! ^= 1
         const damagedPoint = markers(store).at(-1)
         await until(() => markers(store).at(-1) !== damagedPoint, 120_000)

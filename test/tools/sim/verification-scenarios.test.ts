@@ -197,6 +197,7 @@ describe('verification on request', () => {
         (await weir.admin.verifyBackup({ from: BUCKET_URL, depth })).damage.map(
           ({ code, key }) => `${code} ${BUCKET_URL}/${key}`
         )
+      for (const url of urls(scenario, '.copy')) store.objects.delete(url)
       // A restore finds its point by the marker.
       const needed = [...store.objects].filter(([url]) => !/(identity|\.round|\.point)$/.test(url))
       expect(await weir.admin.verifyBackup({ from: BUCKET_URL })).to.include({
