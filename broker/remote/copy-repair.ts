@@ -2,13 +2,10 @@
 
 import { parseMarkerKey } from '../../src/archive/backup/keys.ts'
 import { originalKey, otherKey } from '../../src/archive/copies.ts'
-import { parseTierKey } from '../../src/archive/keys.ts'
 import type { CopyCheck, DamagedCopy } from '../../src/archive/object-checks.ts'
 import { UPKEEP_LEVEL } from '../../src/metadata/backup.ts'
-import { isPurged } from '../../src/metadata/deleted-topics.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { WritableArchive } from './archives.ts'
-import { sinkUntilPurged } from './garbage.ts'
 import { unlessDamaged } from './tier/object-rebuild.ts'
 import type { TierContext } from './tier/tier-context.ts'
 
@@ -27,8 +24,6 @@ export function copyRepair(deps: Dependencies, archive: WritableArchive): CopyCh
 async function repair(deps: Dependencies, archive: WritableArchive, damaged: DamagedCopy): Promise<void> {
   const { bucket, id } = archive
   const { code, key, range, verify } = damaged
-  const tier = parseTierKey(originalKey(key))
-  if (tier !== undefined && isPurged(deps.image(), tier.topicId)) return
   if (parseMarkerKey(originalKey(key)) !== undefined && !copiesMarkers(deps.image())) return
   const neededOf = (bytes: Uint8Array) => bytes.subarray(range?.position).subarray(0, range?.length)
   let content = await bucket.get(otherKey(key)!, (bytes) => {
@@ -44,7 +39,7 @@ async function repair(deps: Dependencies, archive: WritableArchive, damaged: Dam
     }
   }
   await deps.archives.verify(id)
-  await (tier ? sinkUntilPurged(archive, () => deps.image(), tier.topicId) : bucket).put(key, content)
+  await bucket.put(key, content)
   if (code === 'corrupt' || key === originalKey(key))
     deps.logger.warn('repaired a damaged object in the bucket from its copy', { code, key })
 }
