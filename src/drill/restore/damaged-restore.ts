@@ -66,7 +66,7 @@ async function dryRunError({ admin }: Weir, from: string): Promise<string> {
 async function findWrongRecords(weir: Weir, expected: readonly OffsetRange[]): Promise<ReadonlySet<string>> {
   const wrong = new Set(recordsIn(expected, isCommitted))
   const topics = [...new Set(expected.map(({ topic }) => topic))]
-  for await (const record of weir.consumer({ topics, from: 'start', until: 'end' })) {
+  for await (const record of weir.consumer({ topics, from: 'start', until: 'end', isolation: 'read_committed' })) {
     const name = recordName(record, record.offset)
     const value = Buffer.from(record.value ?? []).toString()
     if (value.trimEnd() !== name || !wrong.delete(name)) wrong.add(`an unexpected record at ${name}`)
