@@ -164,13 +164,13 @@ export class ObjectChecks implements ObjectSource {
     if (depth === 'existence') {
       if ((await this.#listedBytes(key)) >= end) return undefined
       // A listing can lag behind an upload.
-      return await this.get(key, () => undefined, { position: end - 1, length: 1 }).catch(codeOrThrow)
+      return await this.#download(key, () => undefined, { position: end - 1, length: 1 }).catch(codeOrThrow)
     }
     const start = ranges.reduce((min, { position }) => Math.min(min, position), end)
     const verify = (bytes: Uint8Array): undefined => {
       for (const range of ranges) verifyBytes(bytes.subarray(range.position - start).subarray(0, range.bytes), range)
     }
-    return await this.get(key, verify, { position: start, length: end - start }).catch(codeOrThrow)
+    return await this.#download(key, verify, { position: start, length: end - start }).catch(codeOrThrow)
   }
 
   async #listedBytes(key: string): Promise<number> {

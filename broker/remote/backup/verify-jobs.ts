@@ -167,7 +167,10 @@ export class VerifyJobs {
       if (warnings.length === selected.warnings.length) warnings.push(singleCopy(copy))
     }
     const copies = { archiveId: archiveIdOf(key), onDamage }
-    const { image, objects, unknownTopic } = await openPoint({ ...check, copies, onDamage: this.#deps.archives.onDamage }, key)
+    const { image, objects, unknownTopic } = await openPoint(
+      { ...check, copies, onDamage: this.#deps.archives.onDamage },
+      key
+    )
     if (unknownTopic !== undefined)
       throw weirError('RESOURCE_NOT_FOUND', `the restore point of ${timeText(timeMs)} has no topic ${unknownTopic}`)
     const damage: BackupDamage[] = []

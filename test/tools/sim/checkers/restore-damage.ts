@@ -4,6 +4,7 @@ import { parseMarkerKey } from '../../../../src/archive/backup/keys.ts'
 import { INDEX_FORMAT } from '../../../../src/archive/backup/partition-index.ts'
 import { readRound } from '../../../../src/archive/backup/point.ts'
 import { readSliced } from '../../../../src/archive/backup/slices.ts'
+import { otherKey } from '../../../../src/archive/copies.ts'
 import { walkPoint, type ObjectSpan, type Walk } from '../../../../src/archive/walk.ts'
 import { dataLosses } from '../../../../src/metadata/data-loss.ts'
 import type { MetadataImage } from '../../../../src/metadata/image.ts'
@@ -28,6 +29,8 @@ export async function unreadableSpans(image: MetadataImage, store: SimObjectStor
 async function* damageOf({ servedDamage, written }: SimObjectStore, marker: string): AsyncGenerator<ObjectSpan> {
   const intact = bucketWith(written)
   const served = new Map(Array.from(servedDamage, ([url, bytes]) => [keyOf(url), bytes]))
+  // An object with an intact copy excuses no loss.
+  for (const key of served.keys()) if (!served.has(otherKey(key) ?? key)) served.delete(key)
   for (const index of (await readRound(intact, marker)).indexes.filter(({ key }) => served.has(key))) {
     for await (const entries of readSliced(intact, INDEX_FORMAT, index))
       yield* entries.map(({ partition, topicId }) => ({
