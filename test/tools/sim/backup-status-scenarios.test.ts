@@ -12,9 +12,10 @@ function urls({ store }: RestoreScenario, suffix: string): string[] {
   return store.urls().filter((url) => url.endsWith(suffix))
 }
 
-/** Returns a function that undoes the damage. */
+/** Also deletes any copy. Returns a function that puts the object back. */
 function flip({ store }: RestoreScenario, url: string): () => void {
   const intact = store.objects.get(url)!
+  store.objects.delete(`${url}.copy`)
   return store.damage(url, intact.with(intact.length - 1, intact.at(-1)! ^ 1))
 }
 
