@@ -96,7 +96,9 @@ export class ContentScan {
     const bucketOf = (id: string) => ({ get, listSizes: (prefix: string) => archives.bucketOf(id).listSizes(prefix) })
     const copies: Walk['copies'] = {
       archiveId: currentArchive(image)?.id ?? '',
-      onDamage: ({ key }) => void suspects.report(originalKey(key))
+      onDamage: ({ key }) => {
+        suspects.report(originalKey(key))
+      }
     }
     const walk: Walk = { bucketOf, copies, depth: 'content', pause, skips, pace: () => this.#pace() }
     let owedMs = 0

@@ -72,9 +72,7 @@ export class BackupSweeper {
     const firstYoung = retained.findIndex(({ sequence, timeMs }) => timeMs > horizonMs && sequence > nextFloorSequence)
     const found = retained.at(firstYoung < 0 ? -1 : Math.max(firstYoung - 1, 0)) ?? old
     const { key, sequence, timeMs } = found.sequence > old.sequence ? found : old
-    const expired = listed
-      .filter((point) => point.sequence < sequence)
-      .flatMap((point) => [point.key, otherKey(point.key)!])
+    const expired = listed.flatMap((point) => (point.sequence < sequence ? [point.key, otherKey(point.key)!] : []))
     const floor = { archiveId: archive.id, key, sequence, timeMs }
     // The controller rejects either this or a topic restore that would lose its marker.
     if (sequence > old.sequence && image.featureLevel >= UPKEEP_LEVEL) await commit({ ...floor, role: 'next-floor' })
