@@ -1,6 +1,7 @@
 // Tests this broker's access to its bucket on request. Concurrent requests share one test.
 
 import { probeBucket } from '../../src/archive/bucket-probe.ts'
+import { probePrefix } from '../../src/archive/keys.ts'
 import { withTimeout } from '../../src/base/async.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { currentArchive } from '../../src/metadata/remote.ts'
@@ -21,7 +22,7 @@ export function bucketProber(
     if (bucket === undefined) return ''
     if (archive === undefined) return bucket.fault?.message ?? `the cluster has not created its archive in ${url} yet`
     await archives.verify(archive.id)
-    const steps = await probeBucket(ports, bucket, `${archive.id}/probe/`)
+    const steps = await probeBucket(ports, bucket, probePrefix(archive.id))
     return steps.flatMap(({ fault }) => fault?.message ?? []).join('; ')
   }
   const timeout = () => new ObjectStoreError('timeout', `${url} did not respond within ${TIMEOUT_MS} ms`)

@@ -3,10 +3,8 @@
 
 import { parseMarkerKey, sequenceOfBackupKey } from '../../src/archive/backup/keys.ts'
 import { originalKey } from '../../src/archive/copies.ts'
-import { archiveIdOf, parseTierKey, tierPrefix } from '../../src/archive/keys.ts'
-import type { ObjectSink } from '../../src/archive/object-ref.ts'
+import { archiveIdOf, parseTierKey, probePrefix, tierPrefix } from '../../src/archive/keys.ts'
 import { assert } from '../../src/base/assert.ts'
-import { weirError } from '../../src/base/error-code.ts'
 import { isPurged } from '../../src/metadata/deleted-topics.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { WritableArchive } from './archives.ts'
@@ -35,21 +33,7 @@ export function deletePurged(
   return archive.bucket.delete(keys)
 }
 
-/**
- * Returns a sink for new tier objects. An upload has no deadline while it makes progress, so it can end after the last
- * sweep of a purged topic. It is then deleted and rejected, so no head can reach it.
- */
-export function sinkUntilPurged({ bucket }: WritableArchive, image: () => MetadataImage, topicId: string): ObjectSink {
-  const purged = () => weirError('UNKNOWN_TOPIC_ID', `topic ${topicId} was purged during an upload`)
-  return {
-    put: async (key, content) => {
-      if (isPurged(image(), topicId)) throw purged()
-      const upload = bucket.put(key, content)
-      // A failed upload may have been stored too.
-      await Promise.allSettled([upload])
-      if (!isPurged(image(), topicId)) return upload
-      await bucket.delete([key])
-      throw purged()
-    }
-  }
+export function deleteProbes({ bucket, id }: WritableArchive, keys: readonly string[]): Promise<void> {
+  for (const key of keys) assert(key.startsWith(probePrefix(id)), () => `deleted object ${key} must be a probe`)
+  return bucket.delete(keys)
 }

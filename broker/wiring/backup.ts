@@ -24,7 +24,7 @@ import { SuspectQueue } from '../remote/backup/suspects.ts'
 import { VerifyJobs } from '../remote/backup/verify-jobs.ts'
 import { TransferSlots } from '../remote/tier/transfer-slots.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
-import { readLetterSource } from '../share/dead/letter-topics.ts'
+import { redactLetters, redactQueueState } from '../share/redaction.ts'
 import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
 import type { Tiering } from './tiering.ts'
@@ -128,7 +128,8 @@ function dependenciesOf(
     partitions: () => replicas.partitions(),
     packMemoryBytes: memory.remoteTransferBytes / 4,
     downloads: new TransferSlots(memory.remoteTransferBytes / 4),
-    letterSourceOf: (batch) => readLetterSource(replicas.recompress, batch),
+    redactLetters: (batch, isKept) => redactLetters(replicas.recompress, batch, isKept),
+    redactQueueState,
     transactions: coordinators.transactions
   }
 }

@@ -19,8 +19,8 @@ export function tierService({ controller }: Pick<TopicServiceDependencies, 'cont
       return { metadataOffset: controller.image.offset }
     }),
     unary(methods.brokerLink.commitTiers, async (request) => {
-      const { archiveId, brokerEpoch, brokerId, sweptTopicIds } = request
-      for (const items of [request.proposals, sweptTopicIds]) checkItemCount(items)
+      const { archiveId, brokerEpoch, brokerId, orphanedTopicIds, sweptTopicIds } = request
+      for (const items of [request.proposals, orphanedTopicIds, sweptTopicIds]) checkItemCount(items)
       const proposals = request.proposals.map(proposalOf)
       const faults = await controller.submit({
         kind: 'commitTiers',
@@ -28,6 +28,7 @@ export function tierService({ controller }: Pick<TopicServiceDependencies, 'cont
         brokerEpoch,
         archiveId,
         proposals,
+        orphanedTopicIds,
         sweptTopicIds
       })
       return { statuses: faults.map((error) => statusOf(error)), metadataOffset: controller.image.offset }

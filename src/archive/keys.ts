@@ -30,9 +30,17 @@ export function sortableNumber(value: number): string {
   return String(value).padStart(16, '0')
 }
 
+export function probePrefix(archiveId: string): string {
+  return `${archiveId}/probe/`
+}
+
+export function tiersPrefix(archiveId: string): string {
+  return `${archiveId}/tier/`
+}
+
 /** Returns the prefix of a topic's or a partition's tier objects, with a trailing slash. */
 export function tierPrefix(archiveId: string, topicId: string, partition?: number): string {
-  return `${archiveId}/tier/${topicId}/${partition === undefined ? '' : `${partition}/`}`
+  return `${tiersPrefix(archiveId)}${topicId}/${partition === undefined ? '' : `${partition}/`}`
 }
 
 export function newTierKey(target: TierTarget, random: Random, startOffset: number, kind: 'node' | 'index'): string {

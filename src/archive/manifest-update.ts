@@ -53,11 +53,13 @@ async function changedEntries(
   node: ObjectRef,
   { append, replace, startOffset }: Required<ManifestChange>
 ): Promise<readonly ManifestEntry[]> {
-  const replacementOf = ({ key }: ObjectRef) => replace.find(({ entry }) => entry.ref.key === key)?.segments
+  // Several entries can share the index of a damaged segment.
+  const replacementOf = ({ key }: ObjectRef, end?: number) =>
+    replace.find(({ entry }) => entry.ref.key === key && (end === undefined || entry.endOffset === end))?.segments
   const isKept = (entry: ManifestEntry) => entry.endOffset > startOffset
   const kept = (replacementOf(node) ?? (await writer.load(node))).filter(isKept)
   if (kept.every((entry) => entry.level === 0))
-    return [...kept.flatMap((entry) => replacementOf(entry.ref) ?? entry).filter(isKept), ...append]
+    return [...kept.flatMap((entry) => replacementOf(entry.ref, entry.endOffset) ?? entry).filter(isKept), ...append]
   const entries: ManifestEntry[] = []
   for (const child of kept) {
     const added = child === kept.at(-1) ? append : []

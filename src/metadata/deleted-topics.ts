@@ -34,6 +34,12 @@ export function isPurged(image: MetadataImage, topicId: string): boolean {
   return !image.topics.has(topicId) && !image.deletedTopics.has(topicId)
 }
 
+/** True if `topicId` is a valid id whose tier objects no head reaches and no sweeper would list. */
+export function isOrphanedTier(image: MetadataImage, topicId: string): boolean {
+  const { heads, purgedTiers } = image.remote
+  return /^[0-9a-f]{32}$/.test(topicId) && isPurged(image, topicId) && !heads.has(topicId) && !purgedTiers.has(topicId)
+}
+
 /** True if the broker is expected to keep the files of this partition of a deleted topic. */
 export function isRetainedBy(deleted: DeletedTopic | undefined, partition: number, brokerId: number): boolean {
   return (

@@ -1,10 +1,12 @@
-// Rebuilds a batch without some of its records, for compaction. The offsets, sequence numbers and epochs in the header
+// Rebuilds a batch without some of its records or values. The offsets, sequence numbers and epochs in the header
 // are preserved, so followers and idempotent producers are unaffected.
 
-import { ByteWriter } from '../base/bytes.ts'
+import { ByteWriter, concat } from '../base/bytes.ts'
+import { WeirError } from '../base/error-code.ts'
 import {
   attributes,
   BATCH_HEADER_BYTES,
+  baseOffset,
   baseTimestamp,
   batchBytes,
   CODEC_MASK,
@@ -12,6 +14,7 @@ import {
   DELETE_HORIZON_BIT,
   deleteHorizonMs,
   headerOf,
+  lastOffset,
   maxTimestamp,
   recordCount,
   timestampType,
@@ -26,7 +29,7 @@ export interface RecordFilter {
   /** Returns true if the walker's current record should be retained. */
   keeps(walk: RecordKeyWalker): boolean
   /** The delete horizon to set if the batch retains a tombstone, in milliseconds since the Unix epoch. */
-  readonly horizonMs: number
+  readonly horizonMs: number | undefined
 }
 
 /** The records that remain after a batch has been filtered. */
@@ -61,6 +64,64 @@ export function filterBatch(bytes: Uint8Array, at: number, filter: RecordFilter)
     return bytes.subarray(at, at + batchBytes(bytes, at))
   }
   return rebuildBatch(bytes, at, walk.bytes, kept, getsHorizon ? filter.horizonMs : horizonMs)
+}
+
+/**
+ * Returns consecutive batches without the records before `offset`, or `bytes` itself if they have none. A batch that
+ * straddles `offset` stays whole if it cannot be decoded.
+ */
+export function trimBatches(bytes: Uint8Array, offset: number): Uint8Array {
+  let at = 0
+  while (at < bytes.length && lastOffset(bytes, at) < offset) at += batchBytes(bytes, at)
+  const rest = at === 0 ? bytes : bytes.subarray(at)
+  if (rest.length === 0 || baseOffset(rest) >= offset || recordCount(rest) === 0) return rest
+  const filter: RecordFilter = { keeps: (walk) => walk.offset >= offset, horizonMs: deleteHorizonMs(rest, 0) }
+  try {
+    const first = filterBatch(rest, 0, filter) ?? emptiedBatch(rest, 0)
+    return recordCount(first) === recordCount(rest) ? rest : concat([first, rest.subarray(batchBytes(rest))])
+  } catch (error) {
+    if (error instanceof WeirError) return rest
+    throw error
+  }
+}
+
+/** Replaces the value of each record that has a key and a value. Returns `batch` if `replace` returns every value. */
+export function replaceValues(
+  batch: Uint8Array,
+  replace: (key: Uint8Array, value: Uint8Array) => Uint8Array
+): Uint8Array {
+  const walk = new RecordKeyWalker(batch, 0)
+  const { bytes } = walk
+  const parts: Uint8Array[] = []
+  let copiedUntil: number | undefined
+  while (walk.next()) {
+    copiedUntil ??= walk.from
+    if (walk.keyLength < 0 || !walk.hasValue) continue
+    const keyEnd = walk.keyFrom + walk.keyLength
+    const cursor = new RecordCursor(bytes, keyEnd, walk.to)
+    const length = cursor.varint()
+    const value = bytes.subarray(cursor.at, cursor.at + length)
+    const next = replace(bytes.subarray(walk.keyFrom, keyEnd), value)
+    if (next === value) continue
+    const headers = bytes.subarray(cursor.at + length, walk.to)
+    cursor.at = walk.from
+    cursor.varint()
+    const record = concat([bytes.subarray(cursor.at, keyEnd), withLength(next), headers])
+    parts.push(bytes.subarray(copiedUntil, walk.from), withLength(record))
+    copiedUntil = walk.to
+  }
+  if (parts.length === 0) return batch
+  const plain = concat([new Uint8Array(BATCH_HEADER_BYTES), ...parts, bytes.subarray(copiedUntil, walk.to)])
+  const rebuilt = compressRecords(plain, codecById(codecOf(batch))!)
+  writeBatchHeader(rebuilt, 0, { ...headerOf(batch, 0), batchBytes: rebuilt.length })
+  return rebuilt
+}
+
+function withLength(bytes: Uint8Array): Uint8Array {
+  const writer = new ByteWriter(bytes.length + 5)
+  writer.varint(bytes.length)
+  writer.bytes(bytes)
+  return writer.finish()
 }
 
 /** Returns the control batch at `at` with the given delete horizon. If unchanged, the result is a view of `bytes`. */

@@ -1,9 +1,10 @@
 // Reads the batches of one partition of a cut, in the form in which they are uploaded.
 
 import { concat } from '../../../src/base/bytes.ts'
+import { trimBatches } from '../../../src/records/filter-batch.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
-import type { LetterFilter } from './letter-filter.ts'
+import type { JobFilter } from './job-filter.ts'
 import type { PartitionCut } from './local-cut.ts'
 import { endOf } from './pack-writer.ts'
 
@@ -11,11 +12,11 @@ const READ_BYTES = 1024 * 1024
 
 export class CutReader {
   readonly #cut: PartitionCut
-  readonly #letters: LetterFilter | undefined
+  readonly #filter: JobFilter | undefined
 
-  constructor(cut: PartitionCut, letters: LetterFilter | undefined) {
+  constructor(cut: PartitionCut, filter: JobFilter | undefined) {
     this.#cut = cut
-    this.#letters = letters
+    this.#filter = filter
   }
 
   get isCompacted(): boolean {
@@ -30,7 +31,8 @@ export class CutReader {
       const read = hasLeft() ? undefined : await pin.read(offset, endOffset, READ_BYTES)
       // A follower may have truncated its log and appended other batches.
       if (read === undefined || hasLeft()) return 'the leader changed during the upload'
-      return this.#letters === undefined ? read.bytes : await this.#letters.apply(read.bytes)
+      const bytes = trimBatches(read.bytes, this.#cut.logStartOffset)
+      return this.#filter === undefined ? bytes : await this.#filter.apply(bytes)
     } catch (error) {
       if (error instanceof CorruptRangeError) return error.message
       throw error

@@ -19,6 +19,9 @@ export function unusedArchives(
   const recovered = recoveredSequence(image)
   const isRecovering = [...changedHeads(NO_REMOTE, floor.remote)].some(({ head }) => head.sequence < recovered)
   const used = usedArchives(findings)
+  // A floor from before a restore does not show which borrowed tiers the points after it have.
+  if (image.remote.heads.size + image.remote.purgedTiers.size > 0)
+    for (const id of image.remote.archives.keys()) if (!floor.remote.archives.has(id)) used.add(id)
   const unused = [...image.remote.archives.values()].filter(
     ({ id, state }) => !used.has(id) && state !== 'current' && !(isRecovering && state === 'rolled-back')
   )

@@ -2,7 +2,7 @@
 
 import type { Chain } from '../../../src/archive/backup/partition-index.ts'
 import { sequenceOf, type Move } from './extent-mover.ts'
-import type { LetterSources } from './letter-filter.ts'
+import type { JobSources } from './job-filter.ts'
 
 const TRIMS_PER_RETENTION = 8
 /** Further sparse packs are ignored, and a later sweep reports them again. */
@@ -16,7 +16,7 @@ export interface ErasureState {
   readonly checkedOffset: number
   readonly trimmedOffset: number
   readonly rewrittenMs: number
-  readonly letterSources?: LetterSources | undefined
+  readonly jobSources?: JobSources | undefined
 }
 
 export interface ErasureRound {

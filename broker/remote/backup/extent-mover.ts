@@ -4,8 +4,8 @@ import { readExtent, readPage, type Extent } from '../../../src/archive/backup/e
 import { sequenceOfBackupKey } from '../../../src/archive/backup/keys.ts'
 import type { Chain } from '../../../src/archive/backup/partition-index.ts'
 import type { Bucket } from '../../../src/archive/bucket.ts'
-import { batchBytes, lastOffset } from '../../../src/records/batch.ts'
 import { crc32c } from '../../../src/records/crc32c.ts'
+import { trimBatches } from '../../../src/records/filter-batch.ts'
 import type { CutReader } from './cut-reader.ts'
 import { PACK_BYTES, type PackWriter } from './pack-writer.ts'
 
@@ -23,7 +23,7 @@ export interface UploadPass {
 /**
  * Selects among the extents that end after `fromOffset`:
  * - sparse, damaged: those in `packs`.
- * - trim: the first one, if it has a batch that ends before `beforeOffset`.
+ * - trim: the first one, if it has a record before `beforeOffset`.
  * - refresh: those that differ from what would be uploaded now.
  */
 export type Move = { readonly fromOffset: number } & (
@@ -128,7 +128,9 @@ export class ExtentMover {
     const stored =
       move.kind === 'refresh' ? undefined : await this.#download(extent, () => readExtent(pass.bucket, extent, 0))
     if (stored !== undefined)
-      return move.kind === 'trim' && lastOffset(stored) >= move.beforeOffset ? undefined : batchesFrom(stored, from)
+      return move.kind === 'trim' && trimBatches(stored, move.beforeOffset) === stored
+        ? undefined
+        : trimBatches(stored, from)
     if (local === 'unreadable') return undefined
     // A compacted range may lack a tombstone that the extents before it need.
     if (local !== 'different' && !this.#log.isCompacted) return local
@@ -144,10 +146,4 @@ export class ExtentMover {
   #rewriteFrom(offset: number): void {
     this.rewriteOffset = Math.min(this.rewriteOffset, offset)
   }
-}
-
-function batchesFrom(bytes: Uint8Array, offset: number): Uint8Array {
-  let at = 0
-  while (lastOffset(bytes, at) < offset) at += batchBytes(bytes, at)
-  return bytes.subarray(at)
 }

@@ -14,7 +14,7 @@ import {
 import { CutReader } from './cut-reader.ts'
 import { planErasure, type ErasureRound, type ErasureState } from './erasure.ts'
 import { ExtentMover, type Move, type UploadPass } from './extent-mover.ts'
-import type { LetterFilter } from './letter-filter.ts'
+import type { JobFilter } from './job-filter.ts'
 import type { PartitionCut } from './local-cut.ts'
 
 export interface UploadPlan {
@@ -25,8 +25,8 @@ export interface UploadPlan {
   readonly smallMax: number
   readonly round: ErasureRound
   readonly erasure: ErasureState | undefined
-  /** Set for the internal topic of dead jobs. */
-  readonly letters: LetterFilter | undefined
+  /** Set for the internal topics that have the content of jobs. */
+  readonly filter: JobFilter | undefined
 }
 
 export class PartitionUpload {
@@ -55,13 +55,13 @@ export class PartitionUpload {
     this.#source = source
     this.#chain = chain
     this.#merged = chainEnd(merged) >= pin.firstOffset && canExtend(merged, source) ? merged : chain
-    const unfinished = chain.extents.length > 0 ? plan.previous?.rewrite : undefined
-    const { letters, round } = plan
-    const refreshes = letters?.hasChanged === true && chain.extents.length > 0
-    this.#log = new CutReader(cut, letters)
-    this.erasure = { ...planErasure(plan.erasure, chain, round, refreshes), letterSources: letters?.sources }
+    const { filter, round } = plan
+    const refreshes = filter?.hasChanged === true && chain.extents.length > 0
+    const unfinished = chain.extents.length > 0 && !refreshes ? plan.previous?.rewrite : undefined
+    this.#log = new CutReader(cut, filter)
+    this.erasure = { ...planErasure(plan.erasure, chain, round, refreshes), jobSources: filter?.sources }
     const isOld = round.nowMs - this.erasure.rewrittenMs >= round.retentionMs
-    if ((unfinished !== undefined && !refreshes) || needsRewrite(chain, source, sizeBytes, isOld))
+    if (unfinished !== undefined || needsRewrite(chain, source, sizeBytes, isOld))
       this.#rewrite = validPart(unfinished, source)
     pin.keptOffset = Math.max(pin.keptOffset, chainEnd(this.#merged))
   }
@@ -146,7 +146,8 @@ export class PartitionUpload {
     if (chainEnd(this.#rewrite) < this.cut.endOffset) return
     this.#chain = this.#rewrite
     this.#rewrite = undefined
-    this.erasure = { ...this.erasure, rewrittenMs: this.#plan.round.nowMs }
+    // The log start may have moved since the rewrite began.
+    this.erasure = { ...this.erasure, trimmedOffset: 0, rewrittenMs: this.#plan.round.nowMs }
   }
 
   async #extend(start: Chain, pass: UploadPass): Promise<Chain> {

@@ -24,7 +24,7 @@ interface Usage {
   readonly isComplete: boolean
 }
 
-export function sweepPeriodMs({ config }: BackupDependencies): number {
+export function sweepPeriodMs({ config }: Pick<BackupDependencies, 'config'>): number {
   return Math.max(config['remote.backup.retention.ms'] / SWEEPS_PER_RETENTION, config['remote.upload.interval.ms'])
 }
 

@@ -11,6 +11,7 @@ import { getOrCreate } from '../../../src/base/maps.ts'
 import { currentBackup } from '../../../src/metadata/backup.ts'
 import { isDeadJobsTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type {
   BackupDamage,
   BackupProblem,
@@ -21,7 +22,7 @@ import type { WritableArchive } from '../archives.ts'
 import { openArchive, unlessLost, UPLOAD_MS, type BackupDependencies } from './dependencies.ts'
 import { erasurePeriodMs, type ErasureRound, type ErasureState } from './erasure.ts'
 import { moveOutOf, type UploadPass } from './extent-mover.ts'
-import { LetterFilter, type LetterSourceOf } from './letter-filter.ts'
+import { JobFilter, type Redact } from './job-filter.ts'
 import type { LocalCut, PartitionCut } from './local-cut.ts'
 import { PackWriter } from './pack-writer.ts'
 import { PartitionUpload } from './partition-upload.ts'
@@ -36,7 +37,8 @@ type Entries = ReadonlyMap<string, PartitionBackup>
 type Assignment = ReturnType<typeof assignmentsOf>[number]
 
 export interface UploaderDependencies extends BackupDependencies {
-  readonly letterSourceOf: LetterSourceOf
+  readonly redactLetters: Redact
+  readonly redactQueueState: Redact
   /** The memory for packs that are being filled or uploaded. */
   readonly packMemoryBytes: number
 }
@@ -59,7 +61,7 @@ export class Uploader {
 
   /** Rejects with WeirError or ObjectStoreError. */
   async upload(cut: LocalCut, request: UploadBackupRequest, beforeCut: MetadataImage): Promise<UploadBackupResponse> {
-    const { archives, config, letterSourceOf, packMemoryBytes, pause, random, timers } = this.#deps
+    const { archives, config, packMemoryBytes, pause, random, timers } = this.#deps
     const archive = await openArchive(this.#deps, request.archiveId)
     const assignments = assignmentsOf(request)
     const { own, previous } = await this.#loadPrevious(archive, request.previousKey, assignments)
@@ -68,16 +70,16 @@ export class Uploader {
     const uploads: PartitionUpload[] = []
     const erasures = new Map<string, ErasureState>()
     const round = this.#erasureRound(request)
-    const letterTopic = request.topics.find(({ topic }) => isDeadJobsTopic(this.#deps.image(), topic))?.topic
-    const images = letterTopic === undefined ? [] : [beforeCut, await this.#deps.currentImage()]
+    const isFiltered = request.topics.some(({ topic }) => this.#redactionOf(topic) !== undefined)
+    const images = isFiltered ? [beforeCut, await this.#deps.currentImage()] : []
     await forEachYielding(timers, assignments, 1, (assigned) => {
       const { isExcluded, key, tierEnd } = assigned
       const found = checkCut(cut.partitions.get(key), assigned)
       if (typeof found !== 'string') {
         const smallMax = SMALL_EXTENTS + (random.uint32() % SMALL_EXTENTS)
         const erasure = own?.erasures.get(key)
-        const letters =
-          assigned.topic === letterTopic ? new LetterFilter(letterSourceOf, images, erasure?.letterSources) : undefined
+        const redact = isFiltered ? this.#redactionOf(assigned.topic) : undefined
+        const filter = redact && new JobFilter(redact, images, erasure?.jobSources)
         uploads.push(
           new PartitionUpload(found, {
             isExcluded,
@@ -86,7 +88,7 @@ export class Uploader {
             smallMax,
             round,
             erasure,
-            letters
+            filter
           })
         )
       } else if (!isExcluded) {
@@ -151,6 +153,12 @@ export class Uploader {
       })
     }
     return { own, previous }
+  }
+
+  #redactionOf(topic: string): Redact | undefined {
+    const { image, redactLetters, redactQueueState } = this.#deps
+    if (topic === OFFSETS_TOPIC) return redactQueueState
+    return isDeadJobsTopic(image(), topic) ? redactLetters : undefined
   }
 
   #erasureRound({ damage, sparsePacks }: UploadBackupRequest): ErasureRound {

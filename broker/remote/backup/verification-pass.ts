@@ -21,6 +21,7 @@ import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { changedHeads, currentArchive, NO_REMOTE } from '../../../src/metadata/remote.ts'
 import type { Archives, WritableArchive } from '../archives.ts'
+import { isExcluded } from './selection.ts'
 
 /** The limit for each age in one pass. Further damage is found once this has been repaired. */
 export const FINDINGS_MAX = 10_000
@@ -94,7 +95,7 @@ export class VerificationPass {
       const age = sequence < (newest?.sequence ?? 0) ? 'older' : 'current'
       const contents = await this.#collect(walkRound(walk, key), found, age)
       for (const tier of tiersOf(contents)) this.#addTier(tier, age)
-      if (key === floor?.key) this.floorImage = contents.image
+      if (key === floor?.key && contents.image !== undefined) this.#addFloor(contents.image)
     }
     if (newest === undefined) return found
     await walk.pace()
@@ -142,10 +143,11 @@ export class VerificationPass {
     for (const { age, from, marker, root, to } of tiers) {
       const skips = (key: string) => {
         if (checked.has(key)) return true
-        if ((parseTierKey(key)?.startOffset ?? -1) >= from) checked.add(key)
         found.archiveIds[age].add(archiveIdOf(key))
         // A fault of the current archive must fail the pass, or its tiers would count as intact.
         const isEarlier = archiveIdOf(key) !== currentArchive(this.#image)?.id
+        // An entry may cover only some parts of an index in an earlier archive.
+        if ((parseTierKey(key)?.startOffset ?? -1) >= from && !(isEarlier && key.endsWith('.index'))) checked.add(key)
         const isUnreadable = isEarlier && this.#archives.isReadable(archiveIdOf(key)) === false
         if (isUnreadable && key.endsWith('.node')) found.hasAllArchives = false
         return isUnreadable
@@ -155,6 +157,17 @@ export class VerificationPass {
       if (marker !== undefined && found.damage.older.length > before) found.olderPoints.add(marker)
     }
     return found
+  }
+
+  /** Later points can need the tier of a topic that is deleted or excluded in the floor. */
+  #addFloor(image: MetadataImage): void {
+    this.floorImage = image
+    for (const { head, topicId } of changedHeads(NO_REMOTE, image.remote)) {
+      const { endOffset: to, root, startOffset: from } = head
+      const topic = image.topics.get(topicId)
+      if (root !== undefined && (topic === undefined || isExcluded(image, topic)))
+        this.#addTier({ root, from, to }, 'older')
+    }
   }
 
   #addTier(tier: TierRange, age: Age, marker?: string): void {

@@ -3,7 +3,7 @@
 import { deferred, SerialQueue, sleep, type Deferred } from '../../../src/base/async.ts'
 import { weirError, type Fault } from '../../../src/base/error-code.ts'
 import type { HeadProposal } from '../../../src/metadata/remote.ts'
-import type { TierProposal } from '../../../src/rpc/messages.ts'
+import type { CommitTiersRequest, TierProposal } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { faultOf } from '../../../src/rpc/status-codec.ts'
 import type { TierContext } from './tier-context.ts'
@@ -11,6 +11,7 @@ import type { TierContext } from './tier-context.ts'
 const PROPOSALS_PER_CALL = 500
 const TIMEOUT_MS = 5_000
 const POLL_MS = 10
+const NO_CHANGES = { proposals: [], sweptTopicIds: [], orphanedTopicIds: [] }
 
 interface Batch {
   readonly archiveId: string
@@ -38,7 +39,11 @@ export class HeadCommits {
   }
 
   async removePurged(archiveId: string, topicId: string): Promise<void> {
-    await this.#send(archiveId, [], [topicId])
+    await this.#send(archiveId, { sweptTopicIds: [topicId] })
+  }
+
+  async reportOrphaned(archiveId: string, topicId: string): Promise<void> {
+    await this.#send(archiveId, { orphanedTopicIds: [topicId] })
   }
 
   #startBatch(archiveId: string): Batch {
@@ -46,18 +51,18 @@ export class HeadCommits {
     const send = async () => {
       await sleep(this.#context.timers, POLL_MS)
       if (this.#open === batch) this.#open = undefined
-      return this.#send(archiveId, batch.proposals.map(wireProposal), [])
+      return this.#send(archiveId, { proposals: batch.proposals.map(wireProposal) })
     }
     this.#calls.run(send).then(batch.faults.resolve, batch.faults.reject)
     return batch
   }
 
-  async #send(archiveId: string, proposals: TierProposal[], sweptTopicIds: string[]): Promise<(Fault | undefined)[]> {
+  async #send(archiveId: string, changes: Partial<CommitTiersRequest>): Promise<(Fault | undefined)[]> {
     const { archives, brokerId, clock, link, timers } = this.#context
     // The uploads may have gone to an empty directory in place of a mounted one.
     await archives.verify(archiveId)
     const deadlineMs = clock.monotonicMs() + TIMEOUT_MS
-    const request = { brokerId, brokerEpoch: this.#context.brokerEpoch(), archiveId, proposals, sweptTopicIds }
+    const request = { brokerId, brokerEpoch: this.#context.brokerEpoch(), archiveId, ...NO_CHANGES, ...changes }
     const response = await link.call(methods.brokerLink.commitTiers, request, TIMEOUT_MS, { isIdempotent: true })
     while (this.#context.image().offset < response.metadataOffset) {
       if (clock.monotonicMs() >= deadlineMs) {

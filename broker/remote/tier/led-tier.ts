@@ -11,7 +11,6 @@ import { NO_TIER, tierHeadOf, type HeadProposal, type TierHead } from '../../../
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { WritableArchive } from '../archives.ts'
-import { sinkUntilPurged } from '../garbage.ts'
 import { TaskFault } from '../task-fault.ts'
 import { trimAdvice } from '../trim-advice.ts'
 import type { HeadCommits } from './head-commits.ts'
@@ -162,7 +161,7 @@ export class LedTier {
     const { index: partition, log, topicId } = this.partition
     const { loadNode: load, random } = this.#deps
     const archiveId = archive.id
-    const sink = sinkUntilPurged(archive, () => this.#deps.image(), topicId)
+    const sink = archive.bucket
     const sequence = base.sequence + 1
     const lostEnd = this.#isDiscarded && log.logStartOffset < log.localLogStartOffset ? log.localLogStartOffset : 0
     const empty = { ...NO_TIER, sequence, discardedOffset: Math.max(base.discardedOffset, base.endOffset, lostEnd) }

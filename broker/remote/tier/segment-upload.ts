@@ -6,6 +6,7 @@ import { SegmentWriter, type SegmentWriterOptions } from '../../../src/archive/s
 import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import type { Ports } from '../../../src/ports.ts'
+import { trimBatches } from '../../../src/records/filter-batch.ts'
 import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
@@ -69,7 +70,7 @@ export async function uploadSegment(
     })
     if (!canContinue()) return undefined
     if (bytes.length === 0) break
-    await writer.append(bytes)
+    await writer.append(trimBatches(bytes, startOffset))
   }
   return writer.bytes === 0 ? undefined : writer.finish(state, newestMs < 0 ? clock.wallMs() : newestMs)
 }

@@ -46,6 +46,7 @@ export class TierManager {
     this.#repeat('free the space of a tiered log', checkMs, () => this.#applyRetention(this.#releasedTiers))
     this.#repeat('repair the remote tiers', checkMs, () => this.repairs.run())
     this.#repeat('delete unused objects', uploadMs, () => sweeper.sweep(this.#tiers))
+    this.#repeat('find unused objects', uploadMs, () => sweeper.findOrphans())
   }
 
   /** Must be called after each metadata change. */

@@ -1,19 +1,21 @@
 // Finds the manifest entries that a leader must replace, and uploads their replacements. A damaged entry is uploaded from
 // the log. A segment in an earlier archive is copied, because its owner or an operator may delete it at any time.
+// A segment with records before the log start is copied without them, because it may never expire as a whole.
 
 import { archiveIdOf, parseTierKey, type TierTarget } from '../../../src/archive/keys.ts'
 import type { ManifestEntry } from '../../../src/archive/manifest-node.ts'
 import type { Replacement, StoredRange } from '../../../src/archive/manifest-update.ts'
-import { isReachable } from '../../../src/archive/manifest.ts'
+import { isReachable, segmentAt } from '../../../src/archive/manifest.ts'
 import { damageCodeOf } from '../../../src/archive/object-checks.ts'
 import type { ObjectSink } from '../../../src/archive/object-ref.ts'
 import { readSegmentIndex } from '../../../src/archive/segment-index.ts'
-import { copySegment } from '../../../src/archive/segment-parts.ts'
+import { copySegment, hasRecordsBeforeStart, trimSegment } from '../../../src/archive/segment-parts.ts'
 import { PART_BYTES_MAX } from '../../../src/archive/segment-writer.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import type { TierHead } from '../../../src/metadata/remote.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
+import { erasurePeriodMs } from '../backup/erasure.ts'
 import { unlessDamaged } from './object-rebuild.ts'
 import { persistentSink } from './segment-upload.ts'
 import type { TierContext } from './tier-context.ts'
@@ -25,6 +27,8 @@ const MIXED_ARCHIVES_LEVEL = 4
 const PAUSE_INTERVALS_MAX = 16
 /** Uploads wait for a pass, so it pauses after this many damaged entries. */
 const SKIPS_PER_HEAD = 32
+/** Each trim copies up to a whole segment. */
+const TRIMS_PER_RETENTION = 2
 
 export interface Destination {
   readonly sink: ObjectSink
@@ -52,6 +56,11 @@ export class TierReplacements {
   #failedPasses = 0
   #hasBorrowed = false
   #failure: string | undefined
+  /** The last start offset before which the manifest was found to have no records. */
+  #trimmedOffset = 0
+  #nextTrimMs = -Infinity
+  #failedTrims = 0
+  #trimFailure = ''
 
   constructor(context: TierContext, log: PartitionLog) {
     this.#context = context
@@ -59,24 +68,36 @@ export class TierReplacements {
   }
 
   get problems(): string[] {
+    if (this.#failedTrims > 1 && this.#log.tier.endOffset >= 0)
+      return [`trimmed records cannot be removed from a tiered segment: ${this.#trimFailure}`]
     return this.#failedPasses > 1 && this.#hasBorrowed && this.#log.tier.endOffset >= 0
       ? [`tiered records cannot be copied from an earlier archive: ${this.#failure}`]
       : []
   }
 
   addDamaged(entry: StoredRange): void {
+    if (this.#isLocal(entry) && this.#mayReplace) this.#damaged.set(entry.ref.key, entry)
+  }
+
+  get #mayReplace(): boolean {
     const { featureLevel, remote } = this.#context.image()
-    if (this.#isLocal(entry) && (featureLevel >= MIXED_ARCHIVES_LEVEL || remote.archives.size === 1))
-      this.#damaged.set(entry.ref.key, entry)
+    return featureLevel >= MIXED_ARCHIVES_LEVEL || remote.archives.size === 1
   }
 
   /** Must be called when a head is recovered, because it may reach other objects. */
   reset(): void {
     this.#pass = undefined
+    this.#trimmedOffset = 0
   }
 
-  isDue({ root }: TierHead): boolean {
-    return root !== undefined && (this.#damaged.size > 0 || this.#isCopyDue)
+  isDue({ root, startOffset }: TierHead): boolean {
+    return root !== undefined && (this.#damaged.size > 0 || this.#isCopyDue || this.#isTrimDue(startOffset))
+  }
+
+  #isTrimDue(startOffset: number): boolean {
+    return (
+      startOffset !== this.#trimmedOffset && this.#nextTrimMs <= this.#context.clock.monotonicMs() && this.#mayReplace
+    )
   }
 
   get #isCopyDue(): boolean {
@@ -105,6 +126,7 @@ export class TierReplacements {
         if (segments !== undefined) done.push({ entry, segments })
         if (isFull(done)) break
       }
+      if (done.length === 0 && this.#isTrimDue(startOffset)) done.push(...(await this.#trim(to, root, startOffset)))
       if (done.length === 0 && this.#isCopyDue)
         await this.#continuePass(to, { ref: root, startOffset, endOffset }, done)
     } catch (error) {
@@ -112,6 +134,36 @@ export class TierReplacements {
       if (done.length === 0 || !(error instanceof ObjectStoreError)) throw error
     }
     return done
+  }
+
+  async #trim(to: Destination, root: StoredRange['ref'], startOffset: number): Promise<Replacement[]> {
+    const { clock, config, loadNode } = this.#context
+    const intervalMs = config['remote.upload.interval.ms']
+    const periodMs = erasurePeriodMs(config['remote.backup.retention.ms'], intervalMs) / TRIMS_PER_RETENTION
+    const done: Replacement[] = []
+    try {
+      const entry = await segmentAt(loadNode, root, startOffset)
+      if (entry === undefined || !(await this.#needsTrim(entry, startOffset))) this.#trimmedOffset = startOffset
+      else {
+        done.push({ entry, segments: await this.#copy(to, entry, startOffset) })
+        this.#nextTrimMs = clock.monotonicMs() + periodMs
+      }
+      this.#failedTrims = 0
+    } catch (error) {
+      // An unreadable segment must not delay the uploads.
+      if (!(error instanceof ObjectStoreError)) throw error
+      this.#trimFailure = error.message
+      this.#nextTrimMs = clock.monotonicMs() + Math.min(2 ** this.#failedTrims++ * intervalMs, periodMs)
+    }
+    return done
+  }
+
+  async #needsTrim(entry: ManifestEntry, startOffset: number): Promise<boolean> {
+    if (entry.startOffset !== startOffset) return entry.startOffset < startOffset
+    // Only an inherited segment is worth the request.
+    return (
+      this.#trimmedOffset === 0 && (await unlessDamaged(hasRecordsBeforeStart(this.#context.archives, entry))) === true
+    )
   }
 
   async #continuePass(to: Destination, root: StoredRange, done: Replacement[]): Promise<void> {
@@ -162,7 +214,7 @@ export class TierReplacements {
     if (done.length === 0) pass.offset = entry.endOffset
   }
 
-  async #copy(to: Destination, entry: ManifestEntry): Promise<ManifestEntry[]> {
+  async #copy(to: Destination, entry: ManifestEntry, from?: number): Promise<ManifestEntry[]> {
     const { archives: source, random, slots, timers } = this.#context
     const index = await readSegmentIndex(source, entry.ref)
     const persistent = persistentSink(timers, to.sink)
@@ -171,7 +223,9 @@ export class TierReplacements {
       return persistent.put(key, content)
     }
     const copy = { source, sink: { put }, random, target: to.target }
-    return slots.uploads.run(2 * Math.min(entry.bytes, PART_BYTES_MAX), () => copySegment(copy, entry, index))
+    return slots.uploads.run(2 * Math.min(entry.bytes, PART_BYTES_MAX), async () =>
+      from === undefined ? await copySegment(copy, entry, index) : [await trimSegment(copy, entry, index, from)]
+    )
   }
 
   #isLocal({ endOffset, startOffset }: StoredRange): boolean {

@@ -12,6 +12,7 @@ import type { WritableArchive } from '../archives.ts'
 import { deleteExpired, deletePurged } from '../garbage.ts'
 import { forEachTier } from './for-each-tier.ts'
 import type { LedTier, LedTierDependencies } from './led-tier.ts'
+import { OrphanSearch } from './orphan-search.ts'
 import type { PointImage } from './point-heads.ts'
 
 /** A partition is listed at about one page per round on average, however large it is. */
@@ -29,12 +30,18 @@ interface LastSweep {
 export class TierSweeper {
   readonly #deps: LedTierDependencies
   readonly #lastSweeps = new WeakMap<LedTier, LastSweep>()
-  /** The monotonic time since which each purged topic has had no objects. */
-  readonly #emptySinceMs = new Map<string, number>()
+  readonly #orphans: OrphanSearch
   #round = 0
 
   constructor(deps: LedTierDependencies) {
     this.#deps = deps
+    this.#orphans = new OrphanSearch(deps)
+  }
+
+  async findOrphans(): Promise<void> {
+    const { archives, brokerId } = this.#deps
+    if (archives.writable !== undefined && brokersWithBucket(this.#deps.image())[0] === brokerId)
+      await this.#orphans.run(archives.writable)
   }
 
   async sweep(tiers: readonly LedTier[]): Promise<void> {
@@ -43,7 +50,6 @@ export class TierSweeper {
     const entries = brokersWithBucket(image)[0] === brokerId ? [...image.remote.purgedTiers] : []
     // A metadata restore brings a purged topic back if the inventory of a broker that missed the purge lists it.
     const purged = entries.filter(([topicId]) => isPurged(image, topicId))
-    if (purged.length === 0) this.#emptySinceMs.clear()
     if (archive === undefined || tiers.length + purged.length === 0) return
     const floor = await points.floor(image)
     if (floor === undefined) return
@@ -84,18 +90,10 @@ export class TierSweeper {
     return remaining
   }
 
-  /** The entry stays for uploads that arrive after their sender gave up. See `sinkUntilPurged` for slower ones. */
+  /** `OrphanSearch` finds the uploads that arrive later. */
   async #sweepPurged(archive: WritableArchive, image: MetadataImage, topicId: string): Promise<void> {
     const { bucket, id } = archive
-    const { clock, commits, config } = this.#deps
-    const startMs = clock.monotonicMs()
-    for await (const keys of bucket.list(tierPrefix(id, topicId))) {
-      if (keys.length > 0) this.#emptySinceMs.delete(topicId)
-      await deletePurged(archive, image, topicId, keys)
-    }
-    if (!this.#emptySinceMs.has(topicId)) this.#emptySinceMs.set(topicId, clock.monotonicMs())
-    if (startMs - this.#emptySinceMs.get(topicId)! <= config['remote.storage.timeout.ms']) return
-    await commits.removePurged(id, topicId)
-    this.#emptySinceMs.delete(topicId)
+    for await (const keys of bucket.list(tierPrefix(id, topicId))) await deletePurged(archive, image, topicId, keys)
+    await this.#deps.commits.removePurged(id, topicId)
   }
 }

@@ -1,6 +1,7 @@
 // Commits the heads of remote tiers, and tracks the tiers of purged topics until their objects have been swept.
 
 import { err, errFrom, fault, type Fault } from '../../../src/base/error-code.ts'
+import { isOrphanedTier } from '../../../src/metadata/deleted-topics.ts'
 import { partitionOf, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import {
@@ -22,6 +23,8 @@ export interface CommitTiers {
   readonly proposals: readonly HeadProposal[]
   /** Purged topics that have no objects left. */
   readonly sweptTopicIds: readonly string[]
+  /** Topics that have objects, but that the broker's metadata lacks. */
+  readonly orphanedTopicIds: readonly string[]
 }
 
 /** Replies with the error of each proposal. */
@@ -34,6 +37,8 @@ export function commitTiers(image: MetadataImage, command: CommitTiers): Command
   const records = command.sweptTopicIds
     .filter((topicId) => image.remote.purgedTiers.has(topicId))
     .map((topicId): MetadataRecord => ({ kind: 'removeTier', topicId }))
+  for (const topicId of command.orphanedTopicIds)
+    if (isOrphanedTier(image, topicId)) records.push({ kind: 'purgeTier', topicId, metadataOffset: image.offset + 1 })
   const committed = new Set<string>()
   const reply = command.proposals.map((proposal) => {
     const { head, partition, topicId } = proposal

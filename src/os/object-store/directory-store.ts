@@ -106,6 +106,8 @@ export class DirectoryStore implements StoreCalls {
         unlessMissing(() => withFile(dir, fsyncSync))
         tryRead(() => this.#removeEmpty(dir))
       }
+      // An idle cluster uploads nothing more, but its points still expire.
+      tryRead(() => this.#removeAbandoned(join(this.#root, UPLOADS)))
     })
   }
 

@@ -2,7 +2,15 @@
 
 import { expect } from 'chai'
 
-import { contents, fill, localStart, restoreScenario, TIERED, type RestoreScenario } from './restore-scenario.ts'
+import {
+  contents,
+  fill,
+  localStart,
+  restore,
+  restoreScenario,
+  TIERED,
+  type RestoreScenario
+} from './restore-scenario.ts'
 
 const RETENTION = 'remote.backup.retention.ms'
 
@@ -134,7 +142,7 @@ describe('the upkeep of the backup', function () {
       expect(store.objects.get(url)).to.deep.equal(original)
     }))
 
-  it('stores neither keys, values nor headers of an excluded topic with the state of its queue', () =>
+  it('stores neither keys, values, headers nor errors of an excluded topic with the state of its queue', () =>
     restoreScenario({ brokers: 1 }, async ({ backUp, store, until, weir }) => {
       await weir.admin.createTopic({ name: 't', partitions: 1, configs: { 'remote.backup.enable': 'false' } })
       await weir.producer().send({ topic: 't', key: 'private', value: 'private', headers: { name: 'private' } })
@@ -147,8 +155,39 @@ describe('the upkeep of the backup', function () {
       await worker.close()
       await backUp()
       const stored = Buffer.concat([...store.objects.values()]).toString('latin1')
-      expect(['the reason', 'private'].filter((text) => stored.includes(text))).to.deep.equal(['the reason'])
+      expect(['the reason', 'private'].filter((text) => stored.includes(text))).to.deep.equal([])
     }))
+
+  for (const end of ['copied', 'purged', 'undeleted']) {
+    it(`needs the archive of a restored topic until it is ${end} and its points have expired`, () =>
+      restoreScenario({ brokers: 1 }, async (scenario) => {
+        const { addCluster, backUp, destroy, store, until, world } = scenario
+        await upload(scenario, 20, TIERED)
+        await until(() => localStart(scenario, 't') > 0)
+        await destroy()
+        const side = await addCluster('r', { brokers: 1, brokerConfig: { [RETENTION]: '8000' } })
+        const { admin } = side.weir
+        const isNeeded = async () => (await admin.describeBackup()).earlierArchives.some(({ needed }) => needed)
+        const expectNeeded = async (durationMs: number) => {
+          for (let ms = 0; ms < durationMs; ms += 500) expect(await world.sleep(500).then(isNeeded)).to.equal(true)
+        }
+        const heal = store.inject({
+          kind: 'denied',
+          affects: (one) => one.operation === 'put' && one.url.includes('/tier/')
+        })
+        await backUp(side)
+        await restore(side.weir)
+        if (end !== 'copied') await admin.deleteTopic('t').then(() => expectNeeded(16_000))
+        if (end === 'purged') await admin.purgeDeletedTopic('t')
+        else {
+          if (end === 'undeleted') await admin.undeleteTopic('t')
+          await backUp(side)
+          heal()
+          await expectNeeded(7_000)
+        }
+        await until(async () => !(await isNeeded()), 30_000)
+      }))
+  }
 
   it('finishes a repair that takes several rounds below feature level 4', () =>
     restoreScenario({ brokers: 2, controllerConfig: { 'initial.feature.level': '3' } }, async (scenario) => {

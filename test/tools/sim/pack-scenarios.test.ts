@@ -10,7 +10,15 @@ import { baseOffset, batchBytes } from '../../../src/records/batch.ts'
 import { batchesIn } from '../../../src/records/record.ts'
 import { readBatches } from '../../support/backup-chains.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
-import { contents, fill, restore, restoreScenario, type RestoreScenario } from './restore-scenario.ts'
+import {
+  contents,
+  fill,
+  localStart,
+  restore,
+  restoreScenario,
+  TIERED,
+  type RestoreScenario
+} from './restore-scenario.ts'
 import { numbered } from './scenario-records.ts'
 import type { SimObjectStore } from './sim-object-store.ts'
 import { BucketContents } from './swarm/bucket/bucket-contents.ts'
@@ -30,7 +38,9 @@ function packScenario(act: (scenario: RestoreScenario) => Promise<void>, retenti
 }
 
 function packsWith({ objects }: SimObjectStore, text: string): string[] {
-  return [...objects].flatMap(([url, bytes]) => (url.endsWith('.pack') && Buffer.from(bytes).includes(text) ? url : []))
+  return [...objects].flatMap(([url, bytes]) =>
+    /\.(pack|part)$/.test(url) && Buffer.from(bytes).includes(text) ? url : []
+  )
 }
 
 function storedBytes({ objects }: SimObjectStore): number {
@@ -114,6 +124,59 @@ describe('the packs of a backup', function () {
       await weir.admin.trimPartition({ topic: 't', partition: 0 }, 1)
       await expectErased(scenario, 'secret', 2)
       await expectRestorable(scenario, 't')
+    }))
+
+  for (const isTiered of [false, true]) {
+    for (const isUploaded of [false, true]) {
+      it(`lose records trimmed inside a ${isTiered ? 'tiered ' : ''}batch ${isUploaded ? 'after' : 'before'} its upload`, () =>
+        packScenario(async (scenario) => {
+          const { backUp, store, until, weir } = scenario
+          const configs = isTiered ? { ...TIERED, 'local.retention.ms': '500' } : {}
+          await weir.admin.createTopic({ name: 't', partitions: 1, configs })
+          const upload = () => until(() => !isTiered || localStart(scenario, 't') === 4).then(() => backUp())
+          const heal = store.inject({ kind: 'denied', affects: ({ operation }) => !isUploaded && operation === 'put' })
+          const producer = weir.producer(PLAIN)
+          for (const values of [['secret'], ['secret', 'a'], ['b']])
+            await Promise.all(values.map((value) => producer.send({ topic: 't', value })))
+          if (isUploaded) await upload()
+          await weir.admin.trimPartition({ topic: 't', partition: 0 }, 2)
+          heal()
+          await (isUploaded ? expectErased(scenario, 'secret', 2) : upload())
+          expect(packsWith(store, 'secret')).to.deep.equal([])
+          expect(await weir.admin.verifyBackup({ depth: 'content' })).to.include({ intact: true })
+          expect(await contents(await restored(scenario), 't')).to.deep.equal(['t-0@2=a', 't-0@3=b'])
+        }))
+    }
+  }
+
+  it('have the errors of handlers only while their topic is backed up', () =>
+    packScenario(async (scenario) => {
+      const { backUp, store, until, weir } = scenario
+      const configs = { 'remote.backup.enable': 'false' }
+      const topics = ['never', 'later', 'always', 'purged', 'earlier']
+      for (const [at, name] of topics.entries()) {
+        await weir.admin.createTopic({ name, partitions: 1, configs: at < 2 ? configs : {} })
+        for (const value of ['retry', 'reject']) await weir.producer().send({ topic: name, value })
+      }
+      const worker = weir.worker({ topics, group: 'q', backoff: { delayMs: 600_000 }, onSettled: noop }, (job) => {
+        const reason = `error of ${job.topic}`
+        if (job.text() === 'retry') throw new Error(reason)
+        job.reject(reason)
+      })
+      const errors = async ({ admin } = weir) =>
+        (await admin.listJobs('q', { state: 'retrying' }).catch(noop))?.jobs.map(({ lastError }) => lastError)
+      await until(async () => (await errors())?.length === topics.length)
+      await worker.close()
+      await backUp()
+      expect(packsWith(store, 'error of never')).to.deep.equal([])
+      await weir.admin.deleteTopic('purged', { purge: true })
+      await weir.admin.alterConfigs({ scope: 'topic', name: 'earlier' }, { set: configs })
+      await weir.admin.alterConfigs({ scope: 'topic', name: 'later' }, { unset: ['remote.backup.enable'] })
+      await Promise.all(['purged', 'earlier'].map((name) => expectErased(scenario, `error of ${name}`, 2)))
+      expect(await errors(await restored(scenario))).to.include.members([
+        'Error: error of later',
+        'Error: error of always'
+      ])
     }))
 
   it('lose a deleted key within three retention periods', () =>
@@ -201,6 +264,7 @@ describe('the packs of a backup', function () {
 
 describe('the cost of a backup', function () {
   this.timeout(240_000)
+  const report = (figure: string) => void (this.ctx.test!.title += `: ${figure}`)
 
   it('is at most 1.5 times the needed bytes after 20 retention periods', () =>
     packScenario(async ({ store, weir, world }) => {
@@ -218,7 +282,9 @@ describe('the cost of a backup', function () {
           world.sleep(INTERVAL_MS)
         ])
       }
-      expect(storedBytes(store) / (await neededBytes(store))).to.be.at.most(1.5)
+      const ratio = storedBytes(store) / (await neededBytes(store))
+      report(ratio.toFixed(2))
+      expect(ratio).to.be.at.most(1.5)
     }))
 
   it('has no more requests per hour with more points', async () => {
@@ -239,6 +305,7 @@ describe('the cost of a backup', function () {
         expect(markers(store).length).to.be.within(0.7 * points, 1.5 * points)
       }, points * INTERVAL_MS)
     }
+    report(`${perRound.map((one) => Math.round(60 * one)).join(' and ')} with 10 and 100, at a round per minute`)
     expect(perRound.at(-1)).to.be.at.most(perRound[0]!)
   })
 })

@@ -269,6 +269,26 @@ describe('retention of a tiered topic', () => {
   )
 
   it(
+    'finds the objects that a crashed broker stored after the last sweep of a purged topic, and its probes',
+    scenario(
+      async ({ cluster, objects, offload, store, until, weir }) => {
+        await offload(VALUES)
+        const url = objects('.part')[0]!
+        const part = store.objects.get(url)!
+        const isSwept = () => objects().length + cluster.image!.remote.purgedTiers.size === 0
+        await weir.admin.deleteTopic(topic, { purge: true })
+        await until(isSwept)
+        const probe = url.replace(/tier.*/, 'probe/0')
+        const foreign = url.replace(/tier.*/, 'tier/notes/0')
+        for (const one of [url, probe, foreign]) store.objects.set(one, part)
+        await until(() => isSwept() && !store.objects.has(probe), 20_000)
+        expect(store.objects.has(foreign)).to.equal(true)
+      },
+      { brokerConfig: { ...BROKER_CONFIG, 'remote.storage.timeout.ms': '2000' } }
+    )
+  )
+
+  it(
     'empties the tier when tiering is turned off, and can start again',
     scenario(async ({ objects, offload, read, send, set, until }) => {
       await offload(VALUES)

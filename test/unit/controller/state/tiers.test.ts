@@ -41,6 +41,18 @@ class TierCluster extends StateCluster {
     return this.run({ kind: 'alterConfigs', resources, validateOnly: false, ...more })[0]!.fault?.message ?? ''
   }
 
+  reportOrphaned(...orphanedTopicIds: string[]): string[] {
+    this.run({
+      kind: 'commitTiers',
+      ...this.#sender(1),
+      archiveId: 'a',
+      proposals: [],
+      sweptTopicIds: [],
+      orphanedTopicIds
+    })
+    return [...this.image.remote.purgedTiers.keys()]
+  }
+
   commit(more: Partial<HeadProposal> = {}, brokerId = 1, archiveId = 'a'): string {
     const { leaderEpoch } = this.partition()
     const proposal = {
@@ -57,7 +69,8 @@ class TierCluster extends StateCluster {
       ...this.#sender(brokerId),
       archiveId,
       proposals: [proposal],
-      sweptTopicIds: []
+      sweptTopicIds: [],
+      orphanedTopicIds: []
     })
     return nameOf(result.ok ? { fault: result.value[0] } : result)
   }
@@ -130,5 +143,13 @@ describe('the settings of a tiered topic', () => {
     expect(cluster.commit(NEXT)).to.equal('POLICY_VIOLATION')
     expect(cluster.commit({ ...NEXT, head: { ...NO_TIER, sequence: 2 } }) + cluster.set(compact)).to.equal('')
     expect(cluster.set(ENABLE)).to.include('both compacted and tiered')
+  })
+})
+
+describe('a tier that a broker reports as orphaned', () => {
+  it('is purged only if the controller does not know its topic either', () => {
+    const cluster = new TierCluster().tiered()
+    const unknown = 'f'.repeat(32)
+    expect(cluster.reportOrphaned(cluster.topicId(), 'invalid', unknown)).to.deep.equal([unknown])
   })
 })

@@ -259,7 +259,14 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'BrokerLink/RecordJobLoss': of({ brokerId: 1, brokerEpoch: 0, topicId: '' }),
   'BrokerLink/AllocateProducerIds': of({ brokerId: 1, brokerEpoch: 0 }),
   'BrokerLink/StartArchive': of({ brokerId: 1, brokerEpoch: 0, archiveId: '', url: '' }),
-  'BrokerLink/CommitTiers': of({ brokerId: 1, brokerEpoch: 0, archiveId: '', proposals: [], sweptTopicIds: [] }),
+  'BrokerLink/CommitTiers': of({
+    brokerId: 1,
+    brokerEpoch: 0,
+    archiveId: '',
+    proposals: [],
+    sweptTopicIds: [],
+    orphanedTopicIds: []
+  }),
   'BrokerLink/ReportMissingRecords': of({ brokerId: 1, brokerEpoch: 0, reports: [] }),
   'BrokerLink/ReportLogEnds': of({ brokerId: 1, brokerEpoch: 0, logEnds: [] }),
   'BrokerLink/ReportLoad': of({ brokerId: 1, brokerEpoch: 0, replicas: [] }),

@@ -8,16 +8,24 @@ import { decodeObject, encodeObject } from '../../../../src/archive/envelope.ts'
 import { partKey } from '../../../../src/archive/keys.ts'
 import { MANIFEST_NODE } from '../../../../src/archive/manifest-node.ts'
 import { readSegmentIndex, SEGMENT_INDEX } from '../../../../src/archive/segment-index.ts'
-import { copySegment } from '../../../../src/archive/segment-parts.ts'
+import {
+  copySegment,
+  hasRecordsBeforeStart,
+  partsOf,
+  readPart,
+  trimSegment
+} from '../../../../src/archive/segment-parts.ts'
 import { deferred, type Deferred } from '../../../../src/base/async.ts'
 import { ObjectStoreError } from '../../../../src/ports.ts'
+import { buildBatch } from '../../../../src/records/builder.ts'
 import { crc32c } from '../../../../src/records/crc32c.ts'
+import { recordsIn } from '../../../../src/records/record.ts'
 import { batch, concat, emptyBatch } from '../../broker/log/samples.ts'
 import { STATE, TierFixture } from './tier-fixture.ts'
 
 describe('copy of a remote segment', () => {
   for (const bad of [[0], [2], [4], [1, 3]]) {
-    it(`leaves only the span of the corrupt parts ${bad.join()} behind, until they return`, async () => {
+    it(`leaves only the corrupt parts ${bad.join()} behind, until they return`, async () => {
       const tier = new TierFixture()
       const { bucket, objects, time } = tier
       const batches = Array.from({ length: 10 }, (_, at) => batch(at))
@@ -42,19 +50,50 @@ describe('copy of a remote segment', () => {
       flip()
       const segments = await time.result(copySegment(options, entry, index))
       await tier.update({ replace: [{ entry, segments }] })
-      const rest = segments.find(({ ref }) => ref === entry.ref)!
-      expect(rest).to.include({ startOffset: 2 * bad[0]!, endOffset: 2 * bad.at(-1)! + 2 })
+      const left = segments.filter(({ ref }) => ref === entry.ref)
+      expect(left.map((one) => [one.startOffset, one.endOffset])).to.deep.equal(bad.map((at) => [2 * at, 2 * at + 2]))
       const before = objects.size
-      expect(await time.result(copySegment(options, rest, index).catch(String))).to.include('CRC-32C mismatch')
+      expect(await time.result(copySegment(options, left[0]!, index).catch(String))).to.include('CRC-32C mismatch')
       expect(objects.size).to.equal(before)
       flip()
-      for (const key of originals.filter((_, part) => part < bad[0]! || part > bad.at(-1)!)) objects.delete(key)
+      for (const key of originals.filter((_, part) => !bad.includes(part))) objects.delete(key)
       await expectWhole()
-      await tier.update({ replace: [{ entry: rest, segments: await copySegment(options, rest, index) }] })
+      for (const rest of left)
+        await tier.update({ replace: [{ entry: rest, segments: await copySegment(options, rest, index) }] })
       for (const key of [...originals, entry.ref.key]) objects.delete(key)
       await expectWhole()
     })
   }
+})
+
+describe('trim of a remote segment', () => {
+  it('keeps exactly the records from any offset on', async () => {
+    const tier = new TierFixture()
+    const { bucket } = tier
+    const offsets = Array.from({ length: 20 }, (_, at) => at)
+    const record = (offset: number) => ({
+      key: null,
+      headers: [],
+      value: Uint8Array.of(offset),
+      timestamp: 100 - offset
+    })
+    const batches = offsets.flatMap((at) =>
+      at % 2 ? [] : buildBatch([record(at), record(at + 1)], { baseOffset: at })
+    )
+    const size = batches[0]!.length
+    const entry = await tier.addSegment(batches, { startOffset: 1, partBytesMax: 4 * size, blockBytesMax: 2 * size })
+    const index = await readSegmentIndex(bucket, entry.ref)
+    const options = { ...tier.ports, source: bucket, sink: bucket, target: tier.target }
+    expect(await hasRecordsBeforeStart(bucket, entry)).to.equal(true)
+    for (const startOffset of offsets.slice(1)) {
+      const trimmed = await trimSegment(options, entry, index, startOffset)
+      const parts = partsOf(trimmed.ref.key, await readSegmentIndex(bucket, trimmed.ref))
+      const bytes = concat(...(await Promise.all(parts.map((part) => readPart(bucket, part)))))
+      expect(Array.from(recordsIn(bytes), ({ value }) => value![0])).to.deep.equal(offsets.slice(startOffset))
+      expect(trimmed).to.include({ startOffset, endOffset: 20, bytes: bytes.length, maxTimestamp: 100 - startOffset })
+      expect(await hasRecordsBeforeStart(bucket, trimmed)).to.equal(false)
+    }
+  })
 })
 
 describe('remote segment writer', () => {

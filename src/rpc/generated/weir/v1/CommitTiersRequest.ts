@@ -9,6 +9,7 @@ export interface CommitTiersRequest {
   'archiveId'?: (string);
   'proposals'?: (_weir_v1_TierProposal)[];
   'sweptTopicIds'?: (string)[];
+  'orphanedTopicIds'?: (string)[];
 }
 
 export interface CommitTiersRequest__Output {
@@ -17,4 +18,5 @@ export interface CommitTiersRequest__Output {
   'archiveId': (string);
   'proposals': (_weir_v1_TierProposal__Output)[];
   'sweptTopicIds': (string)[];
+  'orphanedTopicIds': (string)[];
 }

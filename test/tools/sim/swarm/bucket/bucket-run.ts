@@ -183,7 +183,10 @@ export class BucketRun {
         if (oldest.keys.has(key) || tiers.keys.has(key)) return false
         if (tier === undefined)
           return (sequenceOfBackupKey(key) ?? parseMarkerKey(key)?.sequence ?? Infinity) < oldest.sequence
-        if (!topics.has(tier.topicId)) return purgedTiers.has(tier.topicId)
+        if (!topics.has(tier.topicId))
+          return (
+            purgedTiers.has(tier.topicId) || !(remote.heads.has(tier.topicId) || remote.purgedTiers.has(tier.topicId))
+          )
         return tier.sequence <= tierHeadOf(oldest.image, tier.topicId, tier.partition).sequence
       })
   }

@@ -8,6 +8,7 @@ import {
   type TierHead
 } from '../../../../../src/metadata/remote.ts'
 import { baseOffset, lastOffset, producerId } from '../../../../../src/records/batch.ts'
+import { trimBatches } from '../../../../../src/records/filter-batch.ts'
 import type { CommittedLog } from '../../checkers/committed-log.ts'
 import type { SimNode } from '../../sim-node.ts'
 import type { Swarm } from '../swarm.ts'
@@ -88,12 +89,12 @@ export class TierObserver {
     }
   }
 
-  #checkSegment(log: CommittedLog, { aborted, batches, key }: RemoteSegment): void {
+  #checkSegment(log: CommittedLog, { aborted, batches, key, startOffset }: RemoteSegment): void {
     this.#checkedSegments.add(key)
     for (const batch of batches.filter((one) => lastOffset(one) >= log.startOffset)) {
       const offset = baseOffset(batch)
       const committed = this.#swarm.recorder.batchAt(log, offset)
-      if (committed === undefined || Buffer.compare(committed, batch) !== 0)
+      if (committed === undefined || Buffer.compare(trimBatches(committed, startOffset), batch) !== 0)
         throw new Error(`the batch at ${offset} was not committed`)
       const outcome = log.records.get(offset)?.transaction?.outcome ?? 'COMMIT'
       const isListed = aborted.some(

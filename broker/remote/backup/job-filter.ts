@@ -1,43 +1,39 @@
-// Keeps the dead jobs of topics that are not backed up out of the backup of one partition of the internal topic.
+// Keeps the jobs of topics that are not backed up out of the backup of one partition of an internal topic.
 
 import { concat } from '../../../src/base/bytes.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { batchBytes } from '../../../src/records/batch.ts'
-import { emptiedBatch } from '../../../src/records/filter-batch.ts'
 import { batchesIn } from '../../../src/records/record.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 import { isExcluded } from './selection.ts'
 
-/** Resolves with the id of the topic whose jobs a batch contains, if any. Rejects with WeirError. */
-export type LetterSourceOf = (batch: Uint8Array) => Promise<string | undefined>
-/** Whether a chain has the letters of each topic, keyed by topic id. */
-export type LetterSources = ReadonlyMap<string, boolean>
+/** Returns a batch without the content of the topics that are not kept. Fails with WeirError. */
+export type Redact = (batch: Uint8Array, isKept: (topicId: string) => boolean) => Uint8Array | Promise<Uint8Array>
+/** Whether a chain has the content of each topic, keyed by topic id. */
+export type JobSources = ReadonlyMap<string, boolean>
 
-export class LetterFilter {
+export class JobFilter {
   readonly sources: Map<string, boolean>
   /** True if the chain may have been filtered differently. */
   readonly hasChanged: boolean
-  readonly #sourceOf: LetterSourceOf
+  readonly #redact: Redact
   readonly #images: readonly MetadataImage[]
 
   /** `images` are from before and after the cut, so that a point never has a topic without its letters. */
-  constructor(sourceOf: LetterSourceOf, images: readonly MetadataImage[], previous: LetterSources | undefined) {
-    this.#sourceOf = sourceOf
+  constructor(redact: Redact, images: readonly MetadataImage[], previous: JobSources | undefined) {
+    this.#redact = redact
     this.#images = images
     this.hasChanged = previous === undefined || [...previous].some(([id, wasKept]) => wasKept !== this.#isKept(id))
     this.sources = new Map(this.hasChanged ? [] : previous)
   }
 
-  /** Returns a copy in which the batches of other topics are empty, and releases the buffer of `bytes`. */
+  /** Returns a copy without the content of other topics, and releases the buffer of `bytes`. */
   async apply(bytes: Uint8Array): Promise<Uint8Array> {
     const batches: Uint8Array[] = []
-    for (const at of batchesIn(bytes)) {
-      const batch = bytes.subarray(at, at + batchBytes(bytes, at))
-      const topicId = await this.#sourceOf(batch)
-      const isKept = topicId === undefined || this.#isKept(topicId)
-      if (topicId !== undefined) this.sources.set(topicId, isKept)
-      batches.push(isKept ? batch : emptiedBatch(batch, 0))
-    }
+    const isKept = (topicId: string) => getOrCreate(this.sources, topicId, () => this.#isKept(topicId))
+    for (const at of batchesIn(bytes))
+      batches.push(await this.#redact(bytes.subarray(at, at + batchBytes(bytes, at)), isKept))
     const filtered = concat(batches)
     releaseBuffer(bytes)
     return filtered

@@ -1,0 +1,70 @@
+// Removes what the internal topics contain of the jobs of selected topics: dead letters, and the errors of handlers,
+// which often quote the job.
+
+import { isControl } from '../../src/records/batch.ts'
+import { emptiedBatch, replaceValues } from '../../src/records/filter-batch.ts'
+import { recordCodec } from '../group/group-record-codec.ts'
+import { decodeDeliveryState, encodeDeliveryState, PageKind } from '../group/share/delivery-state.ts'
+import { readLetterSource } from './dead/letter-topics.ts'
+import { isKnownJob, RECORD_DELETED } from './record-runs.ts'
+import { ParkedPage, Turn } from './schedule/parked-page.ts'
+
+type IsKept = (topicId: string) => boolean
+
+/** An empty reason would mean that the offset may never have had a job. */
+const OMITTED = '(not backed up)'
+/** Stored due times are unchanged if a page is decoded and encoded at the same instant. */
+const ANY_INSTANT = { wallMs: 0, monotonicMs: 0 }
+
+/** `batch` is from the internal topic of dead jobs. Rejects with WeirError. */
+export async function redactLetters(
+  recompress: Parameters<typeof readLetterSource>[0],
+  batch: Uint8Array,
+  isKept: IsKept
+): Promise<Uint8Array> {
+  const topicId = await readLetterSource(recompress, batch)
+  return topicId === undefined || isKept(topicId) ? batch : emptiedBatch(batch, 0)
+}
+
+/** `batch` is from `__consumer_offsets`. Throws WeirError. */
+export function redactQueueState(batch: Uint8Array, isKept: IsKept): Uint8Array {
+  if (isControl(batch)) return batch
+  return replaceValues(batch, (key, value) => {
+    const id = decode(key, null)
+    const hasReasons = id?.kind === 'shareState' || (id?.kind === 'sharePage' && id.pageKind === PageKind.parked)
+    const record = hasReasons && !isKept(id.topicId) ? decode(key, value) : undefined
+    if (record?.kind === 'shareState')
+      return recordCodec.encode({ ...record, value: { ...record.value!, state: redactState(record.value!.state) } })
+        .value!
+    if (record?.kind === 'sharePage')
+      return recordCodec.encode({ ...record, value: { content: redactPage(record.value!.content) } }).value!
+    return value
+  })
+}
+
+function decode(key: Uint8Array, value: Uint8Array | null) {
+  const decoded = recordCodec.decode(key, value)
+  return decoded.ok ? decoded.value : undefined
+}
+
+function redactState(bytes: Uint8Array): Uint8Array {
+  const state = decodeDeliveryState(bytes)
+  if (!state.ok) return bytes
+  const unfinished = state.value.unfinished.map(redactReason)
+  return encodeDeliveryState({ ...state.value, unfinished }, bytes[0] as 0 | 1)
+}
+
+function redactPage(bytes: Uint8Array): Uint8Array {
+  const page = ParkedPage.decode(0, bytes, ANY_INSTANT)
+  if (!page.ok) return bytes
+  const redacted = new ParkedPage(0)
+  for (let index = 0; index < page.value.size; index++) {
+    const record = page.value.recordAt(index)
+    redacted.insert({ ...record, history: redactReason(record.history) }, Turn.unknown)
+  }
+  return redacted.encode(ANY_INSTANT)
+}
+
+function redactReason<T extends { readonly reason: string }>(job: T): T {
+  return isKnownJob(job.reason) && job.reason !== RECORD_DELETED ? { ...job, reason: OMITTED } : job
+}

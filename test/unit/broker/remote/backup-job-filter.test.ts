@@ -1,0 +1,62 @@
+// Tests which records of the internal topics are backed up.
+
+import { expect } from 'chai'
+
+import { recordCodec } from '../../../../broker/group/group-record-codec.ts'
+import { encodeDeliveryState, stateStartingAt } from '../../../../broker/group/share/delivery-state.ts'
+import { JobFilter } from '../../../../broker/remote/backup/job-filter.ts'
+import { batchOf, NO_CONTENT, toLetter, toPart } from '../../../../broker/share/dead/letter-format.ts'
+import { redactLetters, redactQueueState } from '../../../../broker/share/redaction.ts'
+import { NO_HISTORY, ParkedPage, Turn, Wait } from '../../../../broker/share/schedule/parked-page.ts'
+import { recompressInline } from '../../../../broker/wiring/compression-thread.ts'
+import { concat } from '../../../../src/base/bytes.ts'
+import { EMPTY_IMAGE } from '../../../../src/metadata/image.ts'
+import { baseOffset, recordCount } from '../../../../src/records/batch.ts'
+import { buildBatch } from '../../../../src/records/builder.ts'
+import { batchesIn } from '../../../../src/records/record.ts'
+
+describe('the backup of dead jobs', () => {
+  it('empties the compressed letters and the parts of a purged topic, and keeps the chunks of an index', async () => {
+    const value = Buffer.from('secret')
+    const letter = toLetter({ ...NO_CONTENT, value }, { 'topic.id': 'id', content: 'copied' })
+    const batches = [
+      await recompressInline(batchOf([letter], 1, 0), 'gzip'),
+      batchOf([toPart('id', value)], 1, 1),
+      batchOf([{ ...NO_CONTENT, key: Buffer.from('id,0,1,q'), value: Buffer.from('[]') }], 1, 2)
+    ]
+    const filter = new JobFilter((...call) => redactLetters(recompressInline, ...call), [EMPTY_IMAGE], undefined)
+    const bytes = await filter.apply(concat(batches))
+    const counts = Array.from(batchesIn(bytes), (at) => `${baseOffset(bytes, at)}:${recordCount(bytes, at)}`)
+    expect(counts).to.deep.equal(['0:0', '1:0', '2:1'])
+  })
+})
+
+describe('the backup of queue state', () => {
+  function stateRecords(digit: string, reason: string) {
+    const id = { group: 'q', topicId: digit.repeat(32), partition: 0 }
+    const unfinished = [0, 1].map((at) => ({
+      first: at,
+      last: at,
+      deliveryCount: 1,
+      notBeforeMs: 5,
+      isDead: at > 0,
+      reason
+    }))
+    const state = encodeDeliveryState({ ...stateStartingAt(9), unfinished }, 1)
+    const page = new ParkedPage(0)
+    page.insert({ offset: 2, wait: Wait.backoff, dueMs: 70, keyHash: 3, history: { ...NO_HISTORY, reason } }, Turn.next)
+    const content = page.encode({ wallMs: 1_000, monotonicMs: 50 })
+    const value = { leaderEpoch: 1, owner: 2, formerOwners: [1], sequence: 3, generation: 1, state }
+    return [
+      recordCodec.encode({ kind: 'shareState', ...id, value }),
+      recordCodec.encode({ kind: 'sharePage', ...id, pageKind: 0, page: 0, generation: 1, value: { content } }),
+      recordCodec.encode({ kind: 'shareState', ...id, value: null })
+    ].map((record) => ({ ...record, headers: [], timestamp: 1 }))
+  }
+
+  it('changes nothing but the errors of the topics that are not kept', () => {
+    const batchWith = (reason: string) => buildBatch([...stateRecords('a', 'kept'), ...stateRecords('b', reason)])
+    const redacted = redactQueueState(batchWith('secret'), (topicId) => topicId.startsWith('a'))
+    expect([...redacted]).to.deep.equal([...batchWith('(not backed up)')])
+  })
+})
