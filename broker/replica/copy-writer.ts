@@ -8,6 +8,7 @@ import { buildControlBatch } from '../../src/records/builder.ts'
 import { COPIED_COORDINATOR_EPOCH } from '../../src/records/record.ts'
 import { firstHeld } from '../log/cleanup/plan.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import { CopiedTransactions } from './copied-transactions.ts'
 import { heldWritesFault, type HeldWrites } from './produce/held-writes.ts'
 
 /** Checking a hold takes requests to the coordinators, so not every fetch repeats it. */
@@ -27,6 +28,7 @@ type OnAppended = (endBefore: number, bytes: number) => void
 export class CopyWriter {
   /** True if only the mirror may write in this epoch. A promotion starts a new epoch. */
   readonly isMirrored: boolean
+  readonly transactions: CopiedTransactions | undefined
   readonly #partition: CopiedPartition
   readonly #ports: Pick<Ports, 'clock' | 'logger'>
   readonly #onAppended: OnAppended
@@ -41,6 +43,7 @@ export class CopyWriter {
     this.#ports = ports
     this.#onAppended = onAppended
     this.isMirrored = leaderEpoch < (log.copy?.firstLocalEpoch ?? 0)
+    this.transactions = this.isMirrored ? new CopiedTransactions(log) : undefined
     this.#canCopy = this.isMirrored
     this.#mustAbort = !this.isMirrored && log.producers.openCopies.length > 0
   }
@@ -62,6 +65,7 @@ export class CopyWriter {
     if (heldWrites !== undefined) return errFrom(heldWritesFault(this.#partition, heldWrites, false))
     const endBefore = log.logEndOffset
     const result = log.appendCopied(bytes, leaderEpoch)
+    if (log.logEndOffset !== endBefore) this.transactions!.add(bytes)
     if (result.ok && log.logEndOffset !== endBefore) this.#onAppended(endBefore, bytes.length)
     return result
   }

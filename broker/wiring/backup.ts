@@ -5,12 +5,14 @@ import { yieldToEventLoop } from '../../src/base/async.ts'
 import { weirError } from '../../src/base/error-code.ts'
 import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
 import { NODE } from '../../src/base/principal.ts'
+import { openKafkaSource } from '../../src/kafka-client/source-client.ts'
 import { currentArchive } from '../../src/metadata/remote.ts'
 import { unary, type Ports } from '../../src/ports.ts'
 import type { VerifyBackupRequest } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { RoutedCaller } from '../cluster/coordinator-routing.ts'
 import { MetadataBarrier } from '../cluster/metadata-barrier.ts'
+import { SourceSampler } from '../mirror/manager/source-sampler.ts'
 import type { Archives } from '../remote/archives.ts'
 import { BackupCoordinator } from '../remote/backup/coordinator.ts'
 import { Delegate } from '../remote/backup/delegation.ts'
@@ -99,7 +101,7 @@ export function createBackup(ports: Ports, membership: ClusterMembership, backen
 }
 
 function dependenciesOf(
-  { clock, logger, metrics, onInternalError, random, timers }: Ports,
+  { clock, logger, metrics, onInternalError, random, tcp, timers }: Ports,
   { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link, live, metadata }: ClusterMembership,
   { archives, coordinators, memory, replicas }: BackupBackends
 ): Omit<ParticipantDependencies, 'suspects'> {
@@ -122,6 +124,10 @@ function dependenciesOf(
     commit: (round, keys = []) => {
       const request = { ...round, keys, brokerId, brokerEpoch: brokerEpoch() }
       return link.call(methods.brokerLink.commitBackup, request, COMMIT_TIMEOUT_MS, { isIdempotent: true })
+    },
+    sampleSource: (atCut, mirror, copies) => {
+      const ports = { clock, random, tcp, timers }
+      return new SourceSampler(ports, openKafkaSource(ports, mirror), { image: atCut, mirror, copies })
     },
     pause: () => yieldToEventLoop(timers),
     publishedOffset: () => metadata.publishedOffset,

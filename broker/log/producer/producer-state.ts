@@ -126,10 +126,16 @@ export class ProducerState {
     return this.#unknownFrom === undefined
   }
 
-  /** The time at which the least recently active producer was last seen, or Infinity if there are no producers. */
+  /** The time at which the least recently active producer was last seen, or Infinity if none can expire. */
   get oldestSeenMs(): number {
+    if (this.#keepsLast) return Infinity
     const [oldest] = this.#producers.values()
     return oldest?.lastSeenMs ?? Infinity
+  }
+
+  /** One producer of a mirrored log never expires, so that backups know that it may have part of a transaction. */
+  get #keepsLast(): boolean {
+    return this.firstLocalEpoch === Infinity && this.#producers.size === 1
   }
 
   /**
@@ -400,6 +406,7 @@ export class ProducerState {
   /** Removes the producers that were last seen before `beforeMs` and have no open transaction. */
   expire(beforeMs: number): void {
     for (const [id, { lastSeenMs }] of this.#producers) {
+      if (this.#keepsLast) return
       if (lastSeenMs < beforeMs && !this.transactions.has(id)) this.#producers.delete(id)
     }
   }

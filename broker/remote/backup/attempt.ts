@@ -2,12 +2,15 @@
 
 import { deferred, forEachYielding, noop } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
+import { groupByKey } from '../../../src/base/maps.ts'
 import { NODE } from '../../../src/base/principal.ts'
 import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type {
   BackupProblem,
+  CopyCut,
+  CopyReport,
   CutBackupResponse,
   TopicToBackUp,
   UploadBackupRequest,
@@ -17,7 +20,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { ROUND_MAX_MS, uploadTimeoutMs, type BackupDependencies } from './dependencies.ts'
 import { HOLD_MS, stuckCommit } from './local-cut.ts'
 import { problemOf } from './problems.ts'
-import { assignTopic, leadersOf } from './selection.ts'
+import { assignTopic, leadersOf, type SelectedPartition } from './selection.ts'
 
 const POLL_MS = 250
 const RENEW_MS = 10_000
@@ -70,13 +73,28 @@ export class Attempt {
     return image
   }
 
+  /** Asks the leaders of mirrored partitions for their transactions: from the offsets `from`, or since the last call. */
+  async reportCopies(partitions: readonly SelectedPartition[], from?: readonly number[]): Promise<CopyReport[]> {
+    const found: CopyReport[] = []
+    const byLeader = groupByKey([...partitions.keys()], (at) => partitions[at]!.leader)
+    const calls = Array.from(byLeader, async ([id, led]) => {
+      if (id < 0 || this.#dropped.has(id)) throw weirError('LEADER_NOT_AVAILABLE', 'one of its partitions is unavailable')
+      const keys = led.map((at) => partitions[at]!.key)
+      const { reports } = await this.#call(id, from ? 'watch' : 'poll', keys, from && led.map((at) => from[at]!))
+      for (const [index, at] of led.entries()) found[at] = reports[index]!
+    })
+    await Promise.all(calls)
+    return found
+  }
+
   /** Resolves with the uploads that succeeded, keyed by broker id and in a stable order. */
   async upload(
     image: MetadataImage,
-    round: Omit<UploadBackupRequest, 'attempt' | 'topics'>
+    round: Omit<UploadBackupRequest, 'attempt' | 'topics'>,
+    copyCuts: ReadonlyMap<string, CopyCut>
   ): Promise<ReadonlyMap<number, UploadBackupResponse>> {
     const byLeader = new Map<number, TopicToBackUp[]>()
-    await forEachYielding(this.#deps.timers, [...image.topics.values()], 1, (one) => assignTopic(image, one, byLeader))
+    await forEachYielding(this.#deps.timers, [...image.topics.values()], 1, (one) => assignTopic(image, one, byLeader, copyCuts.get(one.id) ?? null))
     const uploads = Array.from(byLeader, async ([id, topics]) => {
       if (this.#dropped.has(id)) return []
       try {
@@ -138,8 +156,8 @@ export class Attempt {
     this.problems.push(problemOf(error))
   }
 
-  #call(id: number, step: string): Promise<CutBackupResponse> {
-    const request = { attempt: this.#id, step, metadataOffset: this.#metadataOffset, mayBePartial: this.#mayBePartial }
+  #call(id: number, step: string, copies: string[] = [], fromOffsets: number[] = []): Promise<CutBackupResponse> {
+    const request = { attempt: this.#id, step, copies, fromOffsets, metadataOffset: this.#metadataOffset, mayBePartial: this.#mayBePartial }
     return this.#deps.brokerCalls.call(id, methods.replica.cutBackup, request, { principal: NODE, timeoutMs: HOLD_MS })
   }
 }

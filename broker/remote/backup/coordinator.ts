@@ -41,7 +41,7 @@ export class BackupCoordinator {
   constructor(deps: BackupDependencies, archiveId: string) {
     this.#deps = deps
     this.archiveId = archiveId
-    this.rounds = new Rounds(deps)
+    this.rounds = new Rounds(deps, () => this.#isClosed || this.#requests.isWaiting)
     this.maintenance = new BackupMaintenance(deps, archiveId, this.rounds)
     this.#boundary = new ErrorBoundary(deps, { task: 'backup' })
     this.#delegation = new Delegation(deps, this.rounds)

@@ -3,7 +3,8 @@
 import type { Walk } from '../../../src/archive/walk.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import type { BrokerConfig } from '../../../src/config/keys.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
+import type { MirrorImage } from '../../../src/metadata/mirror.ts'
 import { ObjectStoreError, type Ports } from '../../../src/ports.ts'
 import type { CommitBackupRequest } from '../../../src/rpc/messages.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
@@ -23,6 +24,13 @@ export interface Suspects {
   recheckKnown(): void
 }
 
+/** See `SourceSampler`. */
+export interface SourceSamples {
+  sample(): Promise<readonly number[]>
+  confirm(): Promise<void>
+  close(): void
+}
+
 export interface BackupDependencies
   extends Pick<Ports, 'clock' | 'timers' | 'random' | 'logger' | 'metrics' | 'onInternalError'> {
   readonly brokerId: number
@@ -39,6 +47,7 @@ export interface BackupDependencies
   ) => Promise<unknown>
   /** Limits the memory of all verifications of this broker. */
   readonly downloads: NonNullable<Walk['downloads']>
+  readonly sampleSource: (image: MetadataImage, mirror: MirrorImage, copies: readonly TopicImage[]) => SourceSamples
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>
 }

@@ -6,6 +6,7 @@ import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
 import { OFFSETS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type { Timer, Timers } from '../../../src/ports.ts'
 import type { LogPin } from '../../log/log-pin.ts'
+import type { CopiedTransactions } from '../../replica/copied-transactions.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { CommitHold } from '../../transaction/commit-gate.ts'
@@ -35,7 +36,13 @@ export interface PartitionCut {
   /** The high watermark, or -1 if the leader did not know it. */
   endOffset: number
   lastEpoch: number
-  hasCopiedTransactions?: true
+}
+
+/** Moves the cut of a mirrored partition forward to an offset that its leader has reported as committed. */
+export function extendCut(cut: PartitionCut, endOffset: number): void {
+  if (endOffset <= cut.endOffset) return
+  cut.endOffset = endOffset
+  cut.lastEpoch = cut.partition.log.epochs.epochAt(endOffset - 1)
 }
 
 export class LocalCut {
@@ -98,8 +105,19 @@ export class LocalCut {
       if (log.highWatermark < leader.missedMarkersEnd) continue
       cut.endOffset = log.highWatermark
       cut.lastEpoch = log.epochs.epochAt(cut.endOffset - 1)
-      if (leader.copies?.isMirrored && log.producers.mayHaveMarkers) cut.hasCopiedTransactions = true
     }
+  }
+
+  /** Throws WeirError unless this broker has led the mirrored partition since the cut. */
+  transactionsOf(key: string): CopiedTransactions {
+    const cut = this.partitions.get(key)
+    const transactions = cut?.leader.copies?.transactions
+    if (transactions && cut.partition.leader === cut.leader && cut.endOffset >= 0) return transactions
+    throw weirError('NOT_LEADER_OR_FOLLOWER', 'the leader of one of its partitions has changed or is not ready')
+  }
+
+  unwatch(): void {
+    for (const { leader } of this.partitions.values()) leader.copies?.transactions?.unwatch()
   }
 
   /** Returns the holds that have lasted until now. */
@@ -112,6 +130,7 @@ export class LocalCut {
     this.isClosed = true
     this.#timers.cancel(this.#expiry)
     this.release()
+    this.unwatch()
     for (const { pin } of this.partitions.values()) pin.release()
     this.partitions.clear()
   }

@@ -5,6 +5,7 @@ import { valueOf, weirError, WeirError } from '../../../src/base/error-code.ts'
 import { EMPTY_IMAGE } from '../../../src/metadata/image.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type {
+  CopyReport,
   CutBackupRequest,
   CutBackupResponse,
   UploadBackupRequest,
@@ -44,8 +45,9 @@ export class BackupParticipant {
     this.#uploader = new Uploader(deps)
   }
 
-  async step({ attempt, mayBePartial, metadataOffset, step }: CutBackupRequest): Promise<CutBackupResponse> {
+  async step({ attempt, copies, fromOffsets, mayBePartial, metadataOffset, step }: CutBackupRequest): Promise<CutBackupResponse> {
     let held: readonly CommitHold[] = []
+    let reports: readonly CopyReport[] = []
     let hasStuckCommit = false
     const onStuck = (error: unknown) => {
       if (!mayBePartial || !(error instanceof WeirError)) throw error
@@ -53,6 +55,8 @@ export class BackupParticipant {
     }
     if (step === 'prepare') await this.#prepare(attempt, metadataOffset, onStuck)
     else if (step === 'hold') await this.#hold(this.#cutOf(attempt)).catch(onStuck)
+    else if (step === 'watch') reports = copies.map((key, at) => this.#cutOf(attempt).transactionsOf(key).watch(fromOffsets[at] ?? 0))
+    else if (step === 'poll') reports = copies.map((key) => this.#cutOf(attempt).transactionsOf(key).poll())
     else if (step === 'renew') {
       if (this.#uploading?.attempt !== attempt) throw weirError('INVALID_REQUEST', 'the upload is not running')
       this.#uploading.renew(uploadTimeoutMs(this.#deps))
@@ -64,6 +68,7 @@ export class BackupParticipant {
     else if (this.#cut?.attempt === attempt) this.#cut.close()
     return {
       hasStuckCommit,
+      reports,
       heldPartitions: held.map((one) => one.partition),
       heldEpochs: held.map((one) => one.leaderEpoch)
     }
@@ -71,6 +76,7 @@ export class BackupParticipant {
 
   async upload(request: UploadBackupRequest): Promise<UploadBackupResponse> {
     const cut = (this.#uploading = this.#cutOf(request.attempt))
+    cut.unwatch()
     try {
       const response = await this.#uploader.upload(cut, request, this.#beforeCut)
       this.#isBehind = response.problems.some(({ code }) => code === CATCHING_UP)

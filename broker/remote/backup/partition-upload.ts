@@ -1,6 +1,7 @@
 // Continues the backup of one partition in one round.
 
 import { chainEnd, type Chain, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
+import type { CopyCut } from '../../../src/rpc/messages.ts'
 import {
   canExtend,
   mayLackKeys,
@@ -19,6 +20,7 @@ import type { PartitionCut } from './local-cut.ts'
 
 export interface UploadPlan {
   readonly isExcluded: boolean
+  readonly copyCut: CopyCut | null
   readonly tierEnd: number
   readonly previous: PartitionBackup | undefined
   /** See `withoutSmallTail`. */
@@ -34,6 +36,7 @@ export class PartitionUpload {
   /** Why the log could not be read. */
   failure: string | undefined
   erasure: ErasureState
+  readonly #maySplit: boolean
   readonly #log: CutReader
   readonly #plan: UploadPlan
   readonly #source: ChainSource
@@ -52,6 +55,7 @@ export class PartitionUpload {
     const merged = withoutSmallTail(chain, chainEnd(chain) < endOffset ? plan.smallMax : Infinity)
     this.cut = cut
     this.#plan = plan
+    this.#maySplit = maySplitTransaction(cut, plan)
     this.#source = source
     this.#chain = chain
     this.#merged = chainEnd(merged) >= pin.firstOffset && canExtend(merged, source) ? merged : chain
@@ -68,6 +72,11 @@ export class PartitionUpload {
 
   get isComplete(): boolean {
     return chainEnd(this.#chain) === this.cut.endOffset
+  }
+
+  /** Why a point must not have this upload, which still counts as progress. It is empty if it may. */
+  get obstacle(): string {
+    return this.#maySplit ? (this.#plan.copyCut?.obstacle ?? '') : ''
   }
 
   get remainingBytes(): number {
@@ -90,8 +99,7 @@ export class PartitionUpload {
       // The chain may include what another replica had purged.
       purgedOffset: Math.min(Math.max(this.#source.compaction.purgedOffset, previous?.purgedOffset ?? -1), endOffset),
       isExcluded,
-      // The log forgets a transaction when its producer expires.
-      hasCopiedTransactions: this.cut.hasCopiedTransactions || previous?.hasCopiedTransactions,
+      maySplitTransaction: this.#maySplit || undefined,
       ...this.#chain,
       extents: isSame ? previous.extents : extents,
       rewrite: this.#rewrite
@@ -177,4 +185,14 @@ export class PartitionUpload {
     if (typeof read === 'string' || (read.length > 0 && canExtend(chain, this.#source))) return read
     return `records from offset ${chainEnd(chain)} on were deleted during the upload`
   }
+}
+
+/** Without a new boundary, a mirrored partition is safe only if it can have no marker after the previous one. */
+function maySplitTransaction({ endOffset, leader, partition }: PartitionCut, plan: UploadPlan): boolean {
+  const { copyCut, isExcluded, previous } = plan
+  if (isExcluded || leader.copies?.isMirrored !== true || copyCut?.obstacle === '') return false
+  const { mayHaveMarkers } = partition.log.producers
+  // A new copy may lack its part of any transaction that the others have.
+  if (previous === undefined || previous.isExcluded) return mayHaveMarkers || Boolean(copyCut)
+  return previous.maySplitTransaction === true || (mayHaveMarkers && endOffset !== previous.endOffset)
 }

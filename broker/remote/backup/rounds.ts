@@ -33,6 +33,7 @@ import type { WritableArchive } from '../archives.ts'
 import { copiesMarkers } from '../copy-repair.ts'
 import { Attempt } from './attempt.ts'
 import { unlessLost, type BackupDependencies } from './dependencies.ts'
+import { MirrorCuts } from './mirror-cuts.ts'
 import { planPartialPoint, type IncompleteRound, type PartialPoint } from './partial-point.ts'
 import { CATCHING_UP, PROBLEMS_MAX, STALE_TOPICS_MAX } from './problems.ts'
 import { leadersOf, PARTIAL_POINT_LEVEL, selectPartitions } from './selection.ts'
@@ -81,13 +82,16 @@ export class Rounds {
   /** What the next round repairs. The round empties it, unless it has been replaced meanwhile. */
   repairs = NO_REPAIRS
   readonly #deps: BackupDependencies
+  readonly #mirrors: MirrorCuts
   /** The last round that this broker committed, unless one of its objects is damaged. */
   #last: CommittedRound | undefined
   #hasBucketFailed = false
   /** The last committed round that began all chains again. They have no earlier object. */
   #restartSequence = 0
 
-  constructor(deps: BackupDependencies) {
+  /** `isUrgent` is true while a round should not wait long for a mirror. */
+  constructor(deps: BackupDependencies, isUrgent = () => false) {
+    this.#mirrors = new MirrorCuts(deps, isUrgent)
     this.#deps = deps
   }
 
@@ -122,10 +126,11 @@ export class Rounds {
     try {
       const timeMs = Math.floor(clock.wallMs())
       const image = await attempt.cut()
+      const copyCuts = await this.#mirrors.find(attempt, image)
       const target = { ...next, timeMs, endTimeMs: Math.floor(clock.wallMs()) + 1 }
       if (isRestoring(image)) return [RESTORING]
       const damage = repairs.damage.map((one) => ({ ...one, topic: '' }))
-      const byBroker = await attempt.upload(image, { ...next, ...repairs, previousKey, damage })
+      const byBroker = await attempt.upload(image, { ...next, ...repairs, previousKey, damage }, copyCuts)
       const uploads = [...byBroker.values()]
       const { isHeld, problems } = attempt
       const isComplete = problems.length === 0
@@ -133,6 +138,7 @@ export class Rounds {
         ? []
         : selectPartitions(image).flatMap((one) => (byBroker.has(one.leader) ? [] : one.key))
       const failed = new Set([...absent, ...uploads.flatMap((one) => one.failed)])
+      this.#mirrors.noteFailures(copyCuts, failed)
       const isPartial =
         mayBePartial && !isComplete && uploads.length > 0 && !problems.some(({ code }) => code === CATCHING_UP)
       const partial = isPartial ? await this.#planPartial(archive, { failed, image, isHeld }) : undefined

@@ -5,7 +5,7 @@ import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import { NO_TIER, tierHeadOf } from '../../../src/metadata/remote.ts'
 import { SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { BackupProblem, TopicToBackUp } from '../../../src/rpc/messages.ts'
+import type { BackupProblem, CopyCut, TopicToBackUp } from '../../../src/rpc/messages.ts'
 import { partitionProblem, PROBLEMS_MAX } from './problems.ts'
 
 /** The feature level from which points may have stale partitions, and brokers replace single damaged objects. */
@@ -21,9 +21,9 @@ export interface SelectedPartition {
 }
 
 /** Returns the partitions of the topics that are not excluded, including the transaction log. */
-export function selectPartitions(image: MetadataImage): SelectedPartition[] {
+export function selectPartitions(image: MetadataImage, isWanted: (topic: TopicImage) => boolean = () => true): SelectedPartition[] {
   return [...image.topics.values()]
-    .filter((topic) => !isExcluded(image, topic))
+    .filter((topic) => isWanted(topic) && !isExcluded(image, topic))
     .flatMap((topic) =>
       topic.partitions.map(({ leader, leaderEpoch }, partition) => {
         return { key: partitionKey({ topicId: topic.id, partition }), topic, partition, leader, leaderEpoch }
@@ -57,7 +57,7 @@ export function leadersOf(image: MetadataImage): { readonly leaders: number[]; r
 }
 
 /** Adds the partitions of `topic` to the lists of their leaders. */
-export function assignTopic(image: MetadataImage, topic: TopicImage, byLeader: Map<number, TopicToBackUp[]>): void {
+export function assignTopic(image: MetadataImage, topic: TopicImage, byLeader: Map<number, TopicToBackUp[]>, copyCut: CopyCut | null): void {
   if (topic.name === TRANSACTIONS_TOPIC && image.featureLevel < PARTIAL_POINT_LEVEL) return
   // A point has only the offsets of the transaction log, from which a partial point reads the later commits.
   const excluded = topic.name === TRANSACTIONS_TOPIC || isExcluded(image, topic)
@@ -72,6 +72,7 @@ export function assignTopic(image: MetadataImage, topic: TopicImage, byLeader: M
       topicId: topic.id,
       topic: topic.name,
       isExcluded: excluded,
+      copyCut,
       partitions,
       leaderEpochs: partitions.map((index) => topic.partitions[index]!.leaderEpoch),
       tierStarts: heads.map(({ startOffset }) => startOffset),

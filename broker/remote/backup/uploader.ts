@@ -23,7 +23,7 @@ import { openArchive, unlessLost, UPLOAD_MS, type BackupDependencies } from './d
 import { erasurePeriodMs, type ErasureRound, type ErasureState } from './erasure.ts'
 import { moveOutOf, type UploadPass } from './extent-mover.ts'
 import { JobFilter, type Redact } from './job-filter.ts'
-import type { LocalCut, PartitionCut } from './local-cut.ts'
+import { extendCut, type LocalCut, type PartitionCut } from './local-cut.ts'
 import { PackWriter } from './pack-writer.ts'
 import { PartitionUpload } from './partition-upload.ts'
 import { CATCHING_UP, partitionProblem, PROBLEMS_MAX } from './problems.ts'
@@ -73,15 +73,17 @@ export class Uploader {
     const isFiltered = request.topics.some(({ topic }) => this.#redactionOf(topic) !== undefined)
     const images = isFiltered ? [beforeCut, await this.#deps.currentImage()] : []
     await forEachYielding(timers, assignments, 1, (assigned) => {
-      const { isExcluded, key, tierEnd } = assigned
+      const { copyCut, isExcluded, key, tierEnd } = assigned
       const found = checkCut(cut.partitions.get(key), assigned)
       if (typeof found !== 'string') {
+        extendCut(found, copyCut?.ends[assigned.partition] ?? 0)
         const smallMax = SMALL_EXTENTS + (random.uint32() % SMALL_EXTENTS)
         const erasure = own?.erasures.get(key)
         const redact = isFiltered ? this.#redactionOf(assigned.topic) : undefined
         const filter = redact && new JobFilter(redact, images, erasure?.jobSources)
         uploads.push(
           new PartitionUpload(found, {
+            copyCut,
             isExcluded,
             tierEnd,
             previous: previous.get(key),
@@ -109,6 +111,8 @@ export class Uploader {
       entries.set(partitionKey(entry), entry)
       erasures.set(partitionKey(entry), erasure)
     })
+    for (const { cut: { partition }, obstacle } of uploads)
+      if (obstacle !== '') problems.push(partitionProblem(partition.topic, partition.index, obstacle))
     const unfinished = this.#describeUnfinished(uploads.filter(({ isComplete }) => !isComplete))
     checkOpen(cut)
     cut.close()
@@ -122,7 +126,7 @@ export class Uploader {
       await archives.verify(archive.id)
     }
     this.#own = { ref, entries, erasures }
-    const complete = new Set(uploads.flatMap(({ entry, isComplete }) => (isComplete ? partitionKey(entry) : [])))
+    const complete = new Set(uploads.flatMap(({ entry, isComplete, obstacle }) => (isComplete && obstacle === '' ? partitionKey(entry) : [])))
     return {
       indexKey: ref.key,
       indexBytes: ref.bytes,
@@ -222,11 +226,12 @@ function checkOpen(cut: LocalCut): void {
 }
 
 function assignmentsOf({ topics }: UploadBackupRequest) {
-  return topics.flatMap(({ isExcluded, leaderEpochs, partitions, tierEnds, tierStarts, topic, topicId }) =>
+  return topics.flatMap(({ copyCut, isExcluded, leaderEpochs, partitions, tierEnds, tierStarts, topic, topicId }) =>
     partitions.map((partition, at) => ({
       key: partitionKey({ topicId, partition }),
       topic,
       partition,
+      copyCut,
       isExcluded,
       leaderEpoch: leaderEpochs[at] ?? -1,
       tierStart: tierStarts[at] ?? 0,

@@ -117,7 +117,7 @@ function* topicWarnings(
     }
   }
   for (const { backups, name } of topics.filter(isMirrored)) {
-    const names = backups.flatMap((one) => (one?.hasCopiedTransactions ? `${name}-${one.partition}` : []))
+    const names = backups.flatMap((one) => (one?.maySplitTransaction ? `${name}-${one.partition}` : []))
     if (names.length > 0)
       yield warning(
         'mirrored-transaction',

@@ -32,14 +32,14 @@ export interface PartitionBackup extends Chain {
   readonly rewrite: Chain | undefined
   /** True if a partial point repeats this entry from an earlier point. It is empty at offset 0 if there was none. */
   readonly isStale?: boolean
-  /** True if a mirror has copied transactions into the partition. Their other partitions may have been behind. */
-  readonly hasCopiedTransactions?: true | undefined
+  /** True if a mirrored partition was saved without a boundary between commits, so that it may split a transaction. */
+  readonly maySplitTransaction?: true | undefined
 }
 
 const EXCLUDED = 1
 const HAS_REWRITE = 2
 const STALE = 4
-const COPIED_TRANSACTIONS = 8
+const MAY_SPLIT = 8
 
 /** One slice of an index; see `encodeSliced`. */
 export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
@@ -53,7 +53,7 @@ export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
         (one.isExcluded ? EXCLUDED : 0) |
           (one.rewrite ? HAS_REWRITE : 0) |
           (one.isStale ? STALE : 0) |
-          (one.hasCopiedTransactions ? COPIED_TRANSACTIONS : 0)
+          (one.maySplitTransaction ? MAY_SPLIT : 0)
       )
       writer.string(one.topicId === topicId ? '' : one.topicId)
       topicId = one.topicId
@@ -85,7 +85,7 @@ export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
         purgedOffset: reader.varlong(),
         isExcluded: (flags & EXCLUDED) !== 0,
         ...((flags & STALE) !== 0 && { isStale: true }),
-        ...((flags & COPIED_TRANSACTIONS) !== 0 && { hasCopiedTransactions: true as const }),
+        ...((flags & MAY_SPLIT) !== 0 && { maySplitTransaction: true as const }),
         ...readChain(),
         rewrite: flags & HAS_REWRITE ? readChain() : undefined
       }

@@ -25,8 +25,10 @@ import type { CommittedPartition as _weir_v1_CommittedPartition, CommittedPartit
 import type { CommittedPosition as _weir_v1_CommittedPosition, CommittedPosition__Output as _weir_v1_CommittedPosition__Output } from './weir/v1/CommittedPosition.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
 import type { CopiedMarker as _weir_v1_CopiedMarker, CopiedMarker__Output as _weir_v1_CopiedMarker__Output } from './weir/v1/CopiedMarker.ts';
+import type { CopyCut as _weir_v1_CopyCut, CopyCut__Output as _weir_v1_CopyCut__Output } from './weir/v1/CopyCut.ts';
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from './weir/v1/CopyGroupsRequest.ts';
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from './weir/v1/CopyGroupsResponse.ts';
+import type { CopyReport as _weir_v1_CopyReport, CopyReport__Output as _weir_v1_CopyReport__Output } from './weir/v1/CopyReport.ts';
 import type { CountUnfinishedJobsRequest as _weir_v1_CountUnfinishedJobsRequest, CountUnfinishedJobsRequest__Output as _weir_v1_CountUnfinishedJobsRequest__Output } from './weir/v1/CountUnfinishedJobsRequest.ts';
 import type { CountUnfinishedJobsResponse as _weir_v1_CountUnfinishedJobsResponse, CountUnfinishedJobsResponse__Output as _weir_v1_CountUnfinishedJobsResponse__Output } from './weir/v1/CountUnfinishedJobsResponse.ts';
 import type { CutBackupRequest as _weir_v1_CutBackupRequest, CutBackupRequest__Output as _weir_v1_CutBackupRequest__Output } from './weir/v1/CutBackupRequest.ts';
@@ -184,6 +186,7 @@ import type { TakePointResponse as _weir_v1_TakePointResponse, TakePointResponse
 import type { TopicToBackUp as _weir_v1_TopicToBackUp, TopicToBackUp__Output as _weir_v1_TopicToBackUp__Output } from './weir/v1/TopicToBackUp.ts';
 import type { Transaction as _weir_v1_Transaction, Transaction__Output as _weir_v1_Transaction__Output } from './weir/v1/Transaction.ts';
 import type { TransactionMarker as _weir_v1_TransactionMarker, TransactionMarker__Output as _weir_v1_TransactionMarker__Output } from './weir/v1/TransactionMarker.ts';
+import type { TransactionPart as _weir_v1_TransactionPart, TransactionPart__Output as _weir_v1_TransactionPart__Output } from './weir/v1/TransactionPart.ts';
 import type { UnlistedPartition as _weir_v1_UnlistedPartition, UnlistedPartition__Output as _weir_v1_UnlistedPartition__Output } from './weir/v1/UnlistedPartition.ts';
 import type { UploadBackupRequest as _weir_v1_UploadBackupRequest, UploadBackupRequest__Output as _weir_v1_UploadBackupRequest__Output } from './weir/v1/UploadBackupRequest.ts';
 import type { UploadBackupResponse as _weir_v1_UploadBackupResponse, UploadBackupResponse__Output as _weir_v1_UploadBackupResponse__Output } from './weir/v1/UploadBackupResponse.ts';
@@ -228,8 +231,10 @@ export interface ProtoGrpcType {
       CommittedPosition: MessageTypeDefinition<_weir_v1_CommittedPosition, _weir_v1_CommittedPosition__Output>
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
       CopiedMarker: MessageTypeDefinition<_weir_v1_CopiedMarker, _weir_v1_CopiedMarker__Output>
+      CopyCut: MessageTypeDefinition<_weir_v1_CopyCut, _weir_v1_CopyCut__Output>
       CopyGroupsRequest: MessageTypeDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsRequest__Output>
       CopyGroupsResponse: MessageTypeDefinition<_weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsResponse__Output>
+      CopyReport: MessageTypeDefinition<_weir_v1_CopyReport, _weir_v1_CopyReport__Output>
       CountUnfinishedJobsRequest: MessageTypeDefinition<_weir_v1_CountUnfinishedJobsRequest, _weir_v1_CountUnfinishedJobsRequest__Output>
       CountUnfinishedJobsResponse: MessageTypeDefinition<_weir_v1_CountUnfinishedJobsResponse, _weir_v1_CountUnfinishedJobsResponse__Output>
       CutBackupRequest: MessageTypeDefinition<_weir_v1_CutBackupRequest, _weir_v1_CutBackupRequest__Output>
@@ -389,6 +394,7 @@ export interface ProtoGrpcType {
       TopicToBackUp: MessageTypeDefinition<_weir_v1_TopicToBackUp, _weir_v1_TopicToBackUp__Output>
       Transaction: MessageTypeDefinition<_weir_v1_Transaction, _weir_v1_Transaction__Output>
       TransactionMarker: MessageTypeDefinition<_weir_v1_TransactionMarker, _weir_v1_TransactionMarker__Output>
+      TransactionPart: MessageTypeDefinition<_weir_v1_TransactionPart, _weir_v1_TransactionPart__Output>
       UnlistedPartition: MessageTypeDefinition<_weir_v1_UnlistedPartition, _weir_v1_UnlistedPartition__Output>
       UploadBackupRequest: MessageTypeDefinition<_weir_v1_UploadBackupRequest, _weir_v1_UploadBackupRequest__Output>
       UploadBackupResponse: MessageTypeDefinition<_weir_v1_UploadBackupResponse, _weir_v1_UploadBackupResponse__Output>

@@ -218,29 +218,6 @@ describe('a restored cluster', function () {
       expect(await contents(last.weir, 't')).to.have.length(5)
     }))
 
-  it('warns of a split transaction in mirrored topics, also at a forced promotion that finds none open', () =>
-    restoreScenario({ brokers: 1 }, async ({ addCluster, destroy, until, weir }) => {
-      const source = await addCluster('s', { brokers: 2, brokerConfig: { 'remote.storage.url': '' } })
-      const [near, far] = source.cluster.brokers
-      await source.weir.admin.createTopic({ name: 't', assignment: [[near!.id], [far!.id]] })
-      await weir.admin.createMirror({ name: 'm', source: { bootstrap: [near!.kafkaAddress] } })
-      await weir.admin.waitForMirror('m')
-      source.cluster.split([far!.name], ['b1'])
-      await source.weir.producer({ transactionalId: 'p' }).transaction(async (transaction) => {
-        for (const partition of [0, 1]) await transaction.send({ topic: 't', partition, value: 'half' })
-      })
-      await until(async () => (await contents(weir, 't')).length === 1)
-      await destroy()
-      const next = await addCluster('r', { brokers: 1 })
-      const plan = await next.weir.admin.restoreCluster({ from: BUCKET_URL })
-      expect(plan.warnings.find(({ code }) => code === 'mirrored-transaction')?.message).to.match(/ in t-0$/)
-      expect(plan.warnings.map(({ code }) => code)).to.include('mirrored')
-      await next.weir.admin.waitForRestore({ timeoutMs: 60_000 })
-      const { warnings } = await next.weir.admin.promoteMirror('m', { force: true })
-      expect(await contents(next.weir, 't')).to.deep.equal(['t-0@0=half'])
-      expect(warnings.map(({ code }) => code)).to.include('transaction')
-    }))
-
   it('can itself be restored, from a copy of the bucket too, and never changes the objects of its predecessors', () =>
     restoreScenario({}, async (first) => {
       const { addCluster, destroy, store, until, weir, world } = first

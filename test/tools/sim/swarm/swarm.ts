@@ -29,6 +29,7 @@ export function createSwarm(world: World, plan: SwarmPlan, source?: Swarm): Swar
   // Remove the open file limit, because a low limit lets a broker accept only a few Kafka connections.
   for (const { disk } of cluster.brokers) disk.openFilesMax = Infinity
   const swarm = new Swarm(cluster, plan)
+  swarm.source = source
   source?.targets.push(swarm)
   return swarm
 }
@@ -51,6 +52,8 @@ export class Swarm {
   readonly running = new Set<string>()
   /** The clusters into which this one is mirrored or restored. */
   readonly targets: Swarm[] = []
+  /** The cluster that this one mirrors, or was restored from. */
+  source: Swarm | undefined
   readonly holdCases = new Set<HoldCase>()
   readonly errors = new Map<string, number>()
   /** In the `draining` phase, clients write no new records, and SDK programs neither stall nor close. */

@@ -7,6 +7,8 @@ export interface CutBackupRequest {
   'step'?: (string);
   'metadataOffset'?: (number | string | Long);
   'mayBePartial'?: (boolean);
+  'copies'?: (string)[];
+  'fromOffsets'?: (number | string | Long)[];
 }
 
 export interface CutBackupRequest__Output {
@@ -14,4 +16,6 @@ export interface CutBackupRequest__Output {
   'step': (string);
   'metadataOffset': (number);
   'mayBePartial': (boolean);
+  'copies': (string)[];
+  'fromOffsets': (number)[];
 }

@@ -1,5 +1,6 @@
 // Original file: src/proto/weir/v1/internal/replica.proto
 
+import type { CopyCut as _weir_v1_CopyCut, CopyCut__Output as _weir_v1_CopyCut__Output } from '../../weir/v1/CopyCut.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface TopicToBackUp {
@@ -10,6 +11,7 @@ export interface TopicToBackUp {
   'leaderEpochs'?: (number)[];
   'tierStarts'?: (number | string | Long)[];
   'tierEnds'?: (number | string | Long)[];
+  'copyCut'?: (_weir_v1_CopyCut | null);
 }
 
 export interface TopicToBackUp__Output {
@@ -20,4 +22,5 @@ export interface TopicToBackUp__Output {
   'leaderEpochs': (number)[];
   'tierStarts': (number)[];
   'tierEnds': (number)[];
+  'copyCut': (_weir_v1_CopyCut__Output | null);
 }

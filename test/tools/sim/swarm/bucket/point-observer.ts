@@ -12,6 +12,7 @@ import { readPoint, type RestorePoint } from '../../../../../src/archive/backup/
 import { readSliced } from '../../../../../src/archive/backup/slices.ts'
 import { archiveIdOf } from '../../../../../src/archive/keys.ts'
 import { getOrCreate } from '../../../../../src/base/maps.ts'
+import { isMirrored } from '../../../../../src/metadata/mirror.ts'
 import { tierHeadOf } from '../../../../../src/metadata/remote.ts'
 import { isControl, isTransactional, lastOffset, producerId, recordCount } from '../../../../../src/records/batch.ts'
 import { markerAt, recordsOf } from '../../../../../src/records/record.ts'
@@ -46,6 +47,8 @@ export class PointObserver {
   readonly #floors = new Map<string, number>()
   /** The ends of the logs when each round was first stored, keyed by `ARCHIVE/SEQUENCE`. The next cut is later. */
   readonly #endsAtRound = new Map<string, ReadonlyMap<CommittedLog, number>>()
+  /** The partitions that some point has had. Until then, a stale one is only an empty placeholder. */
+  readonly #backedUp = new Set<CommittedLog>()
 
   constructor(swarm: Swarm) {
     this.#swarm = swarm
@@ -113,18 +116,31 @@ export class PointObserver {
       `point ${point.sequence}`,
       [...cuts].map(([{ name }, cut]) => `${name} ${rangeOf(cut)}`).join(', ')
     )
-    const split = findSplitTransaction(cuts, (id) => writes.originOf(id)?.attempt)
+    const split = findSplitTransaction(cuts, (id) => writes.originOf(id)?.attempt) ?? this.#findSplitCopy(point, cuts)
     if (split !== undefined) world.fail('bucket', `O7: restore point ${point.sequence} splits a transaction: ${split}`)
     world.coverage.reached('bucket: a restore point is checked')
     const startOffsets = new Map(Array.from(cuts.keys(), (log) => [log, log.startOffset]))
     this.#points.push({ ...point, markerKey, publishedMs: world.nowMs, keys: contents.keys, cuts, startOffsets })
   }
 
-  #checkAge({ archiveId, image, sequence }: RestorePoint, log: CommittedLog, { endOffset, isStale }: LogCut): void {
+  /** Uses the source's histories, because a copy that lags has no trace of the transaction. */
+  #findSplitCopy({ image }: RestorePoint, cuts: LogCuts): string | undefined {
+    const { source, world } = this.#swarm
+    const originals = new Map<CommittedLog, LogCut>()
+    for (const [log, cut] of cuts) {
+      const topic = image.topics.get(log.identity.topicId)!
+      if (cut.isStale !== true) this.#backedUp.add(log)
+      if (!isMirrored(topic) || !this.#backedUp.has(log)) continue
+      originals.set(source!.recorder.logOf({ ...log.identity, topicId: topic.mirror!.sourceTopicId })!, cut)
+    }
+    if (originals.size > 1) world.coverage.reached('bucket: a restore point has mirrored partitions')
+    return findSplitTransaction(originals, (id) => source!.writes.originOf(id)?.attempt)
+  }
+
+  #checkAge({ archiveId, sequence }: RestorePoint, log: CommittedLog, { endOffset, isStale }: LogCut): void {
     if (isStale === true) return this.#swarm.world.coverage.reached('bucket: a restore point has a stale partition')
     const dueOffset = this.#endsAtRound.get(`${archiveId}/${sequence - 1}`)?.get(log) ?? 0
-    // The status says that a point can lack the latest records of a mirrored topic.
-    if (endOffset < dueOffset && image.topics.get(log.identity.topicId)?.mirror === undefined)
+    if (endOffset < dueOffset)
       throw new Error(`it has ${log.name} up to ${endOffset} of ${dueOffset}, but does not call it stale`)
   }
 }

@@ -1,0 +1,140 @@
+// Tests that the restore points of a standby have each of the source's transactions in all partitions or in none.
+
+import { expect } from 'chai'
+
+import type { Chain } from '../../../src/archive/backup/partition-index.ts'
+import { readPoint } from '../../../src/archive/backup/point.ts'
+import type { Weir } from '../../../src/client/types.ts'
+import { isControl, producerId } from '../../../src/records/batch.ts'
+import { batchesIn } from '../../../src/records/record.ts'
+import { readBatches } from '../../support/backup-chains.ts'
+import { BUCKET_URL } from './bucket-scenario.ts'
+import { contents, restore, restoreScenario, type RestoreScenario } from './restore-scenario.ts'
+import { produce } from './scenario-records.ts'
+import { BucketContents, keyOf } from './swarm/bucket/bucket-contents.ts'
+
+/** Mirrors topic `t`, whose two partitions have different leaders at the source. */
+async function addSource({ addCluster, weir }: RestoreScenario) {
+  const source = await addCluster('s', { brokers: 2, brokerConfig: { 'remote.storage.url': '' } })
+  const { brokers } = source.cluster
+  await source.weir.admin.createTopic({ name: 't', assignment: brokers.map(({ id }) => [id]) })
+  await weir.admin.createMirror({ name: 'm', source: { bootstrap: [brokers[0]!.kafkaAddress] } })
+  await weir.admin.waitForMirror('m')
+  return { ...source, cutSecond: () => source.cluster.split([brokers[1]!.name], ['b1']) }
+}
+
+async function commit(producer: ReturnType<Weir['producer']>, value: string): Promise<void> {
+  await producer.transaction(async (one) => {
+    for (const partition of [0, 1]) await one.send({ topic: 't', partition, value })
+  })
+}
+
+async function replace({ addCluster, cluster }: RestoreScenario): Promise<Weir> {
+  for (const node of cluster.nodes) node.kill()
+  return (await addCluster('r', { brokers: 1 })).weir
+}
+
+/** Backs up one transaction, copies half of another, and destroys the source. */
+async function loseSource(scenario: RestoreScenario): Promise<void> {
+  const { backUp, until, weir } = scenario
+  const source = await addSource(scenario)
+  const producer = source.weir.producer({ transactionalId: 'p' })
+  await commit(producer, 'whole')
+  await weir.admin.waitForMirror('m')
+  await backUp()
+  source.cutSecond()
+  await commit(producer, 'half')
+  await until(async () => (await contents(weir, 't')).length === 3)
+  await source.weir.close()
+  for (const node of source.cluster.nodes) node.kill()
+}
+
+describe('the backup of a standby', () => {
+  it('leaves out half a transaction of a lost source, and continues for other topics', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      const { weir, world } = scenario
+      await loseSource(scenario)
+      await weir.admin.createTopic({ name: 'own', partitions: 1 })
+      await produce(weir, 'own', ['a'])
+      await world.sleep(8_000)
+      const next = await replace(scenario)
+      const warnings = await restore(next)
+      expect(await contents(next, 't', 'own')).to.deep.equal(['own-0@0=a', 't-0@0=whole', 't-1@0=whole'])
+      expect(warnings).to.include('stale').and.not.include('mirrored-transaction')
+    }))
+
+  it('saves and names that half if the source stays lost, also after its producer has expired', () => {
+    const brokerConfig = { 'remote.upload.interval.ms': '10000', 'producer.id.expiration.ms': '60000' }
+    return restoreScenario({ brokers: 1, brokerConfig }, async (scenario) => {
+      const { cluster, until, world } = scenario
+      await loseSource(scenario)
+      await world.sleep(930_000)
+      cluster.brokers[0]!.kill()
+      cluster.brokers[0]!.start()
+      await until(() => cluster.isFullyUp)
+      await world.sleep(30_000)
+      const next = await replace(scenario)
+      const plan = await next.admin.restoreCluster({ from: BUCKET_URL })
+      expect(plan.warnings.find(({ code }) => code === 'mirrored-transaction')?.message).to.match(/ in t-0$/)
+      await next.admin.waitForRestore({ timeoutMs: 60_000 })
+      const { warnings } = await next.admin.promoteMirror('m', { force: true })
+      expect(await contents(next, 't')).to.include('t-0@2=half')
+      expect(warnings.map(({ code }) => code)).to.include('transaction')
+    })
+  })
+
+  it('is complete while a transaction stays open, and after a restart without the source', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      const { backUp, cluster, until, weir, world } = scenario
+      const source = await addSource(scenario)
+      const producer = source.weir.producer({ transactionalId: 'p' })
+      await commit(producer, 'first')
+      await producer.transaction(async (one) => {
+        await one.send({ topic: 't', partition: 0, value: 'open' })
+        await commit(source.weir.producer({ transactionalId: 'other' }), 'second')
+        await world.sleep(5_000)
+        expect((await weir.admin.describeBackup()).ageMs).to.be.below(2_000)
+      })
+      await world.sleep(1_000)
+      await backUp()
+      for (const node of [...source.cluster.nodes, ...cluster.brokers]) node.kill()
+      cluster.brokers[0]!.start()
+      await until(() => cluster.isFullyUp)
+      await backUp()
+      const next = await replace(scenario)
+      expect(await restore(next)).to.not.include('mirrored-transaction')
+      expect(await contents(next, 't')).to.have.length(5)
+    }))
+
+  it('has only complete points with whole transactions while producers commit without a pause', () =>
+    restoreScenario({ brokers: 2, brokerConfig: { "remote.upload.interval.ms": "200" } }, async (scenario) => {
+      const { cluster, store, world } = scenario
+      const source = await addSource(scenario)
+      const endMs = world.nowMs + 1_000
+      const run = async (transactionalId: string) => {
+        const producer = source.weir.producer({ transactionalId })
+        for (let count = 0; world.nowMs < endMs; count++) await commit(producer, `${transactionalId}${count}`)
+      }
+      await Promise.all(['a', 'b', 'c', 'd'].map(run))
+      const bucket = new BucketContents(store)
+      const topicId = cluster.image!.topicIdByName.get('t')!
+      const counts = new Set<number>()
+      for (const url of store.urls().filter((one) => one.endsWith('.point'))) {
+        const point = await readPoint(bucket, keyOf(url))
+        const backups = [...point.partitions.values()].filter((one) => one.topicId === topicId)
+        expect(backups.some((one) => one.isStale || one.maySplitTransaction)).to.equal(false)
+        const [first = [], second = []] = await Promise.all(backups.map((one) => committers(bucket, one)))
+        expect(first).to.deep.equal(second)
+        counts.add(first.length)
+      }
+      expect(counts.size).to.be.at.least(4)
+    }))
+})
+
+/** Returns the producer id of each marker, sorted. */
+async function committers(bucket: BucketContents, chain: Chain): Promise<number[]> {
+  const ids: number[] = []
+  for await (const bytes of readBatches(bucket, chain))
+    for (const at of batchesIn(bytes)) if (isControl(bytes, at)) ids.push(producerId(bytes, at))
+  return ids.sort((a, b) => a - b)
+}
