@@ -22,7 +22,8 @@ export class CopiedTransactions {
   constructor(log: PartitionLog) {
     this.#log = log
     this.#knownFrom = log.producers.mayHaveMarkers ? log.logEndOffset : 0
-    for (const one of log.producers.openCopies) this.#addBatch(one.producerId, one.producerEpoch, one.currentTxnStartOffset)
+    for (const one of log.producers.openCopies)
+      this.#addBatch(one.producerId, one.producerEpoch, one.currentTxnStartOffset)
   }
 
   /** Call it after an append, even if only some of the batches were written. */

@@ -58,12 +58,15 @@ export class SourceSampler {
     const catalog = await readCatalog(this.#ports, this.#source, expectedNames(image, mirror))
     return selectTopics(image, mirror, catalog).flatMap(({ copy, name, obstacle, original }) => {
       if (copy === undefined ? obstacle?.needsAction === true : !this.#counts.has(name)) return []
-      if (original && obstacle === undefined && original.partitions.length >= (this.#counts.get(name) ?? 0)) return original
+      if (original && obstacle === undefined && original.partitions.length >= (this.#counts.get(name) ?? 0))
+        return original
       throw weirError('LEADER_NOT_AVAILABLE', 'one of its topics is not being copied')
     })
   }
 }
 
 function layoutOf(topics: readonly SourceTopic[]): string {
-  return JSON.stringify(topics.map(({ name, partitions }) => [name, partitions.map((one) => [one.leaderId, one.leaderEpoch])]))
+  return JSON.stringify(
+    topics.map(({ name, partitions }) => [name, partitions.map((one) => [one.leaderId, one.leaderEpoch])])
+  )
 }

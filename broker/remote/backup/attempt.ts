@@ -78,7 +78,8 @@ export class Attempt {
     const found: CopyReport[] = []
     const byLeader = groupByKey([...partitions.keys()], (at) => partitions[at]!.leader)
     const calls = Array.from(byLeader, async ([id, led]) => {
-      if (id < 0 || this.#dropped.has(id)) throw weirError('LEADER_NOT_AVAILABLE', 'one of its partitions is unavailable')
+      if (id < 0 || this.#dropped.has(id))
+        throw weirError('LEADER_NOT_AVAILABLE', 'one of its partitions is unavailable')
       const keys = led.map((at) => partitions[at]!.key)
       const { reports } = await this.#call(id, from ? 'watch' : 'poll', keys, from && led.map((at) => from[at]!))
       for (const [index, at] of led.entries()) found[at] = reports[index]!
@@ -94,7 +95,9 @@ export class Attempt {
     copyCuts: ReadonlyMap<string, CopyCut>
   ): Promise<ReadonlyMap<number, UploadBackupResponse>> {
     const byLeader = new Map<number, TopicToBackUp[]>()
-    await forEachYielding(this.#deps.timers, [...image.topics.values()], 1, (one) => assignTopic(image, one, byLeader, copyCuts.get(one.id) ?? null))
+    await forEachYielding(this.#deps.timers, [...image.topics.values()], 1, (one) =>
+      assignTopic(image, one, byLeader, copyCuts.get(one.id) ?? null)
+    )
     const uploads = Array.from(byLeader, async ([id, topics]) => {
       if (this.#dropped.has(id)) return []
       try {
@@ -157,7 +160,14 @@ export class Attempt {
   }
 
   #call(id: number, step: string, copies: string[] = [], fromOffsets: number[] = []): Promise<CutBackupResponse> {
-    const request = { attempt: this.#id, step, copies, fromOffsets, metadataOffset: this.#metadataOffset, mayBePartial: this.#mayBePartial }
+    const request = {
+      attempt: this.#id,
+      step,
+      copies,
+      fromOffsets,
+      metadataOffset: this.#metadataOffset,
+      mayBePartial: this.#mayBePartial
+    }
     return this.#deps.brokerCalls.call(id, methods.replica.cutBackup, request, { principal: NODE, timeoutMs: HOLD_MS })
   }
 }

@@ -50,7 +50,8 @@ export class CommitBoundary {
   /** Adds the source's high watermarks, which must be read after all earlier input. Ignores outdated ones. */
   addSample(ends: readonly number[]): void {
     const previous = this.#samples.at(-1)
-    if (ends.every((end, at) => end >= Math.max(previous?.[at] ?? 0, this.#latest[at]!.logEndOffset))) this.#samples.push(ends)
+    if (ends.every((end, at) => end >= Math.max(previous?.[at] ?? 0, this.#latest[at]!.logEndOffset)))
+      this.#samples.push(ends)
   }
 
   addReports(reports: readonly CopyReport[]): void {
@@ -71,9 +72,10 @@ export class CommitBoundary {
     if (copiedSamples === 0) return undefined
     const ends = this.#first.map(({ logEndOffset }) => logEndOffset)
     // These are stacks of the parts after `ends`, with the earliest on top.
-    const byPartition = ends.map((_, partition) => this.#partsOf(partition).reverse())
+    const byPartition = ends.map((_, partition) => this.#partsOf(partition).toReversed())
     const byProducer = new Map<number, Map<number, TimedPart[]>>()
-    const stacksOf = ({ producerId }: TimedPart) => getOrCreate(byProducer, producerId, () => new Map<number, TimedPart[]>())
+    const stacksOf = ({ producerId }: TimedPart) =>
+      getOrCreate(byProducer, producerId, () => new Map<number, TimedPart[]>())
     const parts = byPartition.flat()
     for (const part of parts) getOrCreate(stacksOf(part), part.partition, () => []).push(part)
     const included: TimedPart[] = []
@@ -88,7 +90,9 @@ export class CommitBoundary {
     }
     const lacksCommits = this.#first.some((one) => one.lacksCommits)
     const unknown = { firstTime: EARLIER, markerTime: EARLIER }
-    const required = parts.filter((part) => part.markerTime === EARLIER || (lacksCommits && !isSeenLater(part, unknown)))
+    const required = parts.filter(
+      (part) => part.markerTime === EARLIER || (lacksCommits && !isSeenLater(part, unknown))
+    )
     if (!required.every(include)) return undefined
     for (const commit of included) {
       for (const stack of stacksOf(commit).values())
@@ -108,7 +112,14 @@ export class CommitBoundary {
       const lastTime = this.#timeOf(partition, lastOffset)
       let activeTime = Math.max(markerTime - APART, lastTime)
       while (activeTime > lastTime && !this.#activity.get(producerId)!.has(activeTime)) activeTime--
-      return { ...part, partition, firstTime: this.#timeOf(partition, firstOffset), markerTime, previousTime, activeTime }
+      return {
+        ...part,
+        partition,
+        firstTime: this.#timeOf(partition, firstOffset),
+        markerTime,
+        previousTime,
+        activeTime
+      }
     })
   }
 

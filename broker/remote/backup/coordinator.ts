@@ -84,7 +84,11 @@ export class BackupCoordinator {
 
   get healthWarnings(): string[] {
     const behind = this.problems.find(({ code }) => code === CATCHING_UP)
-    return [...(behind ? [`the backup is catching up: ${behind.message}`] : []), ...this.findings.healthWarnings]
+    return [
+      ...(behind ? [`the backup is catching up: ${behind.message}`] : []),
+      ...this.rounds.mirrors.warnings,
+      ...this.findings.healthWarnings
+    ]
   }
 
   /** Runs a round now. Resolves without problems if a point has everything that was committed before the call. */

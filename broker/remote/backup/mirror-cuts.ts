@@ -31,6 +31,8 @@ interface MirrorState {
 }
 
 export class MirrorCuts {
+  /** Sentences for the health report about the mirrors that are saved without a boundary. */
+  warnings: readonly string[] = []
   readonly #deps: BackupDependencies
   readonly #isUrgent: () => boolean
   /** Keyed by the name of the mirror. */
@@ -48,6 +50,7 @@ export class MirrorCuts {
     this.#follow(image)
     // The first point of a later archive cannot be partial, so waiting would leave all topics without a backup.
     const mayBeStale = currentBackup(image)?.newest !== undefined || image.remote.archives.size <= 1
+    const warnings: string[] = []
     const searches = Array.from(this.#states, async ([name, state]) => {
       try {
         const ends = (state.ends = await this.#search(attempt, image, name, state))
@@ -57,12 +60,14 @@ export class MirrorCuts {
       } catch (error) {
         if (!(error instanceof WeirError)) throw error
         if (!mayBeStale) state.staleSinceMs = -Infinity
-        if (this.#deps.clock.monotonicMs() - (state.staleSinceMs ?? Infinity) >= STALE_MS_MAX) return
         const obstacle = `mirror ${name} may have copied only part of a transaction: ${error.message}`
-        for (const { topic } of state.partitions) cuts.set(topic.id, { ends: [], obstacle })
+        if (this.#deps.clock.monotonicMs() - (state.staleSinceMs ?? Infinity) >= STALE_MS_MAX)
+          warnings.push(`restore points may split a transaction of mirror ${name}: ${error.message}`)
+        else for (const { topic } of state.partitions) cuts.set(topic.id, { ends: [], obstacle })
       }
     })
     await Promise.all(searches)
+    this.warnings = warnings
     return cuts
   }
 
@@ -77,10 +82,15 @@ export class MirrorCuts {
   #follow(image: MetadataImage): void {
     const previous = this.#states
     this.#states = new Map()
-    for (const [name, partitions] of groupByKey(selectPartitions(image, isMirrored), ({ topic }) => topic.mirror!.name)) {
+    for (const [name, partitions] of groupByKey(
+      selectPartitions(image, isMirrored),
+      ({ topic }) => topic.mirror!.name
+    )) {
       const old = previous.get(name)
       // A new partition may lack its part of any earlier commit.
-      const isSame = old?.partitions.length === partitions.length && old.partitions.every(({ key }, at) => key === partitions[at]!.key)
+      const isSame =
+        old?.partitions.length === partitions.length &&
+        old.partitions.every(({ key }, at) => key === partitions[at]!.key)
       this.#states.set(name, { partitions, ends: isSame ? old.ends : undefined, staleSinceMs: old?.staleSinceMs })
     }
   }

@@ -45,7 +45,14 @@ export class BackupParticipant {
     this.#uploader = new Uploader(deps)
   }
 
-  async step({ attempt, copies, fromOffsets, mayBePartial, metadataOffset, step }: CutBackupRequest): Promise<CutBackupResponse> {
+  async step({
+    attempt,
+    copies,
+    fromOffsets,
+    mayBePartial,
+    metadataOffset,
+    step
+  }: CutBackupRequest): Promise<CutBackupResponse> {
     let held: readonly CommitHold[] = []
     let reports: readonly CopyReport[] = []
     let hasStuckCommit = false
@@ -55,7 +62,12 @@ export class BackupParticipant {
     }
     if (step === 'prepare') await this.#prepare(attempt, metadataOffset, onStuck)
     else if (step === 'hold') await this.#hold(this.#cutOf(attempt)).catch(onStuck)
-    else if (step === 'watch') reports = copies.map((key, at) => this.#cutOf(attempt).transactionsOf(key).watch(fromOffsets[at] ?? 0))
+    else if (step === 'watch')
+      reports = copies.map((key, at) =>
+        this.#cutOf(attempt)
+          .transactionsOf(key)
+          .watch(fromOffsets[at] ?? 0)
+      )
     else if (step === 'poll') reports = copies.map((key) => this.#cutOf(attempt).transactionsOf(key).poll())
     else if (step === 'renew') {
       if (this.#uploading?.attempt !== attempt) throw weirError('INVALID_REQUEST', 'the upload is not running')

@@ -81,8 +81,8 @@ export class Rounds {
   published: RoundRef | undefined
   /** What the next round repairs. The round empties it, unless it has been replaced meanwhile. */
   repairs = NO_REPAIRS
+  readonly mirrors: MirrorCuts
   readonly #deps: BackupDependencies
-  readonly #mirrors: MirrorCuts
   /** The last round that this broker committed, unless one of its objects is damaged. */
   #last: CommittedRound | undefined
   #hasBucketFailed = false
@@ -91,7 +91,7 @@ export class Rounds {
 
   /** `isUrgent` is true while a round should not wait long for a mirror. */
   constructor(deps: BackupDependencies, isUrgent = () => false) {
-    this.#mirrors = new MirrorCuts(deps, isUrgent)
+    this.mirrors = new MirrorCuts(deps, isUrgent)
     this.#deps = deps
   }
 
@@ -126,7 +126,7 @@ export class Rounds {
     try {
       const timeMs = Math.floor(clock.wallMs())
       const image = await attempt.cut()
-      const copyCuts = await this.#mirrors.find(attempt, image)
+      const copyCuts = await this.mirrors.find(attempt, image)
       const target = { ...next, timeMs, endTimeMs: Math.floor(clock.wallMs()) + 1 }
       if (isRestoring(image)) return [RESTORING]
       const damage = repairs.damage.map((one) => ({ ...one, topic: '' }))
@@ -138,7 +138,7 @@ export class Rounds {
         ? []
         : selectPartitions(image).flatMap((one) => (byBroker.has(one.leader) ? [] : one.key))
       const failed = new Set([...absent, ...uploads.flatMap((one) => one.failed)])
-      this.#mirrors.noteFailures(copyCuts, failed)
+      this.mirrors.noteFailures(copyCuts, failed)
       const isPartial =
         mayBePartial && !isComplete && uploads.length > 0 && !problems.some(({ code }) => code === CATCHING_UP)
       const partial = isPartial ? await this.#planPartial(archive, { failed, image, isHeld }) : undefined

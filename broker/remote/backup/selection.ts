@@ -21,7 +21,10 @@ export interface SelectedPartition {
 }
 
 /** Returns the partitions of the topics that are not excluded, including the transaction log. */
-export function selectPartitions(image: MetadataImage, isWanted: (topic: TopicImage) => boolean = () => true): SelectedPartition[] {
+export function selectPartitions(
+  image: MetadataImage,
+  isWanted: (topic: TopicImage) => boolean = () => true
+): SelectedPartition[] {
   return [...image.topics.values()]
     .filter((topic) => isWanted(topic) && !isExcluded(image, topic))
     .flatMap((topic) =>
@@ -57,7 +60,12 @@ export function leadersOf(image: MetadataImage): { readonly leaders: number[]; r
 }
 
 /** Adds the partitions of `topic` to the lists of their leaders. */
-export function assignTopic(image: MetadataImage, topic: TopicImage, byLeader: Map<number, TopicToBackUp[]>, copyCut: CopyCut | null): void {
+export function assignTopic(
+  image: MetadataImage,
+  topic: TopicImage,
+  byLeader: Map<number, TopicToBackUp[]>,
+  copyCut: CopyCut | null
+): void {
   if (topic.name === TRANSACTIONS_TOPIC && image.featureLevel < PARTIAL_POINT_LEVEL) return
   // A point has only the offsets of the transaction log, from which a partial point reads the later commits.
   const excluded = topic.name === TRANSACTIONS_TOPIC || isExcluded(image, topic)

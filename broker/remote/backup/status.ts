@@ -17,7 +17,7 @@ import { PointImages } from './point-images.ts'
 import { isExcluded } from './selection.ts'
 
 const READ_MS = 1_000
-const NOT_COPIED = 'only what its mirror had not copied, which can be part of a transaction'
+const NOT_COPIED = 'only what its mirror had not copied'
 
 export class BackupStatus {
   readonly #deps: BackupDependencies

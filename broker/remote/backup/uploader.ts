@@ -111,7 +111,10 @@ export class Uploader {
       entries.set(partitionKey(entry), entry)
       erasures.set(partitionKey(entry), erasure)
     })
-    for (const { cut: { partition }, obstacle } of uploads)
+    for (const {
+      cut: { partition },
+      obstacle
+    } of uploads)
       if (obstacle !== '') problems.push(partitionProblem(partition.topic, partition.index, obstacle))
     const unfinished = this.#describeUnfinished(uploads.filter(({ isComplete }) => !isComplete))
     checkOpen(cut)
@@ -126,7 +129,9 @@ export class Uploader {
       await archives.verify(archive.id)
     }
     this.#own = { ref, entries, erasures }
-    const complete = new Set(uploads.flatMap(({ entry, isComplete, obstacle }) => (isComplete && obstacle === '' ? partitionKey(entry) : [])))
+    const complete = new Set(
+      uploads.flatMap(({ entry, isComplete, obstacle }) => (isComplete && obstacle === '' ? partitionKey(entry) : []))
+    )
     return {
       indexKey: ref.key,
       indexBytes: ref.bytes,

@@ -10,6 +10,7 @@ import { currentArchive } from '../../../src/metadata/remote.ts'
 import { schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
 import type { BackupProblem, RestoreClusterResponse } from '../../../src/rpc/messages.ts'
 import { staleProblem } from '../backup/problems.ts'
+import { PARTIAL_POINT_LEVEL } from '../backup/selection.ts'
 import { isExcluded } from '../backup/selection.ts'
 import { selectMirrors } from './metadata-steps.ts'
 import { inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
@@ -116,7 +117,7 @@ function* topicWarnings(
       )
     }
   }
-  for (const { backups, name } of topics.filter(isMirrored)) {
+  for (const { backups, name } of topics) {
     const names = backups.flatMap((one) => (one?.maySplitTransaction ? `${name}-${one.partition}` : []))
     if (names.length > 0)
       yield warning(
@@ -128,7 +129,9 @@ function* topicWarnings(
   if (topics.some(isMirrored)) {
     yield warning(
       'mirrored',
-      'mirrored topics can have only part of a transaction until their mirror resumes; a forced promotion makes that final'
+      point.image.featureLevel < PARTIAL_POINT_LEVEL
+        ? 'mirrored topics can have only part of a transaction until their mirror resumes; a forced promotion makes that final'
+        : 'mirrored topics have only what their mirror had copied'
     )
   }
   if (

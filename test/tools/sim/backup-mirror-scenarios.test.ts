@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import type { Chain } from '../../../src/archive/backup/partition-index.ts'
 import { readPoint } from '../../../src/archive/backup/point.ts'
-import type { Weir } from '../../../src/client/types.ts'
+import type { TransactionalProducer, Weir } from '../../../src/client/types.ts'
 import { isControl, producerId } from '../../../src/records/batch.ts'
 import { batchesIn } from '../../../src/records/record.ts'
 import { readBatches } from '../../support/backup-chains.ts'
@@ -23,7 +23,7 @@ async function addSource({ addCluster, weir }: RestoreScenario) {
   return { ...source, cutSecond: () => source.cluster.split([brokers[1]!.name], ['b1']) }
 }
 
-async function commit(producer: ReturnType<Weir['producer']>, value: string): Promise<void> {
+async function commit(producer: TransactionalProducer, value: string): Promise<void> {
   await producer.transaction(async (one) => {
     for (const partition of [0, 1]) await one.send({ topic: 't', partition, value })
   })
@@ -69,6 +69,9 @@ describe('the backup of a standby', () => {
       const { cluster, until, world } = scenario
       await loseSource(scenario)
       await world.sleep(930_000)
+      expect(JSON.stringify(await scenario.weir.admin.describeHealth())).to.include(
+        'may split a transaction of mirror m'
+      )
       cluster.brokers[0]!.kill()
       cluster.brokers[0]!.start()
       await until(() => cluster.isFullyUp)
@@ -107,7 +110,7 @@ describe('the backup of a standby', () => {
     }))
 
   it('has only complete points with whole transactions while producers commit without a pause', () =>
-    restoreScenario({ brokers: 2, brokerConfig: { "remote.upload.interval.ms": "200" } }, async (scenario) => {
+    restoreScenario({ brokers: 2, brokerConfig: { 'remote.upload.interval.ms': '200' } }, async (scenario) => {
       const { cluster, store, world } = scenario
       const source = await addSource(scenario)
       const endMs = world.nowMs + 1_000
