@@ -1,6 +1,6 @@
 // A partition log together with the topic, partition and directory that identify it.
 
-import type { Cleanup, Hold, RemovedRecords } from './cleanup/hold.ts'
+import type { Cleanup, Hold, Removal } from './cleanup/hold.ts'
 import type { PartitionLog } from './partition-log.ts'
 
 export interface HostedLog {
@@ -20,10 +20,10 @@ export interface HoldSource {
    */
   refresh?(hosted: HostedLog, cleanup: Cleanup, end: number): Promise<void>
   /**
-   * Runs after compaction has rewritten segments, and must also have a deadline and not reject. Its result is called
-   * just before the swap, unless that is abandoned.
+   * Precedes every removal of records, and prevents it by resolving with false. It must also have a deadline and not
+   * reject. A cleanup calls it only for records that the holds have released.
    */
-  prepareRemoval?(hosted: HostedLog, removed: RemovedRecords): Promise<() => void>
+  prepareRemoval?(hosted: HostedLog, removal: Removal): Promise<boolean>
   /** Called for every plan, including at the moment of each deletion and segment swap. It must not read the plan. */
   holds(hosted: HostedLog): readonly Hold[]
 }

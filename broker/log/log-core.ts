@@ -5,7 +5,7 @@ import { assert } from '../../src/base/assert.ts'
 import { SerialQueue } from '../../src/base/async.ts'
 import type { Metrics } from '../../src/ports.ts'
 import type { StoredHead, TierState } from '../../src/storage/tier-state.ts'
-import type { Cleanup, Hold, RemovedRecords } from './cleanup/hold.ts'
+import type { Cleanup, Hold, Removal } from './cleanup/hold.ts'
 import { LogCompaction, type CompactionPlanner, type LogCompactionDependencies } from './compaction/log-compaction.ts'
 import type { FreeSpace } from './directory/free-space.ts'
 import { Durability, type DurabilityDependencies } from './durability.ts'
@@ -41,7 +41,7 @@ export interface PartitionLogDependencies
   /** Every `HoldSource` of the broker, bound to this log. */
   readonly holdSources?: {
     refresh(cleanup: Cleanup, end: number): Promise<unknown>
-    prepareRemoval?(removed: RemovedRecords): Promise<readonly (() => void)[]>
+    prepareRemoval?(removal: Removal): Promise<readonly boolean[]>
     holds(): readonly Hold[]
   }
   /** The tier head that is durable in the replica state. */

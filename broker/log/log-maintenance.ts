@@ -117,7 +117,7 @@ export class LogMaintenance {
     try {
       const end = isTiered
         ? await this.#tierChecks.run(async () => (log.isOpen ? await log.tier.confirm(expiredOffset) : 0))
-        : await log.cleanup.refresh('retention', expiredOffset)
+        : await log.cleanup.prepareRetention(expiredOffset)
       if (end > 0 && this.#all.has(hosted)) this.#checked.set(hosted, { end, isTiered })
     } finally {
       this.#checking.delete(hosted)

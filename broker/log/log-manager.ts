@@ -428,8 +428,8 @@ export class LogManager {
       holdSources: {
         refresh: (cleanup, end) =>
           Promise.all(this.#holdSources.flatMap((one) => one.refresh?.(hosted, cleanup, end) ?? [])),
-        prepareRemoval: (removed) =>
-          Promise.all(this.#holdSources.flatMap((one) => one.prepareRemoval?.(hosted, removed) ?? [])),
+        prepareRemoval: (removal) =>
+          Promise.all(this.#holdSources.flatMap((one) => one.prepareRemoval?.(hosted, removal) ?? [])),
         holds: () => this.#holdSources.flatMap((source) => source.holds(hosted))
       },
       space: this.#opened.space,

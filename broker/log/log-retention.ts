@@ -59,7 +59,7 @@ export class LogRetention {
 
   /**
    * Removes the segments that the plan releases. Their files are deleted after `file.delete.delay.ms`, or immediately if
-   * disk space is low. `checkedEnd` is the result of `LogCleanup.refresh`, or of `LogTier.confirm` for a tiered log.
+   * disk space is low. `checkedEnd` comes from `prepareRetention`, or from `LogTier.confirm` for a tiered log.
    */
   apply(checkedEnd = Infinity): Promise<void> {
     const core = this.#core
@@ -84,7 +84,7 @@ export class LogRetention {
     const currentPlan = await this.#cleanup.search(tier)
     const end = currentPlan().unheld.logStartOffset
     if (end <= core.logStartOffset) return
-    const checkedEnd = await this.#cleanup.refresh('retention', end)
+    const checkedEnd = await this.#cleanup.prepareRetention(end, currentPlan)
     const plan = currentPlan()
     const logStartOffset = Math.min(plan.logStartOffset, checkedEnd)
     if (!isLeader() || logStartOffset <= core.logStartOffset) return

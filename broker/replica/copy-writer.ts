@@ -86,8 +86,11 @@ export class CopyWriter {
     await log.cleanup.followSource(start)
     if (!this.#canCopy || !log.isOpen) return
     // A pause guards against wrong local settings, which play no part here.
-    const holds = log.cleanup.plan.holds.filter(({ kind }) => kind !== 'paused')
-    const released = Math.min(start, firstHeld(holds, 'logStart'))
+    const holds = () => log.cleanup.plan.holds.filter(({ kind }) => kind !== 'paused')
+    const end = Math.min(start, firstHeld(holds(), 'logStart'))
+    const isPrepared = await log.cleanup.prepareDeletion('retention', end)
+    if (!this.#canCopy || !log.isOpen) return
+    const released = isPrepared ? Math.min(end, firstHeld(holds(), 'logStart')) : 0
     this.#followAtMs = released < start ? clock.monotonicMs() + HOLD_RETRY_MS : -Infinity
     if (released <= log.logStartOffset) return
     log.retention.deleteRecordsBefore(released)

@@ -2,7 +2,7 @@
 // deleted. The leader responds once the deletion is durable on all in-sync replicas.
 
 import { assert } from '../../src/base/assert.ts'
-import { err, errFrom, ok, type Err, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, ErrorCode, ok, type Err, type Result } from '../../src/base/error-code.ts'
 import { awaitParked } from '../../src/base/timed-wait.ts'
 import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { Caller, Timers } from '../../src/ports.ts'
@@ -26,6 +26,12 @@ export interface DeleteRecordsRequest extends RequestedPartition {
 }
 
 const HIGH_WATERMARK = -1
+/** With a retriable code, clients would report their own timeout instead of this reason. */
+const UNRECORDED = err(
+  'POLICY_VIOLATION',
+  'the records may include unfinished jobs, and no controller has recorded their loss; nothing was deleted',
+  'retry once a controller is available'
+)
 
 /**
  * Resolves with the new log start offset. Fails with OFFSET_OUT_OF_RANGE if the offset is above the high watermark.
@@ -53,20 +59,23 @@ export async function deleteRecordsBefore(
   return deleted
 }
 
-function deleteOnLeader(
+async function deleteOnLeader(
   deps: DeleteRecordsDependencies,
   partition: Partition,
   request: DeleteRecordsRequest,
   timeoutMs: number
 ): Promise<Result<{ readonly logStartOffset: number }>> {
-  if (isInternalTopic(deps.image(), partition.topic))
-    return Promise.resolve(errFrom(internalTopicFault(partition.topic)))
+  if (isInternalTopic(deps.image(), partition.topic)) return errFrom(internalTopicFault(partition.topic))
   const { leader, log } = partition
   assert(leader !== undefined, 'the lookup must return a leader replica')
   const readOnly = checkWritable(deps, partition)
-  if (readOnly !== undefined) return Promise.resolve(errFrom(readOnly))
+  if (readOnly !== undefined) return errFrom(readOnly)
   const offset = request.beforeOffset
-  if (offset < 0 || offset > log.highWatermark) return Promise.resolve(outOfRange(partition, offset))
+  if (offset < 0 || offset > log.highWatermark) return outOfRange(partition, offset)
+  const isPrepared = await log.cleanup.prepareDeletion('trim', offset, timeoutMs / 3)
+  if (partition.leader !== leader || !log.isOpen)
+    return errFrom(leadershipFault(deps.image(), partition.topicId, request, ErrorCode.NOT_LEADER_OR_FOLLOWER))
+  if (!isPrepared) return UNRECORDED
   return awaitParked(deps.timers, timeoutMs, (wake) => leader.deleteRecordsBefore(offset, wake), {
     woken: (code) =>
       code === 0

@@ -150,7 +150,7 @@ export class RecordStates<Holder> {
     this.losses = withLoss(this.losses, { cause, fromOffset: first, toOffset: last + 1 })
   }
 
-  /** A gap is a loss only if there is evidence that it had a record. For unread jobs, see compacted-jobs.ts. */
+  /** A gap is a loss only if there is evidence that it had a record. For unread jobs, see removal-losses.ts. */
   #finishGap(run: Run<Holder>): void {
     finishMissing(run)
     if (run.isDead || (run.keyHash ?? NO_KEY) !== NO_KEY) this.noteLost('compacted', run)

@@ -203,7 +203,8 @@ export class SharePartition {
       recordsLosses: () =>
         this.#states!.isWorkerQueue ||
         this.#writer.isForWorkers ||
-        (this.#settings.isHoldEnabled && this.#partition.leader?.copies?.isMirrored !== true),
+        ((this.#settings.isHoldEnabled || this.#settings.isDelayEnabled) &&
+          this.#partition.leader?.copies?.isMirrored !== true),
       // A copy that a reset has replaced would report jobs that the queue no longer has.
       record: async (loss) =>
         !(await this.#writer.confirm()) && this.#deps.recordJobLoss({ ...loss, ...this.id, group: this.#groupId }),
@@ -294,6 +295,8 @@ export class SharePartition {
     const hadDelays = this.#settings.isDelayEnabled
     this.#states.isWorkerQueue ||= protocol === 'grpc'
     for (const holder of this.#holders) this.attach(holder)
+    // A queue without a hold needs the mark too, so that its losses are recorded.
+    if (this.#states.isWorkerQueue) this.#deps.replicas.jobTopics?.markEventually(this.id.topicId)
     this.#schedule.start(states.value, hadDelays)
     this.#dead.start(states.value)
     this.#locks.restore()

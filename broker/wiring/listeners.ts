@@ -333,7 +333,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
   const { replicas } = backends
   const { access } = backends.security
   const { brokerId, image, lifecycle, peers } = backends.membership
-  const { groups, queueHolds, shares, transactions } = backends.coordinators
+  const { groups, queueHolds, queueMarks, shares, transactions } = backends.coordinators
   const replication = replicaService({
     brokerId,
     timers,
@@ -356,7 +356,11 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
         serveMissedMarkers(backends.logs.retained, replicas.partition(topicId, partition))
       ),
       unary(methods.replica.syncShareStates, async (request) => valueOf(await syncShareStates(groups, request))),
-      unary(methods.replica.copyGroups, (request) => copyGroups(groups, request)),
+      unary(methods.replica.copyGroups, async (request) => {
+        const response = await copyGroups(groups, request)
+        if (request.groups.some(({ isQueue }) => isQueue)) queueMarks.checkSoon()
+        return response
+      }),
       unary(methods.replica.requestPermits, async (request) =>
         valueOf(await groups.requestPermits(request.group, request))
       ),
@@ -366,8 +370,8 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
       unary(methods.replica.allowCompaction, (request) =>
         Promise.resolve({ endOffset: queueHolds.allowCompaction(request) })
       ),
-      unary(methods.replica.announceJobs, ({ topicId }) => {
-        queueHolds.onAnnounced(topicId)
+      unary(methods.replica.announceJobs, (request) => {
+        queueHolds.onAnnounced(request)
         return Promise.resolve({})
       }),
       ...shareLinks({ access, clock, image, onInternalError, replicas, shares, timers }),

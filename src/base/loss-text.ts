@@ -33,7 +33,8 @@ const JOB_LOSS_REASONS: Readonly<Record<string, string>> = {
   abandoned: 'they were abandoned',
   deleted: 'their records were deleted',
   compacted: 'their records were compacted',
-  'letter-deleted': 'their dead letters were deleted'
+  'letter-deleted': 'their dead letters were deleted',
+  unchecked: 'the records were removed while their queues or contents were unknown'
 }
 
 export function jobLossText(
@@ -42,7 +43,8 @@ export function jobLossText(
   const { topic, partition, cause, group } = loss
   const outcome = `were lost because ${JOB_LOSS_REASONS[cause] ?? cause}`
   if (partition < 0) return `jobs of further partitions ${outcome}`
-  const jobs = group === '' ? 'delayed jobs' : `unfinished jobs of queue ${group}`
+  const unowned = cause === 'unchecked' ? 'any unfinished jobs' : 'delayed jobs'
+  const jobs = group === '' ? unowned : `unfinished jobs of queue ${group}`
   return `${jobs} at ${offsetsText(loss)} of ${topic}:${partition} ${outcome}`
 }
 

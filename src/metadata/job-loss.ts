@@ -11,15 +11,16 @@ const JOB_LOSS_OWNER = -4
  * - deleted: the log start offset passed the jobs, for example after a trim.
  * - compacted: the records are missing from the middle of the log.
  * - letter-deleted: the only copy of a redriven job was its dead letter, which is gone.
+ * - unchecked: records were removed while it was unknown whether they had unfinished jobs.
  */
-export const JOB_LOSS_CAUSES = ['abandoned', 'deleted', 'compacted', 'letter-deleted'] as const
+export const JOB_LOSS_CAUSES = ['abandoned', 'deleted', 'compacted', 'letter-deleted', 'unchecked'] as const
 export type JobLossCause = (typeof JOB_LOSS_CAUSES)[number]
 
 /** Unfinished jobs in [fromOffset, toOffset) were lost. The range can also include jobs that were not. */
 export interface JobLossReport {
   readonly topicId: string
   readonly partition: number
-  /** Empty for delayed jobs that no queue has read. */
+  /** Empty for delayed jobs that no queue has read, and if the cause is `unchecked`. */
   readonly group: string
   readonly fromOffset: number
   readonly toOffset: number

@@ -15,6 +15,8 @@ export interface CopiedTopic {
 export interface CopiedGroup {
   readonly group: string
   readonly isQueue: boolean
+  /** True if the queue is known to have no workers at the source. */
+  readonly isKafkaGroup?: boolean | null | undefined
   readonly coordinatorEpoch: number
   readonly topics: readonly CopiedTopic[]
 }

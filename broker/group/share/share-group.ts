@@ -90,6 +90,14 @@ export class ShareGroup {
     return [...this.#subscriptions.values()].flatMap(({ topicNames }) => topicNames)
   }
 
+  /** A deleted topic counts under its name, because it can be undeleted. */
+  isSubscribedTo(topicId: string): boolean {
+    const { deletedTopics, topics } = this.#context.image()
+    const name = (topics.get(topicId) ?? deletedTopics.get(topicId)?.topic)?.name ?? ''
+    for (const subscription of this.#subscriptions.values()) if (subscription.includes(name)) return true
+    return false
+  }
+
   // ---- records ----------------------------------------------------------------------------------------------
 
   replay(record: ShareRecord): void {
@@ -164,8 +172,10 @@ export class ShareGroup {
     return written.ok ? ok(permits) : written
   }
 
+  /** Call this before the change of members is applied. */
   nextEpoch(): ShareRecord {
-    return { kind: 'shareGroup', group: this.id, value: { epoch: this.#epoch + 1, ...this.idleTime.restarted } }
+    const idle = this.idleTime.restartedExcept(this.states.topicIds.filter((topicId) => !this.isSubscribedTo(topicId)))
+    return { kind: 'shareGroup', group: this.id, value: { epoch: this.#epoch + 1, ...idle } }
   }
 
   idleRestart(): ShareRecord {

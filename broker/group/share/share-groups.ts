@@ -64,10 +64,14 @@ export class ShareGroups {
   }
 
   topics(isSelected: (topicId: string) => boolean): readonly StoredTopic[] {
-    const ofGroups = [...this.#groups.values()].flatMap(({ idleTime, isEmpty, states }) =>
-      states
+    const ofGroups = [...this.#groups.values()].flatMap((group) =>
+      group.states
         .topics(this.#context.image(), isSelected)
-        .map((topic) => ({ ...topic, isIdle: isEmpty && idleTime.hasExpired }))
+        .map((topic) =>
+          group.isSubscribedTo(topic.topicId)
+            ? topic
+            : { ...topic, isIdle: group.idleTime.hasExpired(topic.topicId), isUnsubscribed: !group.isEmpty }
+        )
     )
     return [...ofGroups, ...this.#deleted.topics(this.#context.image(), isSelected)]
   }
@@ -115,7 +119,7 @@ export class ShareGroups {
 
   /** A group whose record cannot be written does not count as idle until a later call succeeds. */
   updateIdleTimes(): void {
-    const outdated = [...this.#groups.values()].filter(({ idleTime, isEmpty }) => isEmpty && idleTime.isOutdated)
+    const outdated = [...this.#groups.values()].filter(({ idleTime }) => idleTime.isOutdated)
     if (outdated.length > 0) this.#context.spawn(this.#write(outdated.map((group) => [group.idleRestart()])))
   }
 
@@ -227,10 +231,11 @@ export class ShareGroups {
       const after = afterUpdate(before, update)
       if (!after.ok) return after
       if (after.value === before) return ok(NOT_OPENED)
-      if (found.value.isEmpty && hasFewerDeadJobs(after.value, before)) staged.push([found.value.idleRestart()])
+      const isUnread = !found.value.isSubscribedTo(topicId)
+      if (isUnread && hasFewerDeadJobs(after.value, before)) staged.push([found.value.idleRestart()])
       // A leader also opens states to describe a queue or to clean its log, which does not move the queue.
       const topic = topics.get(topicId)!
-      const hasMoved = isMirrored(topic) && found.value.subscribedTopics.includes(topic.name)
+      const hasMoved = isMirrored(topic) && !isUnread
       let value = hasMoved ? { ...after.value, hasMoved } : after.value
       const { hasWorkers, isEmpty } = found.value
       if (!isEmpty && hasWorkers !== (value.isForWorkers ?? false)) value = { ...value, isForWorkers: hasWorkers }
@@ -255,7 +260,8 @@ export class ShareGroups {
     // An owner starts only after this, because its next generation would put an earlier owner's staged pages into effect.
     const deleted = await this.#deletePages(() => states.obsoletePagesOf(openedOrCommitted))
     if (!deleted.ok) return deleted
-    return ok(results.map((one, at) => (one.ok && updates[at]!.sequence === 0 ? states.opened(updates[at]!) : one)))
+    const open = (update: ShareStateUpdate) => states.opened(update, isMirrored(topics.get(update.topicId)))
+    return ok(results.map((one, at) => (one.ok && updates[at]!.sequence === 0 ? open(updates[at]!) : one)))
   }
 
   /** The leader's limit on an update is too high if `max.message.bytes` has been lowered. */
@@ -345,16 +351,21 @@ export class ShareGroups {
   }
 
   /** Sets the positions that a mirror has copied, except in the topics that the group has used here. */
-  async copy({ group: groupId, topics }: CopiedGroup): Promise<Result<CopyOutcome>> {
+  async copy({ group: groupId, isKafkaGroup, topics }: CopiedGroup): Promise<Result<CopyOutcome>> {
     const found = this.#findOrPrepare(groupId)
     if (!found.ok) return found
     const { isEmpty, states, subscribedTopics } = found.value
     const image = this.#context.image()
+    const isUnclaimed = isKafkaGroup !== true
     const movedTopicIds: string[] = []
     const positions: SharePosition[] = []
     for (const { offsets, topicId } of topics) {
       const topic = image.topics.get(topicId)!.name
-      const changed = offsets.filter(({ offset, partition }) => states.positionOf(topicId, partition) !== offset)
+      const changed = offsets.filter(
+        ({ offset, partition }) =>
+          states.positionOf(topicId, partition) !== offset ||
+          states.get(topicId, partition)?.isUnclaimed !== isUnclaimed
+      )
       if (states.hasMoved(topicId) || subscribedTopics.includes(topic)) movedTopicIds.push(topicId)
       else for (const { offset, partition } of changed) positions.push({ topic, partition, offset })
     }
@@ -364,7 +375,7 @@ export class ShareGroups {
     const isInUse = !isEmpty || states.topicIds.some((id) => states.hasMoved(id) || isLocal(id))
     const creation = this.has(groupId) || positions.length === 0 ? [] : [found.value.nextEpoch()]
     // The pages of the replaced states have no effect, and are deleted when their state is opened.
-    const written = await this.#write(separately([...creation, ...states.resets(positions, image, true)]))
+    const written = await this.#write(separately([...creation, ...states.resets(positions, image, { isUnclaimed })]))
     return written.ok ? ok({ movedTopicIds, isInUse }) : written
   }
 

@@ -54,6 +54,8 @@ export interface IdleStart {
   readonly emptySinceMs?: number | undefined
   /** The cluster's `RestoreImage.epochBase` at that time. */
   readonly restoreEpoch?: number | undefined
+  /** The topics that already had no subscriber before that change of members, with the Unix time since when. */
+  readonly unsubscribed?: readonly { readonly topicId: string; readonly sinceMs: number }[] | undefined
 }
 
 export type ShareRecord =
@@ -88,7 +90,12 @@ export const SHARE_RECORD_FORMATS = [
     keys: [1000],
     key: { group: string },
     ...VERSIONS,
-    value: { epoch: int32, emptySinceMs: int64.tagged(0), restoreEpoch: int64.tagged(1) }
+    value: {
+      epoch: int32,
+      emptySinceMs: int64.tagged(0),
+      restoreEpoch: int64.tagged(1),
+      unsubscribed: list({ topicId: uuid, sinceMs: int64 }).tagged(2)
+    }
   },
   {
     kind: 'shareMember',

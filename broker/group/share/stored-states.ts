@@ -52,6 +52,8 @@ export interface StoredTopic {
   readonly records: readonly (ShareStateRecord | undefined)[]
   /** See `IdleTime.hasExpired`. */
   readonly isIdle?: boolean
+  /** True if the group has members, and none of them subscribes to the topic. */
+  readonly isUnsubscribed?: boolean
 }
 
 export class StoredStates {
@@ -127,7 +129,11 @@ export class StoredStates {
   }
 
   /** Yields the records that set `positions`. Each is computed from the states at the time that it is taken. */
-  *resets(positions: readonly SharePosition[], image: MetadataImage, isCopy = false): Generator<ShareRecord> {
+  *resets(
+    positions: readonly SharePosition[],
+    image: MetadataImage,
+    copy?: { readonly isUnclaimed: boolean }
+  ): Generator<ShareRecord> {
     const unclaimed = new Set<string>()
     for (const name of new Set(positions.map(({ topic }) => topic))) {
       const { id, partitions } = topicByName(image, name)!
@@ -140,10 +146,10 @@ export class StoredStates {
       const topicId = image.topicIdByName.get(topic)!
       const value = {
         ...afterReset(this.get(topicId, partition), offset),
-        isUnclaimed: unclaimed.has(topicId),
+        isUnclaimed: copy?.isUnclaimed ?? unclaimed.has(topicId),
         ...(isForWorkers && { isForWorkers })
       }
-      const hasMoved = !isCopy && isMirrored(image.topics.get(topicId))
+      const hasMoved = copy === undefined && isMirrored(image.topics.get(topicId))
       yield this.record(topicId, partition, hasMoved ? { ...value, hasMoved } : value)
     }
   }
@@ -169,7 +175,7 @@ export class StoredStates {
   }
 
   /** Returns the response to an update that has opened a state, once the obsolete pages are deleted. */
-  opened({ loadedPages, owner, partition, topicId }: ShareStateUpdate): Result<OpenedState> {
+  opened({ loadedPages, owner, partition, topicId }: ShareStateUpdate, isCopy: boolean): Result<OpenedState> {
     const record = this.get(topicId, partition)
     if (record?.owner !== owner) return errFrom(FENCED)
     const all = this.pages.list(topicId, partition)
@@ -181,7 +187,8 @@ export class StoredStates {
       state: record.state,
       pages: all.slice(loadedPages, end),
       hasMorePages: end < all.length,
-      ...((record.isForWorkers === true || record.isUnclaimed === true) && { isForWorkers: true })
+      // A copied position lags behind the source, so the records that are deleted before it are not lost jobs.
+      ...((record.isForWorkers === true || (record.isUnclaimed === true && !isCopy)) && { isForWorkers: true })
     })
   }
 }

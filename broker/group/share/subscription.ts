@@ -1,6 +1,7 @@
 // The members of a share group that subscribe to the same topics, and their target assignment. Each subscription is
 // assigned on its own, so the cost of a rebalance does not depend on the rest of the group.
 
+import { StringSet } from '../../../src/base/string-map.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { Partitions } from '../consumer/partition-sets.ts'
 import { assignSimply } from './simple-assignor.ts'
@@ -19,6 +20,7 @@ export class Subscription<Member> {
   /** The numbers of each member's partitions, in ascending order. Not used for workers, who get all. */
   readonly #members = new Map<Member, readonly number[]>()
   #topics: readonly SubscribedTopic[] = []
+  #names: StringSet | undefined
   #partitionCount = 0
   /** The assignment that all workers share. */
   #all: Partitions | undefined
@@ -30,6 +32,10 @@ export class Subscription<Member> {
     this.key = key
     this.topicNames = topicNames
     this.areWorkers = areWorkers
+  }
+
+  includes(topic: string): boolean {
+    return (this.#names ??= new StringSet(this.topicNames)).has(topic)
   }
 
   get size(): number {

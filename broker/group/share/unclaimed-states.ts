@@ -1,5 +1,6 @@
-// Release 0.3 did not store whether a share group has workers or Kafka consumers. Its states are unclaimed until a member
-// uses one of them. They hold their records like those of a worker queue, but have no other default of one.
+// Release 0.3 did not store whether a share group has workers or Kafka consumers, and the source of a mirror may not say.
+// Such states are unclaimed until a member uses one of them. They hold their records like those of a worker queue, but
+// have no other default of one.
 
 import type { ShareStateRecord } from './share-records.ts'
 

@@ -25,10 +25,20 @@ export interface Hold {
   readonly blocks: readonly CleanupStep[]
   /** If true, the hold is ignored while the disk is full and the hold keeps local bytes. */
   readonly yields?: boolean
+  /** For reports: the members of this queue read only other topics. */
+  readonly isUnsubscribed?: boolean
 }
 
-/** The offsets of the first and the last record that a compaction removes, other than markers and aborted records. */
+/** A range of offsets, including `last`. */
 export interface RemovedRecords {
   readonly first: number
   readonly last: number
+}
+
+export interface Removal {
+  readonly by: Cleanup | 'trim'
+  /** Ascending, and not empty. A compaction omits markers and aborted records, unless it has too many ranges. */
+  readonly ranges: readonly RemovedRecords[]
+  /** How long the caller can wait for information that is unavailable. */
+  readonly waitMs?: number | undefined
 }

@@ -4,7 +4,7 @@ import type { LogConfig } from '../log-config.ts'
 import type { LogCore } from '../log-core.ts'
 import type { LogTier } from '../tier/log-tier.ts'
 import { searchRemote } from '../tier/tiered-reads.ts'
-import type { Cleanup, Hold, RemovedRecords } from './hold.ts'
+import type { Cleanup, Hold, Removal } from './hold.ts'
 import { firstHeld, planCleanup, type CleanupPlan, type PlannedLog, type TierExpiry } from './plan.ts'
 import { findTierExpiry, NOT_SEARCHED, type SearchableTier } from './tier-expiry.ts'
 
@@ -85,11 +85,20 @@ export class LogCleanup {
   }
 
   /** See `HoldSource.prepareRemoval`. */
-  async prepareRemoval(removed: RemovedRecords): Promise<() => void> {
-    const callbacks = (await this.#core.deps.holdSources?.prepareRemoval?.(removed)) ?? []
-    return () => {
-      for (const callback of callbacks) callback()
-    }
+  async prepareRemoval(removal: Removal): Promise<boolean> {
+    return ((await this.#core.deps.holdSources?.prepareRemoval?.(removal)) ?? []).every(Boolean)
+  }
+
+  /** Like `prepareRemoval`, for all records before `end`. */
+  async prepareDeletion(by: 'retention' | 'trim', end: number, waitMs?: number): Promise<boolean> {
+    const first = this.#core.logStartOffset
+    return end <= first || (await this.prepareRemoval({ by, ranges: [{ first, last: end - 1 }], waitMs }))
+  }
+
+  /** Resolves with the offset up to which retention may move the log start, unless a hold appears meanwhile. */
+  async prepareRetention(end: number, currentPlan = () => this.plan): Promise<number> {
+    const released = Math.min(await this.refresh('retention', end), currentPlan().logStartOffset)
+    return (await this.prepareDeletion('retention', released)) ? released : 0
   }
 
   /** Moves the hold of a mirror to the log start offset of its source, and refreshes the other holds up to there. */

@@ -30,6 +30,7 @@ import type { OffsetMap } from './offset-map.ts'
  * horizon, and the limit keeps those deltas within the safe integer range.
  */
 const HORIZON_MAX_MS = 2 ** 51
+const REMOVED_RANGES_MAX = 1_024
 
 export interface RetentionRules {
   /** The base offset of the segment that follows the segments being merged. */
@@ -70,8 +71,8 @@ export class BatchRetention implements RecordFilter {
   purgedOffset = 0
   /** The offsets of the retained abort markers. */
   readonly abortMarkers = new Set<number>()
-  /** See `RemovedRecords`. `last` is -1 if there are none. */
-  readonly removed = { first: Infinity, last: -1 }
+  /** See `Removal.ranges`. */
+  readonly removed: { first: number; last: number }[] = []
   readonly #pass: CompactionPass
   readonly #rules: RetentionRules
   readonly #producerEnds: ReadonlySet<number>
@@ -163,8 +164,12 @@ export class BatchRetention implements RecordFilter {
   }
 
   #remove(offset: number): false {
-    this.removed.first = Math.min(this.removed.first, offset)
-    this.removed.last = Math.max(this.removed.last, offset)
+    const { removed } = this
+    const previous = removed.at(-1)
+    if (previous !== undefined && offset <= previous.last + 1) previous.last = Math.max(previous.last, offset)
+    else removed.push({ first: offset, last: offset })
+    // The oldest ranges are merged, because they are the least likely to have unfinished jobs.
+    if (removed.length > REMOVED_RANGES_MAX) removed[0]!.last = removed.splice(1, REMOVED_RANGES_MAX / 2).at(-1)!.last
     return false
   }
 }

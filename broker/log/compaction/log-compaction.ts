@@ -6,7 +6,7 @@ import { noop } from '../../../src/base/async.ts'
 import { DiskError, type Clock, type Logger } from '../../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/storage/file-names.ts'
 import type { LogOffsets } from '../../../src/storage/replica-state.ts'
-import type { RemovedRecords } from '../cleanup/hold.ts'
+import type { Removal } from '../cleanup/hold.ts'
 import { firstHeld, type CleanupPlan } from '../cleanup/plan.ts'
 import { cleanableRange, groupSegments, type CleanableRange } from './cleanable.ts'
 import type { FilePool } from '../segment/file-pool.ts'
@@ -41,7 +41,7 @@ export interface LogCompactionDependencies
 export interface CompactionPlanner {
   readonly plan: CleanupPlan
   refresh(cleanup: 'compaction', end: number): Promise<number>
-  prepareRemoval(removed: RemovedRecords): Promise<() => void>
+  prepareRemoval(removal: Removal): Promise<boolean>
 }
 
 /** The operations that compaction needs from the partition log. */
@@ -379,12 +379,14 @@ export class LogCompaction {
     )
     assert(purgedOffset <= endOffset, () => `compaction must not purge beyond offset ${endOffset}: ${purgedOffset}`)
     const cleanup = this.#log.cleanup()
-    const onRemoving = removed && (await cleanup.prepareRemoval(removed))
     const neededEnd = Math.max(passEnd, endOffset)
     // The planned end can also fall without a hold, because a rewritten segment may count as new.
     const isHeld = () => firstHeld(cleanup.plan.holds, 'compaction') < neededEnd
     // A source holds everything once its knowledge is outdated, so a long pass would otherwise never finish.
     if (isHeld() && !signal.aborted) await cleanup.refresh('compaction', neededEnd)
+    if (removed.length > 0 && !signal.aborted) {
+      if (isHeld() || !(await cleanup.prepareRemoval({ by: 'compaction', ranges: removed }))) this.abort()
+    }
     // A follower may have subscribed during the rewrite. Abort if that follower still needs the purged records. A
     // follower that subscribes later sees the new `purgedOffset`.
     if (purgedOffset > this.purgeLimit() || isHeld()) this.abort()
@@ -393,8 +395,7 @@ export class LogCompaction {
     const swap = this.replace(
       group,
       () => !signal.aborted && !isHeld(),
-      () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers),
-      onRemoving
+      () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
     )
     this.swapInProgress = swap.then(noop, noop)
     const sizeBytes = await swap.finally(() => (this.swapInProgress = undefined))
@@ -449,8 +450,7 @@ export class LogCompaction {
   async replace(
     group: readonly Segment[],
     isStillValid: () => boolean,
-    onReplaced?: () => Promise<void>,
-    onReplacing?: () => void
+    onReplaced?: () => Promise<void>
   ): Promise<number> {
     const { dir, files } = this.#deps
     const { fileDeleteDelayMs, indexIntervalBytes } = this.#log.config()
@@ -477,7 +477,6 @@ export class LogCompaction {
       await cleaned.inheritWriteTime(group, this.#deps.clock.wallMs())
       // A hold may have appeared while the write time was set.
       if (!isStillValid()) return
-      onReplacing?.()
       isReplaced = true
       this.#log.evictBefore(cleaned.nextOffset)
       await this.#segments.replace(group, cleaned, fileDeleteDelayMs)

@@ -60,7 +60,7 @@ export interface RewriteResult {
   readonly purgedOffset: number
   /** The offsets of the abort markers in the new segment. */
   readonly abortMarkers: ReadonlySet<number>
-  readonly removed: RemovedRecords | undefined
+  readonly removed: readonly RemovedRecords[]
 }
 
 /** Performs the file I/O of a compaction pass. Methods reject with DiskError, or with the abort reason of `signal`. */
@@ -137,7 +137,7 @@ export class SegmentCleaner implements SegmentCleaning {
       throw error
     }
     const { abortMarkers, purgedOffset, removed } = retention
-    return { purgedOffset, abortMarkers, removed: removed.last < 0 ? undefined : removed }
+    return { purgedOffset, abortMarkers, removed }
   }
 
   end(): void {

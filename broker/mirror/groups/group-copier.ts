@@ -17,7 +17,7 @@ import { advanceDrained } from './drained-queues.ts'
 import { failureOf, offsetsToStore, progressOf } from './group-plan.ts'
 import type { GroupProgress, GroupReport } from './group-report.ts'
 import { completeRound, storeGroups, type GroupStoreDependencies } from './group-store.ts'
-import { copyQueueSettings, type QueueSettingsDependencies } from './queue-settings.ts'
+import { copyQueueSettings, isKafkaGroup, readQueueSettings, type QueueSettingsDependencies } from './queue-settings.ts'
 import { findSourceCoordinator, GROUPS_PER_REQUEST, listSourceGroups, type SourceGroup } from './source-groups.ts'
 import { readSourceOffsets } from './source-offsets.ts'
 
@@ -145,21 +145,28 @@ export class GroupCopier {
       found.flatMap(({ read }) => read)
     )
     const advanced = await advanceDrained(source, found, ends)
+    // The groups are all of one kind, so either each has settings or none has.
+    const settings = await readQueueSettings(
+      source,
+      advanced.flatMap(({ group, isQueue }) => (isQueue ? [group] : []))
+    )
     if (round.isCanceled()) return []
-    const plans = advanced.map((one) => ({ ...one, offsets: offsetsToStore(one.read, ends) }))
+    const plans = advanced.map((one, at) => ({
+      ...one,
+      isKafkaGroup: isKafkaGroup(settings[at]),
+      offsets: offsetsToStore(one.read, ends)
+    }))
     round.hasOmitted ||= plans.some(({ offsets, read }) => offsets.length < read.length)
     const outcomes = await storeGroups(this.#deps, id, plans)
-    const unused = plans.filter(({ isQueue, offsets }, at) => {
-      const outcome = outcomes[at]!
-      return isQueue && offsets.length > 0 && outcome.ok && !outcome.value.isInUse
-    })
-    const settingErrors = await copyQueueSettings(
-      this.#deps,
-      source,
-      unused.map(({ group }) => group)
+    const settingErrors = await Promise.all(
+      plans.map(async ({ group, isQueue, offsets }, at) => {
+        const outcome = outcomes[at]!
+        const isUnused = isQueue && offsets.length > 0 && outcome.ok && !outcome.value.isInUse
+        return isUnused ? await copyQueueSettings(this.#deps, group, settings[at]!) : undefined
+      })
     )
     const reports = plans.map((plan, at) => {
-      const [outcome, error] = [outcomes[at]!, settingErrors[unused.indexOf(plan)]]
+      const [outcome, error] = [outcomes[at]!, settingErrors[at]]
       if (!outcome.ok) return failureOf(plan, outcome.fault, plan.read)
       if (error !== undefined) return failureOf(plan, error, plan.read)
       const moved = new Set(outcome.value.movedTopicIds)

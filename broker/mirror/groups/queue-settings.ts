@@ -1,6 +1,6 @@
 // Copies the settings of queues. Without them, a queue would lose its ordering, isolation level or dead-letter topic.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
 import { wireResource } from '../../../src/config/admin-resources.ts'
 import { GROUP_KEYS, lookup, parseValue } from '../../../src/config/keys.ts'
@@ -20,15 +20,19 @@ export interface QueueSettingsDependencies {
 const GROUP_RESOURCE = 32
 /** The source of a value that is set on the group itself. */
 const DYNAMIC_GROUP_CONFIG = 8
+/** Every release with queues describes this setting, and Kafka does not. */
+const WEIR_ONLY_KEY = 'share.retry.backoff.max.ms'
 const CALLER = { principal: NODE, timeoutMs: 5_000 }
 const OMITTED = fault('UNKNOWN_SERVER_ERROR', "the source omitted the queue's settings from its response")
 
-/** Resolves with the error of each queue. */
-export async function copyQueueSettings(
-  deps: QueueSettingsDependencies,
+type SourceSettings = Result<
+  readonly { readonly name: string; readonly value: string | null; readonly configSource: number }[]
+>
+
+export async function readQueueSettings(
   source: KafkaSource,
   queues: readonly string[]
-): Promise<readonly (Fault | undefined)[]> {
+): Promise<readonly SourceSettings[]> {
   if (queues.length === 0) return []
   const resources = queues.map((name) => ({
     resourceType: GROUP_RESOURCE,
@@ -36,21 +40,38 @@ export async function copyQueueSettings(
     configurationKeys: null
   }))
   const described = await resultOf(source.send('any', describeConfigs, { resources }))
-  const copy = async (queue: string) => {
-    if (!described.ok) return described.fault
+  return queues.map((queue) => {
+    if (!described.ok) return described
     const result = described.value.results.find(({ resourceName }) => resourceName === queue)
-    if (result === undefined) return OMITTED
-    // A worker queue holds its jobs by default, but its copy has no worker until after the promotion.
-    const isHold = (name: string, value: string) =>
-      name === 'share.hold.enable' && value === 'true' && deps.image().featureLevel >= QUEUE_HOLD_LEVEL
-    const entries = result.configs.flatMap(({ configSource, name, value }) =>
-      value !== null && (configSource === DYNAMIC_GROUP_CONFIG || isHold(name, value)) && lookup(GROUP_KEYS, name)
-        ? [{ key: name, value }]
-        : []
-    )
-    return sourceFault(result.errorCode, "describe the queue's settings") ?? replaceSettings(deps, queue, entries)
-  }
-  return Promise.all(queues.map(copy))
+    if (result === undefined) return errFrom(OMITTED)
+    const error = sourceFault(result.errorCode, "describe the queue's settings")
+    return error === undefined ? ok(result.configs) : errFrom(error)
+  })
+}
+
+/** True only if the queue is known to have no workers. Releases 0.3 and 0.4 do not say, so their copies hold jobs. */
+export function isKafkaGroup(settings: SourceSettings | undefined): boolean {
+  if (settings?.ok !== true) return false
+  const find = (key: string) => settings.value.find(({ name }) => name === key)
+  const hold = find('share.hold.enable')
+  return find(WEIR_ONLY_KEY) === undefined || (hold?.value === 'false' && hold.configSource !== DYNAMIC_GROUP_CONFIG)
+}
+
+export async function copyQueueSettings(
+  deps: QueueSettingsDependencies,
+  queue: string,
+  settings: SourceSettings
+): Promise<Fault | undefined> {
+  if (!settings.ok) return settings.fault
+  // A worker queue holds its jobs by default, even if the first member of its copy is a Kafka consumer.
+  const isHold = (name: string, value: string) =>
+    name === 'share.hold.enable' && value === 'true' && deps.image().featureLevel >= QUEUE_HOLD_LEVEL
+  const entries = settings.value.flatMap(({ configSource, name, value }) =>
+    value !== null && (configSource === DYNAMIC_GROUP_CONFIG || isHold(name, value)) && lookup(GROUP_KEYS, name)
+      ? [{ key: name, value }]
+      : []
+  )
+  return await replaceSettings(deps, queue, entries)
 }
 
 async function replaceSettings(

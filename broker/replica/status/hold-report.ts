@@ -15,11 +15,12 @@ export function reportHolds({ holds }: Pick<CleanupPlan, 'holds'>): CleanupHold[
   return mergeOverlapping(
     keeping
       .filter((hold) => !isStopped || !isJobHold(hold))
-      .map(({ bytes, kind, localBytes, name }) => ({
+      .map(({ bytes, isUnsubscribed, kind, localBytes, name }) => ({
         kind: kind === 'delayed-job' && name === 'unsearched' ? 'job-search' : kind,
         group: kind === 'queue' ? name : '',
         sizeBytes: bytes,
-        localBytes
+        localBytes,
+        ...(isUnsubscribed === true && { unsubscribed: true })
       }))
   )
 }
@@ -36,5 +37,7 @@ export async function refreshJobHolds({ log }: Partition): Promise<void> {
 /** Removes the names of the queues that `principal` may not describe. */
 export function visibleHolds(access: Access, principal: Principal, holds: readonly CleanupHold[]): CleanupHold[] {
   const isVisible = (group: string) => group === '' || access.isAuthorized(principal, 'describeGroup', group)
-  return mergeOverlapping(holds.map((hold) => (isVisible(hold.group) ? hold : { ...hold, group: '' })))
+  return mergeOverlapping(
+    holds.map((hold) => (isVisible(hold.group) ? hold : { ...hold, group: '', unsubscribed: undefined }))
+  )
 }

@@ -13,7 +13,6 @@ import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Clock, LogFields, Metrics } from '../../../src/ports.ts'
 import { PageKind } from '../../group/share/delivery-state.ts'
 import { redrivenCounts } from '../../group/share/held-letters.ts'
-import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { kill } from '../record-runs.ts'
 import type { RecordStates } from '../record-states.ts'
@@ -28,6 +27,7 @@ import {
   MORE_TO_READ,
   readDueTimes,
   toFault,
+  withoutDelays,
   type DeadJob,
   type DueTimes,
   type DueTimeSource
@@ -48,8 +48,6 @@ export interface DeadJobsOwner extends DueTimeSource {
   readonly writer: StateWriter
   /** Undefined while the share partition is loading, and once it is closed. */
   states(): RecordStates<unknown> | undefined
-  logStartOffset(): number
-  settings(): ShareGroupSettings
   schedule(): Schedule<unknown>
   /** Stores the state, and notifies the consumers. */
   onChanged(): void
@@ -292,12 +290,18 @@ export class DeadJobs {
     this.cancel(offset)
   }
 
+  /** Does the reading that must precede `retry`. */
+  async prepareRetry(offset: number): Promise<DueTimes> {
+    const entry = this.#dead.get(offset)
+    return withoutDelays(await this.readDueTimes(entry === undefined ? [] : [entry]))
+  }
+
   /** Sends back one job, which must be dead, regardless of its due time. */
-  retry(offset: number): Fault | undefined {
+  retry(offset: number, due: DueTimes): Fault | undefined {
     const entry = this.#dead.get(offset)!
-    return this.#isDeleted(entry)
+    return this.#isDeleted(entry, due)
       ? fault('OFFSET_OUT_OF_RANGE', `the record at offset ${offset} was deleted, and its dead letter has no copy`)
-      : this.#redrive([entry], DUE_NOW).fault
+      : this.#redrive([entry], due).fault
   }
 
   /** Does the reading that must precede `redriveOldest`. */
@@ -309,10 +313,12 @@ export class DeadJobs {
 
   async readDueTimes(jobs: readonly DeadJob[]): Promise<DueTimes> {
     const owner = this.#owner
-    const hasDelays = owner.settings().isDelayEnabled && owner.writer.pages.isEnabled
+    const { isDelayEnabled, isHoldEnabled } = owner.settings()
     // The settings are not final until the state is loaded.
     if (owner.states() === undefined) return { of: () => undefined, fault: MORE_TO_READ }
-    return hasDelays ? await readDueTimes(this.#deps, owner, jobs) : DUE_NOW
+    if (!owner.writer.pages.isEnabled || !(isDelayEnabled || isHoldEnabled)) return DUE_NOW
+    const due = await readDueTimes(this.#deps, owner, jobs)
+    return isDelayEnabled ? due : withoutDelays(due)
   }
 
   /** Sends back the jobs that died first. Without an error, fewer than `limit` means that none is left. */
@@ -327,14 +333,14 @@ export class DeadJobs {
 
   /** Handles the entries up to the first one that has to wait. */
   #redrive(entries: readonly IndexEntry[], due: DueTimes, chunk?: OpenChunk): Redriven {
-    const wanted = entries.filter((entry) => !this.#isDeleted(entry))
+    const wanted = entries.filter((entry) => !this.#isDeleted(entry, due))
     const offline = wanted.find(
       ({ letter, offset }) => offset < this.#owner.logStartOffset() && this.#deps.letters.isOffline(letter)
     )
     const offsets = before(wanted, offline).map(({ offset }) => offset)
     const count = this.#requeue(offsets, due)
     const [waiting, handled] = [wanted[count], before(entries, wanted[count])]
-    const deleted = handled.filter((entry) => this.#isDeleted(entry))
+    const deleted = handled.filter((entry) => this.#isDeleted(entry, due))
     assert(handled.length === count + deleted.length, 'a redrive must requeue or report every job that it removes')
     for (const { offset } of deleted) this.#remove(offset)
     if (chunk !== undefined && handled.length > 0) {
@@ -376,7 +382,10 @@ export class DeadJobs {
   #requeue(offsets: readonly number[], due: DueTimes): number {
     const { hasRoom, parking } = this.#owner.schedule()
     const nowMs = this.#deps.clock.wallMs()
-    const end = offsets.findIndex((offset) => due.of(offset) === undefined || (due.of(offset)! > nowMs && !hasRoom))
+    const end = offsets.findIndex(
+      (offset) =>
+        due.of(offset) === undefined || due.gone?.has(offset) === true || (due.of(offset)! > nowMs && !hasRoom)
+    )
     const ranges = offsets.slice(0, end < 0 ? Infinity : end).map((offset) => ({ first: offset, last: offset }))
     // A stale letter can name a job that is running.
     const unfinished = new Set(offsets.filter((offset) => this.#isUnfinished(offset)))
@@ -413,8 +422,8 @@ export class DeadJobs {
     return states.runAt(offset) !== undefined || states.parked.has(offset)
   }
 
-  #isDeleted({ hasCopy, offset }: IndexEntry): boolean {
-    return !hasCopy && offset < this.#owner.logStartOffset()
+  #isDeleted({ hasCopy, offset }: IndexEntry, { gone }: DueTimes): boolean {
+    return hasCopy ? gone?.has(offset) === true : offset < this.#owner.logStartOffset()
   }
 
   /**

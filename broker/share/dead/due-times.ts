@@ -1,19 +1,24 @@
 // Reads the due times of dead jobs before a redrive. A redriven job is not scanned again, so it would run at once.
+// The same read proves that the job still has its record, or a letter that cleanup will not remove meanwhile.
 
 import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { DELAY_MS_MAX } from '../../../src/base/due-time.ts'
 import { ErrorCode, fault, throwIf, WeirError, type Fault } from '../../../src/base/error-code.ts'
 import type { Clock, Timers } from '../../../src/ports.ts'
+import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import type { BatchReader } from '../batch-reader.ts'
 import { recordIn } from '../jobs/job-content.ts'
 import type { ScannedRecord } from '../schedule/admission.ts'
 import { scan, scanRecord } from '../schedule/scanner.ts'
-import type { IndexEntry } from '../share-types.ts'
+import type { IndexEntry, LetterPosition } from '../share-types.ts'
+import { isIn } from './letter-index.ts'
 import { UNAVAILABLE, type LetterSource, type LetterTopics } from './letter-topics.ts'
 
 export interface DueTimeSource extends LetterSource {
   readonly boundary: Timers
   reader(): BatchReader
+  settings(): ShareGroupSettings
+  logStartOffset(): number
   localLogStartOffset(): number
 }
 
@@ -22,6 +27,8 @@ export interface DueTimes {
   of(offset: number): number | undefined
   /** The reasons of the jobs whose due time is beyond any limit. Scheduling one would hold the log forever. */
   readonly problems?: ReadonlyMap<number, string>
+  /** The jobs whose record and copy have both been deleted. */
+  readonly gone?: ReadonlySet<number>
   /** Why some jobs have not been read. */
   readonly fault: Fault
 }
@@ -33,6 +40,11 @@ export const DUE_NOW: DueTimes = { of: () => 0, fault: MORE_TO_READ }
 /** After this long, the remaining jobs are left to the next step of the redrive. */
 const READ_MS = 1_000
 
+/** Makes the jobs that have been read due at once. */
+export function withoutDelays(due: DueTimes): DueTimes {
+  return { ...due, of: (offset) => (due.of(offset) === undefined ? undefined : 0), problems: new Map() }
+}
+
 /** Stops at the first job that cannot be read. */
 export async function readDueTimes(
   { clock, letters }: { readonly clock: Clock; readonly letters: LetterTopics },
@@ -43,6 +55,9 @@ export async function readDueTimes(
   const wanted = new Set(jobs.map(({ offset }) => offset))
   const last = Math.max(...wanted)
   const problems = new Map<number, string>()
+  const gone = new Set<number>()
+  const inLog = new Set<number>()
+  const leased: LetterPosition[] = []
   const delay = { topic: source.topic, maxMs: DELAY_MS_MAX, nowMs: clock.wallMs() }
   const rules = { readsKeys: false, defersDownload: true, delay }
   const add = ({ dueMs, offset, problem }: ScannedRecord) => {
@@ -50,19 +65,31 @@ export async function readDueTimes(
     if (problem !== undefined && dueMs - delay.nowMs >= DELAY_MS_MAX) problems.set(offset, problem)
   }
   const fromLog = async ({ offset }: DeadJob) => {
+    if (offset < source.logStartOffset()) return
     const read = await scan(source.reader(), offset, last, rules)
     if (read.fault?.code === ErrorCode.OFFSET_OUT_OF_RANGE) return
     throwIf(read.fault ?? (read.nextOffset > offset ? undefined : MORE_TO_READ))
-    for (const record of read.records) if (wanted.has(record.offset)) add(record)
+    for (const record of read.records.filter((one) => wanted.has(one.offset))) {
+      add(record)
+      inLog.add(record.offset)
+    }
+  }
+  const readLeased = async (letter: LetterPosition, offset: number) => {
+    if (source.settings().isHoldEnabled && !leased.some((one) => isIn(one, letter) && one.offset <= letter.offset)) {
+      await letters.lease(source.groupId, letter)
+      leased.push(letter)
+    }
+    return letters.read(letter, source, offset)
   }
   const fromLetter = async ({ hasCopy, letter, offset }: DeadJob) => {
     if (hasCopy !== true) return
-    const stored = await letters.read(letter!, source, offset).catch((error: unknown) => {
+    const stored = await readLeased(letter!, offset).catch((error: unknown) => {
       throw error instanceof WeirError ? new WeirError(UNAVAILABLE) : error
     })
     if (stored?.batch !== undefined) add(scanRecord(recordIn(stored.batch, offset)!, rules))
   }
-  const of = (offset: number) => times.get(offset)
+  // A job whose record has been deleted since the read now depends on its letter, which may be gone.
+  const of = (offset: number) => (inLog.has(offset) && offset < source.logStartOffset() ? undefined : times.get(offset))
   const deadlineMs = clock.monotonicMs() + READ_MS
   for (const job of jobs) {
     if (times.has(job.offset)) continue
@@ -72,14 +99,15 @@ export async function readDueTimes(
       if (!times.has(job.offset)) failure = (await read(job).then(() => undefined, toFault)) ?? failure
     }
     if (!times.has(job.offset)) {
-      if (failure !== undefined) return { of, problems, fault: failure }
+      if (failure !== undefined) return { of, gone, problems, fault: failure }
       // It has neither a record nor a copy, so it cannot run.
       times.set(job.offset, 0)
+      if (job.hasCopy === true) gone.add(job.offset)
     }
     if (clock.monotonicMs() > deadlineMs) break
     await yieldToEventLoop(source.boundary)
   }
-  return { of, problems, fault: MORE_TO_READ }
+  return { of, gone, problems, fault: MORE_TO_READ }
 }
 
 export function toFault(error: unknown): Fault {

@@ -14,6 +14,7 @@ import {
   isInternalTopic
 } from '../../../src/metadata/coordinator-topic.ts'
 import { isPurged } from '../../../src/metadata/deleted-topics.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../../src/metadata/image.ts'
 import { partitionOfId } from '../../../src/metadata/partition-of-id.ts'
 import { DEAD_JOBS_TOPIC } from '../../../src/metadata/topic-name.ts'
@@ -70,6 +71,7 @@ export interface StoredLetter {
 
 const TIMEOUT_MS = 5_000
 const CALLER = { principal: NODE, timeoutMs: TIMEOUT_MS + 500 }
+const LEASE_CALLER = { principal: NODE, timeoutMs: 1_000 }
 const FORM_BATCHES = 1
 /** Letters are mostly read in order, so the latest batches are kept. */
 const CACHE = { batches: 8, batchBytes: 512 * 1024 }
@@ -206,6 +208,20 @@ export class LetterTopics {
     if (topic === undefined) return isPurged(this.#deps.image(), topicId) ? Infinity : 0
     const [offset] = await offsetLister(this.#deps.brokerCalls, CALLER)([{ topic, partition }], EARLIEST)
     return typeof offset === 'number' ? offset : 0
+  }
+
+  /** The letters from `offset` on that a read finds after this call stay until a redrive is committed. */
+  async lease(group: string, { offset, partition, topicId }: LetterPosition): Promise<void> {
+    const { brokerCalls } = this.#deps
+    if (isPurged(this.#deps.image(), topicId)) return
+    const request = { topicId, group, letter: { partition, offset } }
+    const send = (id: number) =>
+      brokerCalls.call(id, methods.replica.announceJobs, request, LEASE_CALLER).catch((error: unknown) => {
+        // A broker of an earlier release holds no letters.
+        if (!(error instanceof WeirError) || this.#deps.image().featureLevel >= QUEUE_HOLD_LEVEL) throw error
+      })
+    await Promise.all(this.#locate({ topicId, partition }).isr.map(send))
+    this.#cache = this.#cache.filter((one) => one.topicId !== topicId || one.partition !== partition)
   }
 
   /** Reads the letter of the job at `offset` in `source`. Resolves with undefined if it no longer exists. */

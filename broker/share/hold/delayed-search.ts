@@ -14,7 +14,6 @@ import { hasRecords } from '../batch-reader.ts'
 import { fromLetter } from '../dead/letter-format.ts'
 import { openRecords, type DecodeDependencies } from '../decoded-batch.ts'
 import { readDueTime } from '../schedule/scanner.ts'
-import { firstRemovable } from './job-logs.ts'
 import { ignoreFault } from './queue-table.ts'
 
 export interface DelayedSearchDependencies extends Pick<DecodeDependencies, 'recompress'> {
@@ -24,6 +23,8 @@ export interface DelayedSearchDependencies extends Pick<DecodeDependencies, 'rec
   readonly reads: Semaphore
   /** False once this broker no longer leads the partition. */
   isActive(): boolean
+  /** Limits the search to some offsets. */
+  isSelected?(offset: number): boolean
   onFound(): void
 }
 
@@ -40,7 +41,7 @@ const WAIT_MS = 1_000
 const STEP_BYTES = 512 * 1024
 const HEADER_KEY = Buffer.from(DUE_TIME_HEADER)
 
-/** An instance serves one leader epoch. */
+/** An instance serves at most one leader epoch. */
 export class DelayedSearch {
   readonly #deps: DelayedSearchDependencies
   readonly #hosted: HostedLog
@@ -57,12 +58,6 @@ export class DelayedSearch {
     this.#hosted = hosted
   }
 
-  /** The ascending offsets that are known to have jobs. There may be others between and after them. */
-  get found(): readonly number[] {
-    const offsets = this.abandoned === undefined ? [] : [this.abandoned.first, this.abandoned.end - 1]
-    return this.#dueMs === undefined ? offsets : [...offsets, this.#offset]
-  }
-
   /** `jobsEnd` is the offset from which the log is known to have no jobs. */
   holds(jobsEnd: number): readonly Hold[] {
     const hold = (name: string, offset: number): Hold => ({ kind: 'delayed-job', name, offset, blocks: RECORD_REMOVAL })
@@ -71,11 +66,11 @@ export class DelayedSearch {
     return holds
   }
 
-  /** Searches up to `end`. The jobs before `finishedEnd` have been finished by a queue that no longer exists. */
-  async advance(finishedEnd: number, end: number): Promise<void> {
+  /** Searches up to `end`, and forgets the jobs before `start`. */
+  async advance(start: number, end: number): Promise<void> {
     const { boundary } = this.#deps
     this.#end = Math.max(this.#end, end)
-    this.#running ??= this.#run(Math.max(finishedEnd, firstRemovable(this.#hosted)))
+    this.#running ??= this.#run(start)
       .catch((error: unknown) => boundary.fail(error))
       .finally(() => (this.#running = undefined))
     await withTimeout(boundary, this.#running, WAIT_MS, () => new Error()).catch(noop)
@@ -148,6 +143,7 @@ export class DelayedSearch {
 
   #addJob(offset: number, dueMs: number): void {
     this.#deps.onFound()
+    if (this.#deps.isSelected?.(offset) === false) return
     this.#offset = offset
     if (this.#isAbandoned(dueMs)) {
       const { first = offset, jobs = 0 } = this.abandoned ?? {}

@@ -34,14 +34,23 @@ export function isLetterTopic(image: MetadataImage, name: string): boolean {
 }
 
 /** Returns the offset from which the log is known to have no jobs that need a hold. */
-export function jobsEnd(deps: JobLogDependencies, { log, partition, topicId }: HostedLog): number {
+export function jobsEnd(deps: JobLogDependencies, hosted: HostedLog): number {
+  const { log, topicId } = hosted
   const image = deps.image()
   const topic = image.topics.get(topicId)
   if (topic === undefined) return Infinity
   if (isInternalTopic(image, topic.name) || !topicSetting(image, topicId, 'queue.hold.enable')) return 0
   if (image.featureLevel < JOB_TOPIC_LEVEL) unmarkedEnds.set(log, log.logEndOffset)
   const isMarkKnown = image.featureLevel >= JOB_TOPIC_LEVEL && deps.isMetadataCurrent()
-  if (!isMarkKnown || deps.replicas.jobTopics!.hasJobs(topicId)) return Infinity
+  return isMarkKnown ? markedEnd(deps, hosted) : Infinity
+}
+
+/** Like `jobsEnd`, but with or without holds, and from the marks that this broker has. Infinity means marked. */
+export function markedEnd(deps: JobLogDependencies, { log, partition, topicId }: HostedLog): number {
+  const image = deps.image()
+  const topic = image.topics.get(topicId)
+  if (topic === undefined || isInternalTopic(image, topic.name)) return 0
+  if (deps.replicas.jobTopics!.hasJobs(topicId)) return Infinity
   // Records from a mirror or a backup, or from before an upgrade or a recovery, may not have marked their topic. The
   // current leader has checked what was produced to it, even before the upgrade was finalized.
   const produced = Math.min(topic.firstCheckedEpochs?.[partition] ?? 0, topic.partitions[partition]?.leaderEpoch ?? 0)

@@ -79,7 +79,7 @@ function allLetters(image: MetadataImage, name: string): readonly HeldLetter[] {
 export async function letterHolds(
   topics: Pick<LetterTopics, 'firstPartOf'>,
   { index: partition, log, topicId }: Partition,
-  queues: readonly DelayingQueue[]
+  queues: readonly Pick<DelayingQueue, 'group' | 'letters'>[]
 ): Promise<readonly Hold[]> {
   const holds: Hold[] = []
   for (const [name, entries] of groupByKey(queues, ({ group }) => group)) {

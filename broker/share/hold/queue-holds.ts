@@ -1,28 +1,35 @@
 // Keeps every unfinished job in the log, on every replica. A leader holds from the committed first unfinished offset of
 // each queue, and a follower removes only what its leader has removed. Whatever is unknown is held.
 
-import { noop, Semaphore } from '../../../src/base/async.ts'
+import { Semaphore } from '../../../src/base/async.ts'
 import { throwIf } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
+import { StringMap, StringSet } from '../../../src/base/string-map.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
-import type { AllowCompactionRequest, DelayingQueue } from '../../../src/rpc/messages.ts'
+import type { AllowCompactionRequest, AnnounceJobsRequest, DelayingQueue } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
-import { DELETED_QUEUES } from '../../group/share/deleted-queues.ts'
-import { RECORD_REMOVAL, type Cleanup, type Hold, type RemovedRecords } from '../../log/cleanup/hold.ts'
+import { RECORD_REMOVAL, type Cleanup, type Hold, type Removal } from '../../log/cleanup/hold.ts'
 import type { HoldSource, HostedLog } from '../../log/hosted-log.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { ShareManager } from '../share-manager.ts'
 import { Abandonment, type AbandonmentDependencies } from '../space/abandonment.ts'
-import { prepareLosses } from './compacted-jobs.ts'
-import { DelayedSearch } from './delayed-search.ts'
-import { isLetterTopic, jobsEnd, mayHaveJobs, type JobLogDependencies } from './job-logs.ts'
+import { DelayedSearch, type DelayedSearchDependencies } from './delayed-search.ts'
+import { firstRemovable, isLetterTopic, jobsEnd, markedEnd, mayHaveJobs, type JobLogDependencies } from './job-logs.ts'
 import { letterHolds } from './letter-holds.ts'
-import { CALLER, ignoreFault, QueueTable, type QueueTableDependencies } from './queue-table.ts'
-import { watchTrims } from './trimmed-jobs.ts'
+import { LetterLeases } from './letter-leases.ts'
+import {
+  CALLER,
+  deletedQueuesEnd,
+  finishedEndOf,
+  ignoreFault,
+  isReader,
+  QueueTable,
+  type QueueTableDependencies
+} from './queue-table.ts'
+import { RemovalLosses } from './removal-losses.ts'
 
 export interface QueueHoldsDependencies
   extends AbandonmentDependencies,
@@ -62,6 +69,7 @@ export class QueueHolds implements HoldSource {
   readonly #deps: QueueHoldsDependencies
   readonly #boundary: ErrorBoundary
   readonly #table: QueueTable
+  readonly #leases: LetterLeases
   readonly #reads = new Semaphore(SEARCH_READS)
   readonly #led = new WeakMap<PartitionLeader, LedLog>()
   /** How far the leader of each followed partition has compacted. */
@@ -71,11 +79,12 @@ export class QueueHolds implements HoldSource {
     this.#deps = deps
     this.#boundary = new ErrorBoundary(deps, { task: 'checking the holds of queues' })
     this.#table = new QueueTable(deps)
+    this.#leases = new LetterLeases(deps.clock)
   }
 
   holds(hosted: HostedLog): readonly Hold[] {
-    if (!mayHaveJobs(this.#deps, hosted)) return []
     const replica = this.#deps.replicas.partition(hosted.topicId, hosted.partition)
+    if (!this.#hasHolds(hosted, replica)) return []
     if (replica?.leader === undefined) {
       const cleaned = replica && this.#followed.get(replica)
       const offset = cleaned?.leaderEpoch === replica?.leaderEpoch ? (cleaned?.offset ?? 0) : 0
@@ -90,6 +99,12 @@ export class QueueHolds implements HoldSource {
         ? !led!.report!.unmovedGroups.includes(name)
         : kind === 'unknown-queues' && this.#isMarked(hosted)
     return holds.map((hold) => (isLocal(hold) ? hold : { ...hold, blocks: ['compaction'] }))
+  }
+
+  /** A follower waits even if holds are turned off, because only the leader records losses. */
+  #hasHolds(hosted: HostedLog, replica: Partition | undefined): boolean {
+    if (mayHaveJobs(this.#deps, hosted)) return true
+    return replica?.leader === undefined && markedEnd(this.#deps, hosted) > firstRemovable(hosted)
   }
 
   #isMarked({ topicId }: { readonly topicId: string }): boolean {
@@ -113,7 +128,7 @@ export class QueueHolds implements HoldSource {
     const replica = this.#deps.replicas.partition(hosted.topicId, hosted.partition)
     if (replica === undefined) return
     // An earlier report must not be used if the topic is marked before the deletion.
-    if (!mayHaveJobs(this.#deps, hosted)) return this.#deps.shares.loadedHolds.invalidate(replica)
+    if (!this.#hasHolds(hosted, replica)) return this.#deps.shares.loadedHolds.invalidate(replica)
     const followsSource = cleanup === 'retention' && isMirrored(this.#deps.image().topics.get(hosted.topicId))
     if (followsSource && !this.#isMarked(hosted)) return
     try {
@@ -125,18 +140,24 @@ export class QueueHolds implements HoldSource {
     }
   }
 
-  async prepareRemoval(hosted: HostedLog, removed: RemovedRecords): Promise<() => void> {
+  async prepareRemoval(hosted: HostedLog, removal: Removal): Promise<boolean> {
     const replica = this.#deps.replicas.partition(hosted.topicId, hosted.partition)
-    if (replica?.leader === undefined || !this.#isMarked(hosted)) return noop
+    if (replica?.leader === undefined) return true
     try {
-      // Without holds there is no report, and compaction does not wait for an unavailable coordinator.
-      const listed = mayHaveJobs(this.#deps, hosted)
-        ? this.#led.get(replica.leader)?.report?.listed
-        : await this.#table.queuesOf(hosted.topicId)
-      return await prepareLosses(this.#deps.shares, replica, listed?.filter(isReader) ?? [], removed)
+      return await new RemovalLosses(
+        {
+          ...this.#deps,
+          refreshed: this.#led.get(replica.leader)?.report?.listed,
+          listQueues: () => this.#table.queuesOf(hosted.topicId),
+          createSearch: (scope) => this.#createSearch(hosted, scope)
+        },
+        hosted,
+        replica,
+        removal
+      ).record()
     } catch (error) {
       this.#boundary.fail(error)
-      return noop
+      return false
     }
   }
 
@@ -148,14 +169,16 @@ export class QueueHolds implements HoldSource {
   }
 
   /** Handles another broker's notice that the topic has jobs that this broker may not know of. */
-  onAnnounced(topicId: string): void {
+  onAnnounced({ group, letter, topicId }: AnnounceJobsRequest): void {
     const { replicas, shares } = this.#deps
     const topic = this.#deps.image().topics.get(topicId)
     if (topic === undefined) return
     replicas.jobTopics!.markEventually(topicId)
     for (const index of topic.partitions.keys()) {
       const replica = replicas.partition(topicId, index)
-      if (replica !== undefined) shares.loadedHolds.invalidate(replica)
+      if (replica === undefined || (letter && letter.partition !== index)) continue
+      if (letter) this.#leases.add(replica, group, letter)
+      shares.loadedHolds.invalidate(replica)
     }
   }
 
@@ -176,35 +199,29 @@ export class QueueHolds implements HoldSource {
     led.report = report
     if (report === undefined) return
     led.abandonment.setQueues(report.listed)
-    if (report.needsSearch) await led.search.advance(report.finishedEnd, Math.min(end, jobsEnd(this.#deps, hosted)))
+    const start = Math.max(report.finishedEnd, firstRemovable(hosted))
+    if (report.needsSearch) await led.search.advance(start, Math.min(end, jobsEnd(this.#deps, hosted)))
   }
 
   #lead(hosted: HostedLog, replica: Partition): LedLog {
-    const { clock, recordJobLoss, replicas } = this.#deps
     const { leader } = replica
-    const search = new DelayedSearch(
+    const search = this.#createSearch(hosted, { isActive: () => replica.leader === leader })
+    return { report: undefined, search, abandonment: new Abandonment(this.#deps, replica) }
+  }
+
+  #createSearch(hosted: HostedLog, scope: Pick<DelayedSearchDependencies, 'isActive' | 'isSelected'>): DelayedSearch {
+    const { clock, replicas } = this.#deps
+    return new DelayedSearch(
       {
+        ...scope,
         clock,
         boundary: this.#boundary,
         reads: this.#reads,
         recompress: replicas.recompress,
-        isActive: () => replica.leader === leader,
         onFound: () => replicas.jobTopics!.markEventually(hosted.topicId)
       },
       hosted
     )
-    const abandonment = new Abandonment(this.#deps, replica)
-    // The source of a mirror accounts for the jobs that it deletes.
-    const foundJobs = () =>
-      isMirrored(this.#deps.image().topics.get(hosted.topicId))
-        ? []
-        : search.found.filter((offset) => offset >= abandonment.unreadLostEnd)
-    const fetchUnreadStart = async () => {
-      const report = await this.#fetchReport(replica)
-      return report && (report.needsSearch ? report.finishedEnd : Infinity)
-    }
-    watchTrims({ boundary: this.#boundary, recordJobLoss, foundJobs, fetchUnreadStart }, replica)
-    return { report: undefined, search, abandonment }
   }
 
   async #fetchReport(replica: Partition): Promise<Report | undefined> {
@@ -213,11 +230,14 @@ export class QueueHolds implements HoldSource {
     // These are read first, because a loaded queue may advance before its coordinator has committed that.
     const offsets = new StringMap<number>()
     for (const [group, offset] of loadedHolds.offsetsIn(replica)) offsets.set(group, offset)
+    const leases = this.#leases.of(replica)
     const listed = await this.#table.queuesOf(replica.topicId)
     if (listed === undefined) return undefined
     const queues = listed.filter(isReader)
-    const deleted = listed.filter(({ group }) => group === DELETED_QUEUES)
-    const letters = await letterHolds(this.#deps.shares.letters, replica, listed)
+    const unsubscribed = new StringSet(
+      queues.flatMap(({ group, isUnsubscribed }) => (isUnsubscribed === true ? [group] : []))
+    )
+    const letters = await letterHolds(this.#deps.shares.letters, replica, [...listed, ...leases])
     const lower = async (queue: DelayingQueue) => {
       const committed = await this.#committedOffset(replica, queue)
       offsets.set(queue.group, Math.min(committed, offsets.get(queue.group) ?? Infinity))
@@ -225,13 +245,19 @@ export class QueueHolds implements HoldSource {
     await Promise.all(queues.filter(({ isHoldEnabled }) => isHoldEnabled).map(lower))
     const holds = Array.from(
       offsets,
-      ([name, offset]): Hold => ({ kind: 'queue', name, offset, blocks: RECORD_REMOVAL })
+      ([name, offset]): Hold => ({
+        kind: 'queue',
+        name,
+        offset,
+        blocks: RECORD_REMOVAL,
+        isUnsubscribed: unsubscribed.has(name)
+      })
     )
     return {
       version,
       listed,
       unmovedGroups: queues.filter(({ hasMoved }) => hasMoved !== true).map(({ group }) => group),
-      finishedEnd: Math.max(0, ...deleted.map((queue) => finishedEndOf(replica, queue))),
+      finishedEnd: deletedQueuesEnd(replica, listed),
       holds,
       letters,
       needsSearch: queues.length + holds.length === 0 && !this.#hasOnlyLetters(replica)
@@ -258,14 +284,4 @@ export class QueueHolds implements HoldSource {
   #hasOnlyLetters(replica: Partition): boolean {
     return !this.#isMarked(replica) && isLetterTopic(this.#deps.image(), replica.topic)
   }
-}
-
-function isReader({ group, letters }: DelayingQueue): boolean {
-  return letters.length === 0 && group !== DELETED_QUEUES
-}
-
-/** After an unclean election, new jobs may have taken the offsets of finished ones. */
-function finishedEndOf({ index, log }: Partition, { positions }: DelayingQueue): number {
-  const { firstOffset = 0, leaderEpoch = -1 } = positions[index] ?? {}
-  return Math.min(firstOffset, log.epochs.endOffsetFor(leaderEpoch)?.endOffset ?? log.logEndOffset)
 }

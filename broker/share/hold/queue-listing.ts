@@ -54,7 +54,7 @@ export async function describeQueues(
 ): Promise<readonly DelayingQueue[]> {
   const pace = pacer(deps.timers)
   const queues: DelayingQueue[] = []
-  for (const { group, isIdle = false, records, topicId } of stored) {
+  for (const { group, isIdle = false, isUnsubscribed = false, records, topicId } of stored) {
     const states = await pace(records, stateOf, (record) => 1 + (record?.state.length ?? 0) / STATE_BYTES_PER_ITEM)
     // A state that cannot be decoded may be a worker's.
     const isWorkerQueue =
@@ -80,6 +80,7 @@ export async function describeQueues(
       letters: [],
       isHoldEnabled: isHoldEnabled && group !== DELETED_QUEUES,
       isIdle,
+      isUnsubscribed,
       hasMoved
     })
   }

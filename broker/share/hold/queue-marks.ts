@@ -1,4 +1,4 @@
-// Marks the topics of the holding queues that this broker coordinates. A leader does so only for a queue that it has
+// Marks the topics of the queues that this broker coordinates. A leader does so only for a queue that it has
 // loaded, which an idle queue may never be.
 
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
@@ -28,7 +28,7 @@ export class QueueMarks {
     this.#boundary = new ErrorBoundary(deps, { task: 'marking the topics of queues' })
   }
 
-  /** Call this when the feature level or the settings of a group have changed. The first call starts the checks. */
+  /** Call this when a group may have become a queue, as by a setting or a mirror. The first call starts the checks. */
   checkSoon(): void {
     this.#nextDelayMs = 0
     if (!this.#isChecking) this.#schedule()
@@ -36,7 +36,7 @@ export class QueueMarks {
 
   /** A reset can create a hold or lower one, which the replicas must know before their next deletion. */
   async onReset(topics: readonly StoredTopic[]): Promise<void> {
-    await Promise.all((await this.#heldTopics(topics)).map((topicId) => announceJobs(this.#deps, topicId)))
+    await Promise.all((await this.#jobTopics(topics)).map((topicId) => announceJobs(this.#deps, topicId)))
   }
 
   close(): void {
@@ -60,12 +60,12 @@ export class QueueMarks {
   async #check(): Promise<void> {
     const jobTopics = this.#deps.replicas.jobTopics!
     const unmarked = this.#deps.groups.listShareTopics((topicId) => jobTopics.needsMark(topicId))
-    if (unmarked.ok) for (const topicId of await this.#heldTopics(unmarked.value)) jobTopics.markEventually(topicId)
+    if (unmarked.ok) for (const topicId of await this.#jobTopics(unmarked.value)) jobTopics.markEventually(topicId)
   }
 
-  async #heldTopics(topics: readonly StoredTopic[]): Promise<readonly string[]> {
+  async #jobTopics(topics: readonly StoredTopic[]): Promise<readonly string[]> {
     const queues = await describeQueues(this.#deps, topics)
-    return queues.filter(({ isHoldEnabled }) => isHoldEnabled).map(({ topicId }) => topicId)
+    return queues.map(({ topicId }) => topicId)
   }
 }
 
@@ -82,7 +82,9 @@ export async function announceJobs(
   )
   const responses = await Promise.all(
     Array.from(brokers, (id) =>
-      deps.brokerCalls.call(id, methods.replica.announceJobs, { topicId }, CALLER).catch(ignoreFault)
+      deps.brokerCalls
+        .call(id, methods.replica.announceJobs, { topicId, letter: null, group: '' }, CALLER)
+        .catch(ignoreFault)
     )
   )
   return !responses.includes(undefined)

@@ -11,6 +11,8 @@ import type { Ports } from '../../../src/ports.ts'
 import type { DelayingQueue } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
+import { DELETED_QUEUES } from '../../group/share/deleted-queues.ts'
+import type { Partition } from '../../replica/partition.ts'
 
 export interface QueueTableDependencies extends Pick<Ports, 'clock' | 'timers'> {
   readonly brokerCalls: BrokerCalls
@@ -68,4 +70,20 @@ export class QueueTable {
 
 export function ignoreFault(error: unknown): undefined {
   if (!(error instanceof WeirError)) throw error
+}
+
+export function isReader({ group, letters }: DelayingQueue): boolean {
+  return letters.length === 0 && group !== DELETED_QUEUES
+}
+
+/** After an unclean election, new jobs may have taken the offsets of finished ones. */
+export function finishedEndOf({ index, log }: Partition, { positions }: DelayingQueue): number {
+  const { firstOffset = 0, leaderEpoch = -1 } = positions[index] ?? {}
+  return Math.min(firstOffset, log.epochs.endOffsetFor(leaderEpoch)?.endOffset ?? log.logEndOffset)
+}
+
+/** Returns the offset before which a deleted queue has finished the jobs. */
+export function deletedQueuesEnd(replica: Partition, listed: readonly DelayingQueue[]): number {
+  const deleted = listed.filter(({ group }) => group === DELETED_QUEUES)
+  return Math.max(0, ...deleted.map((queue) => finishedEndOf(replica, queue)))
 }

@@ -10,14 +10,15 @@ import { findEntry, type JobView } from './job-view.ts'
 
 const SCAN_MS = 2_000
 
-export function retryShareJob(view: JobView, offset: number): Promise<JobState | undefined> {
+export async function retryShareJob(view: JobView, offset: number): Promise<JobState | undefined> {
+  const due = await view.dead.prepareRetry(offset)
   return change(view, offset, (state) => {
     if (!canRetryJob(state))
       throw invalidState(`the job is ${state}`, 'only a scheduled, retrying or dead job can be retried')
     if (state !== 'dead') return view.schedule.jobs.retry(offset)
     if (!view.dead.has(offset))
       throw invalidState('the dead letter of the job is not written yet', 'try again, or run `weir explain queue`')
-    throwIf(view.dead.retry(offset))
+    throwIf(view.dead.retry(offset, due))
   })
 }
 

@@ -117,7 +117,8 @@ export async function inspectQueues(
             state.losses !== undefined ||
             totalsOf(state, PageKind.redriven) !== undefined ||
             (members.length > 0 && needsLeader(deps, group, state))),
-        isHolding: deps.settingsOf(group, isForWorkers ?? isUnclaimed ?? state?.isWorkerQueue).isHoldEnabled,
+        recordsLosses:
+          (isForWorkers ?? isUnclaimed ?? state?.isWorkerQueue) === true || deps.settingsOf(group).isHoldEnabled,
         refresh: members.length === 0 && needsLeader(deps, group, state)
       })
     )

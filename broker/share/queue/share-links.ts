@@ -121,7 +121,7 @@ async function inspect(
   const id = { topicId: partition.topicId, partition: partition.index }
   // Only a loaded queue records the loss of its deleted jobs.
   const hasLostJobs =
-    share.isHolding === true && share.startOffset >= 0 && share.startOffset < partition.log.logStartOffset
+    share.recordsLosses === true && share.startOffset >= 0 && share.startOffset < partition.log.logStartOffset
   if (share.resume || hasLostJobs) deps.shares.resume(share.group, id)
   const forecast = await forecastLog(deps.timers, partition.log, bucketWaitMs())
   const status = isCurrent ? deps.shares.statusOf(share.group, id) : undefined

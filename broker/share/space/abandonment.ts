@@ -40,18 +40,13 @@ export class Abandonment {
     this.#lostEnds.set(NO_QUEUE, 0)
   }
 
-  /** An idle queue is not paused, and has had no member for offsets.retention.minutes. */
+  /** An idle queue is not paused, and has had no member in the topic for offsets.retention.minutes. */
   setQueues(listed: readonly DelayingQueue[]): void {
     this.#idle = new StringMap()
     this.#idle.set(NO_QUEUE, [])
     for (const [group, entries] of groupByKey(listed, (one) => one.group))
       if (entries.every(({ isIdle }) => isIdle === true)) this.#idle.set(group, entries)
     for (const group of [...this.#lostEnds.keys()]) if (!this.#idle.has(group)) this.#lostEnds.delete(group)
-  }
-
-  /** The offset before which the loss of the jobs that no queue has read is committed. */
-  get unreadLostEnd(): number {
-    return this.#lostEnds.get(NO_QUEUE)!
   }
 
   withoutLost(holds: readonly Hold[]): readonly Hold[] {

@@ -16,8 +16,8 @@ export function heldTopicName(topic: string): string {
   return topic === '' ? 'a topic that this user may not describe' : `topic ${topic}`
 }
 
-export function rejectionWarning(topic: string): HoldWarning {
-  const text = `${heldTopicName(topic)} rejects writes, because it keeps records for unfinished jobs while a broker is low on disk space`
+export function rejectionWarning(topic: string, cause = ''): HoldWarning {
+  const text = `${heldTopicName(topic)} rejects writes, because it keeps records for unfinished jobs while a broker is low on disk space${cause}`
   return { code: 'hold-rejects-writes', topic, text }
 }
 
@@ -26,7 +26,9 @@ export function holdWarnings(probes: readonly NodeProbe[]): HoldWarning[] {
   const reports = probes.flatMap(({ id, node }) => (node?.heldTopics ?? []).map((held) => ({ ...held, id })))
   return [...groupByKey(reports, ({ topic }) => topic)].flatMap(([topic, all]): HoldWarning[] => {
     const find = (wanted: string) => all.find(({ warning }) => warning === wanted)
-    if (find('rejecting') !== undefined) return [rejectionWarning(topic)]
+    const unread = all.flatMap(({ holds }) => holds).find(({ unsubscribed }) => unsubscribed)
+    const cause = unread === undefined ? '' : ` (the workers of queue ${unread.group} no longer subscribe to it)`
+    if (find('rejecting') !== undefined) return [rejectionWarning(topic, cause)]
     const report = find('large') ?? find('unknown')
     if (report === undefined) return []
     const kept = `${heldTopicName(topic)} keeps ${bytesText(report.jobBytes)} on broker ${report.id}`
@@ -35,7 +37,7 @@ export function holdWarnings(probes: readonly NodeProbe[]): HoldWarning[] {
           {
             code: 'hold-large',
             topic,
-            text: `${kept} for unfinished jobs, and will reject writes if the disk gets low on space`
+            text: `${kept} for unfinished jobs, and will reject writes if the disk gets low on space${cause}`
           }
         ]
       : [

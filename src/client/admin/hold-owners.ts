@@ -1,7 +1,8 @@
 // Says who owns each kind of hold, and how to release it. Previews, `explain` and the console all print these texts.
 
 import { bytesText } from '../../base/quantities.ts'
-import { command } from '../../base/shell-word.ts'
+import { command, shellWord } from '../../base/shell-word.ts'
+import type { CleanupHold as ReportedHold } from '../../rpc/messages.ts'
 import { heldTopicName } from './health-holds.ts'
 import type { CleanupHold } from './hold-types.ts'
 
@@ -48,11 +49,18 @@ function turnOff(topic: string): string {
   return `To let cleanup delete unfinished jobs, run ${command('topic alter', topic || 'TOPIC', '--set queue.hold.enable=false')}. Below feature level 4, trim the topic instead.`
 }
 
-export function describeHold(
-  topic: string,
-  { group, kind, sizeBytes }: Pick<CleanupHold, 'group' | 'kind' | 'sizeBytes'>
-): CleanupHold {
-  const [owner, nextStep] = OWNERS[kind]?.(topic, group) ?? [`A hold of kind ${kind}`, CHECK_HEALTH]
+const unsubscribedQueue: Owner = (topic, group) => [
+  `Queue ${group}, whose workers no longer subscribe to the topic,`,
+  "Start a worker for the topic. To give up its jobs instead, stop the queue's workers and run Kafka's " +
+    `\`kafka-share-groups --bootstrap-server BROKER --delete-offsets --group ${shellWord(group)} --topic ${topic || 'TOPIC'}\`. ` +
+    turnOff(topic)
+]
+
+export function describeHold(topic: string, hold: Omit<ReportedHold, 'localBytes'>): CleanupHold {
+  const { group, kind, sizeBytes } = hold
+  const unsubscribed = hold.unsubscribed === true
+  const describe = unsubscribed ? unsubscribedQueue : OWNERS[kind]
+  const [owner, nextStep] = describe?.(topic, group) ?? [`A hold of kind ${kind}`, CHECK_HEALTH]
   const message = `${owner} keeps ${bytesText(sizeBytes)} of ${heldTopicName(topic)} from being deleted or compacted.`
-  return { kind, group, sizeBytes, message, nextStep }
+  return { kind, group, ...(unsubscribed && { unsubscribed }), sizeBytes, message, nextStep }
 }

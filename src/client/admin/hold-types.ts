@@ -9,6 +9,8 @@ export interface CleanupHold {
   readonly kind: string
   /** For a queue that the caller may describe, its name. Otherwise empty. */
   readonly group: string
+  /** Set if the queue has members, and none of them subscribes to the topic. */
+  readonly unsubscribed?: true
   /** The size in both tiers, counting one replica of each partition. */
   readonly sizeBytes: number
   /** A sentence that says who keeps how much. The wording may change. */

@@ -49,13 +49,13 @@ export type DataLossSelection =
  */
 export interface JobLoss extends TopicPartition {
   readonly topicId: string
-  /** The queue. Empty for delayed jobs that no queue has read. */
+  /** The queue. Empty for delayed jobs that no queue has read, and if the cause is `unchecked`. */
   readonly group: string
   /** The first lost offset. */
   readonly fromOffset: number
   /** The offset after the last lost one. The range can also include jobs that were not lost. */
   readonly toOffset: number
-  /** `abandoned`, `deleted`, `compacted` or `letter-deleted`. */
+  /** `abandoned`, `deleted`, `compacted`, `letter-deleted` or `unchecked`. */
   readonly cause: string
   readonly acknowledged: boolean
 }

@@ -29,7 +29,7 @@ export function assessTopicHolds(
 }
 
 export function assessQueueHolds(
-  { group, partitions, topics }: QueueDescription,
+  { group, partitions, topics, workers }: QueueDescription,
   health: HealthReport | undefined
 ): Finding[] {
   const held = groupBy(
@@ -38,8 +38,9 @@ export function assessQueueHolds(
   ).map((same) => {
     const { topic } = same[0]!
     const sizeBytes = same.reduce((sum, { heldBytes = 0 }) => sum + heldBytes, 0)
+    const unsubscribed = workers.length > 0 && !workers.some((worker) => worker.topics.includes(topic))
     return {
-      ...holdFinding(topic, describeHold(topic, { kind: 'queue', group, sizeBytes })),
+      ...holdFinding(topic, describeHold(topic, { kind: 'queue', group, sizeBytes, unsubscribed })),
       partitions: same.map(({ partition }) => partition)
     }
   })

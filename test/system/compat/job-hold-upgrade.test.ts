@@ -1,4 +1,4 @@
-// Tests that retention spares the jobs of an earlier release's idle queue, from before the upgrade is complete.
+// Tests that retention spares the jobs of an earlier release's idle queue, in a mirror and during an upgrade.
 
 import { expect } from 'chai'
 
@@ -34,6 +34,23 @@ for (const [name, upgradedBrokers] of [
       await cluster?.close()
     })
 
+    it('stay in a promoted mirror until they have run', async () => {
+      const standby = await LocalCluster.start({ controllers: 1, brokers: 2, port: 'free' })
+      try {
+        await using target = await connect({ bootstrap: standby.bootstrap, timeoutMs: WAIT_MS })
+        const { admin } = target
+        await admin.createMirror({ name: 'm', source: { bootstrap: cluster.kafkaBootstrap } })
+        await admin.waitForMirror('m', { timeoutMs: WAIT_MS })
+        await admin.promoteMirror('m')
+        await admin.alterConfigs({ scope: 'broker', name: '' }, { set: { 'log.retention.check.interval.ms': '100' } })
+        await admin.alterConfigs({ scope: 'topic', name: 'jobs' }, { set: { 'retention.ms': '1' } })
+        await expectKept(target)
+        await expectRun(target)
+      } finally {
+        await standby.close()
+      }
+    })
+
     it('stay on every replica during the upgrade, and are deleted once they have run', async () => {
       const { admin } = weir
       const { leader } = (await admin.describeTopic('jobs')).partitions[0]!
@@ -51,14 +68,17 @@ for (const [name, upgradedBrokers] of [
       await expectKept(weir)
       const settings = await admin.describeConfigs({ scope: 'group', name: QUEUE.group })
       expect(settings.find(({ key }) => key === 'share.hold.enable')?.value).to.equal('true')
-
-      const jobs: string[] = []
-      const worker = weir.worker(QUEUE, (job) => jobs.push(job.text()))
-      await untilStart(weir, 'jobs', 2)
-      await worker.close()
-      expect(jobs).to.deep.equal(['ready'])
+      await expectRun(weir)
     })
   })
+}
+
+async function expectRun(weir: Weir): Promise<void> {
+  const jobs: string[] = []
+  const worker = weir.worker(QUEUE, (job) => jobs.push(job.text()))
+  await untilStart(weir, 'jobs', 2)
+  await worker.close()
+  expect(jobs).to.deep.equal(['ready'])
 }
 
 async function leaveIdleQueue(weir: Weir): Promise<void> {

@@ -159,6 +159,28 @@ describe('an abandoned queue', () => {
       expect((await weir.admin.describeHealth()).notices).to.equal(undefined)
     }))
 
+  it('includes a topic that its workers no longer read, however often they restart', () =>
+    jobScenario(1, async (scenario) => {
+      const { weir, work, world } = scenario
+      const topic = await withBacklog(scenario)
+      const worker = work({ topics: ['t'] })
+      await topic.fillDisks()
+      await world.sleep(IDLE_MS / 2)
+      for (const subject of [{ topic: 'jobs' }, { queue: 'q' }]) {
+        const held = (await weir.admin.explain(subject)).findings.find(({ code }) => code === 'records-held')!
+        expect(held.message).to.include('no longer subscribe')
+        expect(held.nextStep).to.include('--delete-offsets --group q --topic jobs')
+      }
+      expect((await weir.admin.describeHealth()).problems.map(({ message }) => message).join()).to.include(
+        'queue q no longer subscribe'
+      )
+      expect(await topic.losses()).to.deep.equal([])
+      await worker.close()
+      work({ topics: ['t'] })
+      await world.sleep(IDLE_MS / 2 + 5_000)
+      expect(await topic.losses()).to.deep.equal([`q abandoned 0-${BACKLOG}`])
+    }))
+
   it('includes delayed jobs that no queue has read for 30 days', () =>
     jobScenario(1, async (scenario) => {
       const topic = await withBacklog(scenario, { delayMs: 1_000, hasQueue: false })

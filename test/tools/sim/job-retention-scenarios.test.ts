@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import type { ShareManager } from '../../../broker/share/share-manager.ts'
 import { dueTimeHeader } from '../../../src/base/due-time.ts'
 import { NODE } from '../../../src/base/principal.ts'
 import { topicByName } from '../../../src/metadata/image.ts'
@@ -538,6 +539,94 @@ describe('the loss of unread jobs', () => {
       }))
   }
 
+  type Topic = Awaited<ReturnType<typeof withTopic>>
+  const withoutHolds = (cleanup: 'expire' | 'compact') => async (_scenario: JobScenario, topic: Topic) => {
+    await topic.configure({ 'queue.hold.enable': 'false' })
+    await topic[cleanup]()
+    await topic.checkEvery(100)
+  }
+  const REMOVALS = [
+    ['a trim', 'deleted', ({ weir }: JobScenario) => weir.admin.trimPartition(JOBS, 'end')],
+    ['retention', 'deleted', withoutHolds('expire')],
+    ['compaction', 'compacted', withoutHolds('compact')]
+  ] as const
+  for (const [name, cause, remove] of REMOVALS) {
+    it(`is recorded before ${name} removes a delayed job that no leader has seen`, () =>
+      jobScenario(1, async (scenario) => {
+        const topic = await withTopic(scenario)
+        await scenario.send(1)
+        await topic.schedule(['a'])
+        await topic.changeLeader()
+        await remove(scenario, topic)
+        expect(await losses(scenario)).to.deep.equal([`:${cause} 1-2`])
+      }))
+
+    it(`is recorded before ${name} passes a queue without a position`, () =>
+      jobScenario(1, async (scenario) => {
+        const topic = await withIdleQueue(scenario)
+        for (const { broker } of scenario.cluster.brokers)
+          await broker!.groups.resetShareStates('q', [{ ...JOBS, offset: -1 }], NODE)
+        await scenario.send(1)
+        await remove(scenario, topic)
+        expect(await losses(scenario)).to.deep.equal([`q:${cause} 0-2`])
+      }))
+
+    it(`is recorded before ${name} continues without a coordinator`, () =>
+      jobScenario(1, async (scenario) => {
+        const topic = await withIdleQueue(scenario)
+        await scenario.send(1)
+        await loseCoordinator(scenario, topic.leader())
+        await remove(scenario, topic)
+        await scenario.world.sleep(10_000)
+        expect(await topic.remaining()).not.to.include('1')
+        expect(await losses(scenario)).to.include(':unchecked 0-2')
+      }))
+  }
+
+  it('is recorded before a trim, which fails without a controller', () =>
+    jobScenario(1, async (scenario) => {
+      const topic = await withTopic(scenario)
+      await topic.schedule(['a'])
+      for (const node of scenario.cluster.controllers) node.kill()
+      expect(await scenario.weir.admin.trimPartition(JOBS, 1).catch(String)).to.include('nothing was deleted')
+      expect(await topic.remaining()).to.deep.equal(['a'])
+    }))
+
+  it('is recorded before a follower compacts without holds', () =>
+    jobScenario(1, async (scenario) => {
+      const topic = await withIdleQueue(scenario)
+      await scenario.send(1)
+      await topic.configure({ 'queue.hold.enable': 'false' })
+      await topic.compact()
+      for (const { id } of scenario.cluster.brokers) if (id !== topic.leader()) await topic.checkEvery(100, String(id))
+      await topic.changeLeader()
+      expect(await losses(scenario)).to.deep.equal(['q:compacted 1-2'])
+    }))
+
+  it('is recorded before compaction removes one between finished jobs', () =>
+    jobScenario(1, async (scenario) => {
+      const topic = await withTopic(scenario)
+      scenario.work({}, (job) => job.offset % 2 === 1 && job.offset < 4 && job.defer(HOUR_MS))
+      for (const key of ['a', 'kept', 'a', 'a', 'a', 'a']) await scenario.send(1, key)
+      await scenario.untilStarted(6)
+      await withoutHolds('compact')(scenario, topic)
+      expect(await losses(scenario)).to.deep.equal(['q:compacted 3-5'])
+    }))
+
+  for (const cleanup of ['expire', 'compact'] as const) {
+    it(`is recorded before any worker starts, if they ${cleanup} in a queue that has never held`, () =>
+      jobScenario(1, async (scenario) => {
+        const topic = await withTopic(scenario)
+        await scenario.alter({ 'share.hold.enable': 'false' })
+        await scenario.weir.admin.resetQueue('q', 'start', { partitions: [JOBS], execute: true })
+        await scenario.send(1)
+        await topic[cleanup]()
+        await topic.checkEvery(100)
+        await scenario.world.sleep(20_000)
+        expect(await losses(scenario)).to.deep.equal([`q:${cleanup === 'expire' ? 'deleted' : 'compacted'} 0-1`])
+      }))
+  }
+
   it('does not include finished jobs, markers, aborted records, or gaps from before a start or a reset', () =>
     jobScenario(1, async (scenario) => {
       const { weir, work } = scenario
@@ -578,6 +667,55 @@ describe('the loss of unread jobs', () => {
         expect(await losses(scenario)).to.deep.equal(job === 'finished' ? [] : [':deleted 1-2'])
       }))
   }
+})
+
+describe('a dead job whose only copy is its letter', () => {
+  const LETTERS = { topic: 'letters', partition: 0 }
+
+  async function withDeadJob(scenario: JobScenario) {
+    const { admin } = scenario.weir
+    const topic = await withTopic(scenario)
+    await admin.createTopic({ name: LETTERS.topic, partitions: 1 })
+    await scenario.alter({ 'errors.deadletterqueue.topic.name': LETTERS.topic })
+    const worker = scenario.work({}, (job) => job.reject('bad'))
+    await scenario.send(1)
+    await scenario.untilStarted(1)
+    await worker.close()
+    await scenario.world.sleep(500)
+    await admin.trimPartition(JOBS, 'end')
+    return topic
+  }
+
+  it('survives a cleanup in the middle of its redrive', () =>
+    jobScenario(1, async (scenario) => {
+      const { cluster, weir, world } = scenario
+      const topic = await withDeadJob(scenario)
+      const { letters } = cluster.node(`b${topic.leader()}`).broker!.shares as ShareManager
+      const read = letters.read.bind(letters)
+      letters.read = async (...args) => {
+        letters.read = read
+        const letter = await read(...args)
+        await weir.admin.alterConfigs({ scope: 'topic', name: LETTERS.topic }, { set: { 'retention.ms': '1' } })
+        await world.sleep(500)
+        return letter
+      }
+      await topic.checkEvery(100)
+      expect((await weir.admin.redriveQueue('q')).redriven).to.equal(1)
+      await topic.changeLeader()
+      expect(await runJobs(scenario)).to.deep.equal(['0'])
+      await world.sleep(20_000)
+      expect((await weir.admin.offsets(LETTERS.topic, 'start'))[0]!.offset).to.equal(1)
+    }))
+
+  it('cannot be retried once the letter is gone, although it is still listed and cached', () =>
+    jobScenario(1, async (scenario) => {
+      const { admin } = scenario.weir
+      const job = { ...JOBS, offset: 0 }
+      await withDeadJob(scenario)
+      await admin.describeJob('q', job)
+      await admin.trimPartition(LETTERS, 'end')
+      expect(await admin.retryJob('q', job).then(() => 'retried', String)).to.include('was deleted')
+    }))
 })
 
 describe('a delayed job that was appended to an unmarked topic', () => {

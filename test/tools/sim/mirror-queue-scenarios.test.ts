@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { NODE } from '../../../src/base/principal.ts'
 import { mirrorScenario, type MirrorScenario } from './mirror-scenario.ts'
 
 const WAIT = { timeoutMs: 60_000 }
@@ -97,6 +98,20 @@ describe('simulated mirrors: queues', () => {
         expect((await admin.offsets('t', 'start'))[0]!.offset).to.equal(0)
       }
     ))
+
+  it('hold nothing if the source describes them as Kafka share groups', () =>
+    mirrorScenario({ target: { brokerConfig: { 'log.retention.check.interval.ms': '1000' } } }, async (scenario) => {
+      const { source, target, until } = scenario
+      const { admin } = target.weir
+      await mirrorJobs(scenario)
+      await source.weir.admin.resetQueue('drained', 'end', { partitions: [{ topic: 't' }], execute: true })
+      const position = { topic: 't', partition: 0, offset: 0 }
+      for (const { broker } of source.cluster.brokers) await broker!.groups.resetShareStates('q', [position], NODE)
+      await admin.promoteMirror('m')
+      expect((await admin.describeQueue('q')).ready).to.equal(3)
+      await admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'retention.ms': '1' } })
+      await until(async () => (await admin.offsets('t', 'start'))[0]!.offset === 3)
+    }))
 
   it("follow the source's log start, except where a local queue has unfinished jobs", () =>
     mirrorScenario({}, async (scenario) => {

@@ -35,7 +35,7 @@ export class MemoryLetters {
     createInternalTopic: () => Promise.resolve(void this.configs.set('cleanup.policy', 'delete')),
     image: this.image,
     brokerCalls: {
-      call: (_leader: number, _method: unknown, { partitions }: { partitions: Item[] }) =>
+      call: (_leader: number, _method: unknown, { partitions = [] }: { partitions?: Item[] }) =>
         Promise.resolve({ partitions: partitions.map((item) => this.#produceOrFetch(item)) }),
       callLeaders: (_method: unknown, items: Item[]) =>
         Promise.resolve(

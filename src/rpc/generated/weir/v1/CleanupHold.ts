@@ -7,6 +7,8 @@ export interface CleanupHold {
   'group'?: (string);
   'sizeBytes'?: (number | string | Long);
   'localBytes'?: (number | string | Long);
+  'unsubscribed'?: (boolean);
+  '_unsubscribed'?: "unsubscribed";
 }
 
 export interface CleanupHold__Output {
@@ -14,4 +16,6 @@ export interface CleanupHold__Output {
   'group': (string);
   'sizeBytes': (number);
   'localBytes': (number);
+  'unsubscribed'?: (boolean);
+  '_unsubscribed'?: "unsubscribed";
 }

@@ -11,9 +11,11 @@ export interface DelayingQueue {
   'isHoldEnabled'?: (boolean);
   'isIdle'?: (boolean);
   'hasMoved'?: (boolean);
+  'isUnsubscribed'?: (boolean);
   'letters'?: (_weir_v1_HeldLetter)[];
   '_isIdle'?: "isIdle";
   '_hasMoved'?: "hasMoved";
+  '_isUnsubscribed'?: "isUnsubscribed";
 }
 
 export interface DelayingQueue__Output {
@@ -24,7 +26,9 @@ export interface DelayingQueue__Output {
   'isHoldEnabled': (boolean);
   'isIdle'?: (boolean);
   'hasMoved'?: (boolean);
+  'isUnsubscribed'?: (boolean);
   'letters': (_weir_v1_HeldLetter__Output)[];
   '_isIdle'?: "isIdle";
   '_hasMoved'?: "hasMoved";
+  '_isUnsubscribed'?: "isUnsubscribed";
 }

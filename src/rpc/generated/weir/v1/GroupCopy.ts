@@ -7,6 +7,8 @@ export interface GroupCopy {
   'isQueue'?: (boolean);
   'coordinatorEpoch'?: (number);
   'topics'?: (_weir_v1_GroupCopyTopic)[];
+  'isKafkaGroup'?: (boolean);
+  '_isKafkaGroup'?: "isKafkaGroup";
 }
 
 export interface GroupCopy__Output {
@@ -14,4 +16,6 @@ export interface GroupCopy__Output {
   'isQueue': (boolean);
   'coordinatorEpoch': (number);
   'topics': (_weir_v1_GroupCopyTopic__Output)[];
+  'isKafkaGroup'?: (boolean);
+  '_isKafkaGroup'?: "isKafkaGroup";
 }

@@ -11,10 +11,10 @@ export interface InspectedShare {
   'resume'?: (boolean);
   'refresh'?: (boolean);
   'countBefore'?: (number | string | Long);
-  'isHolding'?: (boolean);
+  'recordsLosses'?: (boolean);
   '_refresh'?: "refresh";
   '_countBefore'?: "countBefore";
-  '_isHolding'?: "isHolding";
+  '_recordsLosses'?: "recordsLosses";
 }
 
 export interface InspectedShare__Output {
@@ -26,8 +26,8 @@ export interface InspectedShare__Output {
   'resume': (boolean);
   'refresh'?: (boolean);
   'countBefore'?: (number);
-  'isHolding'?: (boolean);
+  'recordsLosses'?: (boolean);
   '_refresh'?: "refresh";
   '_countBefore'?: "countBefore";
-  '_isHolding'?: "isHolding";
+  '_recordsLosses'?: "recordsLosses";
 }
