@@ -1,4 +1,9 @@
-// Tests that retention spares the jobs of an earlier release's idle queue, in a mirror and during an upgrade.
+// Tests that retention spares the jobs of an earlier release's idle queue, in a mirror, an upgrade and a restore.
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 
 import { expect } from 'chai'
 
@@ -72,6 +77,51 @@ for (const [name, upgradedBrokers] of [
     })
   })
 }
+
+describe('expired jobs in a bucket of release 0.4 @slow', () => {
+  it('stay in the restored cluster until they have run', async function () {
+    const built = await buildEarlierRelease(EARLIER_RELEASES.find(({ name }) => name === '0.4')!)
+    if ('missing' in built) return skip(this, built.missing)
+    const directory = mkdtempSync(join(tmpdir(), 'weir-bucket-'))
+    const url = pathToFileURL(directory).href
+    const use = async (options: { readonly release?: string }, act: (weir: Weir) => Promise<void>) => {
+      const cluster = await LocalCluster.start({
+        controllers: 1,
+        brokers: 2,
+        port: 'free',
+        bucket: { url },
+        ...options
+      })
+      try {
+        await using weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: WAIT_MS })
+        await act(weir)
+      } finally {
+        await cluster.close()
+      }
+    }
+    try {
+      await use({ release: built.directory }, async (weir) => {
+        await leaveIdleQueue(weir)
+        const sentMs = Date.now()
+        await until(async () => {
+          const { newest } = await weir.admin.describeBackup()
+          return (newest?.timeMs ?? 0) > sentMs ? undefined : 'no newer restore point'
+        }, WAIT_MS)
+      })
+      await use({}, async (weir) => {
+        const { admin } = weir
+        await admin.restoreCluster({ from: url })
+        await admin.waitForRestore({ timeoutMs: WAIT_MS })
+        await admin.alterConfigs({ scope: 'topic', name: 'jobs' }, { set: { 'retention.ms': '1' } })
+        await admin.alterConfigs({ scope: 'broker', name: '' }, { unset: ['log.cleanup.paused'] })
+        await expectKept(weir)
+        await expectRun(weir)
+      })
+    } finally {
+      rmSync(directory, { recursive: true, force: true })
+    }
+  })
+})
 
 async function expectRun(weir: Weir): Promise<void> {
   const jobs: string[] = []
