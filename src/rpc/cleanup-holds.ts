@@ -23,7 +23,7 @@ export function mergeOverlapping(holds: readonly CleanupHold[]): CleanupHold[] {
 function merge(holds: readonly CleanupHold[], combine: (a: number, b: number) => number): CleanupHold[] {
   return Array.from(groupByKey(holds, ({ group, kind }) => `${kind} ${group}`).values(), (same) =>
     same.reduce((a, b) => ({
-      ...a,
+      ...same[0]!,
       sizeBytes: combine(a.sizeBytes, b.sizeBytes),
       localBytes: combine(a.localBytes, b.localBytes)
     }))

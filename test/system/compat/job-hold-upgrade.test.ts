@@ -90,6 +90,7 @@ describe('expired jobs in a bucket of release 0.4 @slow', () => {
         brokers: 2,
         port: 'free',
         bucket: { url },
+        brokerConfig: { 'remote.upload.interval.ms': '1000' },
         ...options
       })
       try {
