@@ -2,8 +2,16 @@
 
 import { sleep } from '../../src/base/async.ts'
 import { ErrorCode, ok, type Result } from '../../src/base/error-code.ts'
+import type { DataLoss } from '../../src/metadata/data-loss.ts'
 import type { Clock, Logger, Timers } from '../../src/ports.ts'
-import { decodeDeliveryState, stateStartingAt, type DeliveryState } from '../group/share/delivery-state.ts'
+import {
+  decodeDeliveryState,
+  PageKind,
+  startOffsetOf,
+  stateStartingAt,
+  totalsOf,
+  type DeliveryState
+} from '../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../group/share/share-settings.ts'
 import { EARLIEST, LATEST, lookUpOffset } from '../replica/fetch/list-offsets.ts'
 import type { Partition } from '../replica/partition.ts'
@@ -15,6 +23,12 @@ export interface InitialStateDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
+  /** The losses of the coordinator's partition. */
+  readonly stateLosses: readonly DataLoss[]
+  /** True if the group holds its jobs, and the topic has had such a group before. */
+  readonly mayHaveHeld: boolean
+  /** The numbers of jobs in the pages that were loaded. */
+  readonly paged: { readonly parked: number; readonly dead: number }
   isClosed(): boolean
 }
 
@@ -34,13 +48,40 @@ export async function restoreStates<Holder>(
   const commonEnd = partition.log.epochs.endOffsetFor(leaderEpoch)?.endOffset ?? partition.log.logEndOffset
   if (commonEnd < endOffset) {
     logger.warn('the position of a queue is beyond the log, moving it back', { from: endOffset, to: commonEnd })
+    const first = Math.max(commonEnd, state.value.deadLetters > 0 ? 0 : startOffsetOf(state.value))
+    if (first < endOffset) states.noteLost('truncated', { first, last: endOffset - 1 })
     states.truncateTo(commonEnd)
   }
+  if (deps.stateLosses.length > 0) recover(states, state.value, deps)
   return ok(states)
+}
+
+/** Repeats the jobs that a loss of state may have hidden. Those before the log start are then reported as deleted. */
+function recover<Holder>(states: RecordStates<Holder>, stored: DeliveryState, deps: InitialStateDependencies): void {
+  const { log } = deps.partition
+  const lacksDead = deps.paged.dead < (totalsOf(stored, PageKind.dead)?.counts[0] ?? 0)
+  const lacksPages = lacksDead || deps.paged.parked !== (totalsOf(stored, PageKind.parked)?.unfinished ?? 0)
+  const start = lacksDead ? 0 : startOffsetOf(stored)
+  if (lacksPages) {
+    deps.logger.warn('the state of a queue is incomplete, moving its position back', {
+      from: stored.endOffset,
+      to: start
+    })
+    states.truncateTo(start)
+  }
+  // Compaction has followed a later state, in which these jobs may have been dead. They would pass for plain gaps.
+  const cleaned = { first: Math.max(start, log.logStartOffset), last: log.compaction.cleanedOffset - 1 }
+  if ((lacksPages || hasOpenLoss(deps)) && cleaned.first <= cleaned.last) states.noteLost('compacted', cleaned)
+}
+
+function hasOpenLoss({ stateLosses }: InitialStateDependencies): boolean {
+  return stateLosses.some(({ acknowledged }) => !acknowledged)
 }
 
 async function firstState(deps: InitialStateDependencies): Promise<Result<DeliveryState>> {
   const { clock, partition, reset, timers } = deps
+  // The group may have had a position, and any later start could skip its jobs without a report.
+  if (deps.mayHaveHeld && hasOpenLoss(deps)) return ok(stateStartingAt(0))
   let timestamp =
     reset === 'earliest' ? EARLIEST : reset === 'latest' ? LATEST : Math.max(clock.wallMs() - reset.durationMs, 0)
   for (;;) {

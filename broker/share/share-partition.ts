@@ -39,6 +39,7 @@ import type {
   SharePartitionStatus
 } from './share-types.ts'
 import type { SendUpdate } from './state-client.ts'
+import { stateLossesOf } from './state-losses.ts'
 import { StateWriter } from './state-writer.ts'
 import { UnreadableJobs } from './unreadable-jobs.ts'
 
@@ -281,9 +282,13 @@ export class SharePartition {
   async #load(protocol: Holder['protocol']): Promise<void> {
     const stored = await this.#writer.open()
     if (stored === undefined) return
+    const { autoOffsetReset, isHoldEnabled } = this.#deps.settingsOf(this.#groupId, protocol === 'grpc')
     const states = await restoreStates<Holder>(stored, {
       partition: this.#partition,
-      reset: this.#deps.settingsOf(this.#groupId, protocol === 'grpc').autoOffsetReset,
+      reset: autoOffsetReset,
+      stateLosses: stateLossesOf(this.#deps.image(), this.#groupId),
+      mayHaveHeld: isHoldEnabled && this.#deps.replicas.jobTopics?.hasJobs(this.id.topicId) === true,
+      paged: { parked: this.#schedule.parkedCount, dead: this.#dead.jobs.indexed },
       clock: this.#deps.clock,
       timers: this.#boundary,
       logger: this.#logger,

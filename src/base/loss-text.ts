@@ -34,6 +34,7 @@ const JOB_LOSS_REASONS: Readonly<Record<string, string>> = {
   deleted: 'their records were deleted',
   compacted: 'their records were compacted',
   'letter-deleted': 'their dead letters were deleted',
+  truncated: 'their log was truncated',
   unchecked: 'the records were removed while their queues or contents were unknown'
 }
 

@@ -11,9 +11,17 @@ const JOB_LOSS_OWNER = -4
  * - deleted: the log start offset passed the jobs, for example after a trim.
  * - compacted: the records are missing from the middle of the log.
  * - letter-deleted: the only copy of a redriven job was its dead letter, which is gone.
+ * - truncated: the log has lost its end, to a disk fault or an unclean election.
  * - unchecked: records were removed while it was unknown whether they had unfinished jobs.
  */
-export const JOB_LOSS_CAUSES = ['abandoned', 'deleted', 'compacted', 'letter-deleted', 'unchecked'] as const
+export const JOB_LOSS_CAUSES = [
+  'abandoned',
+  'deleted',
+  'compacted',
+  'letter-deleted',
+  'truncated',
+  'unchecked'
+] as const
 export type JobLossCause = (typeof JOB_LOSS_CAUSES)[number]
 
 /** Unfinished jobs in [fromOffset, toOffset) were lost. The range can also include jobs that were not. */

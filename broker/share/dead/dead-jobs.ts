@@ -113,7 +113,7 @@ export class DeadJobs {
     register(
       PageKind.dead,
       (page) => (page < FIRST_CHUNK_PAGE ? this.#dead : this.#spilled),
-      () => [this.#indexed]
+      () => [this.indexed]
     )
     register(
       PageKind.redriven,
@@ -122,12 +122,12 @@ export class DeadJobs {
     )
   }
 
-  get #indexed(): number {
+  get indexed(): number {
     return this.#dead.size + this.#spilled.size
   }
 
   get isEmpty(): boolean {
-    return this.#indexed === 0
+    return this.indexed === 0
   }
 
   /** True if one of the first redriven jobs is ready, or has died again and needs a new letter. */
@@ -141,7 +141,7 @@ export class DeadJobs {
 
   /** Call this as soon as the state is loaded. */
   start(states: RecordStates<unknown>): void {
-    this.#unindexed = Math.max(states.deadLetters - this.#indexed, 0)
+    this.#unindexed = Math.max(states.deadLetters - this.indexed, 0)
     // After a reset or an unclean election, these offsets are delivered again.
     const from = Math.max(states.endOffset, this.#owner.logStartOffset())
     const records = this.#dead.deleteFrom(from)
@@ -481,7 +481,7 @@ export class DeadJobs {
     // With the mark, a topic keeps these letters even after the group has named another one.
     for (const letter of this.#owner.settings().isHoldEnabled ? this.redriven.lowestCopies : [])
       if (!this.#deps.letters.isInternal(letter)) this.#deps.replicas.jobTopics?.markEventually(letter.topicId)
-    states.deadLetters = this.#unindexed + this.#indexed
+    states.deadLetters = this.#unindexed + this.indexed
     this.#reportMemory(this.#dead.bytes + this.#spilled.bytes + this.redriven.bytes + this.#blocking.bytes)
   }
 

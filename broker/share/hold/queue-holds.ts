@@ -16,6 +16,7 @@ import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { ShareManager } from '../share-manager.ts'
 import { Abandonment, type AbandonmentDependencies } from '../space/abandonment.ts'
+import { mayHaveLostQueues } from '../state-losses.ts'
 import { DelayedSearch, type DelayedSearchDependencies } from './delayed-search.ts'
 import { firstRemovable, isLetterTopic, jobsEnd, markedEnd, mayHaveJobs, type JobLogDependencies } from './job-logs.ts'
 import { letterHolds } from './letter-holds.ts'
@@ -115,6 +116,7 @@ export class QueueHolds implements HoldSource {
     if (led?.report === undefined) return [UNKNOWN]
     const { holds, letters, needsSearch, version } = led.report
     if (version !== this.#deps.shares.loadedHolds.versionOf(replica)) return [...holds, ...letters, UNKNOWN]
+    if (this.#isMarked(hosted) && mayHaveLostQueues(this.#deps.image())) return [...holds, ...letters, UNKNOWN]
     const ofJobs = needsSearch ? led.search.holds(jobsEnd(this.#deps, hosted)) : holds
     return led.abandonment.withoutLost([...letters, ...ofJobs])
   }

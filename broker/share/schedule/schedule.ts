@@ -128,6 +128,10 @@ export class Schedule<Holder> {
     return this.#parked.size === 0 && this.#work === undefined
   }
 
+  get parkedCount(): number {
+    return this.#parked.size
+  }
+
   get parking(): Parking<Holder> {
     return this.#parking
   }

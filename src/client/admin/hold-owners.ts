@@ -32,7 +32,7 @@ const OWNERS: Readonly<Record<string, Owner>> = {
   ],
   'unknown-queues': () => [
     'An incomplete list of queues',
-    `Every group coordinator must be available, and must run release 0.5 or later. ${CHECK_HEALTH}`
+    `Every group coordinator must be available, and must run release 0.5 or later. After a loss of group state, start all workers, and then acknowledge the loss. ${CHECK_HEALTH}`
   ],
   leader: () => [
     'A follower that waits for its leader',

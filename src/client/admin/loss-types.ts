@@ -55,7 +55,7 @@ export interface JobLoss extends TopicPartition {
   readonly fromOffset: number
   /** The offset after the last lost one. The range can also include jobs that were not lost. */
   readonly toOffset: number
-  /** `abandoned`, `deleted`, `compacted`, `letter-deleted` or `unchecked`. */
+  /** `abandoned`, `deleted`, `compacted`, `letter-deleted`, `truncated` or `unchecked`. */
   readonly cause: string
   readonly acknowledged: boolean
 }

@@ -3,6 +3,8 @@
 import type { Mutant, SourceEdit } from './mutant.ts'
 
 const HOLDS = 'broker/share/hold/queue-holds.ts'
+const INITIAL = 'broker/share/initial-state.ts'
+const ABANDONMENT = 'broker/share/space/abandonment.ts'
 const STATES = 'broker/share/record-states.ts'
 
 function mutant(id: number, title: string, breaks: string, feature: string, edit: SourceEdit): Mutant {
@@ -35,7 +37,7 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
       }
       if (logStartOffset <= (this.#runs[0]?.first ?? this.#endOffset)) return 0`
   }),
-  mutant(144, 'a deferred job goes before the jobs that were ready earlier', 'Q12', '', {
+  mutant(144, 'a deferred job goes before the jobs that were ready earlier', 'Q12, Q15', '', {
     file: 'broker/share/schedule/ready-order.ts',
     find: 'backlogEnd: this.#arrivals.endAt(readyMs)',
     replace: 'backlogEnd: 0'
@@ -49,5 +51,42 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
     file: 'broker/share/dead/blocked-keys.ts',
     find: 'this.size === 0 ? Infinity : this.#byKey.firstOf(keyHash)',
     replace: 'Infinity'
+  }),
+  mutant(
+    147,
+    'a queue skips the jobs that reuse the offsets of lost ones',
+    'Q14',
+    'retention,-new transactions,lost jobs',
+    {
+      file: INITIAL,
+      find: 'if (commonEnd < endOffset) {',
+      replace: 'if (false) {'
+    }
+  ),
+  mutant(148, 'a queue that has lost its state continues at the end of the log', 'Q14', 'lost queue state', {
+    file: INITIAL,
+    find: 'return ok(stateStartingAt(0))',
+    replace: 'return ok(stateStartingAt(partition.log.highWatermark))'
+  }),
+  mutant(149, 'an abandoned queue yields without recording its loss', 'Q11', 'abandoned queue', {
+    file: ABANDONMENT,
+    find: 'if (!(await this.#deps.recordJobLoss(loss))) return',
+    replace: ''
+  }),
+  mutant(150, 'an abandoned queue never yields', 'Q16', 'abandoned queue', {
+    file: ABANDONMENT,
+    find: 'return (ageMs ?? 0) >= limitMs',
+    replace: 'return false'
+  }),
+  mutant(151, 'every queue yields to low space at once', 'V6', 'abandoned queue', {
+    file: ABANDONMENT,
+    find: "if (kind !== 'queue' || localBytes === 0 ||",
+    replace: `if (kind === 'queue') this.#lostEnds.set(name, 0)
+      if (kind !== 'queue' || localBytes === 0 ||`
+  }),
+  mutant(152, 'compaction without a hold does not record its loss', 'Q14', 'compaction,holds off', {
+    file: 'broker/share/hold/removal-losses.ts',
+    find: "if (this.#removal.by !== 'compaction' || start >= this.#end) return Infinity",
+    replace: 'return Infinity'
   })
 ]

@@ -73,6 +73,8 @@ export class JobHistories {
   readonly fail: (what: string) => void
   /** The names of the partitions that have lost committed records, whose histories are therefore outdated. */
   lossy: ReadonlySet<string> = new Set()
+  /** True if the partition with the delivery state, or one with dead letters, has lost committed records. */
+  hasLostState = () => false
   readonly #holds = new Map<CommittedLog, JobHold>()
   readonly #heldTopicIds = new Set<string>()
   readonly #isolation: ReaderGuarantees['isolation']
@@ -157,6 +159,7 @@ export class JobHistories {
   /** A letter from before the hold may be from feature level 2, which cannot redrive a job without its record. */
   #wasReleased(log: CommittedLog, { offset }: LoggedRecord): boolean {
     const job = this.of(log, offset)
+    if (Math.min(job.firstFinishMs, job.firstLetterMs) < Infinity && this.hasLostState()) return true
     return job.wasReleased || job.firstLetterMs < this.holdOf(log).sinceMs
   }
 }

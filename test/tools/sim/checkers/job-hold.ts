@@ -6,8 +6,9 @@ import { isCommitted, type CommittedLog, type LoggedRecord } from './committed-l
 export class JobHold {
   /** The time from which the queue is known to hold the partition. */
   sinceMs = Infinity
+  wasSuspended = false
   /** All losses that were ever recorded, because a restored quorum forgets those after its backup. */
-  readonly losses = new Set<JobLossReport>()
+  readonly #losses = new Map<string, JobLossReport & { readonly atMs: number }>()
   readonly #log: CommittedLog
   /** The log start offset when the hold began. */
   #firstOffset = 0
@@ -45,8 +46,13 @@ export class JobHold {
 
   /** Must be called in every event of a replica whose topic has holds turned off. */
   suspended(): void {
-    this.trimmed(this.#log.endOffset)
-    this.#compactableEnd = Math.max(this.#compactableEnd, this.#log.endOffset)
+    this.wasSuspended = true
+    this.yielded(this.#log.endOffset)
+  }
+
+  yielded(end: number): void {
+    this.trimmed(end)
+    this.#compactableEnd = Math.max(this.#compactableEnd, end)
   }
 
   /** True if a replica deleted the offset before the hold began. */
@@ -58,13 +64,25 @@ export class JobHold {
     return isCompactableBefore(this.#log, record, this.#compactableEnd)
   }
 
+  isReleased(offset: number): boolean {
+    return offset < this.#releasedEnd
+  }
+
   /** True if a replica has deleted the offset, and an operator had allowed that. */
   isGivenUp(offset: number): boolean {
     return offset < Math.min(this.#releasedEnd, this.#log.startOffset)
   }
 
-  isRecordedAsLost(offset: number): boolean {
-    return [...this.losses].some(({ fromOffset, toOffset }) => fromOffset <= offset && offset < toOffset)
+  recorded(loss: JobLossReport, atMs: number): void {
+    const key = `${loss.cause} ${loss.fromOffset} ${loss.toOffset}`
+    if (!this.#losses.has(key)) this.#losses.set(key, { ...loss, atMs })
+  }
+
+  /** A loss that was recorded before `sinceMs` concerns an earlier job at the same offset. */
+  isRecordedAsLost(offset: number, sinceMs = 0): boolean {
+    return [...this.#losses.values()].some(
+      ({ atMs, fromOffset, toOffset }) => atMs >= sinceMs && fromOffset <= offset && offset < toOffset
+    )
   }
 }
 

@@ -6,6 +6,12 @@ import type { CommittedLog } from './committed-log.ts'
 import type { JobHistories } from './job-histories.ts'
 
 export class JobLosses {
+  /** The earliest time at which the queue can count as abandoned. */
+  abandonedFromMs = Infinity
+  /** True if a restore may have cut a log before the queue's position. */
+  isRestored = false
+  /** True once a loss in the coordinators' topic is recorded, even if it is only a possible one. */
+  isStateSuspect = false
   readonly #jobs: JobHistories
   readonly #checkedStarts = new Map<CommittedLog, number>()
 
@@ -26,7 +32,12 @@ export class JobLosses {
 
   recorded(loss: JobLossReport): void {
     const log = this.#logOf(loss)
-    if (log !== undefined) this.#jobs.holdOf(log).losses.add(loss)
+    if (log === undefined) return
+    const hold = this.#jobs.holdOf(log)
+    hold.recorded(loss, this.#jobs.nowMs())
+    if (loss.cause !== 'abandoned') return
+    if (this.wasPossible(loss)) hold.yielded(loss.toOffset)
+    else this.#jobs.fail(`V6: a queue counts as abandoned too early: ${JSON.stringify(loss)}`)
   }
 
   /** Describes a job that an operator has deleted, and that is neither finished, dead with its payload nor recorded. */
@@ -44,15 +55,19 @@ export class JobLosses {
     return undefined
   }
 
-  /** No run lasts long enough for its queue to be abandoned. Q1 and Q11 cover the jobs after the first one. */
+  /** Q1 and Q11 cover the jobs after the first one. */
   wasPossible(loss: JobLossReport): boolean {
     const jobs = this.#jobs
     const log = this.#logOf(loss)
-    if (loss.cause === 'abandoned') return false
+    if (loss.cause === 'abandoned') return jobs.nowMs() >= this.abandonedFromMs
+    // The queue no longer knows which of the deleted jobs were finished.
+    if (jobs.hasLostState() || this.isStateSuspect) return true
     // A restored cluster may have the losses of a topic that was left out.
     if (log === undefined || !jobs.checkedLogs.includes(log)) return true
+    if (loss.cause === 'truncated') return this.isRestored
     const hold = jobs.holdOf(log)
-    if (hold.isGivenUp(loss.fromOffset) || hold.beganAfter(loss.fromOffset)) return true
+    // A loss may be recorded before a removal that then fails.
+    if (hold.isReleased(loss.fromOffset) || hold.beganAfter(loss.fromOffset)) return true
     const record = log.records.get(loss.fromOffset)
     return record !== undefined && !jobs.isProtected(log, record)
   }

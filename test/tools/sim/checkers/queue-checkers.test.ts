@@ -231,14 +231,56 @@ describe('queue checkers', () => {
       expect(checkers.losses.findUnrecorded()).to.equal(undefined)
     })
 
-    it('allow a recorded loss only once a trim has deleted the job', () => {
+    it('allow a recorded loss only once an operator has trimmed the job', () => {
       checkers.jobs.holdTopic('id')
-      checkers.jobs.holdOf(log).trimmed(2)
       expect(checkers.losses.wasPossible(loss)).to.equal(false)
-      deleteBefore(2)
+      checkers.jobs.holdOf(log).trimmed(2)
       expect(checkers.losses.wasPossible(loss)).to.equal(true)
       expect(checkers.losses.wasPossible({ ...loss, cause: 'abandoned' })).to.equal(false)
     })
+  })
+
+  describe('Q14, the ledger', () => {
+    const commit = (id: string) => {
+      nowMs++
+      checkers.ledger.committed(log, { id, key: id, value: id, offset: 1 })
+    }
+    const lose = (topicId: string, fromOffset: number, toOffset: number) =>
+      checkers.ledger.recordsLost({ topicId, partition: 0, leaderEpoch: fromOffset, fromOffset, toOffset })
+
+    it("needs a loss at the job's offset, which does not cover the next job there", () => {
+      commit('old')
+      lose('id', 0, 1)
+      lose('id', 2, -1)
+      expect(checkers.ledger.missing()).to.match(/^Q14: .* old at t-0@1/)
+      lose('id', 1, 2)
+      commit('new')
+      lose('id', 1, 2)
+      expect(checkers.ledger.missing()).to.match(/^Q14: .* new at t-0@1/)
+      checkers.ledger.settled('new')
+      expect(checkers.ledger.missing()).to.equal(undefined)
+    })
+
+    it("accepts the loss of the job's letter, but not that of the queue's state", () => {
+      commit('dead')
+      checkers.ledger.letterAppended(log, 1, { topicId: 'letters', partition: 0, offset: 5 })
+      lose('offsets', -1, -1)
+      lose('letters', 0, 5)
+      expect(checkers.ledger.missing()).to.match(/^Q14/)
+      lose('letters', 5, 6)
+      expect(checkers.ledger.missing()).to.equal(undefined)
+    })
+  })
+
+  it('Q15 detects a job that a deferring job keeps overtaking, unless it waits for its key', () => {
+    const overtaking = checkers.overtakingOn(log, {})
+    for (let round = 0; round < 5; round++) {
+      expect(failures).to.deep.equal([])
+      release(0)
+      overtaking.acquired([0], { start: 0, end: 3 })()
+      overtaking.deferred(0, ++nowMs, 0)
+    }
+    expectFailure(/^Q15: .* t-0@2,/)
   })
 
   describe('in another cluster', () => {

@@ -3,6 +3,7 @@
 
 import type { CommittedLog, LoggedRecord } from './committed-log.ts'
 import type { JobHistories, RecordLock } from './job-histories.ts'
+import type { JobLedger } from './job-ledger.ts'
 import type { ReadRecord } from './reader-checker.ts'
 
 /** `refused` means that the accept had no effect. After any other error, its outcome remains unknown. */
@@ -17,11 +18,13 @@ export interface QueueDelivery {
 
 export class QueueHistory {
   readonly #jobs: JobHistories
+  readonly #ledger: JobLedger | undefined
   readonly #nowMs: () => number
   readonly #fail: (what: string) => void
   readonly #confirmed = new WeakSet<RecordLock>()
 
-  constructor(jobs: JobHistories) {
+  constructor(jobs: JobHistories, ledger?: JobLedger) {
+    this.#ledger = ledger
     this.#jobs = jobs
     this.#nowMs = jobs.nowMs
     this.#fail = jobs.fail
@@ -71,6 +74,7 @@ export class QueueHistory {
     return {
       log: logs.length === 1 ? logs[0] : undefined,
       accept: () => {
+        this.#ledger?.settled(id)
         const accept = { sentMs: this.#nowMs() }
         for (const history of histories) {
           history.accepts.add(accept)
@@ -139,6 +143,7 @@ export class QueueHistory {
   /** Reports that an operator cancels a job. Returns the function to call if the leader confirms this. */
   canceling(log: CommittedLog, offset: number): () => void {
     const [history, startMs] = [this.#jobs.of(log, offset), this.#nowMs()]
+    this.#ledger?.settledAt(log, offset)
     history.mayBeCanceled = true
     history.firstFinishMs = Math.min(history.firstFinishMs, startMs)
     return () => {

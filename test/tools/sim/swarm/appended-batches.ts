@@ -59,9 +59,13 @@ export class AppendedBatches implements RetentionHistory {
     }
   }
 
+  find(offset: number, leaderEpoch: number): Uint8Array | undefined {
+    return this.#batches.get(offset)?.findLast((one) => partitionLeaderEpoch(one) === leaderEpoch)
+  }
+
   /** Returns the batch that was appended at `offset` in `leaderEpoch`, and notes that it is the committed one. */
   commit(offset: number, leaderEpoch: number): Uint8Array | undefined {
-    const batch = this.#batches.get(offset)?.findLast((one) => partitionLeaderEpoch(one) === leaderEpoch)
+    const batch = this.find(offset, leaderEpoch)
     if (batch === undefined) return undefined
     for (let at = offset; at <= lastOffset(batch); at++) {
       this.committed[at] = batch

@@ -44,11 +44,6 @@ export class CheckedCluster {
     this.schemas = swarm.has('schemas') ? new SchemaWorkload(swarm) : undefined
   }
 
-  /** False once a loss of committed records can explain anything that the queue does. */
-  get checksQueue(): boolean {
-    return this.queue?.hasLostState !== true && !this.checkers.replication.losses.isUnprotected
-  }
-
   observeDamage({ disks }: Nemesis): void {
     const { swarm } = this
     disks.onDamage = (node) => {
@@ -112,17 +107,18 @@ export class CheckedCluster {
     const check = world.onSettled!
     const moves = new MoveConcurrency(cluster.observed, Number(plan.controllerConfig['move.max.concurrent']))
     const placement = new HostPlacement(cluster)
-    const { exemptions, lossy } = this.checkers.replication.losses
+    const { losses } = this.checkers.replication
     let isExempt = false
     world.onSettled = (name) => {
       check(name)
-      if (exemptions.size > 0 && !isExempt) {
+      if (losses.exemptions.size > 0 && !isExempt) {
         isExempt = true
-        world.excuses.push((checker, message) => isExcused(lossy, checker, message, this.checksQueue))
+        world.excuses.push((checker, message) => isExcused(losses, checker, message, this.queue?.hasLostState))
         this.onExempt()
       }
       const node = cluster.machines.get(name)
       if (node !== undefined) recorder.observe(node)
+      if (isExempt && node !== undefined) this.queue?.observeLosses(node, losses)
       const image = node?.controller?.controller.image
       if (image === undefined) return
       images.set(image.offset, image)

@@ -2,7 +2,7 @@
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
 import { recoveredSequence, tierHeadOf } from '../../../../src/metadata/remote.ts'
-import { batchBytes, checkBatch } from '../../../../src/records/batch.ts'
+import { batchBytes, checkBatch, isTransactional } from '../../../../src/records/batch.ts'
 import { recordsOf } from '../../../../src/records/record.ts'
 import { offsetFileName, offsetsOfFiles } from '../../../../src/storage/file-names.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
@@ -10,6 +10,7 @@ import { isSupersededBefore } from '../checkers/job-hold.ts'
 import { logDir } from '../checkers/partition-history.ts'
 import type { SimNode } from '../sim-node.ts'
 import { BucketContents } from './bucket/bucket-contents.ts'
+import { contentOf } from './records.ts'
 import type { Swarm } from './swarm.ts'
 
 /** Fewer superseded records may not reach min.cleanable.dirty.ratio. */
@@ -70,25 +71,29 @@ export function findLeftover(swarm: Swarm, log: CommittedLog): string | undefine
     const end = bases.findLast((base) => base <= sealedEnd(leader)) ?? 0
     const stored = bases
       .filter((base) => base < end)
-      .flatMap((base) => offsetsIn(node, `${dir}/${offsetFileName(base, '.log')}`))
-    const superseded = stored.filter((offset) => {
+      .flatMap((base) => recordsIn(node, `${dir}/${offsetFileName(base, '.log')}`))
+    const superseded = stored.filter(({ key, offset }) => {
+      if (offset < logStartOffset) return false
+      // After a loss of records, the history may differ from the log.
+      if (swarm.isExempt) return stored.some((later) => later.isPlain && later.key === key && later.offset > offset)
       const record = log.records.get(offset)
-      return offset >= logStartOffset && record !== undefined && isSupersededBefore(log, record, end)
+      return record !== undefined && isSupersededBefore(log, record, end)
     })
     if (superseded.length > SUPERSEDED_SHARE_MAX * stored.length) {
-      return `${node.name} still has ${superseded.length} superseded records, from ${log.name}@${superseded[0]}`
+      return `${node.name} still has ${superseded.length} superseded records, from ${log.name}@${superseded[0]!.offset}`
     }
   }
   return undefined
 }
 
-function offsetsIn({ files }: SimNode, path: string): readonly number[] {
+function recordsIn({ files }: SimNode, path: string) {
   const file = files.peek(path)!
-  const offsets: number[] = []
+  const records: { offset: number; key: string; isPlain: boolean }[] = []
   let rest = new Uint8Array(file.size)
   file.read(rest, 0)
   for (; checkBatch(rest, 0, rest.length) === undefined; rest = rest.subarray(batchBytes(rest))) {
-    for (const { offset } of recordsOf(rest, 0)) offsets.push(offset)
+    for (const record of recordsOf(rest, 0))
+      records.push({ offset: record.offset, key: contentOf(record).key, isPlain: !isTransactional(rest) })
   }
-  return offsets
+  return records
 }

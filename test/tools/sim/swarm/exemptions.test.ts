@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { isExcused } from './exemptions.ts'
 
 describe('an exemption in a swarm seed', () => {
-  const lossy = new Set(['a-1'])
+  const lossy = { lossy: new Set(['a-1']), isUnprotected: false }
   const lost = (log: string) => `W1: an acknowledged record is not replicated: writer#1 at ${log}@7`
 
   it('covers the records of its own partition only', () => {
@@ -16,11 +16,14 @@ describe('an exemption in a swarm seed', () => {
     ])
   })
 
-  it('covers the jobs of other partitions only if the queue has lost its state', () => {
+  it('lets a queue that has lost its state repeat jobs, but not delete them', () => {
     const deleted = (log: string) => `Q11: retention deletes an unfinished job: writer#1 at ${log}@7 on b1`
     expect(isExcused(lossy, 'swarm', deleted('a-1'))).to.equal(true)
     expect(isExcused(lossy, 'swarm', deleted('b-1'))).to.equal(false)
-    expect(isExcused(lossy, 'swarm', deleted('b-1'), false)).to.equal(true)
+    expect(isExcused(lossy, 'swarm', deleted('b-1'), true)).to.equal(false)
+    const repeated = 'Q3: an accepted record is acquired again: m acquired b-1@7'
+    expect(isExcused(lossy, 'swarm', repeated)).to.equal(false)
+    expect(isExcused(lossy, 'swarm', repeated, true)).to.equal(true)
   })
 
   it('covers transactions, but no check of the cluster', () => {

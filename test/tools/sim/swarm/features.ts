@@ -71,6 +71,7 @@ export const HOLD_CASES = [
   'bucket restore',
   'holds off',
   'recorded loss',
+  'abandonment',
   'blocked key',
   'shrinking'
 ] as const
@@ -80,8 +81,12 @@ export function holdLabel(name: HoldCase): string {
   return `queue hold × ${name}`
 }
 
+/** Rare events in the life of a queue, which can be forced like features. */
+const DIRECTED = ['lost jobs', 'lost queue state', 'lost letters', 'abandoned queue', 'holds off'] as const
+const FORCIBLE = [...FEATURES, ...DIRECTED]
+
 /** The features that are enabled (true) or disabled (false) regardless of the seed. */
-export type ForcedFeatures = Readonly<Partial<Record<Feature, boolean>>>
+export type ForcedFeatures = Readonly<Partial<Record<(typeof FORCIBLE)[number], boolean>>>
 
 /** Enables `feature`, leaves the `related` features to the seed, and disables all others. */
 function only(feature: Feature, related: readonly Feature[]): readonly string[] {
@@ -121,8 +126,8 @@ export function parseFeatures(text: string): ForcedFeatures {
   const items = text.split(',').flatMap((item) => PRESETS.get(item.trim()) ?? [item.trim()])
   return Object.fromEntries(
     items.filter(Boolean).map((item) => {
-      const feature = FEATURES.find((name) => item === name || item === `-${name}`)
-      if (feature === undefined) throw new Error(`unknown feature "${item}": expected one of ${FEATURES.join(', ')}`)
+      const feature = FORCIBLE.find((name) => item === name || item === `-${name}`)
+      if (feature === undefined) throw new Error(`unknown feature "${item}": expected one of ${FORCIBLE.join(', ')}`)
       return [feature, item === feature]
     })
   )

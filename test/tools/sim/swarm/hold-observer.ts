@@ -2,8 +2,10 @@
 // from which a hold has protected a job, judging by the replicas' segments and not by the brokers' own plans.
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
+import { dataLosses } from '../../../../src/metadata/data-loss.ts'
 import type { MetadataImage } from '../../../../src/metadata/image.ts'
 import { jobLosses } from '../../../../src/metadata/job-loss.ts'
+import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { isSupersededBefore } from '../checkers/job-hold.ts'
 import type { QueueCheckers } from '../checkers/queue-checkers.ts'
@@ -35,6 +37,10 @@ export class HoldObserver {
     const { cluster, holdCases, world } = this.#swarm
     const { image } = cluster
     if (image === undefined) return
+    for (const loss of dataLosses(image)) {
+      this.#checkers.ledger.recordsLost(loss)
+      this.#checkers.losses.isStateSuspect ||= loss.topic === OFFSETS_TOPIC
+    }
     for (const loss of jobLosses(image)) {
       this.#checkers.losses.recorded(loss)
       holdCases.add('recorded loss')

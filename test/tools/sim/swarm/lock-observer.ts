@@ -5,12 +5,14 @@ import { coordinatorPartition } from '../../../../broker/coordinator/coordinator
 import type { OffsetRange, PartitionId, ShareConsumer } from '../../../../broker/share/share-types.ts'
 import { ErrorCode } from '../../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../../src/base/maps.ts'
+import { LINEAGE_LEVEL } from '../../../../src/metadata/feature-level.ts'
 import { topicByName } from '../../../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { isControl } from '../../../../src/records/batch.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { CLOCK_RATE_MAX } from '../checkers/due-times.ts'
 import type { RecordLock } from '../checkers/job-histories.ts'
+import type { Deliverable, Overtaking } from '../checkers/overtaking.ts'
 import type { BrokerInternals, SimNode } from '../sim-node.ts'
 import { GROUP, type SwarmQueue } from './swarm-queue.ts'
 import type { Swarm } from './swarm.ts'
@@ -65,9 +67,11 @@ export class LockObserver implements ShareConsumer {
       if (lock.isStored) this.#storedLocks.add(lock)
       return { lock, confirm: queue.checkers.acquired(log, offset, lock) }
     })
+    const checkOrder = this.#overtakingIn(id)?.acquired(offsetsIn(ranges), this.#deliverable(id))
     this.#trace(`acquires ${log.name} ${JSON.stringify(ranges)} in epoch ${leaderEpoch}`)
     void confirmed.then((isConfirmed) => {
       if (isConfirmed && isHolding) queue.checkers.jobs.holdTopic(id.topicId)
+      if (isConfirmed) checkOrder?.()
       if (isConfirmed) checkLimits(count - parts.filter((batch) => isControl(batch)).length)
       else this.#trace(`loses ${log.name} ${JSON.stringify(ranges)}`)
       for (const { confirm, lock } of added) {
@@ -81,7 +85,7 @@ export class LockObserver implements ShareConsumer {
 
   readonly acknowledge: ShareConsumer['acknowledge'] = async (principal, id, acks) => {
     const { recorder, world } = this.#on.swarm
-    const { dueTimes, history } = this.#on.queue.checkers
+    const { dueTimes, history, jobs } = this.#on.queue.checkers
     const [log, receivedMs, epoch] = [recorder.logOf(id)!, world.nowMs, this.#leaderEpochOf(id)]
     const held = acks.flatMap(({ delayMs, type, ...range }) =>
       offsetsIn([range]).flatMap((offset) => {
@@ -94,6 +98,7 @@ export class LockObserver implements ShareConsumer {
     for (const { lock, untilMs } of held) lock.expiresMs = Math.min(lock.expiresMs, untilMs)
     const accepted = offsetsIn(acks.filter(({ type }) => type === 'accept'))
     const refusals = accepted.map((offset) => history.acceptRepeated(log, offset))
+    const overtaking = this.#overtakingIn(id)
     const fault = await this.#consumer.acknowledge(principal, id, acks)
     this.#trace(`acknowledges ${log.name} ${JSON.stringify(acks)}: ${fault?.message ?? 'ok'}`)
     if (fault?.code === ErrorCode.INVALID_RECORD_STATE) for (const refuse of refusals) refuse()
@@ -101,6 +106,8 @@ export class LockObserver implements ShareConsumer {
       if (type === 'reject' && (lock.isStored || lock.leaderEpoch === epoch)) history.rejected(log, lock.offset, lock)
       if (type === 'renew' && lock.expiresMs > world.nowMs) lock.expiresMs = Math.min(untilMs, this.#expiry(lock))
       if (delayMs !== undefined) dueTimes.postponed(log, lock.offset, receivedMs, delayMs)
+      const isDeferred = type === 'return' && jobs.of(log, lock.offset).locks.at(-1) === lock
+      if (isDeferred && delayMs !== undefined) overtaking?.deferred(lock.offset, receivedMs, delayMs)
     }
     return fault
   }
@@ -132,6 +139,23 @@ export class LockObserver implements ShareConsumer {
     }
     this.#trace(`closes: ${kind}`)
     this.#consumer.close(end)
+  }
+
+  #overtakingIn(id: PartitionId): Overtaking | undefined {
+    const { broker, queue, swarm } = this.#on
+    if (broker.metadata.image.featureLevel < LINEAGE_LEVEL || !queue.hasJobFeatures()) return undefined
+    const leader = broker.replicas.partition(id.topicId, id.partition)?.leader
+    return leader && queue.checkers.overtakingOn(swarm.recorder.logOf(id)!, leader)
+  }
+
+  /** Jobs in the bucket or on a damaged disk may be set aside, and a low limit on waiting records stops the scan. */
+  #deliverable({ partition, topicId }: PartitionId): Deliverable {
+    const { broker, node, queue } = this.#on
+    const { log } = broker.replicas.partition(topicId, partition)!
+    const end = queue.plan.isolation === 'read_committed' ? log.lastStableOffset : log.highWatermark
+    const mayWait =
+      node.disk.damagedPaths.size > 0 || settingsOn(broker)?.has('share.partition.max.waiting.records') === true
+    return { start: mayWait ? end : Math.max(log.logStartOffset, log.localLogStartOffset), end }
   }
 
   /** Returns a function that checks a delivery against the limits that have not changed since this call. */

@@ -35,6 +35,10 @@ export class LogRecorder {
   readonly logStarts: LogStarts
   /** Called whenever the topics in the metadata change. */
   onTopicsChanged: (() => void) | undefined
+  /** Called once for each committed batch, including one that reuses the offsets of lost records. */
+  onCommitted: ((log: CommittedLog, batch: Uint8Array) => void) | undefined
+  readonly #announced = new WeakSet<Uint8Array>()
+  readonly #announcedEnds = new WeakMap<Partition['log'], number>()
   readonly #byTopicId = new Map<string, AppendedBatches[]>()
   /** The epoch of each offset when the high watermark passed it. Retention may delete the offset in the same event. */
   readonly #committedEpochs = new WeakMap<Partition['log'], Map<number, number>>()
@@ -98,6 +102,8 @@ export class LogRecorder {
       // A leader's log can fail in the same event in which its high watermark advanced and a write was acknowledged.
       const mayHaveLed = replica.role === 'leader' || offline
       if (mayHaveLed && highWatermark > log.endOffset) this.#commitBatches(node, replica, batches)
+      if (mayHaveLed) this.#announceCommits(replica, batches)
+      if (replica.role !== 'leader') this.#announcedEnds.delete(replica.log)
       if (offline) continue
       if (this.logStarts.check(node, replica, batches)) this.#used('retention', replica.topic)
       log.startOffset = Math.max(log.startOffset, logStartOffset)
@@ -164,14 +170,29 @@ export class LogRecorder {
     this.onTopicsChanged?.()
   }
 
+  #announceCommits(replica: Partition, batches: AppendedBatches): void {
+    if (this.onCommitted === undefined) return
+    for (let offset = this.#announcedEnds.get(replica.log) ?? 0; offset < replica.log.highWatermark; offset++) {
+      this.#announcedEnds.set(replica.log, offset + 1)
+      const batch = batches.find(offset, this.#epochAt(replica, offset))
+      if (batch === undefined || this.#announced.has(batch)) continue
+      this.#announced.add(batch)
+      this.onCommitted(batches.log, batch)
+    }
+  }
+
+  #epochAt({ log }: Partition, offset: number): number {
+    return offset < log.logStartOffset
+      ? (this.#committedEpochs.get(log)!.get(offset) ?? -1)
+      : log.epochs.epochAt(offset)
+  }
+
   #commitBatches(node: SimNode, replica: Partition, batches: AppendedBatches): void {
-    const { epochs, highWatermark, logStartOffset } = replica.log
-    const epochAt = (offset: number) =>
-      offset < logStartOffset ? (this.#committedEpochs.get(replica.log)!.get(offset) ?? -1) : epochs.epochAt(offset)
+    const { highWatermark } = replica.log
     const { log } = batches
     log.leaderEpoch = Math.max(log.leaderEpoch, replica.leaderEpoch)
     while (log.endOffset < highWatermark) {
-      const batch = batches.commit(log.endOffset, epochAt(log.endOffset))
+      const batch = batches.commit(log.endOffset, this.#epochAt(replica, log.endOffset))
       if (batch === undefined) break
       this.#append(log, batch)
       log.endOffset = lastOffset(batch) + 1

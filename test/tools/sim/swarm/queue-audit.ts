@@ -4,6 +4,7 @@
 import { DUE_TIME_HEADER } from '../../../../src/base/due-time.ts'
 import type { Admin, ConsumedRecord, JobPosition, JobState, QueueJob } from '../../../../src/client/types.ts'
 import { topicByName, type TopicImage } from '../../../../src/metadata/image.ts'
+import type { CommittedLog } from '../checkers/committed-log.ts'
 import { BEYOND_RUN_MS } from '../checkers/job-census.ts'
 import type { JobHistory } from '../checkers/job-histories.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
@@ -62,17 +63,20 @@ export class QueueAudit {
     }
     const origin = { topic: detail('topic'), partition: Number(detail('partition')), offset: Number(detail('offset')) }
     const [content, topicId] = [contentOf({ ...letter, headers }), detail('topic.id')]
-    const { history, jobs } = this.#queue.checkers
+    const { history, jobs, ledger } = this.#queue.checkers
+    ledger.settled(content.id)
     if (this.#isOrphan(letter, { ...origin, topicId })) return
     if (!this.#swarm.has('ACLs')) return history.deadLetter({ ...content, ...origin }, topicId)
     // The outsider may read the dead-letter topic, but not the topics of the queue.
     if (content.id !== '' || content.key !== '' || content.value !== null) {
       this.#swarm.fail(`W7: a dead letter reveals a record to a client that an ACL denies: ${content.id}`)
     }
-    const job = jobs.of(this.#swarm.recorder.logOf({ ...origin, topicId })!, origin.offset)
+    const log = this.#swarm.recorder.logOf({ ...origin, topicId })!
+    const job = jobs.of(log, origin.offset)
+    if (detail('content') !== '') return void this.#withheld.add(job)
     // Below feature level 3, no copy is kept.
-    if (detail('content') === '') job.isDeadLetter = true
-    else this.#withheld.add(job)
+    job.isDeadLetter = true
+    ledger.settledAt(log, origin.offset)
   }
 
   /** True for a restored letter whose original was not restored, because its topic was left out or cut earlier. */
@@ -89,39 +93,51 @@ export class QueueAudit {
 
   async #takeCensus(admin: Admin): Promise<void> {
     const { recorder } = this.#swarm
-    const { census, dueTimes, history, jobs } = this.#queue.checkers
+    const { census, dueTimes, jobs, ledger } = this.#queue.checkers
     const { liveLogs } = recorder
     const states = new Map<JobHistory, JobHistory['listedAs']>()
+    const ids = new Set<string>()
     const deferred: JobPosition[] = []
     const blocking: JobPosition[] = []
     for (const listed of [...(await listAll(admin, 'scheduled')), ...(await listAll(admin, 'dead'))]) {
       const { content, offset, partition, topic } = listed
       const log = liveLogs.find(({ isDeleted, name }) => !isDeleted && name === `${topic}-${partition}`)
-      const record = log?.records.get(offset)
-      if (log === undefined || record === undefined) continue
+      if (log === undefined) continue
+      // After a loss of records, the history may have another job at this offset.
+      const record = jobs.lossy.has(log.name) ? undefined : log.records.get(offset)
+      const { id } = contentOf(content ?? NO_CONTENT)
       const job = jobs.of(log, offset)
       if (listed.state === 'dead') {
         states.set(job, 'dead')
-        const hasSuccessor = log.withKey(record.key).at(-1) !== record
-        if (this.#queue.plan.blocksOnDead && hasSuccessor) blocking.push({ topic, partition, offset })
-        const isNew = job.mayBeDead && this.#reported.get(job) !== job.lastLetterMs
-        const isReadable = content !== undefined || !jobs.isRequired(log, record)
-        const isInternal = !this.#queue.plan.hasDeadLetterTopic || this.#withheld.has(job)
-        if (!isInternal || !isNew || !isReadable) continue
-        this.#reported.set(job, job.lastLetterMs)
-        history.deadLetter({ ...contentOf(content ?? NO_CONTENT), topic, partition, offset }, log.identity.topicId)
+        const mayHaveSuccessor = record === undefined || log.withKey(record.key).at(-1) !== record
+        if (this.#queue.plan.blocksOnDead && mayHaveSuccessor) blocking.push({ topic, partition, offset })
+        this.#reportDead(log, listed)
       } else if (isAfterRun(this.#swarm, listed.dueAt)) {
-        if (listed.dueAt === dueTimes.byId.get(record.id)) states.set(job, 'scheduled')
+        if (listed.dueAt === dueTimes.byId.get(record?.id ?? id)) states.set(job, 'scheduled')
         else deferred.push({ topic, partition, offset })
       }
+      if (states.has(job)) ids.add(id)
     }
     census.listed(states)
+    ledger.listed(ids)
     // A job that a worker has deferred beyond the run blocks its key.
     await Promise.all(deferred.map((job) => admin.retryJob(GROUP, job).catch(this.#swarm.note)))
     if (blocking.length > 0) this.#swarm.holdCases.add('blocked key')
     await Promise.all(
       blocking.map((job) => admin[job.offset % 3 === 0 ? 'cancelJob' : 'retryJob'](GROUP, job).catch(this.#swarm.note))
     )
+  }
+
+  #reportDead(log: CommittedLog, { content, offset, partition, topic }: QueueJob): void {
+    const { history, jobs } = this.#queue.checkers
+    const record = log.records.get(offset)
+    const job = jobs.of(log, offset)
+    const isNew = job.mayBeDead && this.#reported.get(job) !== job.lastLetterMs
+    const isReadable = record !== undefined && (content !== undefined || !jobs.isRequired(log, record))
+    const isInternal = !this.#queue.plan.hasDeadLetterTopic || this.#withheld.has(job)
+    if (!isInternal || !isNew || !isReadable) return
+    this.#reported.set(job, job.lastLetterMs)
+    history.deadLetter({ ...contentOf(content ?? NO_CONTENT), topic, partition, offset }, log.identity.topicId)
   }
 }
 

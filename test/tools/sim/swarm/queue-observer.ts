@@ -4,10 +4,11 @@
 import type { Partition } from '../../../../broker/replica/partition.ts'
 import type { PartitionId, Shares } from '../../../../broker/share/share-types.ts'
 import { DEAD_JOBS_NAMES } from '../../../../src/metadata/topic-name.ts'
-import { recordsOf } from '../../../../src/records/record.ts'
+import { isControl, isTransactional, producerId } from '../../../../src/records/batch.ts'
+import { markerAt, recordsOf } from '../../../../src/records/record.ts'
 import { HoldObserver } from './hold-observer.ts'
 import { LockObserver, offsetsIn, type ObservedBroker } from './lock-observer.ts'
-import { letterHeader } from './records.ts'
+import { contentOf, letterHeader } from './records.ts'
 import { DEAD_LETTER_TOPIC, type SwarmQueue } from './swarm-queue.ts'
 import type { Swarm } from './swarm.ts'
 
@@ -32,11 +33,23 @@ export function observeQueue(swarm: Swarm, queue: SwarmQueue): void {
       if (hasLetters && isNew(replica.log)) observeLetters(swarm, queue, replica)
     }
   }
+  // What another cluster owes follows from the source's history (Q10).
+  if (swarm.plan.role === 'source') observeCommits(swarm, queue)
   for (const name of cluster.machines.keys()) observe(name)
   const check = world.onSettled
   world.onSettled = (name) => {
     check?.(name)
     observe(name)
+  }
+}
+
+function observeCommits({ recorder }: Swarm, { checkers: { ledger } }: SwarmQueue): void {
+  recorder.onCommitted = (log, batch) => {
+    const producer = isTransactional(batch) ? producerId(batch) : undefined
+    for (const record of recordsOf(batch, 0)) {
+      if (isControl(batch)) ledger.decided(log, record.offset, producerId(batch), markerAt(batch, 0)!.type)
+      else ledger.committed(log, { ...contentOf(record), offset: record.offset }, producer)
+    }
   }
 }
 
@@ -80,14 +93,20 @@ function observeShares(on: ObservedBroker): void {
   } satisfies Partial<Shares>)
 }
 
-function observeLetters({ plan, recorder }: Swarm, { checkers }: SwarmQueue, { log }: Partition): void {
+function observeLetters({ plan, recorder }: Swarm, { checkers }: SwarmQueue, replica: Partition): void {
+  const { index: partition, log, topicId } = replica
   const append = log.append.bind(log)
   log.append = (batch, ...rest) => {
-    for (const letter of recordsOf(batch, 0)) {
+    for (const [index, letter] of [...recordsOf(batch, 0)].entries()) {
       const detail = (name: string) => letterHeader(letter, name)
       const source = recorder.logOf({ topicId: detail('topic.id'), partition: Number(detail('partition')) })
       if (source === undefined) continue
       plan.script.trace('dead letter', `${source.name}@${detail('offset')} ${detail('content')}: ${detail('message')}`)
+      checkers.ledger.letterAppended(source, Number(detail('offset')), {
+        topicId,
+        partition,
+        offset: log.logEndOffset + index
+      })
       checkers.census.letterAppended(source, Number(detail('offset')), detail('content') !== 'deleted')
     }
     return append(batch, ...rest)

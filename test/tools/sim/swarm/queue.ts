@@ -4,21 +4,26 @@
 import { coordinatorPartition } from '../../../../broker/coordinator/coordinator-location.ts'
 import { JOB_QUEUE_LEVEL } from '../../../../broker/group/share/delivery-state.ts'
 import { JOB_STATES } from '../../../../src/base/job-state.ts'
+import { dataLosses } from '../../../../src/metadata/data-loss.ts'
+import { LINEAGE_LEVEL } from '../../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../../src/metadata/image.ts'
 import { DEAD_JOBS_NAMES, OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import type { Random } from '../../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import type { CopiedLog } from '../checkers/copied-log.ts'
+import type { DataLosses } from '../checkers/data-losses.ts'
 import { inheritMirroredJobs, inheritRestoredJobs, type QueuePartition } from '../checkers/inherited-jobs.ts'
 import { JobHistories } from '../checkers/job-histories.ts'
 import type { JobLosses } from '../checkers/job-losses.ts'
 import { QueueCheckers } from '../checkers/queue-checkers.ts'
 import { findUnrecordedJobLoss } from '../checkers/verdicts.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
+import type { SimNode } from '../sim-node.ts'
 import { CommitTimes } from './bucket/commit-times.ts'
 import type { CheckedPoint } from './bucket/point-observer.ts'
 import { catchUpClocks, correctSlowClocks, produceDelayedJobs, stepClocks } from './delayed-jobs.ts'
 import { Operator } from './operator.ts'
+import { abandonQueue } from './queue-abandonment.ts'
 import { QueueAudit } from './queue-audit.ts'
 import { QueueDrain } from './queue-drain.ts'
 import { observeQueue } from './queue-observer.ts'
@@ -46,6 +51,7 @@ export class Queue {
   readonly #queue: SwarmQueue
   readonly #source: Queue | undefined
   readonly #commits: CommitTimes
+  readonly #undetected = new WeakSet<object>()
   #isConfigured = false
   #hasJobFeatures = false
   #hasDeadLetterTopic = false
@@ -60,6 +66,7 @@ export class Queue {
       (what) => swarm.fail(what)
     )
     jobs.lossy = lossy
+    jobs.hasLostState = () => lossy.size > 0 && this.hasLostState
     this.#swarm = swarm
     this.#plan = plan
     this.#source = source
@@ -91,7 +98,47 @@ export class Queue {
   async drain(): Promise<void> {
     const swarm = this.#swarm
     const hasRun = this.#hasJobFeatures && swarm.goals.has(GROUP) && swarm.recorder.liveLogs.length > 0
-    if (hasRun && swarm.plan.script.take('drain 0')) await new QueueDrain(swarm, this.#queue).run()
+    if (!hasRun || !swarm.plan.script.take('drain 0')) return
+    await this.#acknowledgeLosses()
+    if (this.#isAbandoned() && swarm.plan.script.take('abandonment 0')) await abandonQueue(swarm, this.#queue)
+    await new QueueDrain(swarm, this.#queue).run()
+  }
+
+  /** Until then, a loss in the coordinators' topic holds every job. */
+  async #acknowledgeLosses(): Promise<void> {
+    const swarm = this.#swarm
+    if (!dataLosses(swarm.cluster.image!).some(({ topic }) => topic === OFFSETS_TOPIC)) return
+    const weir = await connectProcess(swarm, new ProcessLifetime(`${swarm.plan.prefix}operator2`))
+    await new Operator(swarm, weir.admin).retryUntilSuccess(() =>
+      weir.admin.acknowledgeDataLosses({ topic: OFFSETS_TOPIC })
+    )
+    await weir.close()
+  }
+
+  #isAbandoned(): boolean {
+    const { cluster, isExempt, plan } = this.#swarm
+    const isLast = plan.role === 'source' && !plan.features.has('bucket restore')
+    if (!isLast || isExempt || cluster.image!.featureLevel < LINEAGE_LEVEL) return false
+    return plan.forced['abandoned queue'] ?? plan.script.randomFor('abandonment').below(4) === 0
+  }
+
+  /** No broker can report the loss of an only copy that looks like a torn write, so the simulator does that instead. */
+  observeLosses({ broker }: SimNode, losses: DataLosses): void {
+    for (const replica of broker?.replicas.partitions() ?? []) {
+      const { index: partition, leaderEpoch, log, role, topicId } = replica
+      if (role !== 'leader' || !log.isOpen || !losses.isUndetectable(replica)) continue
+      const fromOffset = log.epochs.endOffsetFor(leaderEpoch - 1)?.endOffset ?? log.logEndOffset
+      if (this.#undetected.has(replica.leader!)) continue
+      this.#undetected.add(replica.leader!)
+      // The negative epoch keeps it apart from the cluster's own reports.
+      this.#queue.checkers.ledger.recordsLost({
+        topicId,
+        partition,
+        leaderEpoch: -1 - leaderEpoch,
+        fromOffset,
+        toOffset: -1
+      })
+    }
   }
 
   start(): void {
@@ -105,6 +152,7 @@ export class Queue {
     const location = coordinatorPartition(source.#swarm.cluster.image!, OFFSETS_TOPIC, GROUP)
     const cutMs = source.#commits.cutMs(point, location?.partition ?? 0)
     const { publishedMs } = point
+    this.losses.isRestored = true
     for (const [log, deletedEnd] of point.startOffsets) {
       const restored = this.#swarm.recorder.logOf(log.identity)
       if (restored !== undefined)
@@ -180,13 +228,16 @@ export class Queue {
   }
 
   #findUnfinished(): string | undefined {
-    const { census, history } = this.#queue.checkers
+    const { census, history, ledger } = this.#queue.checkers
+    // The other checkers expect the queue to remember every rejection and redrive.
+    if (this.hasLostState) return ledger.missing()
     // Letters from before the upgrade are not listed as jobs.
     const listsAllJobs = this.#plan.upgraded === 'at first' || !this.#plan.hasDeadLetterTopic
     return (
       (listsAllJobs ? census.missing() : undefined) ??
       history.unfinished() ??
-      findUnrecordedJobLoss({ jobs: this.losses })
+      findUnrecordedJobLoss({ jobs: this.losses }) ??
+      ledger.missing()
     )
   }
 
@@ -235,7 +286,7 @@ export class Queue {
       random.below(3) === 0 ? stepClocks(swarm) : undefined,
       random.below(2) === 0 ? this.#changeJobs(operator) : undefined,
       random.below(2) === 0 ? this.#restrict(operator) : undefined,
-      random.below(5) === 0 ? this.#suspendHolds(operator) : undefined
+      (swarm.plan.forced['holds off'] ?? random.below(5) === 0) ? this.#suspendHolds(operator) : undefined
     ])
     correctSlowClocks(swarm)
     await operator.repeatUndoCommands()
@@ -260,11 +311,13 @@ export class Queue {
 
   #suspendHolds(operator: Operator): Promise<void> {
     const { topics, world } = this.#swarm
-    return this.#swarm.repeat('holds-off', 8_000, (random, step) => {
+    return this.#swarm.repeat('holds-off', 3_000, (random, step) => {
       const name = pick(random, topics)
       world.note('admin', step, name)
       const set = { 'queue.hold.enable': 'false' }
-      return operator.withSettings({ scope: 'topic', name }, set, () => world.sleep(random.below(3_000)))
+      const suspend = () => operator.withSettings({ scope: 'topic', name }, set, () => world.sleep(random.below(6_000)))
+      // A pause leaves jobs that the queue has never read.
+      return random.below(2) === 0 ? suspend() : operator.withSettings(SETTINGS, { 'share.paused': 'true' }, suspend)
     })
   }
 

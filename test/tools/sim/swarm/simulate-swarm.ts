@@ -13,7 +13,8 @@ import { TRUSTED_ROLLBACK } from '../checkers/raft-safety.ts'
 import { Violation, World } from '../world.ts'
 import { RestoreRun } from './bucket/restore-run.ts'
 import { CheckedCluster } from './checked-cluster.ts'
-import { checkSpared } from './exemptions.ts'
+import { injectDirectedLoss } from './directed-loss.ts'
+import { checkSpared, expectQueueDrained } from './exemptions.ts'
 import { parseFeatures, type Feature } from './features.ts'
 import { rereadPartitions, runKafkaGroup, runDeniedClient } from './kafka-readers.ts'
 import { KafkaTransactions } from './kafka-writers.ts'
@@ -96,12 +97,14 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
   }
 }
 
-/** The final checks need complete histories, so an exemption that arises only during them ends the run. */
+/** The final checks need complete histories, so after an exemption during them, only the jobs are still checked. */
 function runChecked(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   return new Promise((resolve, reject) => {
     let hasRecovered = false
     const source = new CheckedCluster(swarm, () => {
-      if (hasRecovered) resolve()
+      if (!hasRecovered) return
+      if (source.queue === undefined || swarm.isStopping) resolve()
+      else expectQueueDrained(swarm).then(resolve, reject)
     })
     runPhases(source, nemesis, () => (hasRecovered = true)).then(resolve, reject)
   })
@@ -146,9 +149,10 @@ async function runPhases(source: CheckedCluster, nemesis: Nemesis, onRecovered: 
   if (cluster.hasSharedHosts) swarm.used('shared hosts')
   await expectSoon(cluster, 'every node is serving after the faults', () => cluster.isFullyUp, RECOVERED_WITHIN_MS)
   await resumeAll(cluster)
+  await injectDirectedLoss(new Operator(swarm, admin), nemesis.disks)
   swarm.phase = 'draining'
   const isHealed = await new DiskRecovery(cluster, nemesis.disks, losses).run()
-  if (swarm.isExempt) return checkSpared(swarm, losses, isHealed && source.checksQueue ? queue?.losses : undefined)
+  if (swarm.isExempt) return checkSpared(swarm, losses, isHealed ? queue : undefined)
   onRecovered()
   swarm.writes.check()
   await source.expectOperationsFinished()
@@ -156,6 +160,7 @@ async function runPhases(source: CheckedCluster, nemesis: Nemesis, onRecovered: 
   await operations.afterFaults()
   await expectSettled(swarm)
   await source.stopClients()
+  if (swarm.isExempt) return
   await operations.checkAtEnd()
   await source.checkAtRest()
   if (mirror !== undefined) await mirror.finish()

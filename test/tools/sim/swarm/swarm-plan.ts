@@ -112,6 +112,10 @@ export function drawSwarmPlan(seed: number, script: Steps, totalMs: number, forc
       ...(features.has('throttled moves') && {
         'move.max.bytes.per.second': features.has('queues') ? '200000' : '50000'
       }),
+      // The controller would otherwise add replicas to the internal topics again.
+      ...((forced['lost queue state'] ?? forced['lost letters']) === true && {
+        'offsets.topic.replication.factor': '1'
+      }),
       'log.retention.check.interval.ms': '700',
       // With one peer per round, even a cluster of three takes turns as a large one does.
       'broker.ping.peers.per.round': pick(script.randomFor('pings'), ['1', '8']),

@@ -128,8 +128,8 @@ export class Swarm {
     const limitMs = withinMs + cluster.electionDelayMs
     let problem: string | undefined
     if (await world.until(async () => (problem = await findProblem()) === undefined, limitMs, 250)) return
-    // The goal may depend on an exempt partition, and the caller relies on the goal.
-    if (this.isExempt) return new Promise(() => undefined)
+    // Except for those of the queue, a goal may depend on an exempt partition, and the caller relies on the goal.
+    if (this.isExempt && !/^Q\d+:/.test(goal)) return new Promise(() => undefined)
     world.fail('liveness', `timed out after ${limitMs} ms waiting until ${goal}: ${problem} (${cluster.detail})`)
     await world.sleep(0)
   }
