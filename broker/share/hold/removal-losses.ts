@@ -73,7 +73,7 @@ export class RemovalLosses {
     const { index: partition, topic, topicId } = this.#replica
     const listed = await this.#listQueues()
     if (listed === undefined && (this.#respectsHolds || this.#isMirrored)) return !this.#mustKnow
-    for (const found of listed === undefined ? this.#unchecked(this.#first) : await this.#find(listed)) {
+    for (const found of await (listed === undefined ? this.#findWithoutQueues() : this.#find(listed))) {
       if (!this.#isLeader) return false
       const loss = { ...found, topicId, partition, toOffset: this.#end }
       if (await this.#commit(loss)) continue
@@ -107,6 +107,12 @@ export class RemovalLosses {
       // The fetcher of a mirror retries by itself, and must not stall.
       if (listed !== undefined || !this.#mustKnow || this.#isMirrored || !this.#canWait) return listed
     }
+  }
+
+  /** Records from a mirror, a backup or an earlier release can be delayed jobs although their topic is unmarked. */
+  async #findWithoutQueues(): Promise<readonly Loss[]> {
+    if (this.#isMarked) return this.#unchecked(this.#first)
+    return (await this.#findDelayed(0)).map(({ fromOffset, group }) => ({ group, fromOffset, cause: 'unchecked' }))
   }
 
   async #find(listed: readonly DelayingQueue[]): Promise<readonly Loss[]> {

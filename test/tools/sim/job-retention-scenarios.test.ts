@@ -750,6 +750,32 @@ describe('a delayed job that was appended to an unmarked topic', () => {
       ))
   }
 
+  it('is a recorded loss if it is trimmed without a coordinator', () =>
+    jobScenario(
+      1,
+      async (scenario) => {
+        const { admin } = scenario.weir
+        const topic = await withTopic(scenario)
+        scenario.work({ topics: ['t'] })
+        await scenario.weir.producer().send({ ...JOBS, value: 'plain' })
+        await scenario.weir.producer({ compression: 'gzip' }).send(JOB)
+        await topic.changeLeader()
+        for (const node of scenario.cluster.brokers) {
+          node.kill()
+          node.start()
+        }
+        await scenario.world.sleep(5_000)
+        await admin.finalizeUpgrade()
+        await loseCoordinator(scenario, topic.leader())
+        await admin.trimPartition(JOBS, 1)
+        await admin.trimPartition(JOBS, 2)
+        await scenario.world.sleep(1_500)
+        const { losses } = await admin.listJobLosses()
+        expect(losses.map(({ cause, fromOffset }) => [cause, fromOffset])).to.deep.equal([['unchecked', 1]])
+      },
+      2
+    ))
+
   it('is not confused with a value that names its header', () =>
     jobScenario(
       1,
