@@ -8,6 +8,7 @@ import { describeCluster, describeTopicPartitions, metadata } from '../../../src
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
 import { isDeadJobsTopic, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/metadata/image.ts'
+import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { SCHEMAS_TOPIC, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AutoCreation } from './auto-creation.ts'
 import { handler, type ApiHandler, type ConnectionContext } from './dispatch.ts'
@@ -116,7 +117,10 @@ async function topicsOf(
     // Some clients match subscription patterns such as `.*jobs` against this list, including its internal topics.
     return visibleTopics(access, principal, image)
       .filter(({ name }) => !isDeadJobsTopic(image, name) && name !== SCHEMAS_TOPIC)
-      .map((topic) => topicMetadata(image, view, topic, operationsOn(topic.name)))
+      .map((topic) => {
+        const described = topicMetadata(image, view, topic, operationsOn(topic.name))
+        return request.withMirrored === true && isMirrored(topic) ? { ...described, isMirrored: true } : described
+      })
   }
   if (request.allowAutoTopicCreation) {
     await autoCreation.createMissing(

@@ -16,10 +16,12 @@ const ALL_TOPICS = { topics: null, allowAutoTopicCreation: false, includeTopicAu
 export async function readCatalog(
   ports: SamplingPorts,
   source: KafkaSource,
-  expected: readonly string[]
+  expected: readonly string[],
+  extra: { readonly withMirrored?: true } = {}
 ): Promise<SourceMetadata> {
   const { brokers, clusterId } = await source.metadata([])
-  const views = await askSeveral(ports, brokers, (id) => source.send(id, metadata, ALL_TOPICS, METADATA_OPTIONS))
+  const request = { ...ALL_TOPICS, ...extra }
+  const views = await askSeveral(ports, brokers, (id) => source.send(id, metadata, request, METADATA_OPTIONS))
   const topics = new Map<string, SourceTopic>()
   for (const view of views) {
     for (const [name, topic] of sourceMetadataOf(view).topics) topics.set(name, newest(topics.get(name), topic))

@@ -30,7 +30,7 @@ export class SourceSampler {
     this.#counts = new Map(sampled.copies.map(({ name, partitions }) => [name, partitions.length]))
   }
 
-  /** Resolves with one offset for each partition of the copies, in their order. */
+  /** Resolves with one offset for each partition of the copies, in their order. POLICY_VIOLATION is permanent. */
   async sample(): Promise<readonly number[]> {
     this.#originals ??= await this.#readOriginals()
     const ends = await readOffsets(this.#source, this.#originals, 'end')
@@ -55,9 +55,11 @@ export class SourceSampler {
   /** Includes the topics that are about to get a copy, because a transaction may already have written to them. */
   async #readOriginals(): Promise<SourceTopic[]> {
     const { image, mirror } = this.#sampled
-    const catalog = await readCatalog(this.#ports, this.#source, expectedNames(image, mirror))
+    const catalog = await readCatalog(this.#ports, this.#source, expectedNames(image, mirror), { withMirrored: true })
     return selectTopics(image, mirror, catalog).flatMap(({ copy, name, obstacle, original }) => {
       if (copy === undefined ? obstacle?.needsAction === true : !this.#counts.has(name)) return []
+      // A mirror writes a transaction's records and markers in any order, so its samples prove nothing.
+      if (original?.isMirrored === true) throw weirError('POLICY_VIOLATION', 'its source is itself a mirror')
       if (original && obstacle === undefined && original.partitions.length >= (this.#counts.get(name) ?? 0))
         return original
       throw weirError('LEADER_NOT_AVAILABLE', 'one of its topics is not being copied')

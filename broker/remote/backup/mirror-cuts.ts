@@ -1,16 +1,19 @@
-// Moves the cut of each mirror's partitions forward to a boundary between the source's commits, which no hold can delay.
+// Moves the cut of all copies of each source forward to a boundary between its commits, which no hold can delay.
 
+import { partitionKey, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
 import { sleep } from '../../../src/base/async.ts'
-import { weirError, WeirError } from '../../../src/base/error-code.ts'
+import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
 import { currentBackup } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { isMirrored } from '../../../src/metadata/mirror.ts'
+import { firstLocalEpoch, isMirrored } from '../../../src/metadata/mirror.ts'
 import type { CopyCut, CopyReport } from '../../../src/rpc/messages.ts'
 import type { Attempt } from './attempt.ts'
 import { CommitBoundary } from './commit-boundary.ts'
 import type { BackupDependencies, SourceSamples } from './dependencies.ts'
-import { PARTIAL_POINT_LEVEL, selectPartitions, type SelectedPartition } from './selection.ts'
+import { UNKNOWN_CHANGE } from './log-changes.ts'
+import { emptyEntry, inspectAtLeaders } from './partial-point.ts'
+import { PARTIAL_POINT_LEVEL, selectPartitions, sourceOf, type SelectedPartition } from './selection.ts'
 
 /** After this long without a boundary, the copies are saved as they are, because they may be all that is left. */
 const STALE_MS_MAX = 15 * 60_000
@@ -22,12 +25,30 @@ const STEP_MS = 10
 const CHECK_MS = 100
 const COMMITS_MAX = 50_000
 
-interface MirrorState {
+interface CutRound {
+  readonly attempt: Attempt
+  readonly image: MetadataImage
+  /** Resolves with the entries that the round continues. */
+  readonly readProgress: (keys: readonly string[]) => Promise<readonly PartitionBackup[]>
+}
+
+interface FoundCuts {
+  /** Keyed by topic id. It lacks the topics that are saved as they are. */
+  readonly cuts: Map<string, CopyCut>
+  /** The sources that have a boundary. */
+  readonly bounded: Set<string>
+}
+
+interface SourceState {
+  /** Keyed by the name of the mirror. `partitions` has the same order. */
+  readonly byMirror: ReadonlyMap<string, readonly SelectedPartition[]>
   readonly partitions: readonly SelectedPartition[]
   /** The latest boundary of these partitions. */
   ends: readonly number[] | undefined
   /** The monotonic time since which the lack of a boundary has kept records out of the points. */
   staleSinceMs: number | undefined
+  /** False while that time may be known only to an earlier coordinator. */
+  isTimeKnown: boolean
 }
 
 export class MirrorCuts {
@@ -35,32 +56,40 @@ export class MirrorCuts {
   warnings: readonly string[] = []
   readonly #deps: BackupDependencies
   readonly #isUrgent: () => boolean
-  /** Keyed by the name of the mirror. */
-  #states = new Map<string, MirrorState>()
+  /** Keyed by `sourceOf`. */
+  #states = new Map<string, SourceState>()
 
   constructor(deps: BackupDependencies, isUrgent: () => boolean) {
     this.#deps = deps
     this.#isUrgent = isUrgent
   }
 
-  /** Call it after `Attempt.cut`. The result is keyed by topic id, and lacks the topics that are saved as they are. */
-  async find(attempt: Attempt, image: MetadataImage): Promise<ReadonlyMap<string, CopyCut>> {
+  /** Call it after `Attempt.cut`. */
+  async find(round: CutRound): Promise<FoundCuts> {
+    const { image } = round
     const cuts = new Map<string, CopyCut>()
-    if (image.featureLevel < PARTIAL_POINT_LEVEL) return cuts
+    const bounded = new Set<string>()
+    if (image.featureLevel < PARTIAL_POINT_LEVEL) return { bounded, cuts }
     this.#follow(image)
     // The first point of a later archive cannot be partial, so waiting would leave all topics without a backup.
     const mayBeStale = currentBackup(image)?.newest !== undefined || image.remote.archives.size <= 1
     const warnings: string[] = []
-    const searches = Array.from(this.#states, async ([name, state]) => {
+    const searches = Array.from(this.#states, async ([source, state]) => {
+      const promoted = state.ends === undefined ? await this.#findPromoted(round, source) : []
       try {
-        const ends = (state.ends = await this.#search(attempt, image, name, state))
+        const ends = (state.ends = await this.#search(round, state, promoted.length > 0))
         state.staleSinceMs = undefined
+        state.isTimeKnown = true
+        bounded.add(source)
         for (const [at, { partition, topic }] of state.partitions.entries())
           if (partition === 0) cuts.set(topic.id, { ends: ends.slice(at, at + topic.partitions.length), obstacle: '' })
       } catch (error) {
         if (!(error instanceof WeirError)) throw error
-        if (!mayBeStale) state.staleSinceMs = -Infinity
+        if (!mayBeStale || error.code === ErrorCode.POLICY_VIOLATION) state.staleSinceMs = -Infinity
+        if (!state.isTimeKnown) await this.#loadTime(round, state)
+        const name = [...state.byMirror.keys()].join(' or ')
         const obstacle = `mirror ${name} may have copied only part of a transaction: ${error.message}`
+        for (const { topic } of promoted) cuts.set(topic.id, { ends: [], obstacle })
         if (this.#deps.clock.monotonicMs() - (state.staleSinceMs ?? Infinity) >= STALE_MS_MAX)
           warnings.push(`restore points may split a transaction of mirror ${name}: ${error.message}`)
         else for (const { topic } of state.partitions) cuts.set(topic.id, { ends: [], obstacle })
@@ -68,7 +97,34 @@ export class MirrorCuts {
     })
     await Promise.all(searches)
     this.warnings = warnings
-    return cuts
+    return { bounded, cuts }
+  }
+
+  async #loadTime({ readProgress }: CutRound, state: SourceState): Promise<void> {
+    const { clock } = this.#deps
+    const entries = await readProgress(state.partitions.map(({ key }) => key))
+    const sinceMs = entries.reduce((least, one) => Math.min(least, one.withheldSinceMs ?? Infinity), Infinity)
+    if (sinceMs < Infinity) state.staleSinceMs ??= clock.monotonicMs() - Math.max(clock.wallMs() - sinceMs, 0)
+    state.isTimeKnown = true
+  }
+
+  /** Returns the promoted partitions that may have copied a commit from `source` after its latest boundary. */
+  async #findPromoted({ image, readProgress }: CutRound, source: string): Promise<readonly SelectedPartition[]> {
+    const promoted = selectPartitions(
+      image,
+      (topic) => topic.mirror?.state === 'promoted' && (sourceOf(image, topic) ?? source) === source
+    )
+    if (promoted.length === 0) return []
+    const entries = new Map((await readProgress(promoted.map(({ key }) => key))).map((one) => [partitionKey(one), one]))
+    const entryOf = (one: SelectedPartition) => entries.get(one.key) ?? emptyEntry(one)
+    const changes = await inspectAtLeaders(this.#deps, promoted, entryOf)
+    return promoted.filter((one) => {
+      const { lastEpoch, maySplitTransaction } = entryOf(one)
+      const { isUnchanged, lacksMarkers } = changes.get(one.key) ?? UNKNOWN_CHANGE
+      return (
+        maySplitTransaction ?? (lastEpoch < firstLocalEpoch(one.topic, one.partition) && !isUnchanged && !lacksMarkers)
+      )
+    })
   }
 
   /** `failed` has the keys of the partitions that the uploads for `cuts` have left out. */
@@ -82,27 +138,37 @@ export class MirrorCuts {
   #follow(image: MetadataImage): void {
     const previous = this.#states
     this.#states = new Map()
-    for (const [name, partitions] of groupByKey(
-      selectPartitions(image, isMirrored),
-      ({ topic }) => topic.mirror!.name
-    )) {
-      const old = previous.get(name)
+    const bySource = groupByKey(selectPartitions(image, isMirrored), ({ topic }) => sourceOf(image, topic) ?? '')
+    for (const [source, copies] of bySource) {
+      const byMirror = groupByKey(copies, ({ topic }) => topic.mirror!.name)
+      const partitions = [...byMirror.values()].flat()
+      const old = previous.get(source)
       // A new partition may lack its part of any earlier commit.
       const isSame =
         old?.partitions.length === partitions.length &&
         old.partitions.every(({ key }, at) => key === partitions[at]!.key)
-      this.#states.set(name, { partitions, ends: isSame ? old.ends : undefined, staleSinceMs: old?.staleSinceMs })
+      const { isTimeKnown = false, staleSinceMs } = old ?? {}
+      this.#states.set(source, { byMirror, partitions, ends: isSame ? old.ends : undefined, isTimeKnown, staleSinceMs })
     }
   }
 
-  async #search(attempt: Attempt, image: MetadataImage, name: string, state: MirrorState): Promise<readonly number[]> {
-    const { partitions, ends = partitions.map(() => 0) } = state
-    const first = await attempt.reportCopies(partitions, ends)
+  /** `hasOtherCommits` means that the point may also have earlier commits outside these partitions. */
+  async #search(
+    { attempt, image }: CutRound,
+    state: SourceState,
+    hasOtherCommits: boolean
+  ): Promise<readonly number[]> {
+    const { byMirror, partitions, ends = partitions.map(() => 0) } = state
+    const reported = await attempt.reportCopies(partitions, ends)
+    const first = hasOtherCommits ? reported.map((one) => ({ ...one, lacksCommits: true })) : reported
     if (first.every(({ commits, lacksCommits }) => commits.length === 0 && !lacksCommits)) return ends
-    const mirror = image.mirrors.get(name)
-    if (mirror?.state !== 'active') throw weirError('INVALID_REQUEST', 'it is not running')
-    const source = this.#deps.sampleSource(image, mirror, [...new Set(partitions.map(({ topic }) => topic))])
-    return await this.#sample(source, new CommitBoundary(first), () => attempt.reportCopies(partitions))
+    const halted = [...byMirror.keys()].find((name) => image.mirrors.get(name)?.state !== 'active')
+    if (halted !== undefined) throw weirError('INVALID_REQUEST', `mirror ${halted} is not running`)
+    // Each mirror's credentials may cover only its own topics.
+    const samplers = Array.from(byMirror, ([name, own]) =>
+      this.#deps.sampleSource(image, image.mirrors.get(name)!, [...new Set(own.map(({ topic }) => topic))])
+    )
+    return await this.#sample(combine(samplers), new CommitBoundary(first), () => attempt.reportCopies(partitions))
   }
 
   async #sample(source: SourceSamples, boundary: CommitBoundary, poll: () => Promise<readonly CopyReport[]>) {
@@ -136,6 +202,18 @@ export class MirrorCuts {
     } finally {
       timers.cancel(timer)
       source.close()
+    }
+  }
+}
+
+function combine(samplers: readonly SourceSamples[]): SourceSamples {
+  return {
+    sample: async () => (await Promise.all(samplers.map((one) => one.sample()))).flat(),
+    confirm: async () => {
+      await Promise.all(samplers.map((one) => one.confirm()))
+    },
+    close: () => {
+      for (const one of samplers) one.close()
     }
   }
 }

@@ -14,7 +14,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { SCAN_MS, UNKNOWN_CHANGE } from './log-changes.ts'
 import { staleProblem } from './problems.ts'
-import { isExcluded, selectPartitions, type SelectedPartition } from './selection.ts'
+import { isExcluded, selectPartitions, sourceOf, type SelectedPartition } from './selection.ts'
 import { findStale, partitionName, type PartitionFacts } from './stale-set.ts'
 
 export interface IncompleteRound {
@@ -22,6 +22,8 @@ export interface IncompleteRound {
   /** The keys of the partitions that have not reached the cut. */
   readonly failed: ReadonlySet<string>
   readonly isHeld: boolean
+  /** The sources whose copies were cut at a boundary. See `sourceOf`. */
+  readonly bounded: ReadonlySet<string>
 }
 
 export interface PartialPoint {
@@ -35,7 +37,7 @@ export interface PartialPoint {
 /** Resolves with undefined if the point could have records without their schemas, or part of a transaction. */
 export async function planPartialPoint(
   deps: BackupDependencies,
-  { failed, image, isHeld }: IncompleteRound,
+  { bounded, failed, image, isHeld }: IncompleteRound,
   previous: RestorePoint | undefined
 ): Promise<PartialPoint | undefined> {
   const partitions = selectPartitions(image)
@@ -50,14 +52,20 @@ export async function planPartialPoint(
   }
   const facts = partitions.map((one): PartitionFacts => {
     const { key, partition, topic } = one
-    const change = (wasLeftOut(one) ? undefined : changes.get(key)) ?? UNKNOWN_CHANGE
+    // The new entry may have lost its warning because of records that a stale partition lacks.
+    const wasSplit = entryOf(one).maySplitTransaction === true
+    const isCleared = wasSplit && bounded.has(sourceOf(image, topic) ?? '')
+    const change = (wasLeftOut(one) || isCleared ? undefined : changes.get(key)) ?? UNKNOWN_CHANGE
     const wasStale = entryOf(one).isStale === true
     const old = previous?.image.topics.get(topic.id)
     return {
       name: partitionName(topic.name, partition),
       role: roleOf(image, topic.name),
       hasFailed: failed.has(key),
-      mirror: wasStale || old === undefined || isMirrored(old) ? topic.mirror?.name : undefined,
+      mirror:
+        isCleared || wasStale || old === undefined || isMirrored(old)
+          ? (sourceOf(image, topic) ?? topic.mirror?.name)
+          : undefined,
       change: { ...change, lacksMarkers: change.lacksMarkers && isRecent && !wasStale }
     }
   })
@@ -95,7 +103,7 @@ export async function planPartialPoint(
 }
 
 /** The result is keyed by `partitionKey`, and lacks the partitions whose leader does not respond. */
-async function inspectAtLeaders(
+export async function inspectAtLeaders(
   { brokerCalls }: BackupDependencies,
   partitions: readonly SelectedPartition[],
   entryOf: (partition: SelectedPartition) => PartitionBackup
@@ -128,7 +136,7 @@ function roleOf(image: MetadataImage, topic: string): PartitionFacts['role'] {
   return DEAD_JOBS_NAMES.some((name) => name === topic) && isInternalTopic(image, topic) ? 'dead-jobs' : 'records'
 }
 
-function emptyEntry({ partition, topic }: SelectedPartition): PartitionBackup {
+export function emptyEntry({ partition, topic }: SelectedPartition): PartitionBackup {
   return {
     topicId: topic.id,
     partition,

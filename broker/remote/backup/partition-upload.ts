@@ -21,6 +21,9 @@ import type { PartitionCut } from './local-cut.ts'
 export interface UploadPlan {
   readonly isExcluded: boolean
   readonly copyCut: CopyCut | null
+  /** False below feature level 4, where an entry of release 0.4 may split a transaction without saying so. */
+  readonly hasBoundaries: boolean
+  readonly wallMs: number
   readonly tierEnd: number
   readonly previous: PartitionBackup | undefined
   /** See `withoutSmallTail`. */
@@ -76,7 +79,13 @@ export class PartitionUpload {
 
   /** Why a point must not have this upload, which still counts as progress. It is empty if it may. */
   get obstacle(): string {
-    return this.#maySplit ? (this.#plan.copyCut?.obstacle ?? '') : ''
+    // The local writes to a promoted topic must not wait for a mirror.
+    return this.#maySplit && this.cut.leader.copies?.isMirrored === true ? (this.#plan.copyCut?.obstacle ?? '') : ''
+  }
+
+  get #withheldSinceMs(): number | undefined {
+    if (!this.#maySplit) return undefined
+    return this.#plan.previous?.withheldSinceMs ?? (this.obstacle === '' ? undefined : this.#plan.wallMs)
   }
 
   get remainingBytes(): number {
@@ -100,6 +109,7 @@ export class PartitionUpload {
       purgedOffset: Math.min(Math.max(this.#source.compaction.purgedOffset, previous?.purgedOffset ?? -1), endOffset),
       isExcluded,
       maySplitTransaction: this.#maySplit || undefined,
+      withheldSinceMs: this.#withheldSinceMs,
       ...this.#chain,
       extents: isSame ? previous.extents : extents,
       rewrite: this.#rewrite
@@ -189,9 +199,12 @@ export class PartitionUpload {
 
 /** Without a new boundary, a mirrored partition is safe only if it can have no marker after the previous one. */
 function maySplitTransaction({ endOffset, leader, partition }: PartitionCut, plan: UploadPlan): boolean {
-  const { copyCut, isExcluded, previous } = plan
-  if (isExcluded || leader.copies?.isMirrored !== true || copyCut?.obstacle === '') return false
+  const { copyCut, hasBoundaries, isExcluded, previous } = plan
+  if (isExcluded || copyCut?.obstacle === '') return false
+  // A promoted topic has a `copyCut` only while its source's other copies may lack one of its commits.
+  if (leader.copies?.isMirrored !== true) return Boolean(copyCut)
   const { mayHaveMarkers } = partition.log.producers
+  if (mayHaveMarkers && !hasBoundaries) return true
   // A new copy may lack its part of any transaction that the others have.
   if (previous === undefined || previous.isExcluded) return mayHaveMarkers || Boolean(copyCut)
   return previous.maySplitTransaction === true || (mayHaveMarkers && endOffset !== previous.endOffset)

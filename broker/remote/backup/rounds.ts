@@ -126,7 +126,8 @@ export class Rounds {
     try {
       const timeMs = Math.floor(clock.wallMs())
       const image = await attempt.cut()
-      const copyCuts = await this.mirrors.find(attempt, image)
+      const readProgress = (keys: readonly string[]) => this.#readProgress(archive, previousKey, keys)
+      const { bounded, cuts: copyCuts } = await this.mirrors.find({ attempt, image, readProgress })
       const target = { ...next, timeMs, endTimeMs: Math.floor(clock.wallMs()) + 1 }
       if (isRestoring(image)) return [RESTORING]
       const damage = repairs.damage.map((one) => ({ ...one, topic: '' }))
@@ -141,7 +142,7 @@ export class Rounds {
       this.mirrors.noteFailures(copyCuts, failed)
       const isPartial =
         mayBePartial && !isComplete && uploads.length > 0 && !problems.some(({ code }) => code === CATCHING_UP)
-      const partial = isPartial ? await this.#planPartial(archive, { failed, image, isHeld }) : undefined
+      const partial = isPartial ? await this.#planPartial(archive, { bounded, failed, image, isHeld }) : undefined
       const isPoint = isComplete || partial !== undefined
       if (isPoint || uploads.some(({ uploadedBytes }) => uploadedBytes > 0)) {
         await this.#save(archive, { absent, image, isPoint, partial, previousKey, target, uploads })

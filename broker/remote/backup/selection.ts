@@ -34,6 +34,12 @@ export function selectPartitions(
     )
 }
 
+/** Identifies the cluster that a topic was copied from. It is undefined if no existing mirror has copied the topic. */
+export function sourceOf({ mirrors }: MetadataImage, topic: TopicImage): string | undefined {
+  const mirror = topic.mirror && mirrors.get(topic.mirror.name)
+  return mirror && (mirror.sourceClusterId || mirror.name)
+}
+
 /** Returns the lowest id of an unfenced broker, or Infinity. */
 export function backupCoordinatorOf({ brokers }: MetadataImage): number {
   return Math.min(...Array.from(brokers.values(), ({ fenced, id }) => (fenced ? Infinity : id)))

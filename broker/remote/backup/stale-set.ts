@@ -9,7 +9,7 @@ export interface PartitionFacts {
   readonly role: 'records' | 'groups' | 'dead-jobs' | 'transactions'
   /** True if its upload has not reached the cut. */
   readonly hasFailed: boolean
-  /** The mirror that may have copied records into it since the previous point. */
+  /** The source from which a mirror may have copied records into it since the previous point. */
   readonly mirror: string | undefined
   readonly change: LogChange
 }

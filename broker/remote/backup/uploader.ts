@@ -27,6 +27,7 @@ import { extendCut, type LocalCut, type PartitionCut } from './local-cut.ts'
 import { PackWriter } from './pack-writer.ts'
 import { PartitionUpload } from './partition-upload.ts'
 import { CATCHING_UP, partitionProblem, PROBLEMS_MAX } from './problems.ts'
+import { PARTIAL_POINT_LEVEL } from './selection.ts'
 
 /** Small extents are merged at a random count from this to twice this, so that partitions do it in different rounds. */
 const SMALL_EXTENTS = 8
@@ -70,6 +71,8 @@ export class Uploader {
     const uploads: PartitionUpload[] = []
     const erasures = new Map<string, ErasureState>()
     const round = this.#erasureRound(request)
+    const hasBoundaries = beforeCut.featureLevel >= PARTIAL_POINT_LEVEL
+    const wallMs = Math.floor(this.#deps.clock.wallMs())
     const isFiltered = request.topics.some(({ topic }) => this.#redactionOf(topic) !== undefined)
     const images = isFiltered ? [beforeCut, await this.#deps.currentImage()] : []
     await forEachYielding(timers, assignments, 1, (assigned) => {
@@ -84,6 +87,8 @@ export class Uploader {
         uploads.push(
           new PartitionUpload(found, {
             copyCut,
+            hasBoundaries,
+            wallMs,
             isExcluded,
             tierEnd,
             previous: previous.get(key),

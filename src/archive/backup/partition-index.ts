@@ -34,12 +34,15 @@ export interface PartitionBackup extends Chain {
   readonly isStale?: boolean
   /** True if a mirrored partition was saved without a boundary between commits, so that it may split a transaction. */
   readonly maySplitTransaction?: true | undefined
+  /** The Unix time at which that first kept it out of a point. It needs feature level 4. */
+  readonly withheldSinceMs?: number | undefined
 }
 
 const EXCLUDED = 1
 const HAS_REWRITE = 2
 const STALE = 4
 const MAY_SPLIT = 8
+const WITHHELD = 16
 
 /** One slice of an index; see `encodeSliced`. */
 export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
@@ -53,7 +56,8 @@ export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
         (one.isExcluded ? EXCLUDED : 0) |
           (one.rewrite ? HAS_REWRITE : 0) |
           (one.isStale ? STALE : 0) |
-          (one.maySplitTransaction ? MAY_SPLIT : 0)
+          (one.maySplitTransaction ? MAY_SPLIT : 0) |
+          (one.withheldSinceMs === undefined ? 0 : WITHHELD)
       )
       writer.string(one.topicId === topicId ? '' : one.topicId)
       topicId = one.topicId
@@ -62,6 +66,7 @@ export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
       writer.varlong(one.endOffset)
       writer.varint(one.lastEpoch)
       writer.varlong(one.purgedOffset)
+      if (one.withheldSinceMs !== undefined) writer.varlong(one.withheldSinceMs)
       for (const chain of chainsOf(one)) {
         writer.varlong(chain.baseOffset)
         writer.varlong(chain.appliedOffset)
@@ -83,6 +88,7 @@ export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
         endOffset: reader.varlong(),
         lastEpoch: reader.varint(),
         purgedOffset: reader.varlong(),
+        ...((flags & WITHHELD) !== 0 && { withheldSinceMs: reader.varlong() }),
         isExcluded: (flags & EXCLUDED) !== 0,
         ...((flags & STALE) !== 0 && { isStale: true }),
         ...((flags & MAY_SPLIT) !== 0 && { maySplitTransaction: true as const }),

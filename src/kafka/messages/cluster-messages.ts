@@ -1,7 +1,7 @@
 // Schemas of the Kafka APIs for versions and features, SASL, cluster metadata, log directories and the quorum.
 
 import { api } from '../api.ts'
-import { bool, bytes, int16, int32, int64, int8, list, string, struct, uint16, uuid } from '../schema.ts'
+import { bool, bytes, int16, int32, int64, int8, list, string, struct, uint16, uuid, WEIR_TAG } from '../schema.ts'
 
 export const apiVersions = api({
   name: 'ApiVersions',
@@ -88,7 +88,9 @@ export const metadata = api({
     topics: list({ topicId: uuid.from(10), name: string.nullable(10) }).nullable(1),
     allowAutoTopicCreation: bool.from(4).or(true),
     includeClusterAuthorizedOperations: bool.from(8).to(10),
-    includeTopicAuthorizedOperations: bool.from(8)
+    includeTopicAuthorizedOperations: bool.from(8),
+    /** Asks for `isMirrored` in a list of all topics. */
+    withMirrored: bool.from(9).tagged(WEIR_TAG)
   },
   response: {
     throttleTimeMs: int32.from(3),
@@ -109,7 +111,8 @@ export const metadata = api({
         isrNodes: list(int32),
         offlineReplicas: list(int32).from(5)
       }),
-      topicAuthorizedOperations: int32.from(8).or(-2147483648)
+      topicAuthorizedOperations: int32.from(8).or(-2147483648),
+      isMirrored: bool.from(9).tagged(WEIR_TAG)
     }),
     clusterAuthorizedOperations: int32.from(8).to(10).or(-2147483648),
     errorCode: int16.from(13)

@@ -2,11 +2,16 @@
 
 import { expect } from 'chai'
 
+import type { BackupDependencies } from '../../../broker/remote/backup/dependencies.ts'
+import { UNKNOWN_CHANGE } from '../../../broker/remote/backup/log-changes.ts'
+import { planPartialPoint } from '../../../broker/remote/backup/partial-point.ts'
 import type { Chain } from '../../../src/archive/backup/partition-index.ts'
 import { readPoint } from '../../../src/archive/backup/point.ts'
 import type { TransactionalProducer, Weir } from '../../../src/client/types.ts'
+import { currentBackup } from '../../../src/metadata/backup.ts'
 import { isControl, producerId } from '../../../src/records/batch.ts'
 import { batchesIn } from '../../../src/records/record.ts'
+import type { InspectBackupRequest } from '../../../src/rpc/messages.ts'
 import { readBatches } from '../../support/backup-chains.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
 import { contents, restore, restoreScenario, type RestoreScenario } from './restore-scenario.ts'
@@ -49,7 +54,84 @@ async function loseSource(scenario: RestoreScenario): Promise<void> {
   for (const node of source.cluster.nodes) node.kill()
 }
 
+/** Copies the half in topic `a` of a transaction, but not that in `b`. */
+async function copyHalf({ addCluster, backUp, until, weir }: RestoreScenario) {
+  const source = await addCluster('s', { brokers: 2, brokerConfig: { 'remote.storage.url': '' } })
+  const { brokers } = source.cluster
+  for (const [at, name] of ['a', 'b'].entries())
+    await source.weir.admin.createTopic({ name, assignment: [[brokers[at]!.id]] })
+  for (const [at, include] of [['a'], ['b']].entries()) {
+    const name = `m${at}`
+    await weir.admin.createMirror({ name, source: { bootstrap: [brokers[0]!.kafkaAddress] }, topics: { include } })
+    await weir.admin.waitForMirror(name)
+  }
+  await backUp()
+  await weir.admin.pauseMirror('m1')
+  await source.weir.producer({ transactionalId: 'p' }).transaction(async (one) => {
+    for (const topic of ['a', 'b']) await one.send({ topic, value: 'x' })
+  })
+  await until(async () => (await contents(weir, 'a')).length === 1)
+}
+
 describe('the backup of a standby', () => {
+  it('leaves out half a transaction that spans two mirrors of one source', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      await copyHalf(scenario)
+      await scenario.world.sleep(8_000)
+      const next = await replace(scenario)
+      await restore(next)
+      expect(await contents(next, 'a', 'b')).to.deep.equal([])
+    }))
+
+  for (const isResumed of [false, true]) {
+    it(`${isResumed ? 'completes' : 'names'} a transaction that spans a promoted and a mirrored topic`, () =>
+      restoreScenario({ brokers: 1 }, async (scenario) => {
+        const { weir, world } = scenario
+        await copyHalf(scenario)
+        await weir.admin.promoteMirror('m0')
+        await produce(weir, 'a', ['own'])
+        await world.sleep(4_000)
+        if (isResumed) await weir.admin.resumeMirror('m1')
+        await world.sleep(4_000)
+        const next = await replace(scenario)
+        expect((await restore(next)).includes('mirrored-transaction')).to.equal(!isResumed)
+        expect(await contents(next, 'a', 'b')).to.have.length(isResumed ? 3 : 2)
+      }))
+  }
+
+  it('keeps that warning if the upload of the missing half fails', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      const { cluster, store, weir, world } = scenario
+      await copyHalf(scenario)
+      await weir.admin.promoteMirror('m0')
+      await world.sleep(4_000)
+      const image = cluster.image!
+      const previous = await readPoint(new BucketContents(store), currentBackup(image)!.newest!.key)
+      const lagging = `${image.topicIdByName.get('b')!}:0`
+      const call = (_id: number, _method: unknown, { logs }: InspectBackupRequest) =>
+        Promise.resolve({ changes: logs.map(({ key }) => ({ ...UNKNOWN_CHANGE, isUnchanged: key !== lagging })) })
+      const deps = { brokerCalls: { call }, clock: { wallMs: () => 0 }, config: {} } as unknown as BackupDependencies
+      const bounded = new Set([image.mirrors.get('m1')!.sourceClusterId])
+      const point = await planPartialPoint(deps, { bounded, failed: new Set([lagging]), image, isHeld: true }, previous)
+      expect(point!.entries.filter((one) => one.maySplitTransaction)).to.have.length(1)
+    }))
+
+  it('names the transactions of a source that is itself a mirror', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      const { addCluster, weir, world } = scenario
+      const middle = await addCluster('m', { brokers: 1, brokerConfig: { 'remote.storage.url': '' } })
+      const source = await addSource({ ...scenario, weir: middle.weir })
+      const broker = middle.cluster.brokers[0]!
+      await weir.admin.createMirror({ name: 'm', source: { bootstrap: [broker.kafkaAddress] } })
+      await weir.admin.waitForMirror('m')
+      source.cluster.split([source.cluster.brokers[1]!.name], [broker.name])
+      await commit(source.weir.producer({ transactionalId: 'p' }), 'half')
+      await world.sleep(5_000)
+      const next = await replace(scenario)
+      expect(await restore(next)).to.include('mirrored-transaction')
+      expect(await contents(next, 't')).to.deep.equal(['t-0@0=half'])
+    }))
+
   it('leaves out half a transaction of a lost source, and continues for other topics', () =>
     restoreScenario({ brokers: 1 }, async (scenario) => {
       const { weir, world } = scenario
@@ -63,12 +145,15 @@ describe('the backup of a standby', () => {
       expect(warnings).to.include('stale').and.not.include('mirrored-transaction')
     }))
 
-  it('saves and names that half if the source stays lost, also after its producer has expired', () => {
+  it('saves and names that half if the source stays lost, despite restarts and an expired producer', () => {
     const brokerConfig = { 'remote.upload.interval.ms': '10000', 'producer.id.expiration.ms': '60000' }
     return restoreScenario({ brokers: 1, brokerConfig }, async (scenario) => {
       const { cluster, until, world } = scenario
       await loseSource(scenario)
-      await world.sleep(930_000)
+      await world.sleep(500_000)
+      cluster.brokers[0]!.kill()
+      cluster.brokers[0]!.start()
+      await world.sleep(450_000)
       expect(JSON.stringify(await scenario.weir.admin.describeHealth())).to.include(
         'may split a transaction of mirror m'
       )
