@@ -38,6 +38,7 @@ export interface OpenedPoint {
   readonly image: MetadataImage | undefined
   /** A selected topic that the point lacks. */
   readonly unknownTopic: string | undefined
+  readonly walk: Walk
   readonly objects: AsyncGenerator<Needed>
 }
 
@@ -65,7 +66,7 @@ export async function openPoint(check: PointCheck, key: string): Promise<OpenedP
       yield needed
     }
   }
-  return { image, unknownTopic, objects: objects() }
+  return { image, unknownTopic, walk, objects: objects() }
 }
 
 /** Tries points at doubling distances, and then bisects, because consecutive points share a damaged object. */

@@ -13,6 +13,8 @@ type IsKept = (topicId: string) => boolean
 
 /** An empty reason would mean that the offset may never have had a job. */
 const OMITTED = '(not backed up)'
+/** Replaces bytes that may quote a job but cannot be decoded. Empty bytes would be valid, and hide the fault. */
+const UNDECODABLE = Uint8Array.of(0xff)
 /** Stored due times are unchanged if a page is decoded and encoded at the same instant. */
 const ANY_INSTANT = { wallMs: 0, monotonicMs: 0 }
 
@@ -30,33 +32,34 @@ export async function redactLetters(
 export function redactQueueState(batch: Uint8Array, isKept: IsKept): Uint8Array {
   if (isControl(batch)) return batch
   return replaceValues(batch, (key, value) => {
-    const id = decode(key, null)
+    const decodedKey = recordCodec.decode(key, null)
+    if (!decodedKey.ok) return UNDECODABLE
+    const id = decodedKey.value
     const hasReasons = id?.kind === 'shareState' || (id?.kind === 'sharePage' && id.pageKind === PageKind.parked)
-    const record = hasReasons && !isKept(id.topicId) ? decode(key, value) : undefined
+    if (!hasReasons || isKept(id.topicId)) return value
+    const decoded = recordCodec.decode(key, value)
+    const record = decoded.ok ? decoded.value : undefined
     if (record?.kind === 'shareState')
       return recordCodec.encode({ ...record, value: { ...record.value!, state: redactState(record.value!.state) } })
         .value!
     if (record?.kind === 'sharePage')
       return recordCodec.encode({ ...record, value: { content: redactPage(record.value!.content) } }).value!
-    return value
+    return UNDECODABLE
   })
 }
 
-function decode(key: Uint8Array, value: Uint8Array | null) {
-  const decoded = recordCodec.decode(key, value)
-  return decoded.ok ? decoded.value : undefined
-}
-
 function redactState(bytes: Uint8Array): Uint8Array {
+  if (bytes.length === 0) return bytes
   const state = decodeDeliveryState(bytes)
-  if (!state.ok) return bytes
+  if (!state.ok) return UNDECODABLE
   const unfinished = state.value.unfinished.map(redactReason)
   return encodeDeliveryState({ ...state.value, unfinished }, bytes[0] as 0 | 1)
 }
 
 function redactPage(bytes: Uint8Array): Uint8Array {
+  if (bytes.length === 0) return bytes
   const page = ParkedPage.decode(0, bytes, ANY_INSTANT)
-  if (!page.ok) return bytes
+  if (!page.ok) return UNDECODABLE
   const redacted = new ParkedPage(0)
   for (let index = 0; index < page.value.size; index++) {
     const record = page.value.recordAt(index)

@@ -19,7 +19,17 @@ import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 const KEY_LENGTH_MAX = 200
-const UPKEEP_ROLES = ['next-floor', 'identity', 'damage', 'older-damage', 'suspect', 'checked', 'scan']
+const UPKEEP_ROLES = [
+  'next-floor',
+  'identity',
+  'damage',
+  'older-damage',
+  'omitted',
+  'older-omitted',
+  'suspect',
+  'checked',
+  'scan'
+]
 
 export interface CommitBackup extends RoundRef {
   readonly kind: 'commitBackup'
@@ -70,6 +80,8 @@ function saveUpkeep(image: MetadataImage, command: CommitBackup): CommandResult<
   if (role === 'identity') upkeep.createdMs = timeMs
   else if (role === 'damage') upkeep.damagedKeys = keys
   else if (role === 'older-damage') upkeep.olderKeys = keys
+  else if (role === 'omitted') upkeep.omittedSequence = sequence
+  else if (role === 'older-omitted') upkeep.olderOmittedSequence = sequence
   else if (role === 'suspect') upkeep.suspectKeys = [...new Set([...upkeep.suspectKeys, ...keys])]
   else if (role === 'checked') upkeep.suspectKeys = upkeep.suspectKeys.filter((key) => !keys.includes(key))
   else if (role === 'scan') Object.assign(upkeep, { scanCursor: keys[0] ?? '', scanStartMs: timeMs })

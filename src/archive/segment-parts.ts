@@ -3,7 +3,7 @@
 import { ObjectStoreError, type Random } from '../ports.ts'
 import { BATCH_HEADER_BYTES, lastOffset, maxTimestamp, recordCount } from '../records/batch.ts'
 import { batchesCrc } from '../records/batches-crc.ts'
-import { trimBatches } from '../records/filter-batch.ts'
+import { trimBatches, type OnUntrimmed } from '../records/filter-batch.ts'
 import { batchesIn } from '../records/record.ts'
 import { encodeObject } from './envelope.ts'
 import { newTierKey, parseTierKey, partKey, type TierTarget } from './keys.ts'
@@ -99,14 +99,15 @@ export async function trimSegment(
   { random, sink, source, target }: SegmentCopy,
   entry: ManifestEntry,
   index: SegmentIndex,
-  startOffset: number
+  startOffset: number,
+  onUntrimmed: OnUntrimmed
 ): Promise<ManifestEntry> {
   const key = newTierKey(target, random, startOffset, 'index')
   const parts: Part[] = []
   for (const original of partsFrom(entry, index, startOffset)) {
     const { content, part } =
       parts.length === 0
-        ? await readTrimmed(source, original, startOffset)
+        ? await readTrimmed(source, original, startOffset, onUntrimmed)
         : { content: await readPart(source, original), part: original }
     await sink.put(partKey(key, parts.length), content)
     parts.push(part)
@@ -114,11 +115,11 @@ export async function trimSegment(
   return { ...narrowed(entry, index, parts), ref: await putIndex(sink, key, index, parts) }
 }
 
-async function readTrimmed(source: ObjectSource, part: Part, startOffset: number) {
+async function readTrimmed(source: ObjectSource, part: Part, startOffset: number, onUntrimmed: OnUntrimmed) {
   const kept = part.blocks.filter(({ endOffset }) => endOffset > startOffset)
   const first = kept[0]!
   const bytes = await readPart(source, { ...part, blocks: kept, bytes: part.bytes - first.position })
-  const trimmed = trimBatches(bytes.subarray(0, first.bytes), startOffset)
+  const trimmed = trimBatches(bytes.subarray(0, first.bytes), startOffset, onUntrimmed)
   const removedBytes = first.position + first.bytes - trimmed.length
   let largest = -1
   for (const at of batchesIn(trimmed))

@@ -23,6 +23,10 @@ export interface BackupUpkeep {
   readonly damagedKeys: readonly string[]
   /** Damaged objects that only older points need, and the markers of points that reach such objects in a tier. */
   readonly olderKeys: readonly string[]
+  /** The round at which `damagedKeys` began to omit corrupt objects, or 0 if it omits none. */
+  readonly omittedSequence: number
+  /** The last round at which `olderKeys` was cut, or 0. */
+  readonly olderOmittedSequence: number
   /** Objects that a broker could not read, and that no pass has checked yet. */
   readonly suspectKeys: readonly string[]
   /** The position of an unfinished content scan, or empty. */
@@ -36,6 +40,8 @@ const NO_UPKEEP: BackupUpkeep = {
   nextFloorSequence: 0,
   damagedKeys: [],
   olderKeys: [],
+  omittedSequence: 0,
+  olderOmittedSequence: 0,
   suspectKeys: [],
   scanCursor: '',
   scanStartMs: -1

@@ -212,6 +212,8 @@ const backupUpkeep = struct<BackupUpkeep>({
   nextFloorSequence: offset,
   damagedKeys: listOf(text),
   olderKeys: listOf(text),
+  omittedSequence: offset,
+  olderOmittedSequence: offset,
   suspectKeys: listOf(text),
   scanCursor: text,
   scanStartMs: offset

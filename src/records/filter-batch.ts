@@ -66,11 +66,13 @@ export function filterBatch(bytes: Uint8Array, at: number, filter: RecordFilter)
   return rebuildBatch(bytes, at, walk.bytes, kept, getsHorizon ? filter.horizonMs : horizonMs)
 }
 
+export type OnUntrimmed = (batch: { fromOffset: number; toOffset: number; reason: string }) => void
+
 /**
  * Returns consecutive batches without the records before `offset`, or `bytes` itself if they have none. A batch that
- * straddles `offset` stays whole if it cannot be decoded.
+ * straddles `offset` stays whole if it cannot be decoded, because a client may still read its later records.
  */
-export function trimBatches(bytes: Uint8Array, offset: number): Uint8Array {
+export function trimBatches(bytes: Uint8Array, offset: number, onUntrimmed: OnUntrimmed): Uint8Array {
   let at = 0
   while (at < bytes.length && lastOffset(bytes, at) < offset) at += batchBytes(bytes, at)
   const rest = at === 0 ? bytes : bytes.subarray(at)
@@ -80,8 +82,9 @@ export function trimBatches(bytes: Uint8Array, offset: number): Uint8Array {
     const first = filterBatch(rest, 0, filter) ?? emptiedBatch(rest, 0)
     return recordCount(first) === recordCount(rest) ? rest : concat([first, rest.subarray(batchBytes(rest))])
   } catch (error) {
-    if (error instanceof WeirError) return rest
-    throw error
+    if (!(error instanceof WeirError)) throw error
+    onUntrimmed({ fromOffset: baseOffset(rest), toOffset: lastOffset(rest) + 1, reason: error.message })
+    return rest
   }
 }
 

@@ -56,7 +56,7 @@ export function backupService(deps: BackupServiceDependencies): readonly Handler
   const redact = (caller: RoutedCaller, problems: readonly BackupProblem[]) =>
     problems.map((problem) => (isVisible(caller, problem) ? problem : { ...problem, ...HIDDEN }))
   const redactDamage = (caller: RoutedCaller, damage: readonly BackupDamage[]) =>
-    damage.map((one) => (isVisible(caller, one) ? one : { ...one, ...HIDDEN_DAMAGE }))
+    damage.map((one) => (isVisible(caller, one) ? one : { code: one.code, ...HIDDEN_DAMAGE }))
   return [
     serve('describeCluster', backups.verifyBackup, async (caller, request) => {
       const { archiveId, topics, url } = request

@@ -64,10 +64,11 @@ export class ContentScan {
     const image = this.#deps.image()
     const startMs = clock.monotonicMs()
     if (currentBackup(image) === undefined) return
-    if (startMs - this.#scannedMs < SWEEPS_PER_RETENTION * sweepPeriodMs(this.#deps)) return
+    const { needsScan } = this.#verifier
+    if (startMs - this.#scannedMs < (needsScan ? 1 : SWEEPS_PER_RETENTION) * sweepPeriodMs(this.#deps)) return
     this.#known ??= image
     const { scanCursor, scanStartMs } = upkeepOf(currentBackup(image))
-    const cursor = scanCursor.startsWith(this.#bucketTag) ? scanCursor.slice(this.#bucketTag.length) : ''
+    const cursor = !needsScan && scanCursor.startsWith(this.#bucketTag) ? scanCursor.slice(this.#bucketTag.length) : ''
     const progress = { cursor, startMs: cursor === '' ? Math.floor(clock.wallMs()) : scanStartMs }
     const spentMs = progress.startMs < 0 ? 0 : Math.max(clock.wallMs() - progress.startMs, 0)
     this.#storedMs = startMs

@@ -1,7 +1,8 @@
 // Reads the batches of one partition of a cut, in the form in which they are uploaded.
 
 import { concat } from '../../../src/base/bytes.ts'
-import { trimBatches } from '../../../src/records/filter-batch.ts'
+import { WeirError } from '../../../src/base/error-code.ts'
+import { trimBatches, type OnUntrimmed } from '../../../src/records/filter-batch.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import type { JobFilter } from './job-filter.ts'
@@ -11,10 +12,12 @@ import { endOf } from './pack-writer.ts'
 const READ_BYTES = 1024 * 1024
 
 export class CutReader {
+  readonly onUntrimmed: OnUntrimmed
   readonly #cut: PartitionCut
   readonly #filter: JobFilter | undefined
 
-  constructor(cut: PartitionCut, filter: JobFilter | undefined) {
+  constructor(cut: PartitionCut, filter: JobFilter | undefined, onUntrimmed: OnUntrimmed) {
+    this.onUntrimmed = onUntrimmed
     this.#cut = cut
     this.#filter = filter
   }
@@ -31,8 +34,8 @@ export class CutReader {
       const read = hasLeft() ? undefined : await pin.read(offset, endOffset, READ_BYTES)
       // A follower may have truncated its log and appended other batches.
       if (read === undefined || hasLeft()) return 'the leader changed during the upload'
-      const bytes = trimBatches(read.bytes, this.#cut.logStartOffset)
-      return this.#filter === undefined ? bytes : await this.#filter.apply(bytes)
+      const bytes = trimBatches(read.bytes, this.#cut.logStartOffset, this.onUntrimmed)
+      return this.#filter === undefined ? bytes : await this.#filter.apply(bytes).catch(redactionFailure)
     } catch (error) {
       if (error instanceof CorruptRangeError) return error.message
       throw error
@@ -55,4 +58,10 @@ export class CutReader {
     }
     return offset === endOffset ? concat(parts) : 'different'
   }
+}
+
+/** One undecodable batch must not fail the uploads of the other partitions. */
+function redactionFailure(error: unknown): string {
+  if (!(error instanceof WeirError)) throw error
+  return `a batch cannot be checked for jobs that are not backed up: ${error.message}`
 }

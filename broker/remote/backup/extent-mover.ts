@@ -9,7 +9,7 @@ import { trimBatches } from '../../../src/records/filter-batch.ts'
 import type { CutReader } from './cut-reader.ts'
 import { PACK_BYTES, type PackWriter } from './pack-writer.ts'
 
-type LocalLog = Pick<CutReader, 'isCompacted' | 'readAll'>
+type LocalLog = Pick<CutReader, 'isCompacted' | 'onUntrimmed' | 'readAll'>
 
 export interface UploadPass {
   readonly packs: PackWriter
@@ -128,9 +128,9 @@ export class ExtentMover {
     const stored =
       move.kind === 'refresh' ? undefined : await this.#download(extent, () => readExtent(pass.bucket, extent, 0))
     if (stored !== undefined)
-      return move.kind === 'trim' && trimBatches(stored, move.beforeOffset) === stored
+      return move.kind === 'trim' && trimBatches(stored, move.beforeOffset, this.#log.onUntrimmed) === stored
         ? undefined
-        : trimBatches(stored, from)
+        : trimBatches(stored, from, this.#log.onUntrimmed)
     if (local === 'unreadable') return undefined
     // A compacted range may lack a tombstone that the extents before it need.
     if (local !== 'different' && !this.#log.isCompacted) return local

@@ -16,6 +16,7 @@ import { BackupSweeper } from './sweeper.ts'
 import { BackupVerifier } from './verifier.ts'
 
 const REPAIRS_PER_ROUND = 1_000
+const NEEDS_SCAN = 'the backup had more corrupt objects than could be recorded, and its content is being verified again'
 const SEE_STATUS = 'see `weir cluster backup status`'
 
 /** What the failure of each step means. */
@@ -71,10 +72,11 @@ export class BackupMaintenance {
 
   get findings(): BackupFindings {
     const { verifier } = this
-    const damage = [...verifier.damage('current'), ...verifier.damage('older')].slice(0, DAMAGE_MAX)
+    const damage = [...verifier.damage('current'), ...verifier.damage('older')]
     return {
       problems: this.#problems,
-      damage: damage.map((one) => withTopicName(this.#deps.image(), one)),
+      damage: damage.slice(0, DAMAGE_MAX).map((one) => withTopicName(this.#deps.image(), one)),
+      damageIncomplete: damage.length > DAMAGE_MAX || verifier.mayLackFindings,
       existenceVerifiedMs: verifier.existenceVerifiedMs,
       contentVerifiedMs: verifier.contentVerifiedMs,
       healthProblems: this.#healthProblems,
@@ -90,6 +92,9 @@ export class BackupMaintenance {
     if (reasons.length === 0 && this.isUnverified) reasons.push('the objects of the backup have not been verified yet')
     if (reasons.length === 0 && this.verifier.hasSuspects && (this.#hasPassFailed || this.verifier.isOverBudget))
       reasons.push('objects that a broker could not read have not been verified yet')
+    if (this.verifier.needsScan) reasons.push(NEEDS_SCAN)
+    if (this.verifier.hasSkippedPoints && this.verifier.damage('older').length === 0)
+      reasons.push('older restore points that may be damaged have not been verified yet')
     return [
       ...damage.map((one) => damageProblem(image, one)),
       ...reasons.map((message) => ({ code: 'unverified', topic: '', message }))
@@ -107,6 +112,7 @@ export class BackupMaintenance {
     const isOverdue = this.isUnverified && this.#deps.clock.monotonicMs() - this.#startMs >= TOLERATED_MS
     return [
       ...(isOverdue ? ['the backup has not been verified yet'] : []),
+      ...(this.verifier.needsScan ? [NEEDS_SCAN] : []),
       ...older.map(() => `an older restore point or a deleted topic has missing or corrupt objects; ${SEE_STATUS}`),
       ...this.#failuresOf('sweep', 'verify', 'scanAll', 'scanNew').slice(0, 1)
     ]

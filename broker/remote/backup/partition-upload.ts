@@ -1,6 +1,7 @@
 // Continues the backup of one partition in one round.
 
 import { chainEnd, type Chain, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
+import type { OnUntrimmed } from '../../../src/records/filter-batch.ts'
 import type { CopyCut } from '../../../src/rpc/messages.ts'
 import {
   canExtend,
@@ -32,6 +33,7 @@ export interface UploadPlan {
   readonly erasure: ErasureState | undefined
   /** Set for the internal topics that have the content of jobs. */
   readonly filter: JobFilter | undefined
+  readonly onUntrimmed: OnUntrimmed
 }
 
 export class PartitionUpload {
@@ -65,7 +67,7 @@ export class PartitionUpload {
     const { filter, round } = plan
     const refreshes = filter?.hasChanged === true && chain.extents.length > 0
     const unfinished = chain.extents.length > 0 && !refreshes ? plan.previous?.rewrite : undefined
-    this.#log = new CutReader(cut, filter)
+    this.#log = new CutReader(cut, filter, plan.onUntrimmed)
     this.erasure = { ...planErasure(plan.erasure, chain, round, refreshes), jobSources: filter?.sources }
     const isOld = round.nowMs - this.erasure.rewrittenMs >= round.retentionMs
     if (unfinished !== undefined || needsRewrite(chain, source, sizeBytes, isOld))

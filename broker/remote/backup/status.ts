@@ -62,6 +62,7 @@ export class BackupStatus {
       ],
       earlierArchives,
       damage: verified?.damage ?? [],
+      damageIncomplete: verified?.damageIncomplete ?? false,
       existenceVerifiedMs: verified?.existenceVerifiedMs,
       contentVerifiedMs: verified?.contentVerifiedMs,
       leftOut: archive ? leftOut(image, newestImage ?? image) : []

@@ -19,6 +19,7 @@ import type {
   UploadBackupResponse
 } from '../../../src/rpc/messages.ts'
 import type { WritableArchive } from '../archives.ts'
+import { warnOfUntrimmed } from '../untrimmed.ts'
 import { openArchive, unlessLost, UPLOAD_MS, type BackupDependencies } from './dependencies.ts'
 import { erasurePeriodMs, type ErasureRound, type ErasureState } from './erasure.ts'
 import { moveOutOf, type UploadPass } from './extent-mover.ts'
@@ -95,7 +96,8 @@ export class Uploader {
             smallMax,
             round,
             erasure,
-            filter
+            filter,
+            onUntrimmed: warnOfUntrimmed(this.#deps.logger, assigned)
           })
         )
       } else if (!isExcluded) {
@@ -240,6 +242,7 @@ function assignmentsOf({ topics }: UploadBackupRequest) {
     partitions.map((partition, at) => ({
       key: partitionKey({ topicId, partition }),
       topic,
+      topicId,
       partition,
       copyCut,
       isExcluded,

@@ -66,6 +66,8 @@ export class VerificationPass {
   readonly skippedLeads: string[] = []
   floorImage: MetadataImage | undefined
   lacksMarker = false
+  /** True if the limit has dropped current damage that only a content scan finds again. */
+  omitsCorruption = false
   readonly #archives: Archives
   readonly #walk: Walk
   readonly #image: MetadataImage
@@ -192,6 +194,7 @@ export class VerificationPass {
       this.damagedKeys.add(damage.key)
       if (damage.topicId === '' || damage.key.endsWith('.node')) found.hasAllArchives = false
       if (++this.#counts[age] <= FINDINGS_MAX) found.damage[age].push(damage)
+      else this.omitsCorruption ||= age === 'current' && damage.code === 'corrupt'
     }
   }
 }

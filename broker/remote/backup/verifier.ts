@@ -37,6 +37,8 @@ export class BackupVerifier {
   existenceVerifiedMs: number | undefined
   contentVerifiedMs: number | undefined
   unusedArchives: ReadonlySet<string> = new Set()
+  /** True if the last pass has left out older points that may be damaged. */
+  hasSkippedPoints = false
   /** The scopes that have damage or need an earlier archive. */
   readonly findings = new Map<string, ScopeFindings>()
   readonly #deps: BackupDependencies
@@ -49,12 +51,27 @@ export class BackupVerifier {
   #last: { readonly startMs: number; readonly situation: string } | undefined
   /** The time of a content scan whose suspects are not confirmed yet. */
   #scannedMs: number | undefined
+  /** The wall clock time at which corrupt objects were forgotten because of a limit. */
+  #forgottenMs = -Infinity
   #isClosed = false
 
   constructor(deps: BackupDependencies, rounds: Rounds) {
     this.#deps = deps
     this.#rounds = rounds
     this.#budgets = { full: new RequestBudget(deps, 1 / 4), recheck: new RequestBudget(deps, 1 / 4) }
+    if (upkeepOf(currentBackup(deps.image())).omittedSequence > 0) this.#forgottenMs = Math.floor(deps.clock.wallMs())
+  }
+
+  /** True until a whole content scan has searched for the corrupt objects that were forgotten. */
+  get needsScan(): boolean {
+    return (this.contentVerifiedMs ?? -Infinity) < this.#forgottenMs
+  }
+
+  get mayLackFindings(): boolean {
+    const state = currentBackup(this.#deps.image())
+    return (
+      this.needsScan || this.hasSkippedPoints || upkeepOf(state).olderOmittedSequence > (state?.floor?.sequence ?? 0)
+    )
   }
 
   damage(age: Age): Damage[] {
@@ -125,7 +142,7 @@ export class BackupVerifier {
     }
     // The last pass has walked only intact points, and has left others out.
     const hasLeads = upkeepOf(state).olderKeys.some((key) => scopeOf(key) === BACKUP_SCOPE)
-    if (hasLeads && this.damage('older').length === 0) scopes.add(BACKUP_SCOPE)
+    if ((hasLeads || this.hasSkippedPoints) && this.damage('older').length === 0) scopes.add(BACKUP_SCOPE)
     if (scopes.size > 0 && !this.isOverBudget) await this.#pass(archive, scopes)
     return false
   }
@@ -170,6 +187,8 @@ export class BackupVerifier {
       if (scopes?.has(scope) ?? true) await this.#save(archive, image, scope, await pass.checkTier(scope))
     const newest = currentBackup(image)?.newest
     this.#damagedPoint = newest && this.damage('current').length > 0 ? [newest.key] : []
+    this.hasSkippedPoints = pass.skippedLeads.length > 0
+    if (pass.omitsCorruption) this.#forgottenMs = Math.floor(clock.wallMs())
     await this.#storeDamage(image, scopes, pass.skippedLeads)
     // The pass's own reads have made suspects of its findings.
     await this.#dismiss([...pass.damagedKeys, ...unconfirmed])
@@ -200,11 +219,14 @@ export class BackupVerifier {
     const { archives, commit } = this.#deps
     const state = currentBackup(image)
     if (state === undefined || image.featureLevel < UPKEEP_LEVEL) return
+    const save = (role: string, keys: readonly string[], sequence = state.latest.sequence) =>
+      commit({ ...state.latest, archiveId: state.archiveId, role, sequence }, keys)
+    const { olderOmittedSequence, omittedSequence } = upkeepOf(state)
     const store = async (role: string, age: Age, stored: readonly string[], points: readonly string[]) => {
       const unchecked = stored.filter((key) => {
         if (scopeOf(key) !== BACKUP_SCOPE && scopes?.has(scopeOf(key)) === false) return true
-        const needed = this.findings.get(scopeOf(key))?.archiveIds[age] ?? []
-        return [...needed].some((id) => archives.isReadable(id) === false)
+        const ids = this.findings.get(scopeOf(key))?.archiveIds[age] ?? []
+        return [...ids].some((id) => archives.isReadable(id) === false)
       })
       const keysOf = (code: Damage['code']) => this.damage(age).flatMap((one) => (one.code === code ? one.key : []))
       const all = new Set([
@@ -215,7 +237,14 @@ export class BackupVerifier {
       ])
       const keys = [...all].slice(0, DAMAGED_KEYS_MAX).sort()
       this.checkOpen()
-      if (keys.join() !== stored.join()) await commit({ ...state.latest, archiveId: state.archiveId, role }, keys)
+      // The next coordinator finds the missing objects of the newest point by itself.
+      const needed = [...points, ...unchecked, ...keysOf('corrupt'), ...(age === 'older' ? keysOf('missing') : [])]
+      const isCut = needed.some((key) => !keys.includes(key))
+      const omits = isCut || this.needsScan
+      if (age === 'older' && isCut && olderOmittedSequence < state.latest.sequence) await save('older-omitted', [])
+      if (age === 'current' && omits && omittedSequence === 0) await save('omitted', [])
+      if (keys.join() !== stored.join()) await save(role, keys)
+      if (age === 'current' && !omits && omittedSequence > 0) await save('omitted', [], 0)
     }
     const points = new Set([...this.findings.values()].flatMap(({ olderPoints }) => [...olderPoints]))
     // In this order, a failover cannot lose a key that moves to the older ones.

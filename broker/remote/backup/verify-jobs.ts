@@ -4,7 +4,7 @@ import { listPoints, pointAt } from '../../../src/archive/backup/point.ts'
 import type { Bucket } from '../../../src/archive/bucket.ts'
 import { originalKey } from '../../../src/archive/copies.ts'
 import { archiveIdOf } from '../../../src/archive/keys.ts'
-import type { DamagedCopy } from '../../../src/archive/object-checks.ts'
+import { ObjectChecks, type DamagedCopy } from '../../../src/archive/object-checks.ts'
 import { noop, withTimeout } from '../../../src/base/async.ts'
 import { bucketUrlFault } from '../../../src/base/bucket-url.ts'
 import { throwIf, weirError } from '../../../src/base/error-code.ts'
@@ -21,6 +21,8 @@ import type {
   VerifyBackupResponse
 } from '../../../src/rpc/messages.ts'
 import { DAMAGE_MAX, findEarlierPoint, openPoint, withTopicName, type PointCheck } from '../point-check.ts'
+import { forecastLosses } from '../restore/loss-forecast.ts'
+import { asDamage, salvagePoint } from '../restore/point-reader.ts'
 import { checkLaterRounds } from '../restore/preflight.ts'
 import { selectPoint, type PointQuery } from '../restore/select-point.ts'
 import { checkHasBucket, type BackupDependencies } from './dependencies.ts'
@@ -167,7 +169,7 @@ export class VerifyJobs {
       if (warnings.length === selected.warnings.length) warnings.push(singleCopy(copy))
     }
     const copies = { archiveId: archiveIdOf(key), onDamage }
-    const { image, objects, unknownTopic } = await openPoint(
+    const { image, objects, unknownTopic, walk } = await openPoint(
       { ...check, copies, onDamage: this.#deps.archives.onDamage },
       key
     )
@@ -188,6 +190,13 @@ export class VerifyJobs {
       else progress.omittedDamage++
     }
     if (damage.length === 0) return true
+    if (check.depth !== 'existence') {
+      const source = new ObjectChecks({ ...walk, copies: undefined })
+      const forecast = await salvagePoint(source, key, check.pause)
+        .then((salvaged) => forecastLosses(source, salvaged, damage))
+        .catch(asDamage)
+      if (!(forecast instanceof ObjectStoreError)) progress.damage = forecast
+    }
     const [oldest] = await listPoints(check.bucket, progress.archiveId)
     if (oldest !== undefined && oldest.sequence > sequence) return false
     const earlier = await findEarlierPoint(check, point)

@@ -21,6 +21,7 @@ export interface Preflight extends Omit<PointCheck, 'depth' | 'pace'> {
 export interface CheckedPoint {
   readonly point: SalvagedPoint
   readonly damage: readonly BackupDamage[]
+  readonly omittedDamage: number
   /** The names of the topics whose tiers are damaged. */
   readonly damagedTiers: ReadonlySet<string>
 }
@@ -57,13 +58,15 @@ async function findDamage(check: PointCheck, { key }: ListedPoint): Promise<Chec
   const point = await salvagePoint(check.bucket, key, check.pause)
   const damage: BackupDamage[] = []
   const damagedTiers = new Set<string>()
+  let omittedDamage = 0
   for await (const needed of (await openPoint(check, key)).objects) {
     if (needed.damage === undefined) continue
     const named = withTopicName(point.image, needed.damage)
     if (named.key.includes('/tier/')) damagedTiers.add(named.topic)
     if (damage.length < DAMAGE_MAX) damage.push(named)
+    else omittedDamage++
   }
-  return { point, damage, damagedTiers }
+  return { point, damage, omittedDamage, damagedTiers }
 }
 
 function damageText(damage: readonly BackupDamage[]): string {

@@ -74,7 +74,7 @@ export class RestoreAdmin {
     const url = request.url.replace(/\/$/, '')
     const topics = [...new Set(request.topics)].sort()
     const { warnings, ...checked } = await this.#findPoint({ ...request, url })
-    const { damage, point } = checked
+    const { damage, omittedDamage, point } = checked
     requireTopics(point, topics)
     const unskippable = request.acceptLoss
       ? checkFeatureLevel(deps.image(), TOPIC_RESTORE_LEVEL, 'skipping damaged objects')
@@ -108,7 +108,7 @@ export class RestoreAdmin {
         host: principal.host
       }
     })
-    return { ...plan, damage, warnings: [...warnings, ...plan.warnings] }
+    return { ...plan, damage, omittedDamage, warnings: [...warnings, ...plan.warnings] }
   }
 
   /** The caller has checked the permissions to read the original and to create the new topic. */
@@ -132,7 +132,7 @@ export class RestoreAdmin {
     if (existing?.source?.isDone) return await this.#repeatFinished(request, newName, existing.source)
     const running = existing?.source
     if (existing !== undefined && running === undefined) throw taken
-    const { damage, original, point, unpublished } = await this.#findTopic({
+    const { damage, omittedDamage, original, point, unpublished } = await this.#findTopic({
       ...request,
       atMs: request.atMs ?? running?.pointTimeMs,
       acceptLoss: request.acceptLoss || running?.acceptsLoss === true
@@ -166,6 +166,7 @@ export class RestoreAdmin {
       ...plan,
       acls: acls.length,
       damage,
+      omittedDamage,
       warnings: [...unpublished, ...plan.warnings, ...warnings, ...undelete]
     }
   }
@@ -187,7 +188,8 @@ export class RestoreAdmin {
       throw weirError('TOPIC_ALREADY_EXISTS', message, hint)
     const plan = planTopicRestore(found.point, { ...found.original, name }, this.#deps.image())
     const warnings = [{ code: 'finished', message: `${message}; ${hint}`, topic: name }]
-    return { ...plan, damage: source.acceptsLoss ? found.damage : [], warnings }
+    const { damage, omittedDamage } = source.acceptsLoss ? found : { damage: [], omittedDamage: 0 }
+    return { ...plan, damage, omittedDamage, warnings }
   }
 
   /** With an empty name, describes the restore of the cluster. */
@@ -271,11 +273,11 @@ export class RestoreAdmin {
       const listed = await selectOwnPoint(this.#deps.image(), bucketOf, atMs)
       const check = { bucket: bucketOf(archiveIdOf(listed.key)), bucketOf, acceptsLoss, pause: this.#pause }
       const { onDamage } = this.#deps.archives
-      const { damage, point } = await checkPoint({ ...check, onDamage, topics: [topic], omitsInternal: true }, listed)
+      const { point, ...found } = await checkPoint({ ...check, onDamage, topics: [topic], omitsInternal: true }, listed)
       if (!point.image.topicIdByName.has(topic)) throw await absentTopicError(check, listed, this.#deps.image(), topic)
       const original = selectTopics(point, [topic]).find(({ name }) => name === topic)
       if (original !== undefined && !isExcluded(point.image, original))
-        return { damage, original, point, unpublished: await checkLaterRounds(check, listed, atMs) }
+        return { ...found, original, point, unpublished: await checkLaterRounds(check, listed, atMs) }
       throw weirError('INVALID_REQUEST', `the restore point excludes topic ${topic}`, 'choose another point with --at')
     })
   }

@@ -22,7 +22,7 @@ export interface RestoreTarget {
   readonly downloaded: ReadonlySet<string>
 }
 
-type Plan = Omit<RestoreClusterResponse, 'damage'>
+type Plan = Omit<RestoreClusterResponse, 'damage' | 'omittedDamage'>
 
 /** Throws a WeirError if the point lacks one of the topics. */
 export function requireTopics({ image, timeMs }: RestorePoint, names: readonly string[]): void {

@@ -10,6 +10,7 @@ import { trimBatches } from '../../../src/records/filter-batch.ts'
 import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
+import { warnOfUntrimmed } from '../untrimmed.ts'
 import type { DueSegment } from './upload-plan.ts'
 
 const READ_BYTES = 1024 * 1024
@@ -30,7 +31,7 @@ export interface SegmentUpload extends Pick<SegmentWriterOptions, 'sink' | 'star
  * is lost, or if the log start offset overtakes the upload.
  */
 export async function uploadSegment(
-  { clock, random, timers }: Pick<Ports, 'clock' | 'random' | 'timers'>,
+  { clock, logger, random, timers }: Pick<Ports, 'clock' | 'logger' | 'random' | 'timers'>,
   upload: SegmentUpload
 ): Promise<ManifestEntry | undefined> {
   const { endOffset, log, newestMs, sink, startOffset, target } = upload
@@ -70,7 +71,7 @@ export async function uploadSegment(
     })
     if (!canContinue()) return undefined
     if (bytes.length === 0) break
-    await writer.append(trimBatches(bytes, startOffset))
+    await writer.append(trimBatches(bytes, startOffset, warnOfUntrimmed(logger, target)))
   }
   return writer.bytes === 0 ? undefined : writer.finish(state, newestMs < 0 ? clock.wallMs() : newestMs)
 }

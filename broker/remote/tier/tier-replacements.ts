@@ -16,6 +16,7 @@ import type { TierHead } from '../../../src/metadata/remote.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import { erasurePeriodMs } from '../backup/erasure.ts'
+import { warnOfUntrimmed } from '../untrimmed.ts'
 import { unlessDamaged } from './object-rebuild.ts'
 import { persistentSink } from './segment-upload.ts'
 import type { TierContext } from './tier-context.ts'
@@ -215,7 +216,7 @@ export class TierReplacements {
   }
 
   async #copy(to: Destination, entry: ManifestEntry, from?: number): Promise<ManifestEntry[]> {
-    const { archives: source, random, slots, timers } = this.#context
+    const { archives: source, logger, random, slots, timers } = this.#context
     const index = await readSegmentIndex(source, entry.ref)
     const persistent = persistentSink(timers, to.sink)
     const put: ObjectSink['put'] = (key, content) => {
@@ -224,7 +225,9 @@ export class TierReplacements {
     }
     const copy = { source, sink: { put }, random, target: to.target }
     return slots.uploads.run(2 * Math.min(entry.bytes, PART_BYTES_MAX), async () =>
-      from === undefined ? await copySegment(copy, entry, index) : [await trimSegment(copy, entry, index, from)]
+      from === undefined
+        ? await copySegment(copy, entry, index)
+        : [await trimSegment(copy, entry, index, from, warnOfUntrimmed(logger, to.target))]
     )
   }
 

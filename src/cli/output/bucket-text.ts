@@ -42,6 +42,7 @@ export function backupText(status: BackupStatus): string {
     (omitted.length === 0 ? '' : `\n${table(['topic left out', 'reason'], omitted)}`) +
     (earlier.length === 0 ? '' : `\n${table(['earlier archive', 'state'], earlier)}`) +
     damageText(status) +
+    (status.damageIncomplete ? 'more objects may be damaged than are listed; verify the point that you need\n' : '') +
     lines('problem', problems)
   )
 }
@@ -87,7 +88,22 @@ export function damageText({
     one.key
   ])
   const more = omittedDamage > 0 ? `and ${omittedDamage} more\n` : ''
-  return `\n${table(['topic', 'partition', 'offsets', 'damage', 'object'], rows)}${more}`
+  return `\n${table(['topic', 'partition', 'offsets', 'damage', 'object'], rows)}${more}${[...new Set(damage.map(furtherLossText))].join('')}`
+}
+
+function furtherLossText({
+  fromOffset,
+  lostFromOffset,
+  lostToOffset,
+  partition,
+  toOffset,
+  topic
+}: BackupDamage): string {
+  if (partition < 0 || (lostFromOffset === fromOffset && lostToOffset === toOffset)) return ''
+  if (lostFromOffset === undefined || lostToOffset === undefined)
+    return 'a restore may lose more, because it aborts the transactions that are open where damage begins; a verification with --content shows the offsets\n'
+  const offsets = damagedOffsets({ fromOffset: lostFromOffset, toOffset: lostToOffset })
+  return `a restore records offsets ${offsets} of ${topic}-${partition} as lost, including any transactions that are open at the damage\n`
 }
 
 export function restorePlanText(plan: RestorePlan, found: BackupVerification | undefined): string {

@@ -59,6 +59,12 @@ export interface BackupDamage {
   readonly partition: number
   readonly fromOffset: number
   readonly toOffset: number
+  /**
+   * The loss that a restore records for the gap. It includes adjacent damage, and the transactions that are open there,
+   * which the restore aborts. Present only if a verification has read the records. Otherwise the loss may exceed the damage.
+   */
+  readonly lostFromOffset?: number | undefined
+  readonly lostToOffset?: number | undefined
 }
 
 export interface BackupStatus {
@@ -90,6 +96,8 @@ export interface BackupStatus {
   readonly contentVerifiedMs?: number | undefined
   /** What the points and tiers are known to lack, up to 1,000 entries. If `current` is true, only older points do. */
   readonly damage: readonly BackupDamage[]
+  /** True if more damage was found or is suspected than `damage` lists. */
+  readonly damageIncomplete?: boolean
 }
 
 /**
@@ -185,8 +193,9 @@ export interface RestorePlan {
   readonly acls: number
   /** What will differ from the old cluster, such as a lower replication factor. */
   readonly warnings: readonly BackupProblem[]
-  /** The known damage that `acceptLoss` accepts. */
+  /** The known damage that `acceptLoss` accepts, up to 1,000 entries. `omittedDamage` counts the others. */
   readonly damage: readonly BackupDamage[]
+  readonly omittedDamage?: number
 }
 
 export interface RestoredTopic {

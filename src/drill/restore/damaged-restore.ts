@@ -43,7 +43,15 @@ export async function restoreDamaged(
   const damaged = costly.flatMap((damage) => costOf(newest.pieces, damage))
   const lost = damaged.map(withOpenTransaction)
   const verified = judgeCost(recordsIn(damaged), { 'verification reports': recordsIn(verification.damage) })
-  const recorded = judgeCost(recordsIn(lost), { 'the losses have': recordsIn(losses) })
+  const predicted = verification.damage.map((one) => ({
+    ...one,
+    fromOffset: one.lostFromOffset ?? -1,
+    toOffset: one.lostToOffset ?? -1
+  }))
+  const recorded = judgeCost(recordsIn(lost), {
+    'verification predicts': recordsIn(predicted),
+    'the losses have': recordsIn(losses)
+  })
   const read = judgeCost(recordsIn(lost, isCommitted), {
     'the restored cluster lacks': await findWrongRecords(weir, newest.partitions)
   })

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { noop } from '../../../src/base/async.ts'
 import { backupText } from '../../../src/cli/output/bucket-text.ts'
+import { DAMAGED_KEYS_MAX, upkeepOf } from '../../../src/metadata/backup.ts'
 import { contents, fill, localStart, restoreScenario, TIERED, type RestoreScenario } from './restore-scenario.ts'
 
 const CLUSTER = { scope: 'broker', name: '' } as const
@@ -106,6 +107,44 @@ describe('the status of the backup', function () {
         }))
     }
   }
+
+  it('is not current after a failover while the metadata omits corrupt objects', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      const { cluster, store, until, weir, world } = scenario
+      const stored = () => upkeepOf(cluster.image!.backup).damagedKeys
+      await offload(scenario, 5 * (DAMAGED_KEYS_MAX + 2))
+      const undos = new Map(urls(scenario, '.part').map((url) => [url, flip(scenario, url)]))
+      await weir.admin.verifyBackup({ depth: 'content', timeoutMs: 120_000 })
+      await until(async () => (await weir.admin.describeBackup()).damage.length === undos.size)
+      await world.sleep(2_000)
+      const omitted = [...undos.keys()].filter((url) => !stored().some((key) => url.endsWith(key)))
+      expect(omitted).to.not.have.length(0)
+      for (const [url, undo] of undos) if (!omitted.includes(url)) undo()
+      const heal = store.inject({ kind: 'slow', delayMs: 20_000, affects: ({ url }) => omitted.includes(url) })
+      await restart(scenario)
+      await until(() => stored().length === 0)
+      await world.sleep(3_000)
+      expect(await weir.admin.describeBackup()).to.include({ current: false, damageIncomplete: true })
+      for (const url of omitted) undos.get(url)!()
+      heal()
+      await until(async () => (await weir.admin.describeBackup()).current, 120_000)
+    }))
+
+  it('says that more points may be damaged than a pass walks', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      const { admin } = scenario.weir
+      const points = new Map<number, string>()
+      for (let count = 0; count < 12; count++) {
+        await admin.createTopic({ name: `t${count}`, partitions: 1 })
+        await scenario.backUp()
+        points.set((await admin.describeBackup()).newest!.timeMs, urls(scenario, '.metadata').at(-1)!)
+      }
+      for (const [atMs, url] of [...points].slice(1, -1)) {
+        flip(scenario, url)
+        await admin.verifyBackup({ atMs })
+      }
+      await scenario.until(async () => backupText(await admin.describeBackup()).includes('than are listed'), 10_000)
+    }))
 
   it('is verified while the coordinator of an idle cluster cannot reach the bucket', () =>
     restoreScenario({ brokers: 2, brokerConfig: { 'remote.backup.retention.ms': '16000' } }, async (scenario) => {

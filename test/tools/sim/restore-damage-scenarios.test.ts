@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import { deferred, noop } from '../../../src/base/async.ts'
+import { damageText } from '../../../src/cli/output/bucket-text.ts'
 import { dataLosses } from '../../../src/metadata/data-loss.ts'
 import { tierHeadOf } from '../../../src/metadata/remote.ts'
 import { BUCKET_URL, type BucketCluster } from './bucket-scenario.ts'
@@ -43,6 +44,11 @@ function damage({ store }: RestoreScenario, text: string, how: 'flip' | 'delete'
 
 function losses({ cluster }: BucketCluster): [number, number][] {
   return dataLosses(cluster.image!).map(({ fromOffset, toOffset }) => [fromOffset, toOffset])
+}
+
+async function predictedLosses({ weir }: BucketCluster): Promise<unknown[]> {
+  const found = await weir.admin.verifyBackup({ from: BUCKET_URL, depth: 'downloads' })
+  return found.damage.map(({ lostFromOffset, lostToOffset }) => [lostFromOffset, lostToOffset])
 }
 
 describe('a restore from a damaged or shared bucket', function () {
@@ -166,6 +172,8 @@ describe('a restore from a damaged or shared bucket', function () {
       await restore(next.weir, { acceptLoss: true })
       expect(await contents(next.weir, 't')).to.deep.equal(['t-0@3=committed'])
       expect(losses(next)).to.deep.equal([[0, 3]])
+      expect(await predictedLosses(next)).to.deep.equal([[0, 3]])
+      expect(damageText(await next.weir.admin.verifyBackup({ from: BUCKET_URL }))).to.include('may lose more')
     }))
 
   it('widens a gap that has too few offsets for its abort markers', () =>
@@ -190,6 +198,7 @@ describe('a restore from a damaged or shared bucket', function () {
       await restore(next.weir, { acceptLoss: true })
       expect(await contents(next.weir, 't')).to.deep.equal(['t-0@4=third'])
       expect(losses(next)).to.deep.equal([[0, 4]])
+      expect(await predictedLosses(next)).to.deep.equal([[0, 4]])
     }))
 
   for (const [what, suffix] of Object.entries({ 'the manifest of a borrowed tier': '.node', 'the whole bucket': '' })) {

@@ -14,7 +14,11 @@ import { batchesIn } from '../../../../src/records/record.ts'
 import { readBatches } from '../../../support/backup-chains.ts'
 
 const OFFSETS = [0, 1, 2, 3, 4, 5, 6, 7]
-const NO_LOG = { isCompacted: false, readAll: () => Promise.resolve('unreadable' as const) }
+const NO_LOG = {
+  isCompacted: false,
+  onUntrimmed: () => expect.fail(),
+  readAll: () => Promise.resolve('unreadable' as const)
+}
 
 describe('moving the extents of a backup', () => {
   const objects = new Map<string, Uint8Array>()

@@ -50,9 +50,27 @@ describe('the backup of queue state', () => {
     return [
       recordCodec.encode({ kind: 'shareState', ...id, value }),
       recordCodec.encode({ kind: 'sharePage', ...id, pageKind: 0, page: 0, generation: 1, value: { content } }),
+      recordCodec.encode({ kind: 'shareState', ...id, value: { ...value, state: new Uint8Array(0) } }),
       recordCodec.encode({ kind: 'shareState', ...id, value: null })
     ].map((record) => ({ ...record, headers: [], timestamp: 1 }))
   }
+
+  it('omits the state of such a topic if it cannot be decoded', () => {
+    const secret = Buffer.from('secret')
+    const id = { group: 'q', topicId: 'b'.repeat(32), partition: 0 }
+    const value = { leaderEpoch: 1, owner: 2, formerOwners: [], sequence: 3, generation: 1, state: secret }
+    const state = recordCodec.encode({ kind: 'shareState', ...id, value })
+    const page = { ...id, pageKind: 0, page: 0, generation: 1, value: { content: secret } }
+    for (const record of [
+      state,
+      recordCodec.encode({ kind: 'sharePage', ...page }),
+      { ...state, value: secret },
+      { ...state, key: state.key.subarray(0, 3) }
+    ]) {
+      const batch = buildBatch([{ ...record, headers: [], timestamp: 1 }])
+      expect(Buffer.from(redactQueueState(batch, () => false)).includes(secret)).to.equal(false)
+    }
+  })
 
   it('changes nothing but the errors of the topics that are not kept', () => {
     const batchWith = (reason: string) => buildBatch([...stateRecords('a', 'kept'), ...stateRecords('b', reason)])

@@ -2,6 +2,8 @@
 
 import { expect } from 'chai'
 import { randomBytes } from 'node:crypto'
+import { mkdirSync, readdirSync, utimesSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
 import { Bucket } from '../../../../src/archive/bucket.ts'
@@ -82,6 +84,18 @@ describe('a bucket', () => {
       store.put({ key: `k${size}`, bytes: Buffer.from(content) })
       expect(content.equals(store.get({ key: `k${size}`, range: undefined })), `${size} bytes`).to.equal(true)
     }
+  })
+
+  it('removes abandoned uploads on a deletion, and keeps those in progress', () => {
+    const root = newDir()
+    const deleteOne = () => new DirectoryStore(pathToFileURL(root).href).delete(['a/k'])
+    expect(deleteOne, 'before the first upload').to.not.throw()
+    const uploads = join(root, '.uploads')
+    mkdirSync(uploads)
+    for (const name of ['abandoned', 'running']) writeFileSync(join(uploads, name), 'records')
+    utimesSync(join(uploads, 'abandoned'), 0, 0)
+    deleteOne()
+    expect(readdirSync(uploads)).to.deep.equal(['running'])
   })
 
   it('lists each file of a directory once, also if the earlier pages are deleted', () => {

@@ -17,6 +17,7 @@ import {
 } from '../../../../src/archive/segment-parts.ts'
 import { deferred, type Deferred } from '../../../../src/base/async.ts'
 import { ObjectStoreError } from '../../../../src/ports.ts'
+import { BATCH_HEADER_BYTES, seal } from '../../../../src/records/batch.ts'
 import { buildBatch } from '../../../../src/records/builder.ts'
 import { crc32c } from '../../../../src/records/crc32c.ts'
 import { recordsIn } from '../../../../src/records/record.ts'
@@ -24,6 +25,19 @@ import { batch, concat, emptyBatch } from '../../broker/log/samples.ts'
 import { STATE, TierFixture } from './tier-fixture.ts'
 
 describe('copy of a remote segment', () => {
+  it('reports a trimmed batch that cannot be decoded, and keeps it', async () => {
+    const record = { key: null, value: Buffer.from('value'), headers: [], timestamp: 1 }
+    const tier = new TierFixture()
+    const bytes = buildBatch([record, record]).fill(0xff, BATCH_HEADER_BYTES)
+    seal(bytes, 0)
+    const entry = await tier.addSegment([bytes])
+    const options = { ...tier.ports, source: tier.bucket, sink: tier.bucket, target: tier.target }
+    const index = await readSegmentIndex(tier.bucket, entry.ref)
+    const ends: number[] = []
+    const trimmed = await trimSegment(options, entry, index, 1, ({ toOffset }) => ends.push(toOffset))
+    expect([ends, trimmed.bytes]).to.deep.equal([[2], bytes.length])
+  })
+
   for (const bad of [[0], [2], [4], [1, 3]]) {
     it(`leaves only the corrupt parts ${bad.join()} behind, until they return`, async () => {
       const tier = new TierFixture()
@@ -86,7 +100,7 @@ describe('trim of a remote segment', () => {
     const options = { ...tier.ports, source: bucket, sink: bucket, target: tier.target }
     expect(await hasRecordsBeforeStart(bucket, entry)).to.equal(true)
     for (const startOffset of offsets.slice(1)) {
-      const trimmed = await trimSegment(options, entry, index, startOffset)
+      const trimmed = await trimSegment(options, entry, index, startOffset, () => expect.fail())
       const parts = partsOf(trimmed.ref.key, await readSegmentIndex(bucket, trimmed.ref))
       const bytes = concat(...(await Promise.all(parts.map((part) => readPart(bucket, part)))))
       expect(Array.from(recordsIn(bytes), ({ value }) => value![0])).to.deep.equal(offsets.slice(startOffset))

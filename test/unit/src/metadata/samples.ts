@@ -158,6 +158,8 @@ function recoverySamples(random: () => number) {
             nextFloorSequence: offset(),
             damagedKeys: [text()],
             olderKeys: [text()],
+            omittedSequence: offset(),
+            olderOmittedSequence: offset(),
             suspectKeys: [text()],
             scanCursor: text(),
             scanStartMs: offset()

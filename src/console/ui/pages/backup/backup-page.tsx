@@ -107,7 +107,7 @@ function Summary({ backup }: Pick<BackupView, 'backup'>) {
         <Stat
           label="Oldest restore point"
           value={oldest ? <Ago timeMs={oldest.timeMs} /> : NO_VALUE}
-          detail={backup.damage.length > 0 ? 'some points are damaged' : `kept for ${formatDuration(retentionMs)}`}
+          detail={damageDetail(backup) ?? `kept for ${formatDuration(retentionMs)}`}
         />
       </Stats>
       {backup.damage.length > 0 && (
@@ -145,4 +145,9 @@ function Summary({ backup }: Pick<BackupView, 'backup'>) {
       )}
     </>
   )
+}
+
+function damageDetail(backup: { readonly damage: readonly unknown[]; readonly damageIncomplete?: boolean }) {
+  if (backup.damageIncomplete) return 'more may be damaged than is listed'
+  return backup.damage.length > 0 ? 'some points are damaged' : undefined
 }

@@ -10,6 +10,10 @@ export interface BackupDamage {
   'partition'?: (number);
   'fromOffset'?: (number | string | Long);
   'toOffset'?: (number | string | Long);
+  'lostFromOffset'?: (number | string | Long);
+  'lostToOffset'?: (number | string | Long);
+  '_lostFromOffset'?: "lostFromOffset";
+  '_lostToOffset'?: "lostToOffset";
 }
 
 export interface BackupDamage__Output {
@@ -20,4 +24,8 @@ export interface BackupDamage__Output {
   'partition': (number);
   'fromOffset': (number);
   'toOffset': (number);
+  'lostFromOffset'?: (number);
+  'lostToOffset'?: (number);
+  '_lostFromOffset'?: "lostFromOffset";
+  '_lostToOffset'?: "lostToOffset";
 }

@@ -11,6 +11,7 @@ export interface BackupFindings {
   'contentVerifiedMs'?: (number | string | Long);
   'healthProblems'?: (string)[];
   'healthWarnings'?: (string)[];
+  'damageIncomplete'?: (boolean);
   '_existenceVerifiedMs'?: "existenceVerifiedMs";
   '_contentVerifiedMs'?: "contentVerifiedMs";
 }
@@ -22,6 +23,7 @@ export interface BackupFindings__Output {
   'contentVerifiedMs'?: (number);
   'healthProblems': (string)[];
   'healthWarnings': (string)[];
+  'damageIncomplete': (boolean);
   '_existenceVerifiedMs'?: "existenceVerifiedMs";
   '_contentVerifiedMs'?: "contentVerifiedMs";
 }

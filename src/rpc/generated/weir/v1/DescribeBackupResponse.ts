@@ -21,6 +21,7 @@ export interface DescribeBackupResponse {
   'existenceVerifiedMs'?: (number | string | Long);
   'contentVerifiedMs'?: (number | string | Long);
   'damage'?: (_weir_v1_BackupDamage)[];
+  'damageIncomplete'?: (boolean);
   '_existenceVerifiedMs'?: "existenceVerifiedMs";
   '_contentVerifiedMs'?: "contentVerifiedMs";
 }
@@ -40,6 +41,7 @@ export interface DescribeBackupResponse__Output {
   'existenceVerifiedMs'?: (number);
   'contentVerifiedMs'?: (number);
   'damage': (_weir_v1_BackupDamage__Output)[];
+  'damageIncomplete': (boolean);
   '_existenceVerifiedMs'?: "existenceVerifiedMs";
   '_contentVerifiedMs'?: "contentVerifiedMs";
 }

@@ -4,6 +4,7 @@ import type { RestorePointSummary as _weir_v1_RestorePointSummary, RestorePointS
 import type { RestoredTopic as _weir_v1_RestoredTopic, RestoredTopic__Output as _weir_v1_RestoredTopic__Output } from '../../weir/v1/RestoredTopic.ts';
 import type { BackupProblem as _weir_v1_BackupProblem, BackupProblem__Output as _weir_v1_BackupProblem__Output } from '../../weir/v1/BackupProblem.ts';
 import type { BackupDamage as _weir_v1_BackupDamage, BackupDamage__Output as _weir_v1_BackupDamage__Output } from '../../weir/v1/BackupDamage.ts';
+import type { Long } from '@grpc/proto-loader';
 
 export interface RestoreClusterResponse {
   'archiveId'?: (string);
@@ -14,6 +15,7 @@ export interface RestoreClusterResponse {
   'acls'?: (number);
   'warnings'?: (_weir_v1_BackupProblem)[];
   'damage'?: (_weir_v1_BackupDamage)[];
+  'omittedDamage'?: (number | string | Long);
 }
 
 export interface RestoreClusterResponse__Output {
@@ -25,4 +27,5 @@ export interface RestoreClusterResponse__Output {
   'acls': (number);
   'warnings': (_weir_v1_BackupProblem__Output)[];
   'damage': (_weir_v1_BackupDamage__Output)[];
+  'omittedDamage': (number);
 }

@@ -94,7 +94,13 @@ export class TierObserver {
     for (const batch of batches.filter((one) => lastOffset(one) >= log.startOffset)) {
       const offset = baseOffset(batch)
       const committed = this.#swarm.recorder.batchAt(log, offset)
-      if (committed === undefined || Buffer.compare(trimBatches(committed, startOffset), batch) !== 0)
+      if (
+        committed === undefined ||
+        Buffer.compare(
+          trimBatches(committed, startOffset, () => undefined),
+          batch
+        ) !== 0
+      )
         throw new Error(`the batch at ${offset} was not committed`)
       const outcome = log.records.get(offset)?.transaction?.outcome ?? 'COMMIT'
       const isListed = aborted.some(
