@@ -50,7 +50,7 @@ export class MirroredOffsets {
     const error =
       this.#enter(round) ??
       this.#deps.displaced.settle() ??
-      request.topics.map((one) => this.#checkTopic(round, one)).find(Boolean)
+      request.topics.map((one) => this.#checkTopic(round, one, request.isQueue)).find(Boolean)
     if (error !== undefined) return errFrom(error)
     return request.isQueue ? shares.copy(request) : this.#copyOffsets(round, request)
   }
@@ -105,13 +105,13 @@ export class MirroredOffsets {
     return undefined
   }
 
-  #checkTopic({ mirror }: CopyRound, copied: CopiedTopic): Fault | undefined {
+  #checkTopic({ mirror }: CopyRound, copied: CopiedTopic, isQueue: boolean): Fault | undefined {
     const topic = this.#topicOf(copied)
     if (topic?.mirror?.name !== mirror || topic.mirror.state !== 'copying') {
       return fault('UNKNOWN_TOPIC_ID', `mirror ${mirror} is not copying topic id ${copied.topicId.slice(0, 100)}`)
     }
     for (const { metadata, offset, partition } of copied.offsets) {
-      if (topic.partitions[partition] === undefined || !Number.isSafeInteger(offset) || offset < 0) {
+      if (topic.partitions[partition] === undefined || !Number.isSafeInteger(offset) || offset < (isQueue ? -1 : 0)) {
         return fault('UNKNOWN_TOPIC_OR_PARTITION', `offset ${offset} of ${topic.name}-${partition} does not exist`)
       }
       const error = this.#deps.checkMetadata(metadata)

@@ -363,7 +363,7 @@ export class ShareGroups {
       const topic = image.topics.get(topicId)!.name
       const changed = offsets.filter(
         ({ offset, partition }) =>
-          states.positionOf(topicId, partition) !== offset ||
+          (states.positionOf(topicId, partition) ?? -1) !== offset ||
           states.get(topicId, partition)?.isUnclaimed !== isUnclaimed
       )
       if (states.hasMoved(topicId) || subscribedTopics.includes(topic)) movedTopicIds.push(topicId)

@@ -5,6 +5,7 @@ import { errFrom, ErrorCode, fault, type Fault } from '../../../src/base/error-c
 import { groupByKey } from '../../../src/base/maps.ts'
 import { StringMap, StringSet } from '../../../src/base/string-map.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { TopicImage } from '../../../src/metadata/image.ts'
 import { matchesFilter } from '../../../src/metadata/mirror-filter.ts'
 import { mirroredTopics, type NameFilter } from '../../../src/metadata/mirror.ts'
@@ -19,7 +20,7 @@ import type { GroupProgress, GroupReport } from './group-report.ts'
 import { completeRound, storeGroups, type GroupStoreDependencies } from './group-store.ts'
 import { copyQueueSettings, isKafkaGroup, readQueueSettings, type QueueSettingsDependencies } from './queue-settings.ts'
 import { findSourceCoordinator, GROUPS_PER_REQUEST, listSourceGroups, type SourceGroup } from './source-groups.ts'
-import { readSourceOffsets } from './source-offsets.ts'
+import { mayHaveOffset, readSourceOffsets } from './source-offsets.ts'
 
 export interface GroupCopierDependencies extends GroupStoreDependencies, QueueSettingsDependencies {
   readonly clock: Clock
@@ -151,18 +152,26 @@ export class GroupCopier {
       advanced.flatMap(({ group, isQueue }) => (isQueue ? [group] : []))
     )
     if (round.isCanceled()) return []
-    const plans = advanced.map((one, at) => ({
-      ...one,
-      isKafkaGroup: isKafkaGroup(settings[at]),
-      offsets: offsetsToStore(one.read, ends)
-    }))
+    // A coordinator of an earlier release rejects a queue without a position.
+    const needsOffsets = this.#deps.image().featureLevel < QUEUE_HOLD_LEVEL
+    const plans = advanced.flatMap((one, at) => {
+      const read = needsOffsets || isKafkaGroup(settings[at]) ? one.read.filter(mayHaveOffset) : one.read
+      if (read.length === 0) return []
+      return {
+        ...one,
+        read,
+        settings: settings[at],
+        isKafkaGroup: isKafkaGroup(settings[at]),
+        offsets: offsetsToStore(read, ends)
+      }
+    })
     round.hasOmitted ||= plans.some(({ offsets, read }) => offsets.length < read.length)
     const outcomes = await storeGroups(this.#deps, id, plans)
     const settingErrors = await Promise.all(
       plans.map(async ({ group, isQueue, offsets }, at) => {
         const outcome = outcomes[at]!
         const isUnused = isQueue && offsets.length > 0 && outcome.ok && !outcome.value.isInUse
-        return isUnused ? await copyQueueSettings(this.#deps, group, settings[at]!) : undefined
+        return isUnused ? await copyQueueSettings(this.#deps, group, plans[at]!.settings!) : undefined
       })
     )
     const reports = plans.map((plan, at) => {

@@ -8,7 +8,7 @@ import { describeShareGroupOffsets } from '../../../src/kafka/messages/share-gro
 import { sourceFault, type SourceGroup } from './source-groups.ts'
 
 export interface SourceOffset extends TopicPartition {
-  /** For a queue, the first record that is not finished. Not valid if there is an error. */
+  /** For a queue, the first record that is not finished, or -1 without a position. Not valid if there is an error. */
   readonly offset: number
   readonly metadata: string
   /** The number of unfinished records of a queue, or -1. */
@@ -40,8 +40,21 @@ export async function readSourceOffsets(
     if (found === undefined) return err('UNKNOWN_SERVER_ERROR', 'the source omitted the group from its response')
     if (found.errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return ok([])
     const error = sourceFault(found.errorCode, 'read the offsets')
-    return error ? errFrom(error) : ok(found.offsets.filter(({ errorCode, offset }) => errorCode !== 0 || offset >= 0))
+    return error ? errFrom(error) : ok(isQueue ? ofQueue(found.offsets) : found.offsets.filter(mayHaveOffset))
   })
+}
+
+export function mayHaveOffset({ errorCode, offset }: SourceOffset): boolean {
+  return errorCode !== 0 || offset >= 0
+}
+
+/**
+ * A queue holds a topic in which it has no position. If it has one, the other partitions are omitted, because the source
+ * also reports -1 for an added partition, which must start at 0.
+ */
+function ofQueue(offsets: readonly SourceOffset[]): readonly SourceOffset[] {
+  const started = new Set(offsets.filter(mayHaveOffset).map(({ topic }) => topic))
+  return offsets.filter((one) => mayHaveOffset(one) || !started.has(one.topic))
 }
 
 async function readCommits(source: KafkaSource, brokerId: number, ids: readonly string[]): Promise<GroupOffsets[]> {

@@ -99,6 +99,30 @@ describe('simulated mirrors: queues', () => {
       }
     ))
 
+  it('keep their jobs even if they have no position yet', () =>
+    mirrorScenario(
+      { target: { brokerConfig: { 'log.retention.check.interval.ms': '1000' } } },
+      async ({ from, source, target, until, world }) => {
+        const { admin } = target.weir
+        const position = { topic: 't', partition: 0, offset: -1 }
+        await source.weir.admin.createTopic({ name: 't', partitions: 1 })
+        await source.weir.admin.resetQueue('q', 'start', { partitions: [{ topic: 't' }], execute: true })
+        for (const { broker } of source.cluster.brokers) await broker!.groups.resetShareStates('q', [position], NODE)
+        await source.weir.producer().send({ topic: 't', value: 'ready' })
+        await admin.createMirror({ name: 'm', source: { bootstrap: from } })
+        await admin.waitForMirror('m', WAIT)
+        expect(await admin.verifyMirror('m')).to.include({ identical: true })
+        await admin.promoteMirror('m')
+        await admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'retention.ms': '1' } })
+        await world.sleep(3_000)
+        expect((await admin.offsets('t', 'start'))[0]!.offset).to.equal(0)
+        const done: string[] = []
+        const worker = target.weir.worker(WORKER, (job) => void done.push(job.text()))
+        await until(() => done.includes('ready'))
+        await worker.close()
+      }
+    ))
+
   it('hold nothing if the source describes them as Kafka share groups', () =>
     mirrorScenario({ target: { brokerConfig: { 'log.retention.check.interval.ms': '1000' } } }, async (scenario) => {
       const { source, target, until } = scenario
