@@ -132,6 +132,7 @@ export class SharePartition {
       settings: () => this.#settings,
       states: () => this.#loaded,
       logStartOffset: () => partition.log.logStartOffset,
+      lastSwap: () => partition.log.compaction.lastSwap,
       localLogStartOffset: () => partition.log.localLogStartOffset,
       schedule: () => this.#schedule,
       reader: () => this.#reader,

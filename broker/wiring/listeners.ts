@@ -367,9 +367,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
       unary(methods.replica.listDelayingQueues, (request) =>
         listQueues({ groups, image, replicas, settingsOf: createShareSettings(config, image), timers }, request)
       ),
-      unary(methods.replica.allowCompaction, (request) =>
-        Promise.resolve({ endOffset: queueHolds.allowCompaction(request) })
-      ),
+      unary(methods.replica.allowCompaction, (request) => Promise.resolve(queueHolds.allowCompaction(request))),
       unary(methods.replica.announceJobs, (request) => {
         queueHolds.onAnnounced(request)
         return Promise.resolve({})

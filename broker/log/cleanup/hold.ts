@@ -23,6 +23,8 @@ export interface Hold {
   /** The first offset that is kept. It may be before the log start offset, so 0 keeps everything. */
   readonly offset: number
   readonly blocks: readonly CleanupStep[]
+  /** Compaction also keeps the tombstones and markers from this offset on. */
+  readonly purgeLimit?: number
   /** If true, the hold is ignored while the disk is full and the hold keeps local bytes. */
   readonly yields?: boolean
   /** For reports: the members of this queue read only other topics. */

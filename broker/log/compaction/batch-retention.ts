@@ -151,7 +151,7 @@ export class BatchRetention implements RecordFilter {
     const last = lastOffset(bytes, at)
     const storedMs = isRenewed || last >= this.#pass.mapStart ? undefined : deleteHorizonMs(bytes, at)
     this.horizonMs = storedMs ?? Math.min(nowMs + deleteRetentionMs, HORIZON_MAX_MS)
-    this.#canPurge = storedMs !== undefined && storedMs <= nowMs && last < purgeLimit
+    this.#canPurge = storedMs !== undefined && storedMs <= nowMs && baseOffset(bytes, at) < purgeLimit
   }
 
   /** Retains a record if it is the latest one for its key. Records without a key are removed. */
@@ -159,6 +159,7 @@ export class BatchRetention implements RecordFilter {
     if (offset >= this.#pass.mapEnd) return true
     if (keyLength < 0 || offset < this.#pass.map.get(bytes, keyFrom, keyLength)) return this.#remove(offset)
     if (hasValue || !this.#canPurge) return true
+    if (offset >= this.#rules.purgeLimit) return true
     this.purgedOffset = offset + 1
     return this.#remove(offset)
   }

@@ -111,6 +111,8 @@ export class LogCompaction {
   #failure = ''
   /** See `LogCleanup.swapInProgress`. */
   swapInProgress: Promise<void> | undefined
+  /** Like `swapInProgress`, but it stays set. While it is the same, no further record has been compacted. */
+  lastSwap: Promise<void> | undefined
   /**
    * Returns the lowest offset at which a follower may still need tombstones and transaction markers. The `Partition`
    * sets this function.
@@ -349,6 +351,11 @@ export class LogCompaction {
     return { firstOffset, endOffset, bytesBefore, bytesAfter }
   }
 
+  get #heldPurgeLimit(): number {
+    const { holds } = this.#log.cleanup().plan
+    return holds.reduce((limit, { purgeLimit = Infinity }) => Math.min(limit, purgeLimit), this.purgeLimit())
+  }
+
   /** Rewrites a group of segments as one segment, and resolves with the size of the new segment. */
   async #rewrite(
     group: readonly Segment[],
@@ -371,7 +378,7 @@ export class LogCompaction {
         aborted: aborted.within(0, endOffset),
         producerEnds: lastOffsets.filter((offset) => offset < endOffset),
         markerEpochs,
-        purgeLimit: this.purgeLimit(),
+        purgeLimit: this.#heldPurgeLimit,
         deleteRetentionMs: compaction?.deleteRetentionMs ?? 0,
         nowMs: clock.wallMs()
       },
@@ -389,7 +396,7 @@ export class LogCompaction {
     }
     // A follower may have subscribed during the rewrite. Abort if that follower still needs the purged records. A
     // follower that subscribes later sees the new `purgedOffset`.
-    if (purgedOffset > this.purgeLimit() || isHeld()) this.abort()
+    if (purgedOffset > this.#heldPurgeLimit || isHeld()) this.abort()
     if (purgedOffset > 0 && !signal.aborted) await this.#savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
     const { generation } = aborted
     const swap = this.replace(
@@ -397,7 +404,7 @@ export class LogCompaction {
       () => !signal.aborted && !isHeld(),
       () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
     )
-    this.swapInProgress = swap.then(noop, noop)
+    this.lastSwap = this.swapInProgress = swap.then(noop, noop)
     const sizeBytes = await swap.finally(() => (this.swapInProgress = undefined))
     if (aborted.generation !== generation) {
       // Until the state has the new checksum, recovery would rebuild the transaction indexes.

@@ -423,7 +423,7 @@ export class DeadJobs {
   }
 
   #isDeleted({ hasCopy, offset }: IndexEntry, { gone }: DueTimes): boolean {
-    return hasCopy ? gone?.has(offset) === true : offset < this.#owner.logStartOffset()
+    return gone?.has(offset) === true || (!hasCopy && offset < this.#owner.logStartOffset())
   }
 
   /**

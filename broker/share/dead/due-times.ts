@@ -20,6 +20,8 @@ export interface DueTimeSource extends LetterSource {
   settings(): ShareGroupSettings
   logStartOffset(): number
   localLogStartOffset(): number
+  /** See `LogCompaction.lastSwap`. */
+  lastSwap(): Promise<void> | undefined
 }
 
 export interface DueTimes {
@@ -39,6 +41,8 @@ export const MORE_TO_READ = fault('REQUEST_TIMED_OUT', 'the next dead jobs have 
 export const DUE_NOW: DueTimes = { of: () => 0, fault: MORE_TO_READ }
 /** After this long, the remaining jobs are left to the next step of the redrive. */
 const READ_MS = 1_000
+/** A lease lasts at least 14 s, and a commit fails after 5 s. So a redrive that succeeds has committed within its lease. */
+const LEASE_USE_MS = 5_000
 
 /** Makes the jobs that have been read due at once. */
 export function withoutDelays(due: DueTimes): DueTimes {
@@ -51,6 +55,13 @@ export async function readDueTimes(
   source: DueTimeSource,
   jobs: readonly DeadJob[]
 ): Promise<DueTimes> {
+  const swap = source.lastSwap()
+  if (swap !== undefined) {
+    await swap
+    // A cached batch can have records that the log no longer has.
+    source.reader().evictBefore(Infinity)
+  }
+  let usableUntilMs = Infinity
   const times = new Map<number, number>()
   const wanted = new Set(jobs.map(({ offset }) => offset))
   const last = Math.max(...wanted)
@@ -76,6 +87,7 @@ export async function readDueTimes(
   }
   const readLeased = async (letter: LetterPosition, offset: number) => {
     if (source.settings().isHoldEnabled && !leased.some((one) => isIn(one, letter) && one.offset <= letter.offset)) {
+      usableUntilMs = Math.min(usableUntilMs, clock.monotonicMs() + LEASE_USE_MS)
       await letters.lease(source.groupId, letter)
       leased.push(letter)
     }
@@ -88,8 +100,12 @@ export async function readDueTimes(
     })
     if (stored?.batch !== undefined) add(scanRecord(recordIn(stored.batch, offset)!, rules))
   }
-  // A job whose record has been deleted since the read now depends on its letter, which may be gone.
-  const of = (offset: number) => (inLog.has(offset) && offset < source.logStartOffset() ? undefined : times.get(offset))
+  // A job is read again if the copy that was found may be gone before the redrive holds it.
+  const isOutdated = (offset: number) =>
+    inLog.has(offset)
+      ? offset < source.logStartOffset() || source.lastSwap() !== swap
+      : clock.monotonicMs() > usableUntilMs
+  const of = (offset: number) => (isOutdated(offset) ? undefined : times.get(offset))
   const deadlineMs = clock.monotonicMs() + READ_MS
   for (const job of jobs) {
     if (times.has(job.offset)) continue
@@ -102,7 +118,7 @@ export async function readDueTimes(
       if (failure !== undefined) return { of, gone, problems, fault: failure }
       // It has neither a record nor a copy, so it cannot run.
       times.set(job.offset, 0)
-      if (job.hasCopy === true) gone.add(job.offset)
+      if (job.hasCopy !== undefined) gone.add(job.offset)
     }
     if (clock.monotonicMs() > deadlineMs) break
     await yieldToEventLoop(source.boundary)

@@ -5,9 +5,15 @@ import { Semaphore } from '../../../src/base/async.ts'
 import { throwIf } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap, StringSet } from '../../../src/base/string-map.ts'
+import { topicSetting } from '../../../src/config/resolver.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
-import type { AllowCompactionRequest, AnnounceJobsRequest, DelayingQueue } from '../../../src/rpc/messages.ts'
+import type {
+  AllowCompactionRequest,
+  AllowCompactionResponse,
+  AnnounceJobsRequest,
+  DelayingQueue
+} from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { RECORD_REMOVAL, type Cleanup, type Hold, type Removal } from '../../log/cleanup/hold.ts'
 import type { HoldSource, HostedLog } from '../../log/hosted-log.ts'
@@ -74,7 +80,10 @@ export class QueueHolds implements HoldSource {
   readonly #reads = new Semaphore(SEARCH_READS)
   readonly #led = new WeakMap<PartitionLeader, LedLog>()
   /** How far the leader of each followed partition has compacted. */
-  readonly #followed = new WeakMap<Partition, { readonly leaderEpoch: number; readonly offset: number }>()
+  readonly #followed = new WeakMap<
+    Partition,
+    { readonly leaderEpoch: number; readonly offset: number; readonly purgeLimit: number }
+  >()
 
   constructor(deps: QueueHoldsDependencies) {
     this.#deps = deps
@@ -89,7 +98,7 @@ export class QueueHolds implements HoldSource {
     if (replica?.leader === undefined) {
       const cleaned = replica && this.#followed.get(replica)
       const offset = cleaned?.leaderEpoch === replica?.leaderEpoch ? (cleaned?.offset ?? 0) : 0
-      return [AWAITS_LEADER, { ...AWAITS_LEADER, offset, blocks: ['compaction'] }]
+      return [AWAITS_LEADER, { ...AWAITS_LEADER, offset, blocks: ['compaction'], purgeLimit: cleaned?.purgeLimit ?? 0 }]
     }
     const led = this.#led.get(replica.leader)
     const holds = this.#leaderHolds(hosted, replica, led)
@@ -105,7 +114,10 @@ export class QueueHolds implements HoldSource {
   /** A follower waits even if holds are turned off, because only the leader records losses. */
   #hasHolds(hosted: HostedLog, replica: Partition | undefined): boolean {
     if (mayHaveJobs(this.#deps, hosted)) return true
-    return replica?.leader === undefined && markedEnd(this.#deps, hosted) > firstRemovable(hosted)
+    if (replica?.leader !== undefined) return false
+    // Without holds, the compacted part can still have jobs.
+    const isHeld = topicSetting(this.#deps.image(), hosted.topicId, 'queue.hold.enable')
+    return markedEnd(this.#deps, hosted) > (isHeld ? firstRemovable(hosted) : hosted.log.logStartOffset)
   }
 
   #isMarked({ topicId }: { readonly topicId: string }): boolean {
@@ -164,10 +176,11 @@ export class QueueHolds implements HoldSource {
   }
 
   /** A follower only repeats its leader's compaction, so it keeps every record that the leader can still deliver. */
-  allowCompaction({ endOffset, partition, topicId }: AllowCompactionRequest): number {
+  allowCompaction({ endOffset, partition, topicId }: AllowCompactionRequest): AllowCompactionResponse {
     const replica = this.#deps.replicas.partition(topicId, partition)
-    if (replica?.leader === undefined || !replica.log.retention.isCompacted) return 0
-    return Math.min(endOffset, replica.log.compaction.cleanedOffset)
+    if (replica?.leader === undefined || !replica.log.retention.isCompacted) return { endOffset: 0, purgedOffset: 0 }
+    const { cleanedOffset, purgedOffset } = replica.log.compaction
+    return { endOffset: Math.min(endOffset, cleanedOffset), purgedOffset }
   }
 
   /** Handles another broker's notice that the topic has jobs that this broker may not know of. */
@@ -190,7 +203,12 @@ export class QueueHolds implements HoldSource {
     const response = await this.#deps.brokerCalls
       .callLeader(methods.replica.allowCompaction, request, CALLER)
       .catch(ignoreFault)
-    if (response !== undefined) this.#followed.set(replica, { leaderEpoch, offset: response.endOffset })
+    if (response !== undefined)
+      this.#followed.set(replica, {
+        leaderEpoch,
+        offset: response.endOffset,
+        purgeLimit: Math.max(response.purgedOffset ?? Infinity, 0)
+      })
   }
 
   async #refreshLeader(hosted: HostedLog, replica: Partition, end: number): Promise<void> {

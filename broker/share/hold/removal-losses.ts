@@ -6,7 +6,7 @@
 import { sleep } from '../../../src/base/async.ts'
 import { pacer } from '../../../src/base/pacer.ts'
 import { topicSetting } from '../../../src/config/resolver.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
+import { JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { JobLossReport } from '../../../src/metadata/job-loss.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
 import type { Ports } from '../../../src/ports.ts'
@@ -53,7 +53,9 @@ export class RemovalLosses {
 
   constructor(deps: RemovalDependencies, hosted: HostedLog, replica: Partition, removal: Removal) {
     const image = deps.image()
-    const jobsEnd = markedEnd(deps, hosted)
+    // One feature level has queues but no marks, so any trimmed topic may have jobs.
+    const lacksMarks = removal.by === 'trim' && image.featureLevel === JOB_TOPIC_LEVEL - 1
+    const jobsEnd = lacksMarks ? Infinity : markedEnd(deps, hosted)
     this.#deps = deps
     this.#replica = replica
     this.#leader = replica.leader
@@ -72,7 +74,7 @@ export class RemovalLosses {
     if (this.#first >= this.#end || (this.#isMirrored && !this.#isMarked)) return true
     const { index: partition, topic, topicId } = this.#replica
     const listed = await this.#listQueues()
-    if (listed === undefined && (this.#respectsHolds || this.#isMirrored)) return !this.#mustKnow
+    if (listed === undefined && (this.#respectsHolds || (this.#isMirrored && this.#mustKnow))) return !this.#mustKnow
     for (const found of await (listed === undefined ? this.#findWithoutQueues() : this.#find(listed))) {
       if (!this.#isLeader) return false
       const loss = { ...found, topicId, partition, toOffset: this.#end }
@@ -169,7 +171,7 @@ export class RemovalLosses {
   }
 
   #unchecked(fromOffset: number): readonly Loss[] {
-    return this.#mustKnow ? [{ group: '', fromOffset, cause: 'unchecked' }] : []
+    return [{ group: '', fromOffset, cause: 'unchecked' }]
   }
 }
 

@@ -583,6 +583,43 @@ describe('the loss of unread jobs', () => {
       }))
   }
 
+  for (const featureLevel of [2, 3]) {
+    it(`is recorded as unchecked at feature level ${featureLevel}`, () =>
+      jobScenario(
+        1,
+        async (scenario) => {
+          const topic = await withIdleQueue(scenario)
+          await scenario.send(1)
+          await loseCoordinator(scenario, topic.leader())
+          await scenario.weir.admin.trimPartition(JOBS, 'end')
+          expect(await losses(scenario)).to.include(':unchecked 0-2')
+        },
+        featureLevel
+      ))
+  }
+
+  it('cannot come from a follower that purges a tombstone before its leader', () =>
+    jobScenario(1, async (scenario) => {
+      const { cluster, weir, world } = scenario
+      const topic = await withIdleQueue(scenario)
+      const producer = weir.producer()
+      const purgedAfter = async (key: string) => {
+        await scenario.send(1, key)
+        await world.sleep(2_000)
+        const { id } = topicByName(cluster.image!, 'jobs')!
+        return cluster.brokers.map(({ broker }) => broker!.replicas.partition(id, 0)!.log.compaction.purgedOffset)
+      }
+      await Promise.all([null, 'kept'].map((value) => producer.send({ ...JOBS, key: String(value), value })))
+      await topic.configure({ 'delete.retention.ms': '20000' })
+      await withoutHolds('compact')(scenario, topic)
+      await world.sleep(2_000)
+      cluster.brokers.find(({ id }) => id !== topic.leader())!.clock.jumpWall(20_000)
+      expect(await purgedAfter('a')).to.deep.equal([0, 0, 0])
+      await world.sleep(20_000)
+      expect(await purgedAfter('b')).to.deep.equal([2, 2, 2])
+      expect(await losses(scenario)).to.deep.equal(['q:compacted 1-2'])
+    }))
+
   it('is recorded before a trim, which fails without a controller', () =>
     jobScenario(1, async (scenario) => {
       const topic = await withTopic(scenario)
@@ -669,10 +706,10 @@ describe('the loss of unread jobs', () => {
   }
 })
 
-describe('a dead job whose only copy is its letter', () => {
+describe('a dead job with only one copy', () => {
   const LETTERS = { topic: 'letters', partition: 0 }
 
-  async function withDeadJob(scenario: JobScenario) {
+  async function withDeadJob(scenario: JobScenario, trimmed = JOBS) {
     const { admin } = scenario.weir
     const topic = await withTopic(scenario)
     await admin.createTopic({ name: LETTERS.topic, partitions: 1 })
@@ -682,7 +719,7 @@ describe('a dead job whose only copy is its letter', () => {
     await scenario.untilStarted(1)
     await worker.close()
     await scenario.world.sleep(500)
-    await admin.trimPartition(JOBS, 'end')
+    await admin.trimPartition(trimmed, 'end')
     return topic
   }
 
@@ -706,6 +743,25 @@ describe('a dead job whose only copy is its letter', () => {
       await world.sleep(20_000)
       expect((await weir.admin.offsets(LETTERS.topic, 'start'))[0]!.offset).to.equal(1)
     }))
+
+  for (const copy of ['letter', 'record']) {
+    it(`is not sent back if its ${copy} is removed long after the read`, () =>
+      jobScenario(1, async (scenario) => {
+        const { cluster, weir, world } = scenario
+        const topic = await withDeadJob(scenario, copy === 'letter' ? JOBS : LETTERS)
+        const shares = cluster.node(`b${topic.leader()}`).broker!.shares as ShareManager
+        const { dead } = await shares.openView('q', { topicId: topicByName(cluster.image!, 'jobs')!.id, partition: 0 })
+        // A named letter's job expires with it, which would end the test early.
+        Object.assign(dead, { expire: () => Promise.resolve(0) })
+        const due = await dead.prepareRetry(0)
+        await weir.admin.alterConfigs({ scope: 'topic', name: LETTERS.topic }, { set: { 'retention.ms': '1' } })
+        await topic.compact()
+        await topic.checkEvery(100)
+        await world.sleep(copy === 'letter' ? 16_000 : 2_000)
+        expect(dead.retry(0, due)?.message).to.equal('the next dead jobs have not been read yet')
+        expect(dead.retry(0, await dead.prepareRetry(0))?.message).to.include('was deleted')
+      }))
+  }
 
   it('cannot be retried once the letter is gone, although it is still listed and cached', () =>
     jobScenario(1, async (scenario) => {

@@ -4,8 +4,12 @@ import type { Long } from '@grpc/proto-loader';
 
 export interface AllowCompactionResponse {
   'endOffset'?: (number | string | Long);
+  'purgedOffset'?: (number | string | Long);
+  '_purgedOffset'?: "purgedOffset";
 }
 
 export interface AllowCompactionResponse__Output {
   'endOffset': (number);
+  'purgedOffset'?: (number);
+  '_purgedOffset'?: "purgedOffset";
 }
