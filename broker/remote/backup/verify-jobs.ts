@@ -190,6 +190,7 @@ export class VerifyJobs {
       else progress.omittedDamage++
     }
     if (damage.length === 0) return true
+    const earlier = await findEarlierPoint(check, point)
     if (check.depth !== 'existence') {
       const source = new ObjectChecks({ ...walk, copies: undefined })
       const forecast = await salvagePoint(source, key, check.pause)
@@ -199,7 +200,6 @@ export class VerifyJobs {
     }
     const [oldest] = await listPoints(check.bucket, progress.archiveId)
     if (oldest !== undefined && oldest.sequence > sequence) return false
-    const earlier = await findEarlierPoint(check, point)
     if (earlier) job.progress = { ...progress, earlierPoint: { sequence: earlier.sequence, timeMs: earlier.timeMs } }
     return true
   }
