@@ -6,7 +6,8 @@ import { archiveIdOf } from '../../../src/archive/keys.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { exactTimeText, timeText } from '../../../src/base/time-text.ts'
 import { deletedTopicsNamed } from '../../../src/metadata/deleted-topics.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+import { isExcluded } from '../backup/selection.ts'
 import { openPoint, type PointCheck } from '../point-check.ts'
 
 /** Each sample reads the metadata of the whole cluster. */
@@ -31,7 +32,7 @@ export async function absentTopicError(
 ): Promise<Error> {
   const found = await findPointWith(search, listed, name, deletedTopicsNamed(image, name)[0]?.deletedMs)
   const advice = found
-    ? `the backup has it with --at ${exactTimeText(found.timeMs)}`
+    ? pointAdvice(found)
     : `choose a time with --at; \`weir history --topic ${name}\` shows when it existed`
   return weirError(
     'RESOURCE_NOT_FOUND',
@@ -40,7 +41,18 @@ export async function absentTopicError(
   )
 }
 
-/** Finds the last point of a period in which the topic existed. It can miss a short-lived topic that was purged. */
+/** Rejects with ObjectStoreError. */
+export async function excludedTopicError(search: Search, listed: ListedPoint, name: string): Promise<Error> {
+  const found = await findPointWith(search, listed, name, undefined)
+  const advice = found ? pointAdvice(found) : 'no point was found that has its records; see remote.backup.enable'
+  return weirError('INVALID_REQUEST', `the restore point excludes topic ${name}`, advice)
+}
+
+function pointAdvice({ timeMs }: ListedPoint): string {
+  return `the backup has it with --at ${exactTimeText(timeMs)}`
+}
+
+/** Finds the last point of a period in which the topic was backed up. It can miss a short period. */
 async function findPointWith(
   search: Search,
   listed: ListedPoint,
@@ -49,8 +61,12 @@ async function findPointWith(
 ): Promise<ListedPoint | undefined> {
   const points = await listPoints(search.bucket, archiveIdOf(listed.key))
   const check = { ...search, depth: 'structure', pace: () => Promise.resolve(), topics: [name] } as const
-  const hasTopic = async (at: number) =>
-    (await openPoint(check, points[at]!.key)).image?.topicIdByName.has(name) === true
+  const hasTopic = async (at: number) => {
+    const { image } = await openPoint(check, points[at]!.key)
+    if (image === undefined) return false
+    const topic = topicByName(image, name)
+    return topic !== undefined && !isExcluded(image, topic)
+  }
   const end = points.filter(({ sequence }) => sequence < listed.sequence).length
   const beforeDeletion = deletedMs === undefined ? undefined : pointAt(points, deletedMs)
   // The distances grow from 1 to the oldest point.

@@ -27,7 +27,7 @@ import type {
 } from '../../../src/rpc/messages.ts'
 import type { LogManager } from '../../log/log-manager.ts'
 import { isExcluded } from '../backup/selection.ts'
-import { absentTopicError, undeleteAdvice } from './absent-topic.ts'
+import { absentTopicError, excludedTopicError, undeleteAdvice } from './absent-topic.ts'
 import { singleTopic } from './metadata-steps.ts'
 import { checkLaterRounds, checkPoint, lacksOnlyPacks, type CheckedPoint } from './preflight.ts'
 import {
@@ -278,7 +278,7 @@ export class RestoreAdmin {
       const original = selectTopics(point, [topic]).find(({ name }) => name === topic)
       if (original !== undefined && !isExcluded(point.image, original))
         return { ...found, original, point, unpublished: await checkLaterRounds(check, listed, atMs) }
-      throw weirError('INVALID_REQUEST', `the restore point excludes topic ${topic}`, 'choose another point with --at')
+      throw await excludedTopicError(check, listed, topic)
     })
   }
 

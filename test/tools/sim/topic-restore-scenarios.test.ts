@@ -43,6 +43,22 @@ describe('a topic restore', function () {
       expect(await contents(next.weir, 'copy')).to.have.members(after)
     }))
 
+  it('suggests a point from before a topic was left out of the backup', () =>
+    restoreScenario({ brokers: 1 }, async ({ backUp, weir }) => {
+      const { admin } = weir
+      const hint = () => admin.restoreTopic('t', { newName: 'copy' }).catch((error: { hint: string }) => error.hint)
+      await admin.createTopic({ name: 't', partitions: 1 })
+      await produce(weir, 't', ['a'])
+      await backUp()
+      const time = new Date((await admin.describeBackup()).newest!.timeMs).toISOString()
+      await admin.alterConfigs({ scope: 'topic', name: 't' }, { set: { 'remote.backup.enable': 'false' } })
+      await backUp()
+      expect(await hint()).to.include(`--at ${time}`)
+      await admin.deleteTopic('t')
+      await backUp()
+      expect(await hint()).to.include(`--at ${time}`)
+    }))
+
   it('returns a purged topic under its name without expiring its records, and rejects what it cannot do', () =>
     restoreScenario({ brokers: 1 }, async ({ backUp, weir, world }) => {
       const { admin } = weir
