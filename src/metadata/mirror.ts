@@ -139,6 +139,12 @@ export function isMirrored(topic: MaybeMirrored | undefined): boolean {
   return topic?.mirror !== undefined && topic.mirror.state !== 'promoted'
 }
 
+/** True if the topic is a copy that has stopped because its original no longer exists. */
+export function hasLostOriginal(topic: MaybeMirrored): boolean {
+  const code = topic.mirror?.stop?.code
+  return isMirrored(topic) && (code === 'deleted' || code === 'recreated')
+}
+
 /** Returns the leader epoch below which a partition's batches are copies: 0 if none are, and Infinity if all are. */
 export function firstLocalEpoch(topic: MaybeMirrored | undefined, partition: number): number {
   return isMirrored(topic) ? Infinity : (topic?.mirror?.promotedEpochs[partition] ?? 0)

@@ -3,7 +3,7 @@
 import { valueOf, weirError } from '../../../src/base/error-code.ts'
 import type { KafkaSource, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import type { MirrorImage } from '../../../src/metadata/mirror.ts'
+import { hasLostOriginal, type MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { SamplingPorts } from './several-brokers.ts'
 import { readCatalog } from './source-catalog.ts'
 import { readOffsets } from './source-offsets.ts'
@@ -19,7 +19,7 @@ export class SourceSampler {
   readonly #ports: SamplingPorts
   readonly #source: KafkaSource
   readonly #sampled: SampledMirror
-  /** The number of partitions of each copy, keyed by name. */
+  /** The number of partitions of each copy that has an original, keyed by name. */
   readonly #counts: ReadonlyMap<string, number>
   #originals: readonly SourceTopic[] | undefined
 
@@ -27,7 +27,8 @@ export class SourceSampler {
     this.#ports = ports
     this.#source = source
     this.#sampled = sampled
-    this.#counts = new Map(sampled.copies.map(({ name, partitions }) => [name, partitions.length]))
+    const copies = sampled.copies.filter((copy) => !hasLostOriginal(copy))
+    this.#counts = new Map(copies.map(({ name, partitions }) => [name, partitions.length]))
   }
 
   /** Resolves with one offset for each partition of the copies, in their order. POLICY_VIOLATION is permanent. */
@@ -39,7 +40,9 @@ export class SourceSampler {
       if (uncopied.some((end) => end > 0))
         throw weirError('LEADER_NOT_AVAILABLE', 'a partition of the source has no copy yet')
     }
-    return [...this.#counts].flatMap(([name, count]) => valueOf(ends.get(name)!).slice(0, count))
+    return this.#sampled.copies.flatMap(({ name, partitions }) =>
+      this.#counts.has(name) ? valueOf(ends.get(name)!).slice(0, partitions.length) : partitions.map(() => -1)
+    )
   }
 
   /** Rejects if the samples may have missed records, because a leader was replaced or a partition was added. */

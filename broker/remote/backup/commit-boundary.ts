@@ -48,7 +48,9 @@ export class CommitBoundary {
   }
 
   /** Adds the source's high watermarks, which must be read after all earlier input. Ignores outdated ones. */
-  addSample(ends: readonly number[]): void {
+  addSample(sampled: readonly number[]): void {
+    // A copy without an original cannot grow, but the others still need their parts of its commits.
+    const ends = sampled.map((end, at) => (end < 0 ? this.#first[at]!.logEndOffset : end))
     const previous = this.#samples.at(-1)
     if (ends.every((end, at) => end >= Math.max(previous?.[at] ?? 0, this.#latest[at]!.logEndOffset)))
       this.#samples.push(ends)

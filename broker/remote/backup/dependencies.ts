@@ -26,6 +26,7 @@ export interface Suspects {
 
 /** See `SourceSampler`. */
 export interface SourceSamples {
+  /** The offset is -1 for a copy whose original no longer exists. */
   sample(): Promise<readonly number[]>
   confirm(): Promise<void>
   close(): void

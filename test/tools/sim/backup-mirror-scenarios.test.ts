@@ -194,6 +194,26 @@ describe('the backup of a standby', () => {
       expect(await contents(next, 't')).to.have.length(5)
     }))
 
+  it('continues after a topic was deleted at the source, and names only its copy', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      const { weir, world } = scenario
+      const source = await addSource(scenario)
+      const producer = source.weir.producer({ transactionalId: 'p' })
+      await source.weir.admin.createTopic({ name: 'gone', partitions: 1 })
+      await producer.transaction((one) => one.send({ topic: 'gone', value: 'kept' }))
+      await world.sleep(30_000)
+      await source.weir.admin.deleteTopic('gone')
+      await commit(producer, 'later')
+      await world.sleep(60_000)
+      expect((await weir.admin.describeBackup()).problems).to.deep.equal([])
+      const next = await replace(scenario)
+      const { warnings } = await next.admin.restoreCluster({ from: BUCKET_URL })
+      const named = warnings.filter(({ code }) => code === 'mirrored-transaction')
+      expect(named.map(({ topic }) => topic)).to.deep.equal(['gone'])
+      await next.admin.waitForRestore({ timeoutMs: 60_000 })
+      expect(await contents(next, 'gone', 't')).to.deep.equal(['gone-0@0=kept', 't-0@0=later', 't-1@0=later'])
+    }))
+
   it('has only complete points with whole transactions while producers commit without a pause', () =>
     restoreScenario({ brokers: 2, brokerConfig: { 'remote.upload.interval.ms': '200' } }, async (scenario) => {
       const { cluster, store, world } = scenario
