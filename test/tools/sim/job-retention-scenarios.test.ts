@@ -228,6 +228,22 @@ describe('retention of unfinished jobs', () => {
       expect(await runJobs(scenario)).to.deep.equal(['0'])
     }))
 
+  it('leaves no payload of a dead job if copies are off', () =>
+    jobScenario(1, async (scenario) => {
+      const { alter, send, untilStarted, weir, work } = scenario
+      const topic = await withTopic(scenario)
+      await alter({ 'errors.deadletterqueue.copy.record.enable': 'false' })
+      const worker = work({}, (job) => job.reject('bad'))
+      await send(1)
+      await untilStarted(1)
+      await worker.close()
+      await topic.expire()
+      await topic.checkEvery(100)
+      expect(await topic.remaining()).to.deep.equal([])
+      await weir.admin.redriveQueue('q')
+      expect(await runJobs(scenario)).to.deep.equal([])
+    }))
+
   it('does not wait for a redriven job whose record is gone', () =>
     jobScenario(1, async (scenario) => {
       const { send, starts, untilStarted, weir, work, world } = scenario
