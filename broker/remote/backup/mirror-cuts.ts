@@ -6,7 +6,7 @@ import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts
 import { groupByKey } from '../../../src/base/maps.ts'
 import { currentBackup } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { firstLocalEpoch, isMirrored } from '../../../src/metadata/mirror.ts'
+import { firstLocalEpoch, hasLostOriginal, isMirrored } from '../../../src/metadata/mirror.ts'
 import type { CopyCut, CopyReport } from '../../../src/rpc/messages.ts'
 import type { Attempt } from './attempt.ts'
 import { CommitBoundary } from './commit-boundary.ts'
@@ -81,8 +81,10 @@ export class MirrorCuts {
         state.staleSinceMs = undefined
         state.isTimeKnown = true
         bounded.add(source)
-        for (const [at, { partition, topic }] of state.partitions.entries())
-          if (partition === 0) cuts.set(topic.id, { ends: ends.slice(at, at + topic.partitions.length), obstacle: '' })
+        for (const [at, { partition, topic }] of state.partitions.entries()) {
+          const count = hasLostOriginal(topic) ? 0 : topic.partitions.length
+          if (partition === 0) cuts.set(topic.id, { ends: ends.slice(at, at + count), obstacle: '' })
+        }
       } catch (error) {
         if (!(error instanceof WeirError)) throw error
         if (!mayBeStale || error.code === ErrorCode.POLICY_VIOLATION) state.staleSinceMs = -Infinity
@@ -130,7 +132,7 @@ export class MirrorCuts {
   /** `failed` has the keys of the partitions that the uploads for `cuts` have left out. */
   noteFailures(cuts: ReadonlyMap<string, CopyCut>, failed: ReadonlySet<string>): void {
     for (const state of this.#states.values()) {
-      if (state.partitions.some(({ key, topic }) => failed.has(key) && cuts.get(topic.id)?.ends.length === 0))
+      if (state.partitions.some(({ key, topic }) => failed.has(key) && Boolean(cuts.get(topic.id)?.obstacle)))
         state.staleSinceMs ??= this.#deps.clock.monotonicMs()
     }
   }
@@ -143,10 +145,13 @@ export class MirrorCuts {
       const byMirror = groupByKey(copies, ({ topic }) => topic.mirror!.name)
       const partitions = [...byMirror.values()].flat()
       const old = previous.get(source)
-      // A new partition may lack its part of any earlier commit.
+      // A new or resumed partition may lack its part of any earlier commit.
       const isSame =
         old?.partitions.length === partitions.length &&
-        old.partitions.every(({ key }, at) => key === partitions[at]!.key)
+        old.partitions.every(
+          ({ key, topic }, at) =>
+            key === partitions[at]!.key && (!hasLostOriginal(topic) || hasLostOriginal(partitions[at]!.topic))
+        )
       const { isTimeKnown = false, staleSinceMs } = old ?? {}
       this.#states.set(source, { byMirror, partitions, ends: isSame ? old.ends : undefined, isTimeKnown, staleSinceMs })
     }

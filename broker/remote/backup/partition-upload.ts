@@ -202,7 +202,8 @@ export class PartitionUpload {
 /** Without a new boundary, a mirrored partition is safe only if it can have no marker after the previous one. */
 function maySplitTransaction({ endOffset, leader, partition }: PartitionCut, plan: UploadPlan): boolean {
   const { copyCut, hasBoundaries, isExcluded, previous } = plan
-  if (isExcluded || copyCut?.obstacle === '') return false
+  if (isExcluded) return false
+  if (copyCut?.obstacle === '') return copyCut.ends.length === 0
   // A promoted topic has a `copyCut` only while its source's other copies may lack one of its commits.
   if (leader.copies?.isMirrored !== true) return Boolean(copyCut)
   const { mayHaveMarkers } = partition.log.producers

@@ -5,7 +5,7 @@ import type { RestorePoint } from '../../../src/archive/backup/point.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { timeText } from '../../../src/base/time-text.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { hasLostOriginal, isMirrored } from '../../../src/metadata/mirror.ts'
+import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { currentArchive } from '../../../src/metadata/remote.ts'
 import { schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
 import type { BackupProblem, RestoreClusterResponse } from '../../../src/rpc/messages.ts'
@@ -117,11 +117,8 @@ function* topicWarnings(
       )
     }
   }
-  for (const topic of topics) {
-    const { backups, name } = topic
-    const names = backups.flatMap((one) =>
-      one && (one.maySplitTransaction === true || hasLostOriginal(topic)) ? `${name}-${one.partition}` : []
-    )
+  for (const { backups, name } of topics) {
+    const names = backups.flatMap((one) => (one?.maySplitTransaction ? `${name}-${one.partition}` : []))
     if (names.length > 0)
       yield warning(
         'mirrored-transaction',
