@@ -1,12 +1,17 @@
 // Reports committed records that a partition's leader lacks to the controller. Concurrent reports share one request.
 
+import { sleep } from '../../src/base/async.ts'
 import { WeirError } from '../../src/base/error-code.ts'
+import { partitionLosses } from '../../src/metadata/data-loss.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { NetworkError, type Timers } from '../../src/ports.ts'
 import type { MissingRecords } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 
 const TIMEOUT_MS = 2_000
+const POLL_MS = 20
 const REPORTS_PER_REQUEST = 1_000
 /** The interval at which a replica repeats a report whose loss has not been recorded. */
 export const REPORT_RETRY_MS = 500
@@ -19,6 +24,7 @@ export function createMissingRecordsReporter(deps: {
   readonly timers: Timers
   readonly link: ControllerLink
   brokerEpoch(): number
+  image(): MetadataImage
 }): ReportMissingRecords {
   let next: { readonly reports: MissingRecords[]; readonly recorded: Promise<readonly boolean[]> } | undefined
   const send = async (reports: readonly MissingRecords[]) => {
@@ -40,6 +46,22 @@ export function createMissingRecordsReporter(deps: {
       next = { reports, recorded: send(reports) }
     }
     const index = next.reports.push(report) - 1
-    return (await next.recorded)[index] === true
+    if ((await next.recorded)[index] !== true) return false
+    for (let waitedMs = 0; isUnseenByCoordinator(deps.image(), deps.brokerId, report); waitedMs += POLL_MS) {
+      if (waitedMs >= TIMEOUT_MS) return false
+      await sleep(deps.timers, POLL_MS)
+    }
+    return true
   }
+}
+
+/** A group coordinator would present its queues as complete until its own metadata shows its loss. */
+function isUnseenByCoordinator(image: MetadataImage, brokerId: number, report: MissingRecords): boolean {
+  const { fromOffset, leaderEpoch, partition, toOffset, topicId } = report
+  const topic = image.topics.get(topicId)
+  const state = topic?.name === OFFSETS_TOPIC ? topic.partitions[partition] : undefined
+  if (state?.leader !== brokerId || state.leaderEpoch !== leaderEpoch || report.discarded === true) return false
+  return !partitionLosses(image, topicId, partition).some(
+    (loss) => loss.leaderEpoch === leaderEpoch && loss.fromOffset <= fromOffset && loss.toOffset >= toOffset
+  )
 }

@@ -16,6 +16,8 @@ import type { ShareGroupSettings } from '../group/share/share-settings.ts'
 import { EARLIEST, LATEST, lookUpOffset } from '../replica/fetch/list-offsets.ts'
 import type { Partition } from '../replica/partition.ts'
 import { RecordStates } from './record-states.ts'
+import { isAnyOpen } from './state-losses.ts'
+import type { StatePages } from './state-pages.ts'
 
 export interface InitialStateDependencies {
   readonly partition: Partition
@@ -27,7 +29,8 @@ export interface InitialStateDependencies {
   readonly stateLosses: readonly DataLoss[]
   /** True if the group holds its jobs, and the topic has had such a group before. */
   readonly mayHaveHeld: boolean
-  /** The numbers of jobs in the pages that were loaded. */
+  readonly pages: Pick<StatePages, 'differFrom'>
+  /** The numbers of jobs in the pages that were loaded, for a state without checksums. */
   readonly paged: { readonly parked: number; readonly dead: number }
   isClosed(): boolean
 }
@@ -59,8 +62,12 @@ export async function restoreStates<Holder>(
 /** Repeats the jobs that a loss of state may have hidden. Those before the log start are then reported as deleted. */
 function recover<Holder>(states: RecordStates<Holder>, stored: DeliveryState, deps: InitialStateDependencies): void {
   const { log } = deps.partition
-  const lacksDead = deps.paged.dead < (totalsOf(stored, PageKind.dead)?.counts[0] ?? 0)
-  const lacksPages = lacksDead || deps.paged.parked !== (totalsOf(stored, PageKind.parked)?.unfinished ?? 0)
+  const stale = stored.pages?.filter((totals) => deps.pages.differFrom(totals)) ?? []
+  const lacksDead =
+    stale.some(({ kind }) => kind === PageKind.dead) ||
+    deps.paged.dead < (totalsOf(stored, PageKind.dead)?.counts[0] ?? 0)
+  const lacksPages =
+    lacksDead || stale.length > 0 || deps.paged.parked !== (totalsOf(stored, PageKind.parked)?.unfinished ?? 0)
   const start = lacksDead ? 0 : startOffsetOf(stored)
   if (lacksPages) {
     deps.logger.warn('the state of a queue is incomplete, moving its position back', {
@@ -71,17 +78,17 @@ function recover<Holder>(states: RecordStates<Holder>, stored: DeliveryState, de
   }
   // Compaction has followed a later state, in which these jobs may have been dead. They would pass for plain gaps.
   const cleaned = { first: Math.max(start, log.logStartOffset), last: log.compaction.cleanedOffset - 1 }
-  if ((lacksPages || hasOpenLoss(deps)) && cleaned.first <= cleaned.last) states.noteLost('compacted', cleaned)
-}
-
-function hasOpenLoss({ stateLosses }: InitialStateDependencies): boolean {
-  return stateLosses.some(({ acknowledged }) => !acknowledged)
+  if ((lacksPages || isAnyOpen(deps.stateLosses)) && cleaned.first <= cleaned.last)
+    states.noteLost('compacted', cleaned)
 }
 
 async function firstState(deps: InitialStateDependencies): Promise<Result<DeliveryState>> {
   const { clock, partition, reset, timers } = deps
   // The group may have had a position, and any later start could skip its jobs without a report.
-  if (deps.mayHaveHeld && hasOpenLoss(deps)) return ok(stateStartingAt(0))
+  if (deps.mayHaveHeld && isAnyOpen(deps.stateLosses)) {
+    deps.logger.warn('a loss of group state is unacknowledged, starting a queue at its oldest record')
+    return ok(stateStartingAt(0))
+  }
   let timestamp =
     reset === 'earliest' ? EARLIEST : reset === 'latest' ? LATEST : Math.max(clock.wallMs() - reset.durationMs, 0)
   for (;;) {

@@ -289,6 +289,7 @@ export class SharePartition {
       reset: autoOffsetReset,
       stateLosses: stateLossesOf(this.#deps.image(), this.#groupId),
       mayHaveHeld: isHoldEnabled && this.#deps.replicas.jobTopics?.hasJobs(this.id.topicId) === true,
+      pages: this.#writer.pages,
       paged: { parked: this.#schedule.parkedCount, dead: this.#dead.jobs.indexed },
       clock: this.#deps.clock,
       timers: this.#boundary,

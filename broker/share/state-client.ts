@@ -14,6 +14,7 @@ import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
 import { recordBytesOf, SHARE_BATCH_BYTES } from '../group/share/share-records.ts'
 import type { OpenedState } from '../group/share/share-requests.ts'
+import { isAnyOpen, stateLossesOf } from './state-losses.ts'
 
 /** Resolves with the stored state if the update opens it, and otherwise with an empty one. */
 export type SendUpdate = (groupId: string, update: ShareStateUpdate) => Promise<Result<OpenedState>>
@@ -72,6 +73,9 @@ export function createStateClient(deps: StateClientDependencies): SendUpdate {
     batch.bytes += bytesOf(update)
     const response = await batch.response.promise
     if (!response.ok) return response
+    // A damaged state would pass for a complete one.
+    if (update.sequence === 0 && response.value.hasOpenLoss && !isAnyOpen(stateLossesOf(deps.image(), group)))
+      return err('COORDINATOR_NOT_AVAILABLE', "the metadata does not show the coordinator's loss yet", 'retry')
     const result = response.value.partitions[index]!
     const error = errorOf(result.status)
     return error === undefined ? ok(result) : errFrom(error.fault())

@@ -6,6 +6,13 @@ import { dataLosses, partitionLosses, type DataLoss } from '../../src/metadata/d
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { partitionOfId } from '../../src/metadata/partition-of-id.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { isReportingLoss } from '../replica/recovery/own-loss.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+
+interface Coordinator {
+  readonly replicas: Pick<ReplicaManager, 'partition'>
+  image(): MetadataImage
+}
 
 const answers = new WeakMap<MetadataImage, boolean>()
 
@@ -14,10 +21,26 @@ export function stateLossesOf(image: MetadataImage, groupId: string): readonly D
   return topic === undefined ? [] : partitionLosses(image, topic.id, partitionOfId(groupId, topic.partitions.length))
 }
 
+export function isAnyOpen(losses: readonly DataLoss[]): boolean {
+  return losses.some(({ acknowledged }) => !acknowledged)
+}
+
 /** True until an operator has acknowledged every loss that may have made a coordinator forget a queue. */
 export function mayHaveLostQueues(image: MetadataImage): boolean {
   return getOrCreate(answers, image, () => {
     const id = coordinatorTopic(image, OFFSETS_TOPIC)?.id
     return dataLosses(image).some(({ acknowledged, topicId }) => topicId === id && !acknowledged)
   })
+}
+
+/** True if a coordinator partition that this broker leads has a loss that is unacknowledged, or not even recorded. */
+export function hasOpenLossIn(deps: Coordinator, index: number): boolean {
+  const id = coordinatorTopic(deps.image(), OFFSETS_TOPIC)?.id ?? ''
+  const replica = deps.replicas.partition(id, index)
+  return (replica !== undefined && isReportingLoss(replica)) || isAnyOpen(partitionLosses(deps.image(), id, index))
+}
+
+export function hasOpenLossOf(deps: Coordinator, groupId: string): boolean {
+  const topic = coordinatorTopic(deps.image(), OFFSETS_TOPIC)
+  return topic !== undefined && hasOpenLossIn(deps, partitionOfId(groupId, topic.partitions.length))
 }

@@ -3,6 +3,7 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
+import { crc32c } from '../../src/records/crc32c.ts'
 import { PAGE_BYTES_MAX, type PageKind, type PageTotals } from '../group/share/delivery-state.ts'
 import type { SharePage } from '../group/share/share-requests.ts'
 
@@ -20,7 +21,10 @@ export interface PageSource {
 
 interface Kind {
   readonly source: PageSource
-  readonly stored: Set<number>
+  /** The checksum of each stored page. */
+  readonly stored: Map<number, number>
+  /** The exclusive or of those checksums. */
+  checksum: number
   readonly changed: Set<number>
 }
 
@@ -47,7 +51,7 @@ export class StatePages {
 
   /** Call this before the state is opened. */
   register(kind: PageKind, source: PageSource): void {
-    this.#kinds.set(kind, { source, stored: new Set(), changed: new Set() })
+    this.#kinds.set(kind, { source, stored: new Map(), checksum: 0, changed: new Set() })
   }
 
   /** The page is stored atomically with all other changes that are made before the next `await`. */
@@ -65,25 +69,41 @@ export class StatePages {
       if (known === undefined) return fault('INVALID_RECORD', `invalid delivery state: unknown page kind ${kind}`)
       const error = known.source.loadPage(number, content)
       if (error !== undefined) return error
-      known.stored.add(number)
+      store(known, number, content)
     }
     return undefined
+  }
+
+  /** True if the loaded pages are not those that were written with `totals`. */
+  differFrom({ checksum, kind }: PageTotals): boolean {
+    return checksum !== undefined && checksum !== this.#kinds.get(kind)?.checksum
   }
 
   /** Encodes the pages that have changed since the last call. */
   takeChanges(): { readonly pages: readonly SharePage[]; readonly totals: readonly PageTotals[] } {
     const pages: SharePage[] = []
     const totals: PageTotals[] = []
-    for (const [kind, { changed, source, stored }] of this.#kinds) {
+    for (const [kind, known] of this.#kinds) {
+      const { changed, source, stored } = known
       for (const number of changed) {
         const content = source.encodePage(number) ?? DELETED
         assert(content.length <= PAGE_BYTES_MAX, 'a page is larger than PAGE_BYTES_MAX')
-        if (content.length > 0) stored.add(number)
-        if (content.length > 0 || stored.delete(number)) pages.push({ kind, number, content })
+        if (content.length > 0 || stored.has(number)) pages.push({ kind, number, content })
+        store(known, number, content)
       }
       if (changed.size > 0) changed.clear()
-      if (stored.size > 0) totals.push({ ...source.totals(), kind })
+      if (stored.size > 0) totals.push({ ...source.totals(), kind, checksum: known.checksum })
     }
     return { pages, totals }
   }
+}
+
+function store(kind: Kind, number: number, content: Uint8Array): void {
+  kind.checksum ^= kind.stored.get(number) ?? 0
+  kind.stored.delete(number)
+  if (content.length === 0) return
+  // CRCs are linear, so without the multiplication, the same change in two pages would cancel out.
+  const checksum = Math.imul(crc32c(content), 2 * number + 1)
+  kind.stored.set(number, checksum)
+  kind.checksum ^= checksum
 }

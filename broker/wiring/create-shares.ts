@@ -18,6 +18,7 @@ import { createPermitClient } from '../share/permit-client.ts'
 import { LetterTopics } from '../share/dead/letter-topics.ts'
 import { ShareManager } from '../share/share-manager.ts'
 import { createStateClient } from '../share/state-client.ts'
+import { hasOpenLossOf } from '../share/state-losses.ts'
 import type { ClusterMembership } from './membership.ts'
 import { createShareSettings } from './share-settings.ts'
 
@@ -79,7 +80,7 @@ export function createShares(
       brokerId,
       brokerCalls,
       image,
-      syncLocally: (request) => syncShareStates(groups, request)
+      syncLocally: (request) => syncShareStates(groups, request, (id) => hasOpenLossOf({ image, replicas }, id))
     })
   })
   metadata.subscribe(() => Promise.resolve(shares.metadataChanged()))

@@ -16,6 +16,7 @@ import { logService } from '../listener/grpc/log-service.ts'
 import { nodeService } from '../listener/grpc/node-service.ts'
 import { queueAdminService } from '../listener/grpc/queue-admin-service.ts'
 import { shareLinks } from '../share/queue/share-links.ts'
+import { hasOpenLossOf } from '../share/state-losses.ts'
 import { listQueues } from '../share/hold/queue-listing.ts'
 import { replicaService } from '../listener/grpc/replica-service.ts'
 import { copyGroups } from '../listener/grpc/group-copy.ts'
@@ -355,7 +356,9 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
       unary(methods.replica.readMissedMarkers, ({ partition, topicId }) =>
         serveMissedMarkers(backends.logs.retained, replicas.partition(topicId, partition))
       ),
-      unary(methods.replica.syncShareStates, async (request) => valueOf(await syncShareStates(groups, request))),
+      unary(methods.replica.syncShareStates, async (request) =>
+        valueOf(await syncShareStates(groups, request, (id) => hasOpenLossOf({ image, replicas }, id)))
+      ),
       unary(methods.replica.copyGroups, async (request) => {
         const response = await copyGroups(groups, request)
         if (request.groups.some(({ isQueue }) => isQueue)) queueMarks.checkSoon()

@@ -76,7 +76,7 @@ export function createReplication(
     brokerEpoch,
     recompress,
     validate,
-    reportMissingRecords: createMissingRecordsReporter({ brokerId, timers, link, brokerEpoch }),
+    reportMissingRecords: createMissingRecordsReporter({ brokerId, timers, link, brokerEpoch, image }),
     lastControllerResponseMs: () => lifecycle.lastResponseMs,
     // The controller may already have removed a suspected follower from an ISR, and the leader must not add it back.
     isDisconnected: (id) => peers.disconnected.has(id) || peers.suspected.has(id),
@@ -127,7 +127,7 @@ function createRepairs(
       brokerCalls.call(id, methods.replica.readCopy, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS })
   }
   const repairs = new Repairs(sources)
-  const reportMissingRecords = createMissingRecordsReporter({ brokerId, timers, link, brokerEpoch })
+  const reportMissingRecords = createMissingRecordsReporter({ brokerId, timers, link, brokerEpoch, image })
   const producerRepairs = new ProducerRepairs({
     brokerId,
     clock,

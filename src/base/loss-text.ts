@@ -5,6 +5,12 @@ import type { TopicPartition } from './topic-partition.ts'
 /** The detail of a loss whose records a restore has skipped. */
 export const BACKUP_DAMAGE = 'backup-damage'
 
+/** Applies to every loss in `__consumer_offsets`. */
+export const STATE_LOSS_WARNING =
+  'A loss in __consumer_offsets can make the cluster forget queues. Until it is acknowledged, topics that hold jobs ' +
+  'keep all records, and a queue without a position starts at the oldest one. Once it is acknowledged, the jobs of a ' +
+  'forgotten queue whose workers have not returned can be deleted or skipped without a report.'
+
 /** `toOffset` is exclusive. An offset is -1 if it is unknown. */
 interface LostRange {
   readonly fromOffset: number

@@ -51,6 +51,8 @@ export interface PageTotals {
   readonly firstOffset: number
   /** Safe integers, whose meaning depends on the kind. */
   readonly counts: readonly number[]
+  /** Covers the numbers and contents of the pages. Releases before 0.5 omit it. */
+  readonly checksum?: number
 }
 
 export interface DeliveryState {
@@ -87,6 +89,8 @@ const OPTIONAL_FIELDS = [
 const REASON_CHARACTERS_MAX = 32 * 1024
 /** The smallest size of an encoded range. */
 const RANGE_BYTES_MIN = 5
+/** This and the checksum follow the counts of a kind, where earlier releases ignore them. No count has this value. */
+const CHECKSUM_TAG = -64
 
 /** Returns the state of a group that starts at `offset`. */
 export function stateStartingAt(offset: number, deadLetters = 0): DeliveryState {
@@ -203,12 +207,13 @@ function readKeyHashes(
 
 function writeTotals(to: ByteWriter, pages: readonly PageTotals[]): void {
   to.uvarint(pages.length)
-  for (const { counts, firstOffset, kind, unfinished } of pages) {
+  for (const { checksum, counts, firstOffset, kind, unfinished } of pages) {
     to.int8(kind)
     to.varlong(unfinished)
     to.varlong(unfinished === 0 ? -1 : firstOffset)
-    to.uvarint(counts.length)
-    for (const count of counts) to.varlong(count)
+    const values = checksum === undefined ? counts : [...counts, CHECKSUM_TAG, checksum]
+    to.uvarint(values.length)
+    for (const value of values) to.varlong(value)
   }
 }
 
@@ -219,7 +224,8 @@ function readTotals(from: ByteReader): readonly PageTotals[] {
     const counts = Array.from({ length: from.count(from.uvarint(), 1) }, () => from.varlong())
     const isValid = unfinished === 0 ? firstOffset === -1 : unfinished > 0 && firstOffset >= 0
     if (!isValid || pages.some((other) => other.kind === kind)) from.fail(`invalid totals of page kind ${kind}`)
-    pages.push({ kind, unfinished, firstOffset, counts })
+    const tagged = counts.at(-2) === CHECKSUM_TAG && { counts: counts.slice(0, -2), checksum: counts.at(-1)! }
+    pages.push({ kind, unfinished, firstOffset, counts, ...tagged })
   }
   return pages
 }

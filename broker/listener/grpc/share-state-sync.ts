@@ -8,11 +8,13 @@ import { NOT_OPENED } from '../../group/share/share-requests.ts'
 
 export async function syncShareStates(
   groups: GroupCoordinator,
-  { group, partitions }: SyncShareStatesRequest
+  { group, partitions }: SyncShareStatesRequest,
+  hasOpenLoss: (groupId: string) => boolean
 ): Promise<Result<SyncShareStatesResponse>> {
   const synced = await groups.syncShareStates(group, partitions)
   if (!synced.ok) return synced
   return ok({
+    hasOpenLoss: partitions.some(({ sequence }) => sequence === 0) && hasOpenLoss(group),
     partitions: synced.value.map((one) =>
       one.ok ? { status: null, ...one.value } : { status: statusOf(one.fault), ...NOT_OPENED }
     )

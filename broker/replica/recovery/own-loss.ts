@@ -8,6 +8,13 @@ import type { Ports } from '../../../src/ports.ts'
 import { REPORT_RETRY_MS, type ReportMissingRecords } from '../../cluster/missing-records-reporter.ts'
 import type { Partition } from '../partition.ts'
 
+const reporting = new WeakSet<NonNullable<Partition['leader']>>()
+
+/** True while the replica leads with a loss that it has yet to get recorded. */
+export function isReportingLoss({ leader }: Partition): boolean {
+  return leader !== undefined && reporting.has(leader)
+}
+
 /** True if the replica must decline its election, because another replica may have the records that it lost. */
 export function mustDecline({ log }: Partition, elected: PartitionImage, { featureLevel }: MetadataImage): boolean {
   const wasCompared = featureLevel >= DISK_FAULT_LEVEL || elected.leaderRecovering
@@ -24,10 +31,12 @@ export async function reportOwnLoss(
     const fromOffset = leader!.epochStartOffset
     const toOffset = log.integrity.lostEnd > fromOffset ? log.integrity.lostEnd : -1
     const report = { topicId, partition: index, leaderEpoch, fromOffset, toOffset, recordEpoch: -1 }
+    reporting.add(leader!)
     while (!(await deps.reportMissingRecords({ ...report, leaderHighWatermark: log.highWatermark }))) {
       await sleep(deps.ports.timers, REPORT_RETRY_MS)
       if (partition.leader !== leader) return
     }
+    reporting.delete(leader!)
   }
   log.integrity.reset()
 }

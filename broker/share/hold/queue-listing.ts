@@ -15,6 +15,7 @@ import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import { stateOf, type StoredTopic } from '../../group/share/stored-states.ts'
 import { areUnclaimed } from '../../group/share/unclaimed-states.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { hasOpenLossIn } from '../state-losses.ts'
 import { listHeldLetters } from './letter-holds.ts'
 
 export interface ListingDependencies {
@@ -44,7 +45,11 @@ export async function listQueues(
   // Release 0.4 selects no topics. It would mistake a holder of letters for a queue that reads them.
   const holders = (await listHeldLetters(deps, stored)).filter(isSelected).map((one) => ({ ...NOT_READING, ...one }))
   const queues = await describeQueues(deps, selected.size === 0 ? stored : stored.filter(isSelected))
-  return { queues: [...queues, ...holders], hasPositions: true }
+  return {
+    queues: [...queues, ...holders],
+    hasPositions: true,
+    hasOpenLoss: offsetsPartitions.some((index) => hasOpenLossIn(deps, index))
+  }
 }
 
 /** Omits the groups that behave as in Kafka. */

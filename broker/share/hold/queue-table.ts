@@ -13,6 +13,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import { DELETED_QUEUES } from '../../group/share/deleted-queues.ts'
 import type { Partition } from '../../replica/partition.ts'
+import { mayHaveLostQueues } from '../state-losses.ts'
 
 export interface QueueTableDependencies extends Pick<Ports, 'clock' | 'timers'> {
   readonly brokerCalls: BrokerCalls
@@ -56,7 +57,9 @@ export class QueueTable {
         brokerCalls.call(leader, methods.replica.listDelayingQueues, { offsetsPartitions, topicIds }, CALLER)
       )
     ).catch(ignoreFault)
-    if (responses?.every(({ hasPositions }) => hasPositions) === true) {
+    // Nothing else protects a forgotten queue until this broker's metadata shows the loss.
+    const knowsLoss = mayHaveLostQueues(this.#deps.image())
+    if (responses?.every(({ hasOpenLoss, hasPositions }) => hasPositions && (knowsLoss || !hasOpenLoss)) === true) {
       return groupByKey(
         responses.flatMap(({ queues }) => queues),
         ({ topicId }) => topicId

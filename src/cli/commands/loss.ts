@@ -3,15 +3,17 @@
 import type { Command } from 'commander'
 
 import { ErrorCode, WeirError } from '../../base/error-code.ts'
-import { offsetsText } from '../../base/loss-text.ts'
+import { offsetsText, STATE_LOSS_WARNING } from '../../base/loss-text.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
 import type { AcceptedLoss, DataLoss, JobLoss } from '../../client/types.ts'
+import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { table } from '../output/table.ts'
 import { integer, parseTopicOrPartition, parseTopicPartition, UsageError, type TopicOrPartition } from '../parse.ts'
 
 /** The leader reads and rewrites whole segments. */
 const ACCEPT_TIMEOUT_MS = 120_000
+const BEFORE_ACKNOWLEDGING = `${STATE_LOSS_WARNING} Start the workers of every queue first.`
 
 interface ListOptions {
   readonly topic?: TopicOrPartition
@@ -79,6 +81,7 @@ async function list(run: CommandRun, { topic, all }: ListOptions): Promise<void>
   if (losses.some(({ acknowledged }) => !acknowledged)) {
     run.note('`weir explain TOPIC:PARTITION` says how to recover the records and acknowledge the loss')
   }
+  if (losses.some((loss) => loss.topic === OFFSETS_TOPIC && !loss.acknowledged)) run.note(BEFORE_ACKNOWLEDGING)
 }
 
 /** Losses of records must remain manageable through a node of release 0.4. */
@@ -141,6 +144,7 @@ async function accept(
       : `${acceptedText(dryRun ? 'would give up' : 'gave up', name, loss)}\n`
   )
   if (accepted) run.note(`the cluster is unhealthy until you run \`weir loss acknowledge ${name}\``)
+  if (accepted && target.topic === OFFSETS_TOPIC) run.note(BEFORE_ACKNOWLEDGING)
 }
 
 function acceptedText(verb: string, name: string, loss: AcceptedLoss): string {
@@ -167,6 +171,11 @@ async function acknowledge(
   if (epoch !== undefined && target?.partition === undefined) throw new UsageError('--epoch needs TOPIC:PARTITION')
   const { admin } = await run.connect()
   const selection = target ?? ({ all: true } as const)
+  const mayEndHolds = queue === undefined && (all || target?.topic === OFFSETS_TOPIC)
+  // The warning must not make an acknowledgment fail.
+  const open = mayEndHolds
+    ? await admin.listDataLosses({ ...target, topic: OFFSETS_TOPIC }).catch(() => undefined)
+    : undefined
   const results = [
     await (queue === undefined
       ? admin.acknowledgeDataLosses({ ...selection, leaderEpoch: epoch })
@@ -181,4 +190,6 @@ async function acknowledge(
       ? 'no unacknowledged loss matches\n'
       : `acknowledged ${acknowledged} ${acknowledged === 1 ? 'loss' : 'losses'}\n`
   )
+  if (mayEndHolds && acknowledged > 0 && open?.total !== 0)
+    run.note(`${STATE_LOSS_WARNING} Start the workers of every queue now, and check its position.`)
 }

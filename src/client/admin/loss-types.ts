@@ -134,7 +134,10 @@ export interface DataLossAdmin {
    * UNSUPPORTED_VERSION if the request reaches a node of release 0.3 or earlier.
    */
   listDataLosses(query?: DataLossQuery): Promise<DataLossList>
-  /** Acknowledges losses, so that they no longer make the cluster unhealthy. Resolves with their number. */
+  /**
+   * Acknowledges losses, so that they no longer make the cluster unhealthy. Resolves with their number. After a loss in
+   * `__consumer_offsets`, start all workers first, or a forgotten queue's jobs can be deleted or skipped without a report.
+   */
   acknowledgeDataLosses(selection: DataLossSelection): Promise<{ readonly acknowledged: number }>
   /**
    * Lists the unacknowledged losses of jobs whose topic and queue the caller may describe. Rejects with

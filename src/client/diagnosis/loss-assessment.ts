@@ -1,7 +1,8 @@
 // Tells which records and jobs were lost, and which records the replicas disagree about. This module performs no I/O.
 
-import { BACKUP_DAMAGE, conflictText, jobLossText, lossText } from '../../base/loss-text.ts'
+import { BACKUP_DAMAGE, conflictText, jobLossText, lossText, STATE_LOSS_WARNING } from '../../base/loss-text.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
 import type { DataLoss, Finding, JobLoss, LogConflict } from '../types.ts'
 import { groupBy } from './findings.ts'
 import type { TopicObservation } from './topic-observer.ts'
@@ -52,6 +53,10 @@ function lossFinding(losses: readonly DataLoss[]): Finding {
       'If a replica still had the records, it keeps them for a limited time: on each broker of the partition, ' +
         'see `weir log quarantine DATA_DIR` and `weir log export DIR`.'
     )
+  }
+  if (topic === OFFSETS_TOPIC) {
+    texts.push(STATE_LOSS_WARNING)
+    steps.push('Start the workers of every queue.')
   }
   return {
     code: 'data-loss',

@@ -2,10 +2,13 @@
 
 import { expect } from 'chai'
 
+import { ControllerLink } from '../../../broker/cluster/controller-link.ts'
 import { noop } from '../../../src/base/async.ts'
+import { weirError } from '../../../src/base/error-code.ts'
 import type { ActiveJob } from '../../../src/client/types.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { baseOffset, batchBytes } from '../../../src/records/batch.ts'
+import { methods } from '../../../src/rpc/protos.ts'
 import { offsetFileName } from '../../../src/storage/file-names.ts'
 import { bucketScenario, type BucketScenario } from './bucket-scenario.ts'
 
@@ -67,6 +70,17 @@ function scenario(act: (fixture: Awaited<ReturnType<typeof fixtureOf>>) => Promi
     )
 }
 
+async function withoutLossReports(act: () => Promise<void>): Promise<void> {
+  const call = Reflect.get(ControllerLink.prototype, 'call')
+  ControllerLink.prototype.call = new Proxy(call, {
+    apply: (target, link, args): unknown =>
+      args[0] === methods.brokerLink.reportMissingRecords
+        ? Promise.reject(weirError('REQUEST_TIMED_OUT', 'dropped'))
+        : Reflect.apply(target, link, args)
+  })
+  await act().finally(() => (ControllerLink.prototype.call = call))
+}
+
 const reject = (job: ActiveJob) => job.reject()
 
 describe('a queue whose state is lost', () => {
@@ -80,6 +94,16 @@ describe('a queue whose state is lost', () => {
       await admin.acknowledgeDataLosses({ all: true })
       await world.sleep(3_000)
       expect(logOf('jobs').logStartOffset).to.equal(1)
+    })
+  )
+
+  it(
+    'keeps its jobs while the loss is not recorded yet',
+    scenario(async ({ configure, lose, send, work }) => {
+      await send('a')
+      await configure({ 'retention.ms': '1' })
+      await withoutLossReports(() => lose(OFFSETS_TOPIC, 0))
+      expect(await work()).to.deep.equal(['a'])
     })
   )
 
@@ -117,6 +141,37 @@ describe('a queue whose state is lost', () => {
       await lose(OFFSETS_TOPIC, from)
       expect(await work()).to.deep.equal(['b', 'c'])
       expect(await losses()).to.deep.equal(['compacted 0-2'])
+    })
+  )
+
+  it(
+    'warns what an acknowledgment gives up, and lets a reset choose the start',
+    scenario(async ({ admin, lose, send, work }) => {
+      await send('a')
+      await lose(OFFSETS_TOPIC, 0)
+      expect(JSON.stringify(await admin.explain({ topic: OFFSETS_TOPIC }))).to.include(
+        'deleted or skipped without a report'
+      )
+      await admin.resetQueue('q', 'end', { partitions: [{ topic: 'jobs' }], execute: true })
+      expect(await work()).to.deep.equal([])
+    })
+  )
+
+  it(
+    'finds a job again if an earlier page with as many jobs returns',
+    scenario(async ({ admin, logOf, lose, send, work, world }) => {
+      await send('a', 20_000)
+      await work()
+      const from = logOf(OFFSETS_TOPIC).logEndOffset
+      await send('b', 3_600_000)
+      await world.sleep(20_000)
+      await work()
+      const end = logOf(OFFSETS_TOPIC).logEndOffset
+      await send('c')
+      await work()
+      await lose(OFFSETS_TOPIC, from, end)
+      await work()
+      expect((await admin.listJobs('q', { state: 'scheduled' })).jobs.map(({ offset }) => offset)).to.deep.equal([1])
     })
   )
 

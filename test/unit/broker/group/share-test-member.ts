@@ -121,7 +121,7 @@ export class StateCopy {
 
   async send(sequence: number, state: Uint8Array): Promise<{ code: string; state: Uint8Array }> {
     const partitions = [{ ...WITHOUT_PAGES, ...this.#identity, partition: 0, sequence, state }]
-    const response = await syncShareStates(this.#fixture.groups, { group: 'g', partitions })
+    const response = await syncShareStates(this.#fixture.groups, { group: 'g', partitions }, () => false)
     if (!response.ok) return { code: codeOf(response), state: new Uint8Array(0) }
     const result = response.value.partitions[0]!
     return { code: errorName(result.status?.code ?? ErrorCode.NONE), state: result.state }

@@ -8,8 +8,10 @@ import { encodeDeliveryState, stateStartingAt } from '../../../../broker/group/s
 import type { ShareGroupSettings } from '../../../../broker/group/share/share-settings.ts'
 import { describeQueues } from '../../../../broker/share/hold/queue-listing.ts'
 import { QueueTable } from '../../../../broker/share/hold/queue-table.ts'
+import { createStateClient } from '../../../../broker/share/state-client.ts'
 import { valueOf } from '../../../../src/base/error-code.ts'
 import { NODE } from '../../../../src/base/principal.ts'
+import { storeLossRecord } from '../../../../src/metadata/data-loss.ts'
 import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { buildBatch } from '../../../../src/records/builder.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
@@ -48,6 +50,28 @@ describe('the listing of queues', () => {
     const table = new QueueTable({ brokerCalls, clock: time, timers: time, image: broker.image })
     expect(await time.result(Promise.all([table.queuesOf('a'), table.queuesOf('b')]))).to.deep.equal([[], []])
     expect(await time.result(table.queuesOf('a'))).to.equal(undefined)
+    await broker.stop()
+  })
+
+  it('is unknown, and no state opens, until the leader knows of the loss that a coordinator reports', async () => {
+    const time = new FakeTime()
+    const broker = await start(time, fakeData(time))
+    const topicId = '1'.repeat(32)
+    const compact = { kind: 'config', scope: 'topic', name: topicId, key: 'cleanup.policy', value: 'compact' } as const
+    await broker.apply(...brokers(1), ...topic(topicId, OFFSETS_TOPIC, [1]), compact)
+    const response = { queues: [], hasPositions: true, partitions: [{ status: null }], hasOpenLoss: true }
+    const brokerCalls = { call: () => Promise.resolve(response) } as unknown as BrokerCalls
+    const deps = { brokerCalls, clock: time, timers: time, image: broker.image }
+    const send = createStateClient({ ...deps, brokerId: 2, syncLocally: () => expect.fail() })
+    const id = { topicId, partition: 0, leaderEpoch: 0 }
+    const ask = async () => [
+      await time.result(new QueueTable(deps).queuesOf('a')),
+      (await send('q', { ...WITHOUT_PAGES, ...id, owner: 1, sequence: 0, state: new Uint8Array() })).ok
+    ]
+    expect(await ask()).to.deep.equal([undefined, false])
+    const loss = { ...id, topic: OFFSETS_TOPIC, fromOffset: 0, toOffset: 1, brokerId: 1, acknowledged: false }
+    await broker.apply(storeLossRecord({ ...loss, cause: 'disk-fault' }))
+    expect(await ask()).to.deep.equal([[], true])
     await broker.stop()
   })
 })

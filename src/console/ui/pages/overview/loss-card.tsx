@@ -2,6 +2,7 @@
 
 import { useState } from 'preact/hooks'
 
+import { STATE_LOSS_WARNING } from '../../../../base/loss-text.ts'
 import type { AcknowledgeRequest, DataLoss } from '../../../api/losses.ts'
 import type { Page } from '../../../api/responses.ts'
 import { Button } from '../../components/button.tsx'
@@ -79,6 +80,7 @@ function AcknowledgeDialog({ loss, onClose }: { readonly loss: DataLoss; readonl
         The loss then no longer makes the cluster unhealthy, and stays in the history. No records are restored.
         {loss.detail === undefined && ' If you need them, export them from the quarantine of the brokers before it expires.'}
       </p>
+      {topic === '__consumer_offsets' && <p>{STATE_LOSS_WARNING} Start the workers of every queue first.</p>}
     </ConfirmDialog>
   )
 }

@@ -5,9 +5,13 @@ import type { DelayingQueue as _weir_v1_DelayingQueue, DelayingQueue__Output as 
 export interface ListDelayingQueuesResponse {
   'queues'?: (_weir_v1_DelayingQueue)[];
   'hasPositions'?: (boolean);
+  'hasOpenLoss'?: (boolean);
+  '_hasOpenLoss'?: "hasOpenLoss";
 }
 
 export interface ListDelayingQueuesResponse__Output {
   'queues': (_weir_v1_DelayingQueue__Output)[];
   'hasPositions': (boolean);
+  'hasOpenLoss'?: (boolean);
+  '_hasOpenLoss'?: "hasOpenLoss";
 }

@@ -4,8 +4,12 @@ import type { ShareStateResult as _weir_v1_ShareStateResult, ShareStateResult__O
 
 export interface SyncShareStatesResponse {
   'partitions'?: (_weir_v1_ShareStateResult)[];
+  'hasOpenLoss'?: (boolean);
+  '_hasOpenLoss'?: "hasOpenLoss";
 }
 
 export interface SyncShareStatesResponse__Output {
   'partitions': (_weir_v1_ShareStateResult__Output)[];
+  'hasOpenLoss'?: (boolean);
+  '_hasOpenLoss'?: "hasOpenLoss";
 }
