@@ -42,6 +42,18 @@ export class JobLedger {
     getOrCreate(this.#jobs, log, () => []).push(job)
   }
 
+  /** Continues the account of `original` in its restored copy. A job that may have finished by `pointMs` is not owed. */
+  inherit(source: JobLedger, original: CommittedLog, log: CommittedLog, pointMs: number): void {
+    const jobs = getOrCreate(this.#jobs, log, () => [])
+    for (const job of source.#jobs.get(original) ?? []) {
+      const record = log.records.get(job.offset)
+      if (record === undefined) continue
+      jobs.push({ ...job, ...record, written: [] })
+      const isFinished = source.#histories.of(original, job.offset).firstFinishMs < pointMs
+      if (isFinished || !source.#isOwed(original, job) || source.#isRecordedAsLost(original, job)) this.settled(job.id)
+    }
+  }
+
   decided(log: CommittedLog, offset: number, producerId: number, outcome: 'COMMIT' | 'ABORT'): void {
     const { jobs, transaction } = this.#transactionOf(log, producerId)
     transaction.outcome = outcome

@@ -155,8 +155,9 @@ export class Queue {
     this.losses.isRestored = true
     for (const [log, deletedEnd] of point.startOffsets) {
       const restored = this.#swarm.recorder.logOf(log.identity)
-      if (restored !== undefined)
-        inheritRestoredJobs(source.#partition(log), this.#partition(restored), { cutMs, deletedEnd, publishedMs })
+      if (restored === undefined) continue
+      inheritRestoredJobs(source.#partition(log), this.#partition(restored), { cutMs, deletedEnd, publishedMs })
+      this.#queue.checkers.ledger.inherit(source.#queue.checkers.ledger, log, restored, publishedMs)
     }
   }
 
