@@ -57,7 +57,10 @@ export class SuspectQueue implements Suspects {
   async #store(): Promise<void> {
     const image = this.#deps.image()
     const state = currentBackup(image)
-    const keys = [...this.keys].slice(0, DAMAGED_KEYS_MAX - upkeepOf(state).suspectKeys.length)
+    const { suspectKeys } = upkeepOf(state)
+    // A reader keeps reporting an object while its check waits for the request budget.
+    for (const key of suspectKeys) this.keys.delete(key)
+    const keys = [...this.keys].slice(0, DAMAGED_KEYS_MAX - suspectKeys.length)
     try {
       if (state === undefined || image.featureLevel < UPKEEP_LEVEL || keys.length === 0) return
       await this.#deps.commit({ ...state.latest, archiveId: state.archiveId, role: 'suspect' }, keys)

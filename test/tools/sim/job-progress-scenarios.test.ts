@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { noop } from '../../../src/base/async.ts'
 import type { WorkerOptions } from '../../../src/client/types.ts'
+import { upkeepOf } from '../../../src/metadata/backup.ts'
 import { bucketScenario, type BucketScenario } from './bucket-scenario.ts'
 import { numbered } from './scenario-records.ts'
 
@@ -33,9 +34,10 @@ async function withQueue(base: BucketScenario, configs: Record<string, string>) 
       for (let count = 0; count < 4; count++) await producer.send({ topic, value: ' '.repeat(bytes) })
       await until(() => logOf().localLogStartOffset >= end)
     },
-    /** Rounds and local deletions verify objects, and the store cannot tell those reads from the queue's. */
+    /** Rounds, reported damage and local deletions verify objects, and the store cannot tell those reads from the queue's. */
     idleUploads: async () => {
-      await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { set: { 'remote.upload.interval.ms': '600000' } })
+      const set = { 'remote.upload.interval.ms': '600000', 'remote.verify.requests.per.hour': '60' }
+      await weir.admin.alterConfigs({ scope: 'broker', name: '' }, { set })
       await weir.admin.alterConfigs({ scope: 'topic', name: topic }, { unset: ['local.retention.bytes'] })
       await base.world.sleep(8_000)
     },
@@ -112,6 +114,30 @@ describe('unreadable jobs', function () {
       })
     )
   }
+
+  it(
+    'cause no checks beyond the request budget, and no repeated metadata writes',
+    scenario(TIERED, async ({ cluster, idleUploads, offload, producer, store, work, world }) => {
+      work()
+      const delays = { first: 20_000, second: 35_000 }
+      for (const [value, delayMs] of Object.entries(delays)) {
+        await producer.send({ topic, value, delayMs })
+        await offload()
+      }
+      await idleUploads()
+      const urls: string[] = []
+      store.inject({ kind: 'corrupt', affects: ({ url }) => urls.push(url) > 0 && url.endsWith('.part') })
+      await world.sleep(delays.second)
+      // The checks of the first object have used up the budget, so the second one stays a suspect.
+      const { backup } = cluster.image!
+      expect(upkeepOf(backup).suspectKeys).not.to.deep.equal([])
+      urls.length = 0
+      await world.sleep(10_000)
+      expect(cluster.image!.backup).to.equal(backup)
+      expect(urls.filter((url) => !url.endsWith('.part'))).to.deep.equal([])
+      expect(urls.length).to.be.within(1, 40)
+    })
+  )
 
   it(
     'keep their due times if the queue has never read them, also after a restart',
