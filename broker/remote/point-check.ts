@@ -42,13 +42,16 @@ export interface OpenedPoint {
   readonly objects: AsyncGenerator<Needed>
 }
 
-export async function openPoint(check: PointCheck, key: string): Promise<OpenedPoint> {
+/** `known` is the point's metadata, if the caller has already read it. */
+export async function openPoint(check: PointCheck, key: string, known?: MetadataImage): Promise<OpenedPoint> {
   const { bucket, pause, topics } = check
-  const image = await readRound(bucket, key)
-    .then((round) => readMetadata(bucket, round, pause))
-    .catch((error: unknown): undefined => {
-      if (damageCodeOf(error) === undefined) throw error
-    })
+  const image =
+    known ??
+    (await readRound(bucket, key)
+      .then((round) => readMetadata(bucket, round, pause))
+      .catch((error: unknown): undefined => {
+        if (damageCodeOf(error) === undefined) throw error
+      }))
   const selected =
     image &&
     selectTopics({ image, partitions: new Map() }, topics).filter(

@@ -59,7 +59,7 @@ async function findDamage(check: PointCheck, { key }: ListedPoint): Promise<Chec
   const damage: BackupDamage[] = []
   const damagedTiers = new Set<string>()
   let omittedDamage = 0
-  for await (const needed of (await openPoint(check, key)).objects) {
+  for await (const needed of (await openPoint(check, key, point.image)).objects) {
     if (needed.damage === undefined) continue
     const named = withTopicName(point.image, needed.damage)
     if (named.key.includes('/tier/')) damagedTiers.add(named.topic)
