@@ -72,9 +72,14 @@ export class JobTopicMarker {
       : this.#deps.image().topics.get(topicId)?.hasJobs === true
   }
 
+  /** Unlike `hasJobs`, it includes a mark that waits for the feature level. */
+  hasSeenJobs(topicId: string): boolean {
+    return this.#overdue.has(topicId) || this.hasJobs(topicId)
+  }
+
   /** Marks the topic as soon as the feature level and a controller allow it. */
   markEventually(topicId: string): void {
-    if (this.#overdue.has(topicId) || this.hasJobs(topicId)) return
+    if (this.hasSeenJobs(topicId)) return
     this.#overdue.add(topicId)
     this.markOverdue()
   }

@@ -19,6 +19,7 @@ import type { StateWriter } from '../state-writer.ts'
 import { Admission, type Destination, type ScannedRecord } from './admission.ts'
 import { Arrivals } from './arrivals.ts'
 import { ClockSteps } from './clock-steps.ts'
+import { CompactedJobs } from './compacted-jobs.ts'
 import { Expiry } from './expiry.ts'
 import { NO_KEY, type Instant } from './parked-page.ts'
 import { ParkedRecords } from './parked-records.ts'
@@ -68,6 +69,7 @@ export class Schedule<Holder> {
   /** These are set by `start`, before which only `close` and `isIdle` may be used. */
   #parking!: Parking<Holder>
   #expiry!: Expiry<Holder>
+  #compacted!: CompactedJobs<Holder>
   #arrivals!: Arrivals
   #order!: ReadyOrder<Holder>
   /** The record at which the last scan stopped. */
@@ -111,6 +113,7 @@ export class Schedule<Holder> {
     this.#arrivals = new Arrivals(this.#owner.readableEnd(), this.#deps.clock.monotonicMs())
     this.#order = new ReadyOrder(this.#parking, this.#arrivals)
     this.#hasBeenUsed = states.isWorkerQueue || states.startOffset < states.endOffset
+    this.#compacted = new CompactedJobs(this.#parking, this.#owner)
     this.#expiry = new Expiry(this.#parking, {
       startOffset: () => log.logStartOffset,
       isRevived: (offset) => this.#owner.isRevived(offset)
@@ -324,7 +327,8 @@ export class Schedule<Holder> {
 
   #hasWork(): boolean {
     const settings = this.#owner.settings()
-    return this.#expiry.canSweep(settings.maxRecordLocks) || this.#parking.isIndexing || this.#canScan(settings, 0)
+    if (this.#expiry.canSweep(settings.maxRecordLocks) || this.#compacted.canSweep(settings.maxRecordLocks)) return true
+    return this.#parking.isIndexing || this.#canScan(settings, 0)
   }
 
   async #runWork(): Promise<void> {
@@ -349,7 +353,14 @@ export class Schedule<Holder> {
       return true
     }
     if (this.#parking.isIndexing) return this.#readKeys()
-    return !this.#canScan(settings, 0) || this.#scan(0)
+    if (this.#canScan(settings, 0)) return this.#scan(0)
+    return !this.#compacted.canSweep(settings.maxRecordLocks) || this.#sweepCompacted(settings)
+  }
+
+  async #sweepCompacted({ maxRecordLocks }: ShareGroupSettings): Promise<boolean> {
+    await this.#compacted.sweep(maxRecordLocks)
+    if (!this.#isClosed) this.#owner.onChanged(this.#parking.states.hasDead)
+    return true
   }
 
   async #scan(demand: number): Promise<boolean> {

@@ -614,6 +614,26 @@ describe('the loss of unread jobs', () => {
       ))
   }
 
+  for (const obstacle of ['coordinator', 'search']) {
+    it(`is not recorded for a cluster without queues if a trim cannot wait for the ${obstacle}`, () =>
+      jobScenario(
+        1,
+        async (scenario) => {
+          const { cluster, weir } = scenario
+          const topic = await withTopic(scenario)
+          await scenario.send(2)
+          for await (const one of weir.consumer({ group: 'plain', topics: ['jobs'], from: 'start' }))
+            if (one.offset === 1) break
+          if (obstacle === 'coordinator') await loseCoordinator(scenario, topic.leader())
+          const { id } = topicByName(cluster.image!, 'jobs')!
+          const { log } = cluster.node(`b${topic.leader()}`).broker!.replicas.partition(id, 0)!
+          expect(await log.cleanup.prepareDeletion('trim', 2, obstacle === 'search' ? 0 : undefined)).to.equal(true)
+          expect(await losses(scenario)).to.deep.equal([])
+        },
+        2
+      ))
+  }
+
   it('cannot come from a follower that purges a tombstone before its leader', () =>
     jobScenario(1, async (scenario) => {
       const { cluster, weir, world } = scenario
@@ -663,6 +683,12 @@ describe('the loss of unread jobs', () => {
       for (const key of ['a', 'kept', 'a', 'a', 'a', 'a']) await scenario.send(1, key)
       await scenario.untilStarted(6)
       await withoutHolds('compact')(scenario, topic)
+      expect(await losses(scenario)).to.deep.equal(['q:compacted 3-5'])
+      await scenario.world.sleep(2_000)
+      const { id } = topicByName(scenario.cluster.image!, 'jobs')!
+      const shares = scenario.cluster.node(`b${topic.leader()}`).broker!.shares as ShareManager
+      const { schedule } = await shares.openView('q', { topicId: id, partition: 0 })
+      expect(schedule.counts).to.include({ scheduled: 1, deadLetters: 1 })
       expect(await losses(scenario)).to.deep.equal(['q:compacted 3-5'])
     }))
 
