@@ -16,6 +16,7 @@ import type { PreparationRun } from '../../replica/leader-preparations.ts'
 import { truncateAtGaps } from '../../replica/recovery/restore-gaps.ts'
 import { isExcluded } from '../backup/selection.ts'
 import { DownloadSlots } from './download-slots.ts'
+import { GapPlan } from './gap-plan.ts'
 import { GroupRepairs } from './group-repairs.ts'
 import { PieceWriter, recordLoss } from './piece-writer.ts'
 import { estimateBytes, readPieces, type SalvagedPoint } from './point-reader.ts'
@@ -96,7 +97,8 @@ export class LogRestorer {
     const topicId = this.#sourceTopicId(run)
     const point = await source.loadPoint()
     const backup = point.partitions.get(partitionKey({ topicId, partition }))
-    const writer = new PieceWriter(this.#deps, run, endOffset, async ({ code, message }, toOffset) => {
+    const plan = new GapPlan(this.#deps.archives, point, backup)
+    const writer = new PieceWriter(this.#deps, run, plan, endOffset, async ({ code, message }, toOffset) => {
       // In a bucket that is not mounted, every object is missing.
       await source.findPoint()
       if (this.#acceptsLoss(run, source)) return

@@ -11,6 +11,7 @@ import { COPIED_COORDINATOR_EPOCH } from '../../../src/records/record.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import { buildSubstitutes } from '../../log/repair/substitutes.ts'
 import type { PreparationRun } from '../../replica/leader-preparations.ts'
+import type { GapPlan } from './gap-plan.ts'
 import type { Piece } from './point-reader.ts'
 import { alterRestore, type RestoreDependencies } from './restore-calls.ts'
 
@@ -21,6 +22,7 @@ export class PieceWriter {
   readonly #deps: RestoreDependencies
   readonly #run: PreparationRun
   readonly #log: PartitionLog
+  readonly #plan: GapPlan
   readonly #endOffset: number
   /** Rejects unless the records that the error has cost may be given up. */
   readonly #confirmLoss: (error: ObjectStoreError, toOffset: number) => Promise<void>
@@ -30,12 +32,14 @@ export class PieceWriter {
   constructor(
     deps: RestoreDependencies,
     run: PreparationRun,
+    plan: GapPlan,
     endOffset: number,
     confirmLoss: (error: ObjectStoreError, toOffset: number) => Promise<void>
   ) {
     this.#deps = deps
     this.#run = run
     this.#log = run.partition.log
+    this.#plan = plan
     this.#endOffset = endOffset
     this.#confirmLoss = confirmLoss
   }
@@ -58,7 +62,7 @@ export class PieceWriter {
   async #writeBatches(bytes: Uint8Array): Promise<void> {
     const log = this.#log
     if (this.#lostUntil > log.logEndOffset) {
-      // Each abort marker needs an offset.
+      // Each marker needs an offset.
       const markersEnd = log.logEndOffset + this.#openTransactions().length
       for (let at = 0; at < bytes.length && this.#lostUntil < markersEnd; at += batchBytes(bytes, at))
         this.#lostUntil = Math.max(this.#lostUntil, lastOffset(bytes, at) + 1)
@@ -98,7 +102,8 @@ export class PieceWriter {
     if (this.#lostUntil <= fromOffset || this.#run.signal.aborted) return
     const canStoreGap = this.#deps.image().featureLevel >= TOPIC_RESTORE_LEVEL
     const toOffset = canStoreGap && this.#gaps().length < GAPS_MAX ? this.#lostUntil : this.#endOffset
-    const firstLostOffset = this.#openTransactions()[0]?.currentTxnStartOffset ?? fromOffset
+    const openOffsets = this.#openTransactions().map(({ currentTxnStartOffset }) => currentTxnStartOffset)
+    const firstLostOffset = this.#plan.firstLostOffset(openOffsets, fromOffset, canStoreGap ? toOffset - fromOffset : 0)
     await recordLoss(this.#deps, this.#run, { firstLostOffset, fromOffset, toOffset })
     // The gap may come with a new leader epoch. Until then, a follower could keep the real batches.
     if (canStoreGap && !this.#gaps().some((gap) => gap.fromOffset <= fromOffset && gap.toOffset >= toOffset))
@@ -107,19 +112,16 @@ export class PieceWriter {
     await (canStoreGap ? this.#fill(toOffset) : this.#padToEnd(this.#run.partition.leaderEpoch))
   }
 
-  /** An open transaction may have been aborted in the gap, and its producer's next commit would expose its records. */
-  #fill(toOffset: number): Promise<void> {
+  async #fill(toOffset: number): Promise<void> {
     const fromOffset = this.#log.logEndOffset
-    const markers = this.#openTransactions()
-      .slice(0, toOffset - fromOffset)
-      .map(({ producerEpoch, producerId }) => ({
-        type: 'ABORT' as const,
-        producerId,
-        producerEpoch,
-        coordinatorEpoch: COPIED_COORDINATOR_EPOCH
-      }))
+    const open = this.#openTransactions().slice(0, toOffset - fromOffset)
+    const markers = []
+    for (const { currentTxnStartOffset, producerEpoch, producerId } of open) {
+      const type = await this.#plan.outcomeOf(producerId, currentTxnStartOffset)
+      markers.push({ type, producerId, producerEpoch, coordinatorEpoch: COPIED_COORDINATOR_EPOCH })
+    }
     const epoch = Math.max(this.#log.epochs.epochAt(fromOffset - 1), 0)
-    return this.#append(buildSubstitutes({ fromOffset, toOffset, markers }, { entries: [], epochAt: () => epoch }))
+    await this.#append(buildSubstitutes({ fromOffset, toOffset, markers }, { entries: [], epochAt: () => epoch }))
   }
 
   async #padToEnd(epoch: number): Promise<void> {

@@ -79,8 +79,10 @@ export function isCommitted(topic: string, offset: number): boolean {
   return topic === PAGED.topic || (offset % TRANSACTION_OFFSETS < BATCH_RECORDS && !isAborted(offset))
 }
 
-/** A restore must abort the transaction that is open where damage begins, because its marker may be lost. */
-export function withOpenTransaction(range: OffsetRange): OffsetRange {
-  const { fromOffset, topic } = range
-  return topic === PAGED.topic ? range : { ...range, fromOffset: fromOffset - (fromOffset % TRANSACTION_OFFSETS) }
+/** A restore must abort the transaction that is open where damage begins, unless the tier knows its outcome. */
+export function withOpenTransaction(range: OffsetRange, tieredRecords: ReadonlySet<string>): OffsetRange {
+  const fromOffset = range.fromOffset - (range.fromOffset % TRANSACTION_OFFSETS)
+  return range.topic === PAGED.topic || tieredRecords.has(recordName(range, fromOffset))
+    ? range
+    : { ...range, fromOffset }
 }

@@ -41,7 +41,9 @@ export async function restoreDamaged(
   const { losses } = await admin.listDataLosses()
   if (losses.some(({ fromOffset }) => fromOffset < 0)) return failed('a loss has unknown offsets')
   const damaged = costly.flatMap((damage) => costOf(newest.pieces, damage))
-  const lost = damaged.map(withOpenTransaction)
+  const parts = newest.pieces.filter(({ key }) => kindOf(key) === 'tier/part')
+  const tiered = recordsIn(parts.flatMap(({ records }) => records ?? []))
+  const lost = damaged.map((range) => withOpenTransaction(range, tiered))
   const verified = judgeCost(recordsIn(damaged), { 'verification reports': recordsIn(verification.damage) })
   const predicted = verification.damage.map((one) => ({
     ...one,

@@ -176,6 +176,75 @@ describe('a restore from a damaged or shared bucket', function () {
       expect(damageText(await next.weir.admin.verifyBackup({ from: BUCKET_URL }))).to.include('may lose more')
     }))
 
+  for (const last of ['committed', 'aborted']) {
+    it(`keeps the outcomes of tiered transactions without any one pack or part, if the last is ${last}`, () =>
+      restoreScenario(ONE, async (old) => {
+        await old.weir.admin.createTopic({ name: 't', partitions: 1, configs: TIERED })
+        const producer = old.weir.producer({ transactionalId: 'x', compression: 'none' })
+        // Each batch fills a segment, so its marker is in the next object.
+        for (const outcome of [last === 'aborted' ? 'committed' : 'aborted', last]) {
+          await producer
+            .transaction(async (transaction) => {
+              await transaction.send({ topic: 't', value: outcome.padEnd(930) })
+              if (outcome === 'aborted') throw new Error('abort')
+            })
+            .catch(noop)
+        }
+        await old.until(() => localStart(old, 't') === 3)
+        await old.backUp()
+        await produce(old.weir, 't', ['plain'])
+        const before = await contents(old.weir, 't')
+        await old.destroy()
+        const intact = [...old.store.objects]
+        const tried = new Set<number>()
+        const alone = { ...ONE, brokerConfig: { 'remote.storage.url': `${BUCKET_URL}/restored` } }
+        const { admin } = (await old.addCluster('v', alone)).weir
+        for (const [index, [url, bytes]] of intact.filter(([one]) => /\.(pack|part)$/.test(one)).entries()) {
+          old.store.objects.delete(url)
+          for (const depth of ['content', 'downloads'] as const) {
+            const [found] = (await admin.verifyBackup({ from: BUCKET_URL, depth })).damage
+            if (found === undefined) continue
+            const { fromOffset, lostFromOffset, lostToOffset, toOffset } = found
+            tried.add(fromOffset)
+            const next = await old.addCluster(`${depth}${index}-`, alone)
+            await restore(next.weir, { acceptLoss: true, downloadedTopics: depth === 'content' ? ['t'] : [] })
+            expect(losses(next), 'predicted').to.deep.equal([[lostFromOffset, lostToOffset]])
+            expect(losses(next), 'damaged').to.deep.equal([[fromOffset, toOffset]])
+            const isKept = (offset: number) => offset < fromOffset || offset >= toOffset
+            const kept = before.filter((one) => isKept(Number(/@(\d+)/.exec(one)![1])))
+            expect(await contents(next.weir, 't')).to.deep.equal(kept)
+            for (const node of next.cluster.nodes) node.kill()
+          }
+          old.store.objects.set(url, bytes)
+        }
+        expect([...tried]).to.have.members([0, 1, 2, 3, 4])
+      }))
+  }
+
+  it('predicts the larger loss of a transaction that continues after the tier', () =>
+    restoreScenario(ONE, async (old) => {
+      await old.weir.admin.createTopic({ name: 't', partitions: 1, configs: TIERED })
+      await old.weir.producer({ transactionalId: 'x', compression: 'none' }).transaction(async (transaction) => {
+        for (const value of ['tiered'.padEnd(930), 'local']) await transaction.send({ topic: 't', value })
+        await old.backUp()
+        await produce(old.weir, 't', ['in the gap'])
+        await old.backUp()
+      })
+      await old.until(() => localStart(old, 't') === 1)
+      await old.destroy()
+      damage(old, 'in the gap', 'flip')
+      const options = { ...ONE, brokerConfig: { 'remote.storage.url': `${BUCKET_URL}/restored` } }
+      for (const downloadedTopics of [[], ['t']]) {
+        const next = await old.addCluster(`r${downloadedTopics.length}-`, options)
+        const found = await next.weir.admin.verifyBackup({ from: BUCKET_URL, depth: 'content' })
+        expect(found.damage[0]).to.include({ lostFromOffset: 1, lostToOffset: 3 })
+        await restore(next.weir, { acceptLoss: true, downloadedTopics })
+        const kept = downloadedTopics.length === 0 ? ['t-0@0=tiered'] : ['t-0@0=tiered', 't-0@1=local']
+        expect(await contents(next.weir, 't')).to.deep.equal(kept)
+        expect(losses(next)).to.deep.equal([[kept.length, 3]])
+      }
+    }))
+
   it('widens a gap that has too few offsets for its abort markers', () =>
     restoreScenario(ONE, async (old) => {
       await old.weir.admin.createTopic({ name: 't', partitions: 1 })
