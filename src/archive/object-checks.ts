@@ -70,7 +70,12 @@ export interface Walk {
   readonly suspects?: ReadonlySet<string>
   /** Lets the walks of one check share the sizes of objects, keyed by directory. */
   readonly listings?: Map<string, ReadonlyMap<string, number>>
+  /** Lets the walks of one check skip the batches whose content an earlier one has verified. */
+  readonly verified?: Set<string>
 }
+
+/** Bounds `Walk.verified` to about 10 MB. Further ranges are downloaded again. */
+const VERIFIED_MAX = 50_000
 
 /** Returns undefined unless `error` says that an object is damaged. */
 export function damageCodeOf(error: unknown): Damage['code'] | undefined {
@@ -81,6 +86,10 @@ export function damageCodeOf(error: unknown): Damage['code'] | undefined {
 function damaged(needed: Needed, code: Damage['code']): Needed {
   const { fromOffset, key, partition, toOffset, topicId } = needed
   return { ...needed, damage: { code, key, topicId, partition, fromOffset, toOffset } }
+}
+
+function rangeId({ bytes, crc, key, position }: Batches): string {
+  return `${key} ${position} ${bytes} ${crc}`
 }
 
 function codeOrThrow(error: unknown): Damage['code'] {
@@ -166,9 +175,12 @@ export class ObjectChecks implements ObjectSource {
       // A listing can lag behind an upload.
       return await this.#download(key, () => undefined, { position: end - 1, length: 1 }).catch(codeOrThrow)
     }
+    const { verified } = this.walk
+    if (ranges.every((range) => verified?.has(rangeId(range)))) return undefined
     const start = ranges.reduce((min, { position }) => Math.min(min, position), end)
     const verify = (bytes: Uint8Array): undefined => {
       for (const range of ranges) verifyBytes(bytes.subarray(range.position - start).subarray(0, range.bytes), range)
+      for (const range of ranges) if (verified && verified.size < VERIFIED_MAX) verified.add(rangeId(range))
     }
     return await this.#download(key, verify, { position: start, length: end - start }).catch(codeOrThrow)
   }

@@ -169,8 +169,9 @@ export class VerifyJobs {
       if (warnings.length === selected.warnings.length) warnings.push(singleCopy(copy))
     }
     const copies = { archiveId: archiveIdOf(key), onDamage }
+    const verified = new Set<string>()
     const { image, objects, unknownTopic, walk } = await openPoint(
-      { ...check, copies, onDamage: this.#deps.archives.onDamage },
+      { ...check, copies, verified, onDamage: this.#deps.archives.onDamage },
       key
     )
     if (unknownTopic !== undefined)
@@ -190,7 +191,7 @@ export class VerifyJobs {
       else progress.omittedDamage++
     }
     if (damage.length === 0) return true
-    const earlier = await findEarlierPoint(check, point)
+    const earlier = await findEarlierPoint({ ...check, verified }, point)
     if (check.depth !== 'existence') {
       const source = new ObjectChecks({ ...walk, copies: undefined })
       const forecast = await salvagePoint(source, key, check.pause)

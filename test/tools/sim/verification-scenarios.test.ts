@@ -184,6 +184,20 @@ describe('verification on request', () => {
       await until(async () => (await weir.admin.verifyBackup({ depth: 'content' })).intact, 10_000)
     }))
 
+  it('downloads intact batches once, however many earlier points it tries', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      await upload(scenario, 7)
+      await scenario.destroy()
+      const { weir } = await scenario.addCluster('n', { brokers: 1, brokerConfig: { 'remote.storage.url': '' } })
+      const packs = urls(scenario, '.pack')
+      flip(scenario, packs[2]!)
+      let gets = 0
+      scenario.store.inject({ kind: 'denied', affects: ({ url }) => url === packs[0] && ++gets < 0 })
+      expect(await weir.admin.verifyBackup({ from: BUCKET_URL, depth: 'content' })).to.include.keys('earlierPoint')
+      // The forecast of the loss reads a damaged partition again.
+      expect(gets).to.equal(2)
+    }))
+
   it('finds each object of another cluster that is deleted, flipped or truncated', () =>
     restoreScenario({ brokers: 1, brokerConfig: { [RETENTION]: '0' } }, async (scenario) => {
       const { addCluster, destroy, store, world } = scenario
