@@ -299,9 +299,12 @@ export class DeadJobs {
   /** Sends back one job, which must be dead, regardless of its due time. */
   retry(offset: number, due: DueTimes): Fault | undefined {
     const entry = this.#dead.get(offset)!
-    return this.#isDeleted(entry, due)
-      ? fault('OFFSET_OUT_OF_RANGE', `the record at offset ${offset} was deleted, and its dead letter has no copy`)
-      : this.#redrive([entry], due).fault
+    if (!this.#isDeleted(entry, due)) return this.#redrive([entry], due).fault
+    return fault(
+      'OFFSET_OUT_OF_RANGE',
+      `the record at offset ${offset} was deleted, and its dead letter has no copy`,
+      this.#blocking.has(offset) ? 'cancel the job, so that the later jobs of its key can run' : undefined
+    )
   }
 
   /** Does the reading that must precede `redriveOldest`. */

@@ -2,6 +2,7 @@
 // lists of jobs. It starts after the faults, so a job counts only if it has survived them.
 
 import { DUE_TIME_HEADER } from '../../../../src/base/due-time.ts'
+import { ErrorCode, WeirError } from '../../../../src/base/error-code.ts'
 import type { Admin, ConsumedRecord, JobPosition, JobState, QueueJob } from '../../../../src/client/types.ts'
 import { topicByName, type TopicImage } from '../../../../src/metadata/image.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
@@ -98,7 +99,7 @@ export class QueueAudit {
     const states = new Map<JobHistory, JobHistory['listedAs']>()
     const ids = new Set<string>()
     const deferred: JobPosition[] = []
-    const blocking: JobPosition[] = []
+    const blocking: { position: JobPosition; mayBeDeleted: boolean }[] = []
     for (const listed of [...(await listAll(admin, 'scheduled')), ...(await listAll(admin, 'dead'))]) {
       const { content, offset, partition, topic } = listed
       const log = liveLogs.find(({ isDeleted, name }) => !isDeleted && name === `${topic}-${partition}`)
@@ -110,7 +111,9 @@ export class QueueAudit {
       if (listed.state === 'dead') {
         states.set(job, 'dead')
         const mayHaveSuccessor = record === undefined || log.withKey(record.key).at(-1) !== record
-        if (this.#queue.plan.blocksOnDead && mayHaveSuccessor) blocking.push({ topic, partition, offset })
+        const mayBeDeleted = record === undefined || !jobs.isRequired(log, record)
+        if (this.#queue.plan.blocksOnDead && mayHaveSuccessor)
+          blocking.push({ position: { topic, partition, offset }, mayBeDeleted })
         this.#reportDead(log, listed)
       } else if (isAfterRun(this.#swarm, listed.dueAt)) {
         if (listed.dueAt === dueTimes.byId.get(record?.id ?? id)) states.set(job, 'scheduled')
@@ -124,7 +127,7 @@ export class QueueAudit {
     await Promise.all(deferred.map((job) => admin.retryJob(GROUP, job).catch(this.#swarm.note)))
     if (blocking.length > 0) this.#swarm.holdCases.add('blocked key')
     await Promise.all(
-      blocking.map((job) => admin[job.offset % 3 === 0 ? 'cancelJob' : 'retryJob'](GROUP, job).catch(this.#swarm.note))
+      blocking.map(({ mayBeDeleted, position }) => releaseKey(admin, position, mayBeDeleted).catch(this.#swarm.note))
     )
   }
 
@@ -138,6 +141,16 @@ export class QueueAudit {
     if (!isInternal || !isNew || !isReadable) return
     this.#reported.set(job, job.lastLetterMs)
     history.deadLetter({ ...contentOf(content ?? NO_CONTENT), topic, partition, offset }, log.identity.topicId)
+  }
+}
+
+/** A dead job without a record or a copy cannot be retried. If its record must exist, the key stays blocked, failing Q1. */
+async function releaseKey(admin: Admin, job: JobPosition, mayBeDeleted: boolean): Promise<void> {
+  try {
+    await admin[job.offset % 3 === 0 ? 'cancelJob' : 'retryJob'](GROUP, job)
+  } catch (error) {
+    if (!mayBeDeleted || !(error instanceof WeirError) || error.code !== ErrorCode.OFFSET_OUT_OF_RANGE) throw error
+    await admin.cancelJob(GROUP, job)
   }
 }
 

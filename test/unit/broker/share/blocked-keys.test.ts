@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { startOffsetOf } from '../../../../broker/group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../../../broker/group/share/share-settings.ts'
-import { cancelShareJob } from '../../../../broker/share/jobs/job-changes.ts'
+import { cancelShareJob, retryShareJob } from '../../../../broker/share/jobs/job-changes.ts'
 import { MemoryLetters } from './memory-letters.ts'
 import { VirtualQueue } from './schedule/virtual-queue.ts'
 
@@ -54,6 +54,19 @@ describe('a key behind its dead job', () => {
     expect(await run('accept')).to.deep.equal([1])
     expect(startOffsetOf(queue.stored)).to.equal(2)
   })
+
+  for (const remedy of ['cancellation', 'redrive']) {
+    it(`refuses to retry a job without a record or a copy, and continues after a ${remedy}`, async () => {
+      await start({ copiesDeadLetters: false })
+      await queue.trimTo(1)
+      const refusal = await queue.time.result(retryShareJob(await queue.view(), 0).catch((error: unknown) => error))
+      expect(refusal).to.have.property('hint').that.includes('cancel the job')
+      expect(await run('accept')).to.deep.equal([])
+      if (remedy === 'redrive') await queue.redrive(10)
+      else await queue.time.result(cancelShareJob(await queue.view(), 0))
+      expect(await run('accept')).to.deep.equal([1])
+    })
+  }
 
   it('continues when the setting is turned off', async () => {
     await start()
