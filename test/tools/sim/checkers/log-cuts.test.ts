@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { CommittedLog } from './committed-log.ts'
-import { findCutDifference, findSplitTransaction } from './log-cuts.ts'
+import { findCutDifference, findSplitTransaction, type LogCut } from './log-cuts.ts'
 
 /** The log has a value, a transactional value, its commit marker and a tombstone, all for one key. */
 function history(mayBeCompacted: boolean): CommittedLog {
@@ -49,5 +49,19 @@ describe('log cuts', () => {
       )
     expect([split(0, 2), split(3, 4)]).to.deep.equal([undefined, undefined])
     expect(split(2, 3)).to.match(/only one of/)
+  })
+
+  // Swarm seed 212: a mirror started after a trim, and a point with only empty copies was said to have a commit.
+  it('does not attribute the records before the start of a mirror to its copy', () => {
+    const transaction = {}
+    const split = (cut: LogCut, otherEnd: number) =>
+      findSplitTransaction(
+        new Map([cut, { logStartOffset: 0, endOffset: otherEnd }].map((one) => [history(false), one])),
+        (id) => (id === 'second' ? transaction : undefined)
+      )
+    expect(split({ copiedFrom: 3, logStartOffset: 3, endOffset: 3 }, 0)).to.equal(undefined)
+    expect(split({ copiedFrom: 2, logStartOffset: 2, endOffset: 2 }, 3)).to.equal(undefined)
+    expect(split({ copiedFrom: 1, logStartOffset: 3, endOffset: 3 }, 0), 'copied, then deleted').to.match(/only one/)
+    expect(split({ copiedFrom: 3, logStartOffset: 0, endOffset: 3 }, 0), 'saved before a gap').to.match(/only one/)
   })
 })

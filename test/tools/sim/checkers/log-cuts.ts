@@ -8,6 +8,8 @@ export interface LogCut {
   readonly endOffset: number
   /** True if a partial point has the partition as of an earlier point. */
   readonly isStale?: boolean
+  /** If the history is that of a mirror's source, the offset at which the mirror began to copy it. */
+  readonly copiedFrom?: number
 }
 export type LogCuts = ReadonlyMap<CommittedLog, LogCut>
 export type RestoredRecord = Pick<LoggedRecord, 'offset' | 'id' | 'key' | 'value'>
@@ -54,9 +56,11 @@ export function findSplitTransaction(
 ): string | undefined {
   const first = new Map<object, { readonly what: string; readonly isCommitted: boolean }>()
   for (const [log, cut] of cuts) {
+    // A stale cut can still have the records from before a gap that the mirror has skipped.
+    const firstOffset = Math.min(cut.copiedFrom ?? 0, cut.logStartOffset)
     for (const record of log.records.values()) {
       const transaction = transactionOf(record.id)
-      if (transaction === undefined) continue
+      if (transaction === undefined || record.offset < firstOffset) continue
       const own = { what: `${record.id} at ${log.name}@${record.offset}`, isCommitted: isCommittedAt(record, cut) }
       const other = first.get(transaction) ?? own
       if (other.isCommitted !== own.isCommitted) return `only one of ${other.what} and ${own.what} is committed`

@@ -131,7 +131,9 @@ export class PointObserver {
       const topic = image.topics.get(log.identity.topicId)!
       if (cut.isStale !== true) this.#backedUp.add(log)
       if (!isMirrored(topic) || !this.#backedUp.has(log)) continue
-      originals.set(source!.recorder.logOf({ ...log.identity, topicId: topic.mirror!.sourceTopicId })!, cut)
+      const { sourceTopicId, startOffsets } = topic.mirror!
+      const original = source!.recorder.logOf({ ...log.identity, topicId: sourceTopicId })!
+      originals.set(original, { ...cut, copiedFrom: startOffsets[log.identity.partition] ?? 0 })
     }
     if (originals.size > 1) world.coverage.reached('bucket: a restore point has mirrored partitions')
     return findSplitTransaction(originals, (id) => source!.writes.originOf(id)?.attempt)
