@@ -6,11 +6,11 @@ import * as wkt from '@bufbuild/protobuf/wkt'
 import { readText } from './read-text.ts'
 import type { SourceFile } from './source-file.ts'
 
-const WELL_KNOWN_FILES = new Map(
-  Object.entries(wkt)
-    .filter(([name]) => name.startsWith('file_'))
-    .map(([, file]) => [(file as DescFile).proto.name, (file as DescFile).proto])
-)
+export const WELL_KNOWN_DESCRIPTORS = Object.entries(wkt)
+  .filter(([name]) => name.startsWith('file_'))
+  .map(([, file]) => file as DescFile)
+
+const WELL_KNOWN_FILES = new Map(WELL_KNOWN_DESCRIPTORS.map(({ proto }) => [proto.name, proto]))
 
 /** Declares a message from groups such as `int32: x y`, numbering the fields from 1. */
 function message(name: string, groups: string, rest = ''): string {

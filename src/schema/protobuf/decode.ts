@@ -1,20 +1,19 @@
-// Decodes a message within the limits on values and nesting, which the library's own decoder does not have.
+// Decodes a message with the library, and converts the result to the values that all formats share.
 
-import { Buffer, isUtf8 } from 'node:buffer'
-
-import type { DescMessage, DescOneof, Registry } from '@bufbuild/protobuf'
-import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
+import { type DescMessage, fromBinary, type Registry, ScalarType } from '@bufbuild/protobuf'
 
 import { shortestFloat } from '../binary-numbers.ts'
 import { InvalidValueError } from '../errors.ts'
 import { type SchemaObject, type SchemaValue, setField } from '../value.ts'
-import { type Field, fieldsOf, isGroup, keyOf, valuesOf } from './fields.ts'
-import { type Scalar, scalarOf, SCALARS, type ScalarValue } from './scalars.ts'
+import { isImplicit, isRequired, keyOf, valuesOf } from './fields.ts'
+import { getSlot, type Layout, layoutOf, type Slot, type WireMessage } from './layout.ts'
+import { scalarOf, type ScalarValue } from './scalars.ts'
 import { Traversal } from './traversal.ts'
 import { conversionOf } from './well-known.ts'
+import { WireCheck } from './wire-check.ts'
 
-/** A byte array occupies about 200 bytes of heap, so it counts as this many additional values. */
-const BYTE_ARRAY_OVERHEAD = 2
+/** `WireCheck` has already found the unknown fields and limited the nesting. */
+const READ_OPTIONS = { readUnknownFields: false, recursionLimit: Infinity }
 
 export interface DecodedMessage {
   readonly value: SchemaValue
@@ -35,178 +34,77 @@ export class Decoder {
 
   decode(type: DescMessage, bytes: Uint8Array): DecodedMessage {
     this.#hasUnknownFields = false
-    const value = this.#traversal.run(type.name, () => this.#message(type, [bytes]))
+    const value = this.#traversal.run(type.name, () => {
+      const layout = layoutOf(type, this.#registry)
+      return this.#message(layout, this.#read(layout, bytes))
+    })
     return { value, hasUnknownFields: this.#hasUnknownFields }
   }
 
-  /** A message may occur in several parts, which are merged. */
-  #message(type: DescMessage, parts: readonly Uint8Array[]): SchemaValue {
-    const { required, implicit } = fieldsOf(type)
-    const found = this.#readFields(type, parts)
-    const missing = required.find((field) => !found.has(field))
-    if (missing) throw new InvalidValueError(`the required field ${missing.name} is missing`)
-    for (const field of implicit) {
-      if (found.has(field)) continue
-      this.#traversal.count()
-      found.set(field, [])
-    }
+  #read(layout: Layout, bytes: Uint8Array): WireMessage {
+    const check = new WireCheck(bytes, this.#traversal)
+    check.checkMessage(layout, bytes.length)
+    this.#hasUnknownFields ||= check.hasUnknownFields
+    return fromBinary(layout.wire, bytes, READ_OPTIONS)
+  }
+
+  #message(layout: Layout, message: WireMessage): SchemaValue {
     const object: SchemaObject = {}
-    for (const [field, items] of [...found].sort(([a], [b]) => a.number - b.number)) {
+    for (const slot of layout.slots.values()) {
+      const { field } = slot
+      const item = getSlot(message, slot)
+      if (slot.isRepeated ? (item as unknown[]).length === 0 : item === undefined) {
+        if (isRequired(field)) throw new InvalidValueError(`the required field ${field.name} is missing`)
+        if (!isImplicit(field) || field.kind === 'extension') continue
+        // Empty lists were counted before the library allocated them.
+        if (!slot.isRepeated) this.#traversal.count()
+      }
       this.#traversal.enter(field.name)
-      setField(object, this.#traversal.countName(keyOf(field)), this.#field(field, items))
+      setField(object, this.#traversal.countName(keyOf(field)), this.#field(slot, item))
       this.#traversal.leave()
     }
-    const conversion = conversionOf(type)
+    const conversion = conversionOf(layout.type)
     return conversion ? conversion.toValue(object) : object
   }
 
-  /** Returns the occurrences of each field: a list's final values, or else scalars and the bytes of messages. */
-  #readFields(type: DescMessage, parts: readonly Uint8Array[]): Map<Field, SchemaValue[]> {
-    const { byNumber } = fieldsOf(type)
-    const found = new Map<Field, SchemaValue[]>()
-    let cases: Map<DescOneof, Field> | undefined
-    for (const part of parts) {
-      for (const input = new Input(part); input.pos < input.len; ) {
-        const [number, wireType] = input.tag()
-        const field = byNumber.get(number) ?? this.#registry?.getExtensionFor(type, number)
-        if (!field) {
-          this.#skip(input, number, wireType)
-          continue
-        }
-        if (field.oneof) {
-          cases ??= new Map()
-          const previous = cases.get(field.oneof)
-          if (previous && previous !== field) found.delete(previous)
-          cases.set(field.oneof, field)
-        }
-        const items = found.get(field) ?? []
-        found.set(field, items)
-        this.#traversal.enter(field.name)
-        if (field.fieldKind === 'list') this.#readListItems(input, field, wireType, items)
-        else if (field.fieldKind === 'map') items.push(this.#readBytes(input, wireType))
-        else items.push(this.#readItem(input, field, wireType))
-        this.#traversal.leave()
-      }
-    }
-    return found
+  #field(slot: Slot, item: unknown): SchemaValue {
+    if (!slot.isRepeated) return this.#single(slot, item)
+    return slot.field.fieldKind === 'map'
+      ? this.#map(slot.child!, item as WireMessage[])
+      : this.#list(slot, item as unknown[])
   }
 
-  #readListItems(input: Input, field: Field, wireType: WireType, items: SchemaValue[]): void {
-    const itemType = field.message || wireType !== WireType.LengthDelimited ? wireType : scalarOf(field).wireType
-    const readNext = (source: Input): void => {
-      this.#traversal.enter(items.length)
-      items.push(this.#single(field, [this.#readItem(source, field, itemType)]))
+  /** Converts in place, so that a large record is not in memory twice. */
+  #list(slot: Slot, items: unknown[]): SchemaValue {
+    for (let index = 0; index < items.length; index++) {
+      this.#traversal.enter(index)
+      items[index] = this.#single(slot, items[index])
       this.#traversal.leave()
     }
-    if (itemType === wireType) readNext(input)
-    else for (const packed = new Input(input.bytes()); packed.pos < packed.len; ) readNext(packed)
+    return items as SchemaValue[]
   }
 
-  #readItem(input: Input, field: Field, wireType: WireType): ScalarValue {
-    if (!field.message) return this.#readScalar(input, scalarOf(field), wireType)
-    if (!isGroup(field)) return this.#readBytes(input, wireType)
-    this.#expect(WireType.StartGroup, wireType)
-    return this.#readGroup(input, field.number)
-  }
-
-  #readBytes(input: Input, wireType: WireType): Uint8Array {
-    this.#expect(WireType.LengthDelimited, wireType)
-    return input.bytes()
-  }
-
-  #readScalar(input: Input, scalar: Scalar, wireType: WireType): ScalarValue {
-    this.#expect(scalar.wireType, wireType)
-    if (scalar.name === 'float') return shortestFloat(input.float())
-    if (scalar.name !== 'bytes') return input[scalar.name]()
-    this.#traversal.count(BYTE_ARRAY_OVERHEAD)
-    // The caller may reuse the payload's buffer.
-    return new Uint8Array(input.bytes())
-  }
-
-  #expect(expected: WireType, found: WireType): void {
-    this.#traversal.count()
-    if (found !== expected) throw new InvalidValueError(`expected wire type ${expected}, found ${found}`)
-  }
-
-  #skip(input: Input, number: number, wireType: WireType): void {
-    this.#hasUnknownFields = true
-    this.#skipValue(input, number, wireType)
-  }
-
-  /** Skipped values count too, because the content of nested groups is skipped once for each level. */
-  #skipValue(input: Input, number: number, wireType: WireType): void {
-    this.#traversal.count()
-    if (wireType === WireType.EndGroup) throw new InvalidValueError(`unexpected end of group ${number}`)
-    if (wireType === WireType.StartGroup) this.#readGroup(input, number)
-    else if (wireType === WireType.LengthDelimited) input.bytes()
-    else if (wireType === WireType.Varint) input.uint32()
-    else input.skip(wireType)
-  }
-
-  #readGroup(input: Input, groupNumber: number): Uint8Array {
-    const start = input.pos
-    this.#traversal.enter(`${groupNumber}`)
-    for (;;) {
-      const end = input.pos
-      const [number, wireType] = input.tag()
-      if (wireType === WireType.EndGroup && number === groupNumber) {
-        this.#traversal.leave()
-        return input.data.subarray(start, end)
-      }
-      this.#skipValue(input, number, wireType)
-    }
-  }
-
-  #field(field: Field, items: SchemaValue[]): SchemaValue {
-    if (field.fieldKind === 'list') return items
-    if (field.fieldKind !== 'map') return this.#single(field, items)
+  #map({ slots }: Layout, entries: readonly WireMessage[]): SchemaValue {
     const map: SchemaObject = {}
-    const keyType = SCALARS[field.mapKey]
-    for (const [index, entry] of items.entries()) {
+    const keySlot = slots.get(1)!
+    const valueSlot = slots.get(2)!
+    for (const [index, entry] of entries.entries()) {
       this.#traversal.enter(index)
-      let key = keyType.zero
-      const values: SchemaValue[] = []
-      for (const input = new Input(entry as Uint8Array); input.pos < input.len; ) {
-        const [number, wireType] = input.tag()
-        if (number === 1) key = this.#readScalar(input, keyType, wireType)
-        else if (number === 2) values.push(this.#readItem(input, field, wireType))
-        else this.#skip(input, number, wireType)
-      }
-      setField(map, String(key), this.#single(field, values))
+      const key = this.#single(keySlot, getSlot(entry, keySlot)) as ScalarValue
+      setField(map, String(key), this.#single(valueSlot, getSlot(entry, valueSlot)))
       this.#traversal.leave()
     }
     return map
   }
 
-  /** Returns one value from its occurrences. Of several scalars, the last one wins. */
-  #single(field: Field, items: readonly SchemaValue[]): SchemaValue {
-    if (field.message) return this.#message(field.message, items as Uint8Array[])
-    const value = items.at(-1) ?? scalarOf(field).zero
+  /** An absent item is zero or empty. */
+  #single({ child, field }: Slot, item: unknown): SchemaValue {
+    if (child) return this.#message(child, (item as WireMessage | undefined) ?? this.#read(child, new Uint8Array()))
+    // The caller may reuse the payload's buffer.
+    if (typeof item === 'object') return new Uint8Array(item as Uint8Array)
+    const value = (item ?? scalarOf(field).zero) as ScalarValue
+    if (field.scalar === ScalarType.FLOAT) return shortestFloat(value as number)
     const name = field.enum && valuesOf(field.enum).names.get(value as number)
     return name === undefined ? value : this.#traversal.countName(name)
-  }
-}
-
-/** The library's reader truncates lengths to 32 bits, and alters invalid UTF-8 and byte order marks. */
-class Input extends BinaryReader {
-  readonly data: Uint8Array
-
-  constructor(data: Uint8Array) {
-    super(data)
-    this.data = data
-  }
-
-  override bytes(): Uint8Array {
-    const length = (this.data[this.pos] ?? 0) < 0x80 ? this.uint32() : this.uint64()
-    const remaining = this.len - this.pos
-    if (Number(length) > remaining)
-      throw new InvalidValueError(`the value claims ${length} bytes, but only ${remaining} remain`)
-    return this.data.subarray(this.pos, (this.pos += Number(length)))
-  }
-
-  override string(): string {
-    const bytes = this.bytes()
-    if (!isUtf8(bytes)) throw new InvalidValueError('the string is not valid UTF-8')
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()
   }
 }

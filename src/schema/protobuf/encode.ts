@@ -1,37 +1,55 @@
-// Encodes a decoded value, its JSON form or a CSV row as a message.
+// Converts a decoded value, its JSON form, standard JSON or a CSV row to a message, and encodes it with the library.
 
 import { types } from 'node:util'
 
-import { type DescEnum, type DescMessage, type DescOneof, type Registry, ScalarType } from '@bufbuild/protobuf'
-import { type BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
+import {
+  create,
+  type DescEnum,
+  type DescMessage,
+  type DescOneof,
+  type Registry,
+  ScalarType,
+  toBinary
+} from '@bufbuild/protobuf'
 
-import { describeValue } from '../convert.ts'
+import { describeValue, toDecimal } from '../convert.ts'
 import { InvalidValueError, quote } from '../errors.ts'
 import { readInputJson } from '../json-text.ts'
 import { isObject } from '../value.ts'
-import { type Field, fieldsOf, isGroup, isImplicit, isRequired, valuesOf } from './fields.ts'
+import { readAny } from './any.ts'
+import { type Field, fieldsOf, isImplicit, isRequired, valuesOf } from './fields.ts'
+import { type Layout, layoutOf, setSlot, type Slot, weightOf, type WireMessage } from './layout.ts'
 import { type Scalar, scalarOf, SCALARS, type ScalarValue } from './scalars.ts'
 import { Traversal } from './traversal.ts'
 import { conversionOf, declaredScale } from './well-known.ts'
 
 export class Encoder {
-  readonly #writer: BinaryWriter
   readonly #registry: Registry
+  readonly #isCsv: boolean
   readonly #traversal = new Traversal()
 
-  /** `registry` supplies extensions. */
-  constructor(writer: BinaryWriter, registry: Registry) {
-    this.#writer = writer
+  /** `registry` supplies extensions, and the types that an `Any` may hold. */
+  constructor(registry: Registry, isCsv: boolean) {
     this.#registry = registry
+    this.#isCsv = isCsv
   }
 
-  encode(type: DescMessage, value: unknown, isCsvRow: boolean): void {
-    this.#traversal.run(type.name, () => this.#message(type, value, undefined, isCsvRow))
+  encode(type: DescMessage, value: unknown): Uint8Array {
+    return this.#traversal.run(type.name, () => this.#toBinary(type, value, this.#isCsv))
   }
 
-  #message(type: DescMessage, value: unknown, holder: Field | undefined, isCsvRow = false): void {
+  #toBinary(type: DescMessage, value: unknown, isCsvRow: boolean): Uint8Array {
+    const layout = layoutOf(type, this.#registry)
+    return toBinary(layout.wire, this.#message(layout, value, undefined, isCsvRow))
+  }
+
+  #message(layout: Layout, value: unknown, holder: Field | undefined, isCsvRow = false): WireMessage {
+    const { type } = layout
     const conversion = conversionOf(type)
-    const object = conversion?.toFields(value, () => holder && declaredScale(holder, this.#registry)) ?? value
+    const object =
+      conversion?.toFields(value, () => holder && declaredScale(holder, this.#registry)) ??
+      this.#packAny(type, value) ??
+      value
     if (!isObject(object)) throw mismatch(conversion?.expected ?? 'an object', value)
     const given = new Map<Field | DescOneof, { key: string; field: Field; item: unknown }>()
     for (const [key, item] of Object.entries(object)) {
@@ -39,7 +57,9 @@ export class Encoder {
       const field = this.#findField(type, key)
       if (isUnset(field, item, isCsvRow)) continue
       const other = given.get(field.oneof ?? field)
-      if (other) {
+      // Null also means unset, so a NullValue gives way to another field of its oneof.
+      if (other && field.enum && item === null) continue
+      if (other && !(other.field.enum && other.item === null)) {
         const target = field.oneof ? `oneof ${field.oneof.name}` : `field ${field.name}`
         throw new InvalidValueError(`${quote(other.key)} and ${quote(key)} both set the ${target}`)
       }
@@ -47,12 +67,30 @@ export class Encoder {
     }
     const missing = fieldsOf(type).required.find((field) => !given.has(field))
     if (missing) throw new InvalidValueError(`the required field ${missing.name} is missing`)
-    // Equal keys must have equal bytes, since they choose the partition.
-    for (const { field, item } of [...given.values()].sort((a, b) => a.field.number - b.field.number)) {
+    const message = this.#create(layout)
+    for (const { field, item } of given.values()) {
       this.#traversal.enter(field.name)
-      this.#field(field, isCsvRow && typeof item === 'string' && hasJsonCells(field) ? readInputJson(item) : item)
+      const slot = layout.slots.get(field.number)
+      if (slot?.field !== field) throw new InvalidValueError(`another field also has the number ${field.number}`)
+      const input = isCsvRow && typeof item === 'string' && hasJsonCells(field) ? readInputJson(item) : item
+      setSlot(message, slot, this.#field(slot, input))
       this.#traversal.leave()
     }
+    return message
+  }
+
+  #create(layout: Layout): WireMessage {
+    this.#traversal.countDeclared(weightOf(layout))
+    return create(layout.wire)
+  }
+
+  #packAny(type: DescMessage, json: unknown): object | undefined {
+    const content = readAny(type, json, this.#registry)
+    if (!content) return undefined
+    this.#traversal.enter('value')
+    const value = this.#toBinary(content.type, content.value, false)
+    this.#traversal.leave()
+    return { type_url: content.url, value }
   }
 
   #findField(type: DescMessage, key: string): Field {
@@ -63,65 +101,55 @@ export class Encoder {
     throw new InvalidValueError(`unknown field ${quote(key)}`)
   }
 
-  #field(field: Field, value: unknown): void {
-    if (field.fieldKind === 'list') this.#list(field, field.packed, value)
-    else if (field.fieldKind === 'map') this.#map(field, SCALARS[field.mapKey], value)
-    else this.#item(field, field.number, value, isImplicit(field))
+  #field(slot: Slot, value: unknown): unknown {
+    if (!slot.isRepeated) return this.#item(slot, value, isImplicit(slot.field))
+    return slot.field.fieldKind === 'map' ? this.#map(slot.child!, value) : this.#list(slot, value)
   }
 
-  #list(field: Field, isPacked: boolean, value: unknown): void {
+  #list(slot: Slot, value: unknown): unknown[] {
     if (!Array.isArray(value)) throw mismatch('an array', value)
-    if (value.length === 0) return
-    if (isPacked) this.#writer.tag(field.number, WireType.LengthDelimited).fork()
-    for (const [index, item] of value.entries()) {
-      this.#traversal.enter(index)
-      if (isPacked) this.#scalar(scalarOf(field), convertItem(field, item))
-      else this.#item(field, field.number, item)
+    const items: unknown[] = []
+    for (const item of value) {
+      this.#traversal.enter(items.length)
+      items.push(this.#item(slot, item))
       this.#traversal.leave()
     }
-    if (isPacked) this.#writer.join()
+    return items
   }
 
-  #map(field: Field, keyType: Scalar, value: unknown): void {
+  #map(layout: Layout, value: unknown): WireMessage[] {
     if (!types.isMap(value) && !isObject(value)) throw mismatch('an object', value)
+    const entries: WireMessage[] = []
     for (const [key, item] of types.isMap(value) ? value : Object.entries(value)) {
       if (item === undefined) continue
       this.#traversal.count()
       this.#traversal.enter(describeValue(key))
-      this.#writer.tag(field.number, WireType.LengthDelimited).fork().tag(1, keyType.wireType)
-      this.#scalar(keyType, convertScalar(keyType, key))
-      this.#item(field, 2, item)
-      this.#writer.join()
+      const entry = this.#create(layout)
+      for (const [number, slot] of layout.slots) setSlot(entry, slot, this.#item(slot, number === 1 ? key : item))
+      entries.push(entry)
       this.#traversal.leave()
     }
+    return entries
   }
 
-  #item(field: Field, number: number, value: unknown, omitsZero = false): void {
-    const writer = this.#writer
-    if (field.message) {
+  #item({ child, field }: Slot, value: unknown, omitsZero = false): WireMessage | ScalarValue | undefined {
+    if (child) {
       this.#traversal.count()
-      if (isGroup(field)) writer.tag(number, WireType.StartGroup)
-      else writer.tag(number, WireType.LengthDelimited).fork()
-      this.#message(field.message, value, field)
-      if (isGroup(field)) writer.tag(number, WireType.EndGroup)
-      else writer.join()
-      return
+      return this.#message(child, value, field)
     }
     const scalar = scalarOf(field)
-    const converted = convertItem(field, value)
+    const converted = field.enum ? convertEnum(field.enum, value) : convertScalar(scalar, value, this.#isCsv)
     if (omitsZero && (typeof converted === 'object' ? converted.length === 0 : Object.is(converted, scalar.zero)))
-      return
-    writer.tag(number, scalar.wireType)
-    this.#scalar(scalar, converted)
-  }
-
-  #scalar(scalar: Scalar, value: ScalarValue): void {
+      return undefined
     this.#traversal.count()
-    this.#writer[scalar.name](value as never)
+    return converted
   }
 }
 
+const NULL_VALUE = 'google.protobuf.NullValue'
+
 function isUnset(field: Field, value: unknown, isCell: boolean): boolean {
+  if (value === null && field.fieldKind === 'enum') return field.enum.typeName !== NULL_VALUE
   if (value === null) return !(field.fieldKind === 'message' && field.message.typeName === 'google.protobuf.Value')
   const needsText = isRequired(field) && (field.scalar === ScalarType.STRING || field.scalar === ScalarType.BYTES)
   return isCell && value === '' && !needsText
@@ -133,17 +161,17 @@ function hasJsonCells(field: Field): boolean {
     : field.fieldKind === 'list' || field.fieldKind === 'map'
 }
 
-function convertItem(field: Field, value: unknown): ScalarValue {
-  return field.enum ? convertEnum(field.enum, value) : convertScalar(scalarOf(field), value)
-}
-
-function convertScalar(scalar: Scalar, value: unknown): ScalarValue {
-  const converted = scalar.convert(value)
+/** Standard JSON allows an integer such as `"1e3"`. In CSV, that is more likely one that a spreadsheet has rounded. */
+function convertScalar(scalar: Scalar, value: unknown, isCsv: boolean): ScalarValue {
+  let converted = scalar.convert(value)
+  if (converted === undefined && !isCsv && typeof value === 'string' && /e/i.test(value))
+    converted = scalar.convert(toDecimal(value))
   if (converted === undefined) throw mismatch(scalar.name === 'bytes' ? 'bytes or base64' : scalar.name, value)
   return converted
 }
 
 function convertEnum(type: DescEnum, value: unknown): ScalarValue {
+  if (value === null && type.typeName === NULL_VALUE) return 0
   const number = valuesOf(type).numbers.get(value) ?? SCALARS[ScalarType.INT32].convert(value)
   if (typeof number === 'number' && (type.open || number in type.value)) return number
   const names = type.values.slice(0, 10).map(({ name }) => name)

@@ -12,8 +12,6 @@ export interface FieldTable {
   /** Has the JSON names too. */
   readonly byName: ReadonlyMap<string, DescField>
   readonly required: readonly DescField[]
-  /** The fields for which being absent is the same as being zero or empty. */
-  readonly implicit: readonly DescField[]
 }
 
 const tables = new WeakMap<DescMessage, FieldTable>()
@@ -28,8 +26,7 @@ export function fieldsOf(type: DescMessage): FieldTable {
         ...fields.map((field) => [field.jsonName, field] as const),
         ...fields.map((field) => [field.name, field] as const)
       ]),
-      required: fields.filter(isRequired),
-      implicit: fields.filter(isImplicit)
+      required: fields.filter(isRequired)
     }
     tables.set(type, table)
   }
@@ -55,6 +52,7 @@ export function isRequired(field: Field): boolean {
   return field.presence === Presence.LEGACY_REQUIRED
 }
 
+/** Whether being absent is the same as being zero or empty. */
 export function isImplicit(field: Field): boolean {
   return field.presence === Presence.IMPLICIT
 }

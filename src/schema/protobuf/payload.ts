@@ -4,15 +4,16 @@ import { isDeepStrictEqual } from 'node:util'
 
 import type { DescFile, DescMessage } from '@bufbuild/protobuf'
 import { nestedTypes } from '@bufbuild/protobuf/reflect'
-import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
+import { BinaryReader, BinaryWriter, type WireType } from '@bufbuild/protobuf/wire'
 
 import { getOrCreate } from '../../base/maps.ts'
 import { InvalidValueError, quote } from '../errors.ts'
 import type { EncodeOptions, NamedValue } from '../format.ts'
-import { MAX_SCHEMA_DEPTH } from '../limits.ts'
+import { MAX_SCHEMA_DEPTH, MAX_VALUE_DEPTH } from '../limits.ts'
 import type { CompiledSchema } from './compile.ts'
 import { type DecodedMessage, Decoder } from './decode.ts'
 import { Encoder } from './encode.ts'
+import { acceptsWireType, layoutOf } from './layout.ts'
 import { messagesAtIndex, messagesInIndexOrder } from './map-entries.ts'
 import { LimitError } from './traversal.ts'
 
@@ -27,6 +28,8 @@ interface Reading {
   readonly start: number
 }
 
+const prefixes = new WeakMap<DescMessage, Uint8Array>()
+
 export function encodePayload(
   file: DescFile,
   schema: CompiledSchema,
@@ -34,11 +37,17 @@ export function encodePayload(
   options: EncodeOptions
 ): Uint8Array {
   const type = options.messageName === undefined ? firstMessage(file) : findByName(file, schema, options.messageName)
-  const indexes = indexesOf(type, schema)
-  const writer = new BinaryWriter()
-  for (const number of type === file.messages[0] ? [0] : [indexes.length, ...indexes]) writer.sint32(number)
-  new Encoder(writer, schema.registry).encode(type, value, options.fromText ?? false)
-  return writer.finish()
+  const prefix = getOrCreate(prefixes, type, () => {
+    const indexes = indexesOf(type, schema)
+    const writer = new BinaryWriter()
+    for (const number of type === file.messages[0] ? [0] : [indexes.length, ...indexes]) writer.sint32(number)
+    return writer.finish()
+  })
+  const message = new Encoder(schema.registry, options.fromText ?? false).encode(type, value)
+  const payload = new Uint8Array(prefix.length + message.length)
+  payload.set(prefix)
+  payload.set(message, prefix.length)
+  return payload
 }
 
 /** Nearly all payloads have one reading. Of several, those that explain every field must agree. */
@@ -102,7 +111,8 @@ function listReadings(
   let types = first < 0 ? [] : file.messages.slice(first, first + 1)
   for (const index of rest) types = types.flatMap((type) => messagesAtIndex(type, index, schema.declaredEntries))
   // @kafkajs/confluent-schema-registry writes no indexes.
-  const unindexed = (payload[0] ?? MIN_TAG) < MIN_TAG ? [] : expected ? [expected] : recordTypes(file)
+  const unindexed =
+    (payload[0] ?? MIN_TAG) < MIN_TAG ? [] : expected ? [expected] : possibleTypes(file, schema, payload)
   const readings = [
     ...types.filter((type) => type === (expected ?? type)).map((type) => ({ type, start: reader.pos })),
     ...unindexed.map((type) => ({ type, start: 0 }))
@@ -113,15 +123,34 @@ function listReadings(
   throw new InvalidValueError(`the schema has no ${what} at the indexes [${indexes.join(', ')}]`)
 }
 
-const recordTypesByFile = new WeakMap<DescFile, DescMessage[]>()
+/** Returns the messages that declare all of the payload's outer fields, or else the first, whose error says why not. */
+function possibleTypes(file: DescFile, schema: CompiledSchema, payload: Uint8Array): DescMessage[] {
+  let layouts = [...nestedTypes(file)]
+    .filter((type) => type.kind === 'message')
+    .map((type) => layoutOf(type, schema.registry))
+  const seen = new Set<number>()
+  for (const reader = new BinaryReader(payload); layouts.length > 1 && reader.pos < reader.len; ) {
+    const tag = skipField(reader)
+    if (!tag) return [layouts[0]!.type]
+    const [number, wireType] = tag
+    if (seen.has(number)) continue
+    seen.add(number)
+    layouts = layouts.filter(({ slots }) => slots.has(number) && acceptsWireType(slots.get(number)!, wireType))
+  }
+  return layouts.length > 0 ? layouts.map(({ type }) => type) : [firstMessage(file)]
+}
 
-/** Returns the first message, and the other top-level messages that are not part of another one. */
-function recordTypes(file: DescFile): DescMessage[] {
-  return getOrCreate(recordTypesByFile, file, () => {
-    const fields = [...nestedTypes(file)].flatMap((type) => (type.kind === 'message' ? type.fields : []))
-    const parts = new Set(fields.filter(({ message, parent }) => message !== parent).map(({ message }) => message))
-    return [firstMessage(file), ...file.messages.slice(1).filter((type) => !parts.has(type))]
-  })
+/** Returns the field's tag, or undefined if it is malformed, in which case no type can decode the payload. */
+function skipField(reader: BinaryReader): [number, WireType] | undefined {
+  try {
+    const [number, wireType] = reader.tag()
+    reader.skip(wireType, number, MAX_VALUE_DEPTH)
+    return [number, wireType]
+  } catch (error) {
+    // The library reports malformed data with plain errors.
+    if (error instanceof TypeError) throw error
+    return undefined
+  }
 }
 
 /** Returns no indexes if they are malformed. */

@@ -9,7 +9,7 @@ import { toBoolean, toBytes, toFloat, toInteger } from '../convert.ts'
 export type ScalarValue = number | bigint | boolean | string | Uint8Array
 
 export interface Scalar {
-  /** The keyword, which is also the name of the methods that read and write the type. */
+  /** The keyword in a .proto file. */
   readonly name: Lowercase<keyof typeof ScalarType>
   readonly wireType: WireType
   /** Types of one family can read each other's data. */
@@ -41,6 +41,13 @@ function toText(value: unknown): string | undefined {
   return typeof value === 'string' && !/\p{Cs}/u.test(value) ? value : undefined
 }
 
+/** Standard JSON also allows the URL-safe alphabet, and no padding. */
+function toPaddedBase64(value: unknown): string | undefined {
+  if (typeof value !== 'string') return undefined
+  const text = value.replaceAll('-', '+').replaceAll('_', '/')
+  return text.endsWith('=') ? text : text.padEnd(Math.ceil(text.length / 4) * 4, '=')
+}
+
 const { Varint, Bit32, Bit64, LengthDelimited } = WireType
 
 export const SCALARS: Readonly<Record<ScalarType, Scalar>> = {
@@ -63,7 +70,7 @@ export const SCALARS: Readonly<Record<ScalarType, Scalar>> = {
     family: 'bytes',
     wireType: LengthDelimited,
     zero: new Uint8Array(),
-    convert: toBytes
+    convert: (value) => toBytes(value) ?? toBytes(toPaddedBase64(value))
   }
 }
 

@@ -85,7 +85,32 @@ const jsonValue: Conversion = {
     if (typeof value === 'string') return { string_value: value }
     if (typeof value === 'boolean') return { bool_value: value }
     if (Array.isArray(value)) return { list_value: value }
-    return isObject(value) ? { struct_value: value } : { number_value: value }
+    if (isObject(value)) return { struct_value: value }
+    if (typeof value !== 'number') checkNotRounded(toDecimal(value))
+    return { number_value: value }
+  }
+}
+
+/** An integer with all its digits must be a double, or the way that one is printed. `1.1e300` is a rounded number. */
+function checkNotRounded(number: Decimal | undefined): void {
+  if (!number || number.scale < 0) return
+  const integer = number.toUnscaled(0)
+  const double = number.toNumber()
+  if (integer === undefined || !Number.isFinite(double)) return
+  if (integer === BigInt(double) || integer === toDecimal(double)?.toUnscaled(0)) return
+  throw new InvalidValueError(
+    `${number.text} would be rounded to ${double}, because a Struct or Value stores doubles; write it as a string`
+  )
+}
+
+const fieldMask: Conversion = {
+  signature: 'list string paths',
+  expected: 'paths such as "user.displayName,photo"',
+  isScalar: false,
+  toValue: (fields) => fields,
+  toFields(value) {
+    if (typeof value !== 'string' || value.includes('_')) return undefined
+    return { paths: value === '' ? [] : value.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`).split(',') }
   }
 }
 
@@ -105,6 +130,7 @@ const CONVERSIONS = new Map<string, Conversion>([
   ['google.protobuf.Timestamp', timestamp],
   ['google.protobuf.Duration', duration],
   ['confluent.type.Decimal', decimal],
+  ['google.protobuf.FieldMask', fieldMask],
   ['google.protobuf.Value', jsonValue],
   ['google.protobuf.Struct', wrapper('map Value', 'fields', 'an object', false)],
   ['google.protobuf.ListValue', wrapper('list Value', 'values', 'an array', false)],

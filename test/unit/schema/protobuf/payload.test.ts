@@ -2,11 +2,13 @@
 
 import assert from 'node:assert/strict'
 
+import { createRegistry, fromJson, type JsonValue, toBinary } from '@bufbuild/protobuf'
 import { BinaryWriter } from '@bufbuild/protobuf/wire'
+import { AnySchema, DurationSchema, ValueSchema } from '@bufbuild/protobuf/wkt'
 import * as fc from 'fast-check'
 
 import { InvalidValueError } from '../../../../src/schema/errors.ts'
-import { printJson, readJson } from '../../../../src/schema/json-text.ts'
+import { printJson, readInputJson, readJson } from '../../../../src/schema/json-text.ts'
 import type { ProtobufSchema } from '../../../../src/schema/protobuf/protobuf-format.ts'
 import { Decimal, Timestamp } from '../../../../src/schema/value.ts'
 import { fixtureDescriptor, fixtureText, parse, PROTO3, toBase64 } from './protobuf-fixture.ts'
@@ -101,7 +103,10 @@ describe('Protobuf payloads', () => {
       `${PROTO3} message A { int32 a = 1; } message B { int32 b = 1; C c = 2; } message C { bytes c = 2; }`
     )
     assertInvalid(() => decode(schema, '0801'), /fits both A and B, and it has no message indexes/)
-    assert.equal(decode(schema, '1200'), '{"b":0,"c":{"c":""}}')
+    assertInvalid(() => decode(schema, '1200'), /fits both B and C/)
+    assert.equal(decode(schema, '0801 1200'), '{"b":1,"c":{"c":""}}')
+    assert.equal(decode(schema, '1201ff'), '{"c":"/w=="}')
+    assertInvalid(() => decode(message('int32 a = 1; message N { int32 n = 1; }'), '0801'), /fits both M and M.N/)
     assert.deepEqual(schema.decode(Uint8Array.of(8, 1), undefined, 'B'), { b: 1 })
   })
 
@@ -110,11 +115,11 @@ describe('Protobuf payloads', () => {
     assert.deepEqual(schema.decode(schema.encode({ e: 'SECOND' })), { e: 'FIRST' })
   })
 
-  it('reads a payload without indexes only if it fits the first message', () => {
-    const schema = message('int32 a = 1; message B { message C { message D { bool d = 1; } } }')
-    assert.equal(decode(schema, ''), '{"a":0}')
+  it('reads a payload without indexes only if a message declares all of its fields', () => {
+    const schema = message('int32 a = 1; message B { message C { message D { bool d = 3; } } }')
+    assert.equal(decode(message('int32 a = 1;'), ''), '{"a":0}')
     assert.equal(decode(schema, '0805'), '{"a":5}')
-    assert.equal(decode(schema, '0800000000 0801'), '{"d":true}')
+    assert.equal(decode(schema, '0800000000 1801'), '{"d":true}')
     assert.equal(decode(schema, '00 0805 1001'), '{"a":5}')
     assertInvalid(() => decode(schema, '0805 1001'), /no message indexes/)
   })
@@ -149,6 +154,59 @@ describe('Protobuf payloads', () => {
     )
     assert.equal(toHex(schema.encode({ d: 1.5 })), '000a080a02009610031802')
     assertInvalid(() => schema.encode({ d: 1.555 }), /M.d: 1.555 does not fit the field's scale of 2/)
+  })
+
+  it('does not round an integer in a Struct', () => {
+    const schema = message('google.protobuf.Struct s = 1;')
+    const encode = (number: string): Uint8Array => schema.encode(readInputJson(`{"s":{"a":[${number}]}}`))
+    for (const number of ['1234567890123456789', '-9007199254740993', '9007199254740993.0', '9.007199254740993e15'])
+      assertInvalid(() => encode(number), /would be rounded.*string/)
+    for (const number of ['1152921504606846976', '1234567890123456800', '1e+300', '0.10000000000000001'])
+      assert.deepEqual(schema.decode(encode(number)), { s: { a: [Number(number)] } })
+  })
+
+  it('encodes standard JSON as the library does', () => {
+    const schema = message(`repeated google.protobuf.Any any = 1; google.protobuf.FieldMask mask = 2;
+      repeated bytes data = 3; optional google.protobuf.NullValue nothing = 4; int32 small_number = 5;
+      repeated google.protobuf.NullValue nulls = 6; google.protobuf.BytesValue wrapped = 7;`)
+    const type = schema.file.messages[0]!
+    const registry = createRegistry(type, AnySchema, DurationSchema, ValueSchema)
+    const any = (name: string, fields: object): JsonValue => ({ '@type': `type.googleapis.com/${name}`, ...fields })
+    const values: JsonValue[] = [
+      { any: [{}, any('M', { smallNumber: 1 }), any('google.protobuf.Duration', { value: '1.5s' })] },
+      { any: [any('google.protobuf.Any', { value: any('google.protobuf.Value', { value: null }) })] },
+      { mask: 'user.displayName,photo' },
+      { mask: '' },
+      { data: ['-_8', '-_8=', '+/8', 'AQ'], wrapped: '_w' },
+      { nothing: null, nulls: [null] },
+      { smallNumber: '1e2' }
+    ]
+    for (const value of values)
+      assert.equal(toHex(schema.encode(value)), `00${toHex(toBinary(type, fromJson(type, value, { registry })))}`)
+    const fields = { any: [{ type_url: 'a/B', value: Uint8Array.of(1) }], mask: { paths: ['aB'] }, data: [], nulls: [] }
+    assert.deepEqual(schema.decode(schema.encode(fields)), { ...fields, small_number: 0 })
+    assertInvalid(() => schema.encode({ any: [any('Nope', {})] }), /M.any\[0\]: .*no message "Nope"/)
+    assertInvalid(() => schema.encode({ any: [any('google.protobuf.Value', { value: 1, x: 1 })] }), /unknown field "x"/)
+    for (const text of ['A', 'AQ=', 'a b']) assertInvalid(() => schema.encode({ data: [text] }), /base64/)
+    assertInvalid(() => schema.encode({ smallNumber: '1e2' }, { fromText: true }), /expected int32/)
+  })
+
+  it('keeps the values that the library would merge, convert or drop', () => {
+    const schema = parse(`message M { optional int32 a_b = 1; optional int32 aB = 2; optional E e = 3;
+      optional int64 n = 4 [jstype = JS_STRING]; enum E { X = 1; } map<int32, bool> m = 5; }`)
+    assert.equal(decode(schema, '00 0801 1002 1807 2001'), '{"a_b":1,"aB":2,"e":7,"n":1,"m":{}}')
+    assert.equal(toHex(schema.encode({ m: new Map().set(2, true).set(1, true) })), '002a04080210012a0408011001')
+    assertInvalid(() => decode(schema, '00 2a0108 0801'), /M.m\[0\]: the data ends/)
+  })
+
+  it('finds the type of a payload without indexes in a long chain of types @slow', () => {
+    const types = Array.from({ length: 3000 }, (_, n) => `message T${n} { T${n + 1} next = ${n + 1}; }`)
+    assert.equal(decode(parse(`${PROTO3} ${types.join('')} message T3000 {}`), '0a00'), '{"next":{}}')
+  })
+
+  it('limits the unset oneofs that a small payload expands to', () => {
+    const oneofs = Array.from({ length: 500 }, (_, n) => `oneof o${n} { bool f${n} = ${n + 2}; }`)
+    assertInvalid(() => decode(message(`repeated M m = 1; ${oneofs.join('')}`), '0a00'.repeat(7000)), /declared fields/)
   })
 
   it('converts CSV cells', () => {
