@@ -43,7 +43,7 @@ const BUILTIN_IMPORTERS = {
   ],
   'net|tls': ['src/rpc/dial[.]ts$'],
   'https?': ['src/observe/(endpoint|console-connections)[.]ts$', 'src/registry/server/', 'src/console/gateway/'],
-  crypto: ['broker/schema/fingerprint[.]ts$', 'src/client/schema/import/inventory[.]ts$'],
+  crypto: ['broker/schema/(fingerprint|guids)[.]ts$', 'src/client/schema/import/inventory[.]ts$'],
   zlib: ['src/records/(compression|scratch/gzip)[.]ts$'],
   // Used to load large, rarely needed packages lazily.
   module: [
@@ -223,7 +223,7 @@ module.exports = {
       'broker/(coordinator|cluster)/',
       ports,
       keys,
-      'src/schema/(errors|parser/port)[.]ts$',
+      'src/schema/(contract|contract-types|errors|parser/port)[.]ts$',
       'src/(access|base|metadata|records|rpc)/'
     ),
     only('broker/group/', 'broker/coordinator/', ports, 'src/(access|base|kafka|records|metadata)/'),
@@ -259,7 +259,7 @@ module.exports = {
     ),
     only(
       'broker/',
-      'src/schema/(errors|parser/port)[.]ts$',
+      'src/schema/(contract|contract-types|errors|parser/port)[.]ts$',
       'src/registry/gateway/',
       consumer,
       'src/client/schema/(import/|(builtin-registry|external-registry|registry-types)[.]ts$)',

@@ -61,7 +61,7 @@ WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow test-sample release-check e2e lint verify fix proto proto-check proto-breaking demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
-	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas bench-grpc schema-verdicts
+	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas bench-grpc schema-verdicts schema-contracts
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -259,6 +259,10 @@ drill-upgrade: build
 # CASES="a.json b.json" and REGISTRY=URL (default: a temporary cluster).
 schema-verdicts: build
 	@node --enable-source-maps dist/test/tools/schema-verdicts/main.js $(if $(REGISTRY),--registry $(REGISTRY)) $(CASES)
+
+# Tests data contracts and GUIDs. With REGISTRY=URL, compares with that empty Confluent registry, and writes to it.
+schema-contracts: build
+	@WEIR_TEST_REGISTRY=$(REGISTRY) node_modules/.bin/mocha dist/test/system/registry/contracts.test.js
 
 # Fuzzes every listener of a cluster. Options: LISTENER=kafka,sasl and DURATION=seconds per listener (default 60).
 fuzz: build

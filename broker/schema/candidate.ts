@@ -3,12 +3,15 @@
 import { byText } from '../../src/base/compare.ts'
 import { throwIf } from '../../src/base/error-code.ts'
 import type { RegisterSchemaRequest } from '../../src/rpc/messages.ts'
+import type { SchemaContract } from '../../src/schema/contract-types.ts'
+import { checkRules, CONFIG_PARTS, isBlank } from '../../src/schema/contract.ts'
 import { InvalidSchemaError } from '../../src/schema/errors.ts'
 import { ParserLimitError } from '../../src/schema/parser/port.ts'
 import { SCHEMA_TYPES, type SchemaReference, type SchemaSource, type SchemaType } from '../../src/schema/types.ts'
+import { contractTest, givenContract, latestContract, mergedContract } from './contracts.ts'
 import { fingerprintOf, isVerbatim, VERBATIM, type PinnedReference } from './fingerprint.ts'
-import { pinReferences, resolveReferences } from './references.ts'
-import type { RegistryState } from './registry-state.ts'
+import { pinReferences, resolveReferences, storedSource } from './references.ts'
+import { isLive, type RegistryState } from './registry-state.ts'
 import { Rejection } from './rejection.ts'
 import type { RequestScope } from './request-scope.ts'
 import type { SchemaContent } from './schema-body.ts'
@@ -23,6 +26,9 @@ export interface Candidate extends SchemaContent {
   readonly defect: string | undefined
   readonly isNormalized: boolean
   readonly source: SchemaSource
+  /** What a new version would get, apart from its version property. */
+  readonly contract: SchemaContract
+  readonly givenContract: SchemaContract
 }
 
 interface CandidateOptions {
@@ -45,8 +51,15 @@ export async function parseCandidate(
   const type = schema.type === '' ? 'AVRO' : parseChoice('invalidSchema', 'schema type', SCHEMA_TYPES, schema.type)
   const given = pinReferences(scope, type, schema.references)
   checkSchemaSize(scope, schema.text, given)
+  const config = effectiveConfig(state, subject)
+  const own = givenContract(scope, schema)
+  if (!isImport) checkRules(own.ruleSet ?? {})
+  const contracts = {
+    givenContract: own,
+    contract: isImport ? own : mergedContract(config, own, latestContract(state, subject))
+  }
   // An imported id must keep its schema, whatever the configuration has become since the id was assigned.
-  const isNormalized = normalize || (!isImport && effectiveConfig(state, subject).normalize === true)
+  const isNormalized = normalize || (!isImport && config.normalize === true)
   const sorted = [...new Map(given.map((one) => [one.name, one])).values()].sort((a, b) => byText(a.name, b.name))
   const references = isNormalized ? sorted : given
   // The parser's messages can quote any schema that it receives.
@@ -56,6 +69,7 @@ export async function parseCandidate(
   const source = { schemaType: type, schema: schema.text, references: resolved }
   const exact = fingerprintOf(type, schema.text, given)
   const unparsed = {
+    ...contracts,
     type,
     text: schema.text,
     references: given,
@@ -86,12 +100,50 @@ export async function parseCandidate(
   const fingerprint = fingerprintOf(type, text, references)
   // Java's serializers send an Avro schema with the referenced types expanded.
   const equivalence = inlined === undefined ? fingerprintOf(type, normalized, sorted) : fingerprintOf(type, inlined, [])
-  return { type, text, references, fingerprint, equivalence, defect, isNormalized, source }
+  return { ...contracts, type, text, references, fingerprint, equivalence, defect, isNormalized, source }
 }
 
-/** Rejects a schema that old registries accepted, and that can therefore be imported and looked up, but not added. */
-export function checkDefect({ defect }: Candidate): void {
-  if (defect !== undefined) throw new Rejection('invalidSchema', defect)
+/** Rejects a schema that only old registries accepted, unless that would keep an imported subject from evolving. */
+export async function checkDefect(scope: RequestScope, subject: string, { defect }: Candidate): Promise<void> {
+  const { state } = scope
+  if (defect === undefined || effectiveConfig(state, subject).validateNewSchemas === false) return
+  const added = new Set(defect.split('\n'))
+  const latest = state.versionsOf(subject).findLast(isLive)
+  if (latest !== undefined && !isVerbatim(state.schemas.get(latest.id)!.body)) {
+    const previous = await scope.parser().parse(storedSource(scope, latest.id), scope.requester)
+    for (const old of previous.defect?.split('\n') ?? []) added.delete(old)
+  }
+  const [first] = added
+  if (first === undefined) return
+  throw new Rejection('invalidSchema', `${first}; to allow it, set validateNewSchemas to false`)
+}
+
+/** Like `findCandidate`, but the version must also have the given contract, or else the merged one. */
+export function findWithContract(
+  state: RegistryState,
+  versions: readonly VersionRecord[],
+  candidate: Candidate,
+  purpose: 'lookup' | 'register'
+): VersionRecord | undefined {
+  const subject = versions[0]?.subject
+  if (subject === undefined) return undefined
+  // A version from before the configuration must not let a producer evade its rules.
+  const mustMerge =
+    purpose === 'register' && Object.keys(effectiveConfig(state, subject)).some((name) => name in CONFIG_PARTS)
+  const contracts = mustMerge ? [candidate.contract] : [candidate.givenContract, candidate.contract]
+  // Release 0.4 stored an empty contract as none.
+  if (isBlank(candidate.contract) && isBlank(latestContract(state, subject))) contracts.push({})
+  for (const contract of contracts) {
+    const eligible = versions.filter(contractTest(state, contract))
+    const found = findCandidate(state, eligible, candidate, purpose === 'lookup' || isStructural(candidate))
+    if (found !== undefined) return found
+  }
+  return undefined
+}
+
+/** Like Confluent's registry, a registration compares Avro schemas by their structure even without normalization. */
+export function isStructural({ isNormalized, type }: Candidate): boolean {
+  return isNormalized || type === 'AVRO'
 }
 
 /** Returns the last of `versions` that has the same schema or, if `allowsEquivalent`, another spelling of it. */

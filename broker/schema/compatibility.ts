@@ -1,8 +1,11 @@
 // Applies a subject's compatibility level to a new schema.
 
+import { yieldToEventLoop } from '../../src/base/async.ts'
 import type { CheckSchemaRequest, CheckSchemaResponse } from '../../src/rpc/messages.ts'
 import { checkDefect, findCandidate, parseCandidate, type Candidate } from './candidate.ts'
+import { storedContract } from './contracts.ts'
 import { isVerbatim } from './fingerprint.ts'
+import { SLICE_BYTES } from './guids.ts'
 import { checkLive, storedSource } from './references.ts'
 import { isLive } from './registry-state.ts'
 import { Rejection, versionText } from './rejection.ts'
@@ -20,11 +23,31 @@ export async function checkSchema(scope: RequestScope, request: CheckSchemaReque
   if (version > 0 && versions.length === 0) throw new Rejection('versionNotFound', `${versionText(request)} not found`)
   const candidate = await parseCandidate(scope, request)
   if (findCandidate(state, live, candidate, false) === undefined) {
-    checkDefect(candidate)
+    await checkDefect(scope, subject, candidate)
     checkLive(state, candidate.references)
   }
   const messages = await findIncompatibilities(scope, candidate, versions, effectiveConfig(state, subject))
   return { error: null, compatible: messages.length === 0, messages }
+}
+
+/** Returns the versions that agree with the candidate in a metadata property, or in lacking it. */
+async function selectGroup(
+  { state, timers }: RequestScope,
+  versions: readonly VersionRecord[],
+  { contract }: Candidate,
+  property: string
+): Promise<readonly VersionRecord[]> {
+  const wanted = contract.metadata?.properties?.[property]
+  const group: VersionRecord[] = []
+  let bytes = 0
+  for (const one of versions) {
+    if (storedContract(state, one.id).metadata?.properties?.[property] === wanted) group.push(one)
+    bytes += state.schemas.get(one.id)!.contract?.textBytes ?? 0
+    if (bytes < SLICE_BYTES) continue
+    bytes = 0
+    await yieldToEventLoop(timers)
+  }
+  return group
 }
 
 /** Explains the newest of `versions` that the candidate conflicts with. */
@@ -32,7 +55,7 @@ export async function findIncompatibilities(
   scope: RequestScope,
   candidate: Candidate,
   versions: readonly VersionRecord[],
-  { compatibility: level, compatibilityPolicy }: EffectiveConfig
+  { compatibility: level, compatibilityGroup, compatibilityPolicy }: EffectiveConfig
 ): Promise<readonly string[]> {
   const { access, principal, state } = scope
   if (level === 'NONE') return []
@@ -40,7 +63,8 @@ export async function findIncompatibilities(
     (direction) => level.startsWith('FULL') || level.startsWith(direction.toUpperCase())
   )
   const isLenient = compatibilityPolicy === 'LENIENT'
-  for (const old of level.endsWith('_TRANSITIVE') ? versions.toReversed() : versions.slice(-1)) {
+  const peers = compatibilityGroup ? await selectGroup(scope, versions, candidate, compatibilityGroup) : versions
+  for (const old of level.endsWith('_TRANSITIVE') ? peers.toReversed() : peers.slice(-1)) {
     // A check has no lock, so that readers cannot delay writers. The version may have been deleted in the meantime.
     if (state.version(old)?.id !== old.id) continue
     if (findCandidate(state, [old], candidate, false) !== undefined) continue

@@ -78,7 +78,12 @@ function removalRecords(state: RegistryState, versions: readonly VersionRecord[]
     for (const { version } of uses) records.push({ kind: 'removeVersion', subject, version })
     const schema = state.schemas.get(id)!
     if (uses.length === state.usesOf(id).size)
-      records.push({ ...schema, references: [], body: schema.body.withoutText() })
+      records.push({
+        ...schema,
+        references: [],
+        body: schema.body.withoutText(),
+        contract: schema.contract?.withoutText()
+      })
   }
   if (versions.length < state.versionsOf(subject).length) return records
   return [...records, ...configRemoval(state, subject), ...modeRemoval(state, subject)]

@@ -14,8 +14,9 @@ import type {
   SchemaVersion
 } from '../../src/rpc/messages.ts'
 import { quote } from '../../src/schema/errors.ts'
+import { hasContracts } from './contracts.ts'
 import { describeVersion, requireSubject, requireUses, requireVersion, storedDefinition } from './lookups.ts'
-import { isLive, schemaBytes } from './registry-state.ts'
+import { isLive, storedBytes } from './registry-state.ts'
 import type { RequestScope } from './request-scope.ts'
 
 const PAGE_ITEMS = 1_000
@@ -27,14 +28,15 @@ const SLICE_SUBJECTS = 1_000
 export async function listSubjects(scope: RequestScope, request: ListSubjectsRequest): Promise<ListSubjectsResponse> {
   const { access, principal, state } = scope
   const subjects: string[] = []
+  const page = { error: null, subjects, hasContracts: hasContracts(scope) }
   for await (const subject of scanSubjects(scope, request.prefix, request.pageToken)) {
     const versions = state.versionsOf(subject)
     if (versions.length === 0 || !isSelected(request, !versions.some(isLive))) continue
     if (!access.isAuthorized(principal, 'describeSubject', subject)) continue
-    if (subjects.length === PAGE_ITEMS) return { error: null, subjects, nextPageToken: subject }
+    if (subjects.length === PAGE_ITEMS) return { ...page, nextPageToken: subject }
     subjects.push(subject)
   }
-  return { error: null, subjects, nextPageToken: '' }
+  return { ...page, nextPageToken: '' }
 }
 
 export async function listVersions(
@@ -60,10 +62,13 @@ export async function listVersions(
       if (versions.length === PAGE_ITEMS || bytes >= PAGE_BYTES) {
         return { error: null, versions, nextPageToken: `${one.version} ${subject}` }
       }
-      const { body, references, type } = state.schemas.get(one.id)!
-      if (withSchemas) bytes += schemaBytes(body.textBytes, references)
+      const schema = state.schemas.get(one.id)!
+      if (withSchemas) bytes += storedBytes(schema)
       versions.push(
-        describeVersion(one, withSchemas ? storedDefinition(scope, one.id) : { type, text: '', references: [] })
+        describeVersion(
+          one,
+          withSchemas ? storedDefinition(scope, one.id) : { type: schema.type, text: '', references: [] }
+        )
       )
     }
   }

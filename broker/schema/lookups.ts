@@ -10,9 +10,12 @@ import type {
   SchemaVersion,
   SchemaVersionResponse
 } from '../../src/rpc/messages.ts'
+import type { SchemaContract } from '../../src/schema/contract-types.ts'
 import { quote } from '../../src/schema/errors.ts'
-import { findCandidate, parseCandidate } from './candidate.ts'
+import { findWithContract, parseCandidate } from './candidate.ts'
+import { checkSeesRules, printContract, storedContract } from './contracts.ts'
 import { isVerbatim } from './fingerprint.ts'
+import { guidsOf, idsWithGuid, indexGuids } from './guids.ts'
 import { storedSource } from './references.ts'
 import { isLive, type RegistryState } from './registry-state.ts'
 import { Rejection, subjectNotFound, versionText } from './rejection.ts'
@@ -20,9 +23,21 @@ import type { RequestScope } from './request-scope.ts'
 import type { VersionRecord } from './schema-records.ts'
 import { checkVersion, LATEST } from './validation.ts'
 
-export async function getSchema(scope: RequestScope, { id, ...format }: GetSchemaRequest): Promise<GetSchemaResponse> {
+export async function getSchema(scope: RequestScope, request: GetSchemaRequest): Promise<GetSchemaResponse> {
+  const { guid } = request
+  if (guid !== undefined) await indexGuids(scope)
+  const id = guid === undefined ? request.id : requireGuid(scope, guid)
   authorizeId(scope, id)
-  return { error: null, schema: await formatDefinition(scope, id, format) }
+  return { error: null, schema: await formatDefinition(scope, id, request) }
+}
+
+function requireGuid(scope: RequestScope, guid: string): number {
+  const { schemas } = scope.state
+  const ids = idsWithGuid(scope.state, guid.toLowerCase())
+  if (ids.length === 0) throw new Rejection('schemaNotFound', `schema ${quote(guid)} not found`)
+  // An import can give one schema several ids.
+  const { equivalence } = schemas.get(ids[0]!)!.body
+  return ids.find((id) => schemas.get(id)!.body.equivalence === equivalence && canRead(scope, id)) ?? ids[0]!
 }
 
 export async function getVersion(
@@ -30,6 +45,8 @@ export async function getVersion(
   request: GetSchemaVersionRequest
 ): Promise<SchemaVersionResponse> {
   const found = requireVersion(scope.state, request, request.deleted)
+  // Consumers resolve references with `deleted`.
+  if (!request.deleted) checkSeesRules(request, () => storedContract(scope.state, found.id))
   return { error: null, version: describeVersion(found, await formatDefinition(scope, found.id, request)) }
 }
 
@@ -39,8 +56,9 @@ export async function lookupSchema(scope: RequestScope, request: LookupSchemaReq
   requireSubject(state, subject, deleted)
   const candidate = await parseCandidate(scope, request, { deleted })
   const versions = state.versionsOf(subject)
-  const found = findCandidate(state, deleted ? versions : versions.filter(isLive), candidate, true)
+  const found = findWithContract(state, deleted ? versions : versions.filter(isLive), candidate, 'lookup')
   if (found === undefined) throw new Rejection('schemaNotFound', `schema not found in subject ${quote(subject)}`)
+  checkSeesRules(request, () => storedContract(state, found.id))
   return { error: null, version: describeVersion(found, await formatDefinition(scope, found.id, request)) }
 }
 
@@ -71,20 +89,30 @@ export function requireUses(state: RegistryState, id: number): ReadonlySet<Versi
   throw new Rejection('schemaNotFound', `schema ${id} not found${reason}`)
 }
 
+function canRead({ access, principal, state }: RequestScope, id: number): boolean {
+  for (const { subject } of state.usesOf(id)) if (access.isAuthorized(principal, 'readSubject', subject)) return true
+  return false
+}
+
 /** Requires READ on any subject that has the id. Only the audit log names a subject. */
-function authorizeId({ access, principal, state }: RequestScope, id: number): void {
-  const uses = requireUses(state, id)
-  for (const { subject } of uses) if (access.isAuthorized(principal, 'readSubject', subject)) return
-  const [first] = uses
+function authorizeId(scope: RequestScope, id: number): void {
+  const { access, principal, state } = scope
+  if (canRead(scope, id)) return
+  const [first] = requireUses(state, id)
   throw new WeirError({
     ...access.authorize(principal, 'readSubject', first!.subject)!,
     message: `user ${quote(principal.name)} is not authorized to READ any subject that has schema ${id}`
   })
 }
 
-export function storedDefinition({ lease, state }: RequestScope, id: number): SchemaDefinition {
-  const { body, references, type } = state.schemas.get(id)!
-  return { type, text: lease.textOf(body), references }
+export function storedDefinition(scope: RequestScope, id: number): SchemaDefinition {
+  return { ...withoutText(scope, id), text: scope.lease.textOf(scope.state.schemas.get(id)!.body) }
+}
+
+function withoutText({ lease, state }: RequestScope, id: number): Omit<SchemaDefinition, 'text'> {
+  const { contract, references, type } = state.schemas.get(id)!
+  const parts = contract && printContract(JSON.parse(lease.textOf(contract)) as SchemaContract)
+  return { type, references, guid: guidsOf(state, id)[0]!, ...parts }
 }
 
 async function formatDefinition(
@@ -100,7 +128,7 @@ async function formatDefinition(
     // A resolved schema contains its references, and the parser's error for a verbatim one can quote them.
     if (isResolved || isVerbatim(body)) throwIf(access.authorize(principal, 'readSubject', subject))
   })
-  return { type, text: await scope.parser().serialize(source, requester), references }
+  return { ...withoutText(scope, id), text: await scope.parser().serialize(source, requester) }
 }
 
 export function describeVersion(

@@ -5,7 +5,7 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { throwIf } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { Method } from '../../src/ports.ts'
-import type { SchemaDefinition, SchemaRejection, SchemaVersion } from '../../src/rpc/messages.ts'
+import type { SchemaConfig, SchemaDefinition, SchemaRejection, SchemaVersion } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { checkSchema } from './compatibility.ts'
 import { deleteSubject, deleteVersion } from './deletion.ts'
@@ -21,6 +21,9 @@ import { checkSubject } from './validation.ts'
 export interface RegistryRequest {
   readonly subject?: string | undefined
   readonly id?: number | undefined
+  readonly guid?: string | undefined
+  readonly withRules?: boolean | undefined
+  readonly config?: SchemaConfig | null
   readonly schema?: SchemaDefinition | null
   readonly requestId?: string | undefined
 }

@@ -5,30 +5,54 @@
 
 import { throwIf, weirError } from '../../src/base/error-code.ts'
 import type { RegisterSchemaRequest, SchemaVersionResponse } from '../../src/rpc/messages.ts'
+import { isBlank } from '../../src/schema/contract.ts'
 import { InvalidSchemaError, quote } from '../../src/schema/errors.ts'
-import { checkDefect, findCandidate, parseCandidate, type Candidate } from './candidate.ts'
+import {
+  checkDefect,
+  findCandidate,
+  findWithContract,
+  isStructural,
+  parseCandidate,
+  type Candidate
+} from './candidate.ts'
 import { findIncompatibilities } from './compatibility.ts'
+import {
+  checkPartSize,
+  checkSeesRules,
+  contractContent,
+  hasContracts,
+  latestContract,
+  printContract,
+  storedContract,
+  versionProperty,
+  withVersion
+} from './contracts.ts'
+import { deriveGuid, guidsOf, idsWithGuid, indexGuids, isGuid } from './guids.ts'
 import { assignId } from './id-assignment.ts'
 import { describeVersion, requireSubject, storedDefinition } from './lookups.ts'
 import { checkLive, checkPinned } from './references.ts'
-import { entryBytes, ID_BYTES, isLive, schemaBytes } from './registry-state.ts'
+import { entryBytes, ID_BYTES, isLive, storedBytes } from './registry-state.ts'
 import { Rejection, versionText } from './rejection.ts'
 import type { RequestScope } from './request-scope.ts'
-import { SchemaBody } from './schema-body.ts'
-import { GLOBAL, type RegistryRecord, type VersionRecord } from './schema-records.ts'
+import { SchemaBody, type SchemaContent } from './schema-body.ts'
+import { GLOBAL, type RegistryConfig, type RegistryRecord, type VersionRecord } from './schema-records.ts'
 import { checkWritable, effectiveConfig, effectiveMode, isFromMirror } from './settings.ts'
 import { checkCapacity, checkMemory, checkSchemaSize, checkVersion, INT32_MAX, LATEST } from './validation.ts'
 
 /** Bounds the work of one request, which may scan or delete all versions of its subject. */
 const SUBJECT_VERSIONS_MAX = 10_000
+const ID_GUIDS_MAX = 8
 
 export async function registerSchema(
   scope: RequestScope,
   request: RegisterSchemaRequest
 ): Promise<SchemaVersionResponse> {
+  const globalConfig = scope.state.configs.get(GLOBAL)
   const { candidate, id, response } = await findRegistered(scope, request)
   if (response !== undefined) return response
-  return id === undefined ? addVersion(scope, request, candidate) : importVersion(scope, request, candidate, id)
+  if (id === undefined) return addVersion(scope, request, candidate, globalConfig)
+  if (request.guid !== undefined) await indexGuids(scope)
+  return importVersion(scope, request, candidate, id)
 }
 
 /** Handles the registration of a user who has only READ. Serializers register every schema and import that they use. */
@@ -57,21 +81,58 @@ async function findRegistered(
   // Confluent's clients send -1 for "no id".
   const id = (request.id ?? -1) < 0 ? undefined : request.id
   if (version !== 0) checkVersion(version)
-  const candidate = await parseCandidate(scope, request, { id, verbatim: request.verbatim })
+  const candidate = await parseCandidate(scope, id === undefined ? withText(scope, request) : request, {
+    id,
+    verbatim: request.verbatim
+  })
   const live = state.versionsOf(subject).filter(isLive)
   const eligible = (version === LATEST ? live.slice(-1) : live).filter(
     (one) => (id === undefined || one.id === id) && (version <= 0 || one.version === version)
   )
-  // Like Confluent's registry, compare Avro schemas by their structure even without normalization.
-  const existing = findCandidate(state, eligible, candidate, candidate.isNormalized || candidate.type === 'AVRO')
+  const existing =
+    id === undefined
+      ? findWithContract(state, eligible, candidate, 'register')
+      : findCandidate(
+          state,
+          isComplete(scope, request, candidate, id) ? eligible : [],
+          candidate,
+          isStructural(candidate)
+        )
+  checkSeesRules(request, () => (existing === undefined ? candidate.contract : storedContract(state, existing.id)))
   const response = existing && { error: null, version: describeVersion(existing, storedDefinition(scope, existing.id)) }
   return { candidate, id, response }
 }
 
+/** A request with a contract but no text changes the contract of the latest schema. */
+function withText(scope: RequestScope, request: RegisterSchemaRequest): RegisterSchemaRequest {
+  const { schema, subject } = request
+  if (schema?.text !== '' || !(schema.metadata || schema.ruleSet)) return request
+  throwIf(scope.access.authorize(scope.principal, 'readSubject', subject))
+  const latest = scope.state.versionsOf(subject).findLast(isLive)
+  if (latest === undefined) return request
+  const { references, text, type } = storedDefinition(scope, latest.id)
+  return { ...request, schema: { ...schema, references, text, type } }
+}
+
+/** True if the id already has the contract and the GUID of an import. */
+function isComplete(scope: RequestScope, request: RegisterSchemaRequest, { contract }: Candidate, id: number): boolean {
+  const guid = importedGuid(scope, request)
+  if (guid !== undefined && guid !== guidsOf(scope.state, id)[0]) return false
+  return scope.state.schemas.get(id)?.contract?.fingerprint === contractContent(contract)?.fingerprint
+}
+
+function importedGuid(scope: RequestScope, request: RegisterSchemaRequest): string | undefined {
+  const guid = hasContracts(scope) ? request.guid?.toLowerCase() : undefined
+  if (guid === undefined || isGuid(guid)) return guid
+  throw new Rejection('invalidSchema', `invalid GUID ${quote(guid)}: expected a UUID`)
+}
+
+/** `globalConfig` is the one with which the candidate was parsed. */
 async function addVersion(
   scope: RequestScope,
   request: RegisterSchemaRequest,
-  candidate: Candidate
+  candidate: Candidate,
+  globalConfig: RegistryConfig | undefined
 ): Promise<SchemaVersionResponse> {
   const { state } = scope
   const { subject } = request
@@ -87,9 +148,9 @@ async function addVersion(
     checkLive(state, candidate.references)
   }
   checkPreconditions()
-  checkDefect(candidate)
+  await checkDefect(scope, subject, candidate)
   const versions = state.versionsOf(subject)
-  const [globalConfig, config] = [state.configs.get(GLOBAL), effectiveConfig(state, subject)]
+  const config = effectiveConfig(state, subject)
   const messages = await findIncompatibilities(scope, candidate, versions.filter(isLive), config)
   if (messages.length > 0) {
     throw new Rejection(
@@ -105,13 +166,21 @@ async function addVersion(
   if (request.version > 0 && request.version !== version) {
     throw new Rejection('invalidSchema', `cannot register ${versionText(request)}: the next version is ${version}`)
   }
-  const [knownId] = state.idsOf(candidate.fingerprint)
+  const ownMetadata = candidate.givenContract.metadata ?? latestContract(state, subject).metadata
+  const isNumbered =
+    (versionProperty(candidate.contract.metadata) ?? versionProperty(ownMetadata)) !== undefined ||
+    (request.version !== 0 && !isBlank(candidate.contract))
+  const contract = withVersion(candidate.contract, isNumbered ? version : undefined)
+  const digest = contractContent(contract)?.fingerprint
+  const knownId = state
+    .idsOf(candidate.fingerprint)
+    .find((one) => state.schemas.get(one)!.contract?.fingerprint === digest)
   const { id, records } =
     knownId === undefined ? assignId(state, scope.image(), scope.clock.wallMs()) : { id: knownId, records: [] }
   // The new version replaces a soft-deleted one of the same schema.
   const replaced = versions.findLast((old) => old.deleted && old.id === id && state.referrersOf(old).length === 0)
   const removal = replaced === undefined ? [] : [{ kind: 'removeVersion', subject, version: replaced.version } as const]
-  return writeVersion(scope, { subject, version, id }, candidate, [...records, ...removal])
+  return writeVersion(scope, { subject, version, id }, { ...candidate, contract }, [...records, ...removal])
 }
 
 function importVersion(
@@ -129,7 +198,11 @@ function importVersion(
     throw new Rejection('notPermitted', `cannot choose the id ${id}: subject ${quote(subject)} is not in IMPORT mode`)
   }
   checkPinned(state, candidate.references)
-  if ((state.schemas.get(id)?.body ?? candidate).fingerprint !== candidate.fingerprint) {
+  const stored = state.schemas.get(id)
+  // An id may gain a contract, because release 0.4 imported schemas without theirs.
+  const hasOtherContract =
+    stored?.contract !== undefined && stored.contract.fingerprint !== contractContent(candidate.contract)?.fingerprint
+  if ((stored?.body ?? candidate).fingerprint !== candidate.fingerprint || hasOtherContract) {
     throw new Rejection('notPermitted', `id ${id} was given to a different schema, and ids are never reused`)
   }
   const version = request.version > 0 ? request.version : nextVersion(scope, subject)
@@ -140,7 +213,12 @@ function importVersion(
       `${versionText(taken)} already has the id ${taken.id}; delete it permanently first`
     )
   }
-  return writeVersion(scope, { subject, version, id }, candidate, [])
+  const guid = importedGuid(scope, request)
+  for (const other of guid === undefined ? [] : idsWithGuid(state, guid)) {
+    if (other !== id && state.schemas.get(other)!.body.equivalence !== candidate.equivalence)
+      throw new Rejection('notPermitted', `GUID ${guid} belongs to a different schema, with the id ${other}`)
+  }
+  return writeVersion(scope, { subject, version, id }, candidate, [], guid)
 }
 
 function isImporting(scope: RequestScope, subject: string): boolean {
@@ -153,11 +231,16 @@ function nextVersion({ state }: RequestScope, subject: string): number {
   throw new Rejection('invalidVersion', `subject ${quote(subject)} has reached the highest version, ${INT32_MAX}`)
 }
 
+function sizeOf({ text }: SchemaContent): { readonly textBytes: number } {
+  return { textBytes: Buffer.byteLength(text) }
+}
+
 function writeVersion(
   scope: RequestScope,
   target: Pick<VersionRecord, 'subject' | 'version' | 'id'>,
   candidate: Candidate,
-  others: readonly RegistryRecord[]
+  others: readonly RegistryRecord[],
+  givenGuid?: string
 ): SchemaVersionResponse {
   const { clock, state } = scope
   const { id, subject } = target
@@ -176,16 +259,31 @@ function writeVersion(
     }
   }
   if (!state.schemas.has(id)) checkCapacity(scope, 'schema.registry.max.versions', state.schemas.size + 1, 'ids', 2)
-  if (!state.hasText(id)) {
+  const stored = state.schemas.get(id)
+  const contract = contractContent(candidate.contract)
+  const parts = printContract(candidate.contract)
+  const isSameContract = stored?.contract?.fingerprint === contract?.fingerprint
+  const derived = deriveGuid(text, references, candidate.contract)
+  const former = stored?.guids ?? guidsOf(state, id)
+  const guid = givenGuid ?? (isSameContract ? former[0] : undefined) ?? derived
+  if (!state.hasText(id) || !isSameContract || guid !== former[0]) {
     // The stored text can be longer than the given one, and clients must be able to send it back.
     checkSchemaSize(scope, text, references)
-    addedBytes += schemaBytes(Buffer.byteLength(text), references)
-  }
-  checkMemory(scope, addedBytes)
-  if (!state.hasText(id)) records.push({ kind: 'schema', id, type, references, body: SchemaBody.of(candidate) })
+    for (const [name, part] of Object.entries(parts)) checkPartSize(name, part)
+    // Records may carry any GUID that the id was served with.
+    const all = [...new Set([guid, ...former])]
+    if (all.length > ID_GUIDS_MAX)
+      throw new Rejection('notPermitted', `id ${id} has reached the limit of ${ID_GUIDS_MAX} GUIDs`)
+    const guids = all.some((one) => one !== derived) ? all : undefined
+    const sizes = { body: sizeOf(candidate), contract: contract && sizeOf(contract), guids, references }
+    // A body takes its place in a slab at once, so it is created only after this check.
+    checkMemory(scope, addedBytes + storedBytes(sizes) - (stored === undefined ? 0 : storedBytes(stored)))
+    const bodies = { body: SchemaBody.of(candidate), contract: contract && SchemaBody.of(contract) }
+    records.push({ kind: 'schema', id, type, references, guids, ...bodies })
+  } else checkMemory(scope, addedBytes)
   const record: VersionRecord = { kind: 'version', ...target, deleted: false, registeredMs: Math.floor(clock.wallMs()) }
   return scope.write([...records, record], {
     error: null,
-    version: describeVersion(record, { type, text, references })
+    version: describeVersion(record, { type, text, references, guid, ...parts })
   })
 }

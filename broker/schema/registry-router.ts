@@ -67,7 +67,8 @@ export class RegistryRouter {
     const request =
       operation.kind === 'delete' ? this.#withRequestId(given as RegistryRequest) : (given as RegistryRequest)
     const caller = { forwarded, principal, signal, timeoutMs: Math.min(timeoutMs, TIMEOUT_MAX_MS) }
-    const release = this.#reserve(request.schema?.text.length ?? 0)
+    const { metadata = '', ruleSet = '', text = '' } = request.schema ?? {}
+    const release = this.#reserve(text.length + metadata.length + ruleSet.length)
     const current = () => operationFor(this.#deps.access, principal, method.path, request)
     try {
       // The broker that forwarded a request is responsible for retrying it.

@@ -16,11 +16,13 @@ import { getOrCreate } from '../../src/base/maps.ts'
 import { principalText } from '../../src/base/principal.ts'
 import { INTERNAL_ERROR } from '../../src/error-boundary.ts'
 import { SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { CONFIG_PARTS } from '../../src/schema/contract.ts'
 import { InvalidSchemaError } from '../../src/schema/errors.ts'
 import { ParserUnavailableError } from '../../src/schema/parser/port.ts'
 import type { RoutedCaller } from '../cluster/coordinator-routing.ts'
 import type { Shard, ShardContext, ShardWrite } from '../coordinator/shard.ts'
 import { digestOf } from './fingerprint.ts'
+import { idsWithGuid } from './guids.ts'
 import { admit, rejectionResponse, type Operation, type RegistryRequest, type RegistryResponse } from './operations.ts'
 import { RegistryState } from './registry-state.ts'
 import { Rejection } from './rejection.ts'
@@ -220,7 +222,10 @@ export class RegistryShard implements Shard<RegistryRecord> {
   ): Promise<void> {
     // A committed id never changes its meaning, so consumers get it even while writes cannot be replicated.
     const isImmutable = operation.kind === 'readId' && error === null
-    if (isImmutable && this.#isLoadedLogCommitted && !this.#uncommittedIds.has(request.id!)) return
+    if (isImmutable && this.#isLoadedLogCommitted) {
+      const ids = request.guid === undefined ? [request.id!] : idsWithGuid(this.state, request.guid.toLowerCase())
+      if (ids.length > 0 && !ids.some((id) => this.#uncommittedIds.has(id))) return
+    }
     const replayed = this.#replayed
     // Followers do not replicate from a former leader, so a committed write needs no proof of leadership.
     const barrier = isImmutable || writes.length > 0 ? this.#log.awaitReplication() : this.#log.readBarrier()
@@ -232,7 +237,10 @@ export class RegistryShard implements Shard<RegistryRecord> {
 
   #audit({ caller, operation, request }: RegistryCall, result: Result<RegistryResponse>): void {
     if (operation.kind !== 'put' && operation.kind !== 'delete') return
-    const { requestId: _requestId, schema: _schema, subject, ...fields } = request
+    const { requestId: _requestId, schema: _schema, subject, withRules: _withRules, ...fields } = request
+    // Metadata and the parameters of rules can hold secrets.
+    for (const name of Object.keys(fields.config ?? {}))
+      if (name in CONFIG_PARTS) fields.config = { ...fields.config, [name]: '[hidden]' }
     const { error, version } = result.ok ? result.value : { error: null, version: null }
     const rejection: Fault | undefined = error === null ? undefined : fault('INVALID_REQUEST', error.message)
     this.#deps.access.audit(caller.principal, {

@@ -2,8 +2,9 @@
 // so a compacted log yields the same state.
 
 import { getOrCreate } from '../../src/base/maps.ts'
+import { CONTRACT_CONFIG_FIELDS } from '../../src/schema/contract.ts'
 import type { RegistryMode, SchemaReference } from '../../src/schema/types.ts'
-import { hashCodeOf, type SchemaBody } from './schema-body.ts'
+import { hashCodeOf } from './schema-body.ts'
 import type {
   GapsRecord,
   ReceiptRecord,
@@ -18,6 +19,7 @@ const RECEIPT_SLOTS = 1_024
 const REFERENCE_BYTES = 128
 /** The approximate memory of an id, which is kept forever. */
 export const ID_BYTES = 300
+const GUID_BYTES = 100
 /** Slabs are repacked whenever this much text has been deleted. */
 export const REPACK_BYTES = 4 * 1024 * 1024
 
@@ -33,6 +35,9 @@ export class RegistryState {
   /** The approximate memory of all ids, schemas, versions, configurations and modes. */
   bytes = 0
   nextReceiptSlot = 0
+  /** The index of `indexGuids`, and the ids that it lacks. */
+  readonly idsByGuidCode = new MultiMap<number, number>()
+  unindexedIds: Set<number> | undefined
   #releasedBytes = 0
   /** The versions of each subject in ascending order. */
   readonly #subjects = new Map<string, VersionRecord[]>()
@@ -108,6 +113,7 @@ export class RegistryState {
         this.#putVersion(record, undefined)
         break
       case 'config':
+        this.bytes += configBytes(record.config) - configBytes(this.configs.get(record.subject))
         this.#putSetting(this.configs, record.subject, record.config)
         break
       case 'mode':
@@ -139,27 +145,31 @@ export class RegistryState {
     this.bytes += entryBytes(subject)
   }
 
-  #release(body: SchemaBody): void {
-    this.#releasedBytes += body.release()
+  #release({ body, contract }: SchemaRecord): void {
+    this.#releasedBytes += body.release() + (contract?.release() ?? 0)
     if (this.#releasedBytes < REPACK_BYTES) return
     this.#releasedBytes = 0
-    for (const schema of this.schemas.values()) schema.body.repack()
+    for (const schema of this.schemas.values()) {
+      schema.body.repack()
+      schema.contract?.repack()
+    }
   }
 
   #putSchema(schema: SchemaRecord): void {
     const { id } = schema
     const previous = this.schemas.get(id)
     if (previous !== undefined) {
-      this.bytes -= schemaBytes(previous.body.textBytes, previous.references)
+      this.bytes -= storedBytes(previous)
       this.#idsByHashCode.delete(previous.body.hashCode, id)
       for (const reference of previous.references) this.#referrers.delete(keyOf(reference), id)
     }
     this.schemas.set(id, schema)
     if (previous === undefined) this.bytes += ID_BYTES
-    else this.#release(previous.body)
+    else this.#release(previous)
+    this.bytes += storedBytes(schema)
     this.highestId = Math.max(this.highestId, id)
     if (schema.body.textBytes === 0) return
-    this.bytes += schemaBytes(schema.body.textBytes, schema.references)
+    this.unindexedIds?.add(id)
     this.#idsByHashCode.add(schema.body.hashCode, id)
     for (const reference of schema.references) this.#referrers.add(keyOf(reference), id)
   }
@@ -208,6 +218,24 @@ export function schemaBytes(textBytes: number, references: readonly SchemaRefere
     (sum, { name, subject }) => sum + Buffer.byteLength(name + subject) + REFERENCE_BYTES,
     textBytes
   )
+}
+
+interface Sized {
+  readonly textBytes: number
+}
+
+/** Returns the approximate memory of a schema, besides `ID_BYTES`. */
+export function storedBytes(
+  schema: Pick<SchemaRecord, 'guids' | 'references'> & { readonly body: Sized; readonly contract?: Sized | undefined }
+): number {
+  const { body, contract, guids, references } = schema
+  const contractBytes = contract === undefined ? 0 : ID_BYTES + contract.textBytes
+  return schemaBytes(body.textBytes, references) + contractBytes + GUID_BYTES * (guids?.length ?? 0)
+}
+
+/** Returns the approximate memory of a configuration, besides `entryBytes`. */
+export function configBytes(config: RegistryConfig | undefined): number {
+  return CONTRACT_CONFIG_FIELDS.reduce((sum, field) => sum + 2 * String(config?.[field] ?? '').length, 0)
 }
 
 function keyOf({ subject, version }: VersionKey): string {

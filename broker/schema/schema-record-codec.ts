@@ -5,6 +5,7 @@
 import { assert } from '../../src/base/assert.ts'
 import { bufferOf, ByteReader, ByteWriter } from '../../src/base/bytes.ts'
 import { ok } from '../../src/base/error-code.ts'
+import { CONTRACT_CONFIG_FIELDS, pickFields } from '../../src/schema/contract.ts'
 import type { SchemaReference } from '../../src/schema/types.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
 import { DIGEST_BYTES } from './fingerprint.ts'
@@ -12,6 +13,8 @@ import { BODY_HEADER_BYTES, SchemaBody } from './schema-body.ts'
 import type { RegistryConfig, RegistryRecord, SchemaRecord } from './schema-records.ts'
 
 const FORMAT = 0
+/** Inserts the fields of `SCHEMA_CONTRACT_LEVEL` before the others. Only the records that have any use it. */
+const CONTRACT_FORMAT = 1
 const KEY = { schema: 1, version: 2, removeVersion: 2, config: 3, mode: 4, gaps: 5, receipt: 6 } as const
 
 // A choice is stored as its position in one of these lists, so they may only grow at the end.
@@ -42,7 +45,7 @@ function encode(record: RegistryRecord): { key: Uint8Array; value: Uint8Array | 
   key.int8(KEY[record.kind])
   if ('subject' in record) key.string(record.subject)
   if ('version' in record) key.int32(record.version)
-  value.int8(FORMAT)
+  writeHeader(value, record)
   switch (record.kind) {
     case 'schema':
       key.int32(record.id)
@@ -77,6 +80,22 @@ function encode(record: RegistryRecord): { key: Uint8Array; value: Uint8Array | 
   return { key: key.finish(), value: value.length === 1 ? null : value.finish() }
 }
 
+function writeHeader(to: ByteWriter, record: RegistryRecord): void {
+  const fields =
+    record.kind === 'config'
+      ? pickFields(record.config ?? {}, CONTRACT_CONFIG_FIELDS)
+      : { guids: record.kind === 'schema' ? record.guids : undefined }
+  const json = JSON.stringify(fields)
+  const contract = record.kind === 'schema' ? record.contract : undefined
+  const isPlain = json === '{}' && contract === undefined
+  to.int8(isPlain ? FORMAT : CONTRACT_FORMAT)
+  if (isPlain) return
+  for (const bytes of [Buffer.from(json), contract?.bytes ?? Buffer.alloc(0)]) {
+    to.int32(bytes.length)
+    to.bytes(bytes)
+  }
+}
+
 function writeSchema(to: ByteWriter, { body, references, type }: SchemaRecord): void {
   to.int8(TYPES.indexOf(type))
   to.int32(references.length)
@@ -91,9 +110,25 @@ function writeSchema(to: ByteWriter, { body, references, type }: SchemaRecord): 
 function decode(keyBytes: Uint8Array, valueBytes: Uint8Array | null): RegistryRecord {
   const key = new ByteReader(keyBytes)
   const value = valueBytes === null ? undefined : new ByteReader(valueBytes)
-  if (value !== undefined && value.int8() !== FORMAT) return UNREADABLE
-  const record = value === undefined ? readTombstone(key) : readRecord(key, value)
+  const record = value === undefined ? readTombstone(key) : readValue(key, value)
   return isConsumed(key) && (value === undefined || isConsumed(value)) ? record : UNREADABLE
+}
+
+function readValue(key: ByteReader, value: ByteReader): RegistryRecord {
+  const format = value.int8()
+  if (format !== CONTRACT_FORMAT) return format === FORMAT ? readRecord(key, value) : UNREADABLE
+  let fields: object
+  try {
+    fields = JSON.parse(value.utf8(value.count(value.int32(), 1))) as object
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
+    return UNREADABLE
+  }
+  const contract = value.bytes(value.count(value.int32(), 1))
+  const record = readRecord(key, value)
+  if (record.kind === 'config') return { ...record, config: { ...record.config, ...fields } }
+  if (record.kind !== 'schema' || (contract.length > 0 && contract.length < BODY_HEADER_BYTES)) return UNREADABLE
+  return { ...fields, ...record, contract: contract.length === 0 ? undefined : new SchemaBody(contract) }
 }
 
 function isConsumed({ fault, remaining }: ByteReader): boolean {

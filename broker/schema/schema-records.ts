@@ -10,6 +10,13 @@ export interface RegistryConfig {
   readonly compatibility?: CompatibilityLevel
   readonly normalize?: boolean
   readonly compatibilityPolicy?: 'STRICT' | 'LENIENT'
+  readonly validateNewSchemas?: boolean | undefined
+  readonly compatibilityGroup?: string | undefined
+  /** This and the following fields are canonical JSON. */
+  readonly defaultMetadata?: string | undefined
+  readonly overrideMetadata?: string | undefined
+  readonly defaultRuleSet?: string | undefined
+  readonly overrideRuleSet?: string | undefined
 }
 
 /** What an id stands for. This record is never removed, so the id cannot be given to another schema. */
@@ -19,6 +26,10 @@ export interface SchemaRecord {
   readonly type: SchemaType
   readonly references: readonly SchemaReference[]
   readonly body: SchemaBody
+  /** The metadata and the rules. See `contractContent`. */
+  readonly contract?: SchemaBody | undefined
+  /** Absent if the schema has only its derived GUID. See `guidsOf`. */
+  readonly guids?: readonly string[] | undefined
 }
 
 export interface VersionRecord {

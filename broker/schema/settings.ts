@@ -6,31 +6,45 @@ import { schemaMirrorOf } from '../../src/metadata/schema-registry.ts'
 import type {
   DeleteSchemaSettingRequest,
   GetSchemaSettingRequest,
+  SchemaConfig,
   SchemaConfigResponse,
   SchemaModeResponse,
   SetSchemaConfigRequest,
   SetSchemaModeRequest
 } from '../../src/rpc/messages.ts'
-import { quote } from '../../src/schema/errors.ts'
+import {
+  checkRules,
+  CONFIG_FIELDS,
+  CONFIG_PARTS,
+  CONTRACT_CONFIG_FIELDS,
+  BASIC_CONFIG_FIELDS,
+  pickFields
+} from '../../src/schema/contract.ts'
+import { InvalidSchemaError, quote } from '../../src/schema/errors.ts'
 import {
   COMPATIBILITY_LEVELS,
   REGISTRY_MODES,
   type CompatibilityLevel,
   type RegistryMode
 } from '../../src/schema/types.ts'
-import { entryBytes, isLive, type RegistryState } from './registry-state.ts'
+import { checkContractLevel, parsePart } from './contracts.ts'
+import { configBytes, entryBytes, isLive, type RegistryState } from './registry-state.ts'
 import { Rejection, type RejectionReason } from './rejection.ts'
 import type { RequestScope } from './request-scope.ts'
 import { GLOBAL, type RegistryConfig, type RegistryRecord } from './schema-records.ts'
 import { checkCapacity, checkMemory, parseChoice } from './validation.ts'
 
-const CONFIG_FIELDS: ReadonlySet<string> = new Set(['compatibility', 'normalize', 'compatibilityPolicy'])
+/** The receipt of a deletion holds the whole configuration. */
+const CONFIG_BYTES_MAX = 32 * 1024
 const POLICIES = ['STRICT', 'LENIENT'] as const
 
 export type EffectiveConfig = RegistryConfig & { readonly compatibility: CompatibilityLevel }
 
 export function effectiveConfig({ configs }: RegistryState, subject: string): EffectiveConfig {
-  return { compatibility: 'BACKWARD', ...configs.get(GLOBAL), ...configs.get(subject) }
+  const global = configs.get(GLOBAL) ?? {}
+  // As in Confluent's registry, a subject with a configuration gets no global rules. Otherwise an import would add them.
+  const inherited = pickFields(global, [...BASIC_CONFIG_FIELDS, 'validateNewSchemas'])
+  return { compatibility: 'BACKWARD', ...inherited, ...(configs.get(subject) ?? global) }
 }
 
 export function effectiveMode({ modes }: RegistryState, subject: string): RegistryMode {
@@ -79,15 +93,37 @@ export function setConfig(scope: RequestScope, request: SetSchemaConfigRequest):
     ...(normalize === undefined ? {} : { normalize }),
     ...(policy === undefined
       ? {}
-      : { compatibilityPolicy: parseChoice('invalidConfig', 'compatibility policy', POLICIES, policy) })
+      : { compatibilityPolicy: parseChoice('invalidConfig', 'compatibility policy', POLICIES, policy) }),
+    ...parseContractConfig(scope, request.config ?? {})
   }
   checkWritable(scope, subject)
   checkRoom(scope, configs, subject, 'configurations')
-  const unknown = request.clear.find((field) => !CONFIG_FIELDS.has(field))
+  const unknown = request.clear.find((field) => !CONFIG_FIELDS.some((known) => known === field))
   if (unknown !== undefined) throw new Rejection('invalidConfig', `cannot clear the unknown field ${quote(unknown)}`)
   const kept = Object.entries(configs.get(subject) ?? {}).filter(([field]) => !request.clear.includes(field))
   const config: RegistryConfig = { ...Object.fromEntries(kept), ...change }
+  const bytes = Buffer.byteLength(JSON.stringify(config))
+  if (bytes > CONFIG_BYTES_MAX)
+    throw new Rejection('invalidConfig', `the configuration has ${bytes} bytes, the limit is ${CONFIG_BYTES_MAX}`)
+  if (subject !== GLOBAL) checkMemory(scope, configBytes(config) - configBytes(configs.get(subject)))
   return scope.write([{ kind: 'config', subject, config }], { error: null, config: change })
+}
+
+function parseContractConfig(scope: RequestScope, given: SchemaConfig): RegistryConfig {
+  const change = { ...pickFields(given, CONTRACT_CONFIG_FIELDS) }
+  for (const name of Object.keys(change)) checkContractLevel(scope, 'invalidConfig', name)
+  try {
+    for (const name of Object.keys(CONFIG_PARTS) as (keyof typeof CONFIG_PARTS)[]) {
+      const text = change[name]
+      if (text === undefined) continue
+      const part = parsePart<object>(text, name, CONFIG_PARTS[name])
+      if (name.endsWith('RuleSet')) checkRules(part)
+      change[name] = JSON.stringify(part)
+    }
+  } catch (error) {
+    throw error instanceof InvalidSchemaError ? new Rejection('invalidConfig', error.message) : error
+  }
+  return change
 }
 
 export function deleteConfig(

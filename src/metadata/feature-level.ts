@@ -30,6 +30,9 @@ export const SUBJECT_ACL_LEVEL = 3
 /** The level at which every broker can coordinate the schema registry and protects its topic. */
 export const SCHEMA_REGISTRY_LEVEL = 3
 
+/** The level at which the schema registry stores metadata, rules and imported GUIDs. */
+export const SCHEMA_CONTRACT_LEVEL = 4
+
 /** The level at which every broker serves the gRPC `Records` service: `Publish` and `Subscribe`. */
 export const RECORDS_SERVICE_LEVEL = 4
 

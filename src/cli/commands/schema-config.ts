@@ -11,7 +11,7 @@ import { NOT_FOUND, unlessStatus } from '../schema/expected-status.ts'
 import { openRegistry, type RegistryOptions } from '../schema/registry-options.ts'
 import { constantOf, parseSubject } from '../schema/schema-arguments.ts'
 
-const SETTINGS = ['compatibility', 'compatibilityPolicy', 'normalize', 'mode'] as const
+const SETTINGS = ['compatibility', 'compatibilityPolicy', 'normalize', 'validateNewSchemas', 'mode'] as const
 
 interface Settings extends RegistryConfig {
   readonly mode?: RegistryMode | undefined
@@ -42,6 +42,11 @@ export function addSchemaConfig(schema: Command, cli: CommandLine): void {
       'true to normalize every schema',
       option((text) => oneOf(['true', 'false'], text) === 'true')
     )
+    .option(
+      '--validate-new-schemas <boolean>',
+      'false to accept defects such as invalid Avro names and defaults',
+      option((text) => oneOf(['true', 'false'], text) === 'true')
+    )
     .option('--mode <mode>', `one of ${REGISTRY_MODES.join(', ')}`, option(constantOf(REGISTRY_MODES)))
     .option('--force', 'allow the mode IMPORT although there are schemas')
     .addOption(new Option('--reset', "remove the subject's own settings").conflicts([...SETTINGS]))
@@ -54,11 +59,23 @@ async function configure(run: CommandRun, subject: string | undefined, options: 
   const registry = await openRegistry(run, options)
   await change(registry, subject, options)
   const scope = { subject, defaultToGlobal: true }
-  const { compatibility, compatibilityPolicy = 'STRICT', normalize = false } = await registry.getConfig(scope)
-  const settings = { compatibility, compatibilityPolicy, normalize, mode: await registry.getMode(scope) }
+  const {
+    compatibility,
+    compatibilityPolicy = 'STRICT',
+    normalize = false,
+    validateNewSchemas = true,
+    ...others
+  } = await registry.getConfig(scope)
+  const settings = {
+    compatibility,
+    compatibilityPolicy,
+    normalize,
+    validateNewSchemas,
+    mode: await registry.getMode(scope)
+  }
   const own = subject === undefined ? {} : await readOwnSettings(registry, subject)
   const overrides = SETTINGS.filter((name) => own[name] !== undefined)
-  await run.print({ subject: subject ?? null, ...settings, overrides }, () =>
+  await run.print({ subject: subject ?? null, ...settings, ...others, overrides }, () =>
     table(
       ['setting', 'value', 'source'],
       SETTINGS.map((name) => [name, settings[name], overrides.includes(name) ? 'subject' : 'registry'])
@@ -68,14 +85,14 @@ async function configure(run: CommandRun, subject: string | undefined, options: 
 
 /** The mode READONLY also forbids configuration changes, so it is removed first and set last. */
 async function change(registry: SchemaRegistry, subject: string | undefined, options: ConfigOptions): Promise<void> {
-  const { compatibility, compatibilityPolicy, force, mode, normalize, reset } = options
+  const { compatibility, compatibilityPolicy, force, mode, normalize, reset, validateNewSchemas } = options
   if (reset === true) {
     await unlessStatus(registry.deleteMode({ subject }), NOT_FOUND)
     await unlessStatus(registry.deleteConfig({ subject }), NOT_FOUND)
   }
   if (mode !== undefined && mode !== 'READONLY') await registry.setMode(mode, { subject, force })
-  if ((compatibility ?? compatibilityPolicy ?? normalize) !== undefined)
-    await registry.setConfig({ compatibility, compatibilityPolicy, normalize }, { subject })
+  if ((compatibility ?? compatibilityPolicy ?? normalize ?? validateNewSchemas) !== undefined)
+    await registry.setConfig({ compatibility, compatibilityPolicy, normalize, validateNewSchemas }, { subject })
   if (mode === 'READONLY') await registry.setMode(mode, { subject })
 }
 

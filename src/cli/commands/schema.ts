@@ -118,13 +118,16 @@ async function get(
   const { deleted } = options
   const inSubject = subject === undefined ? undefined : await registry.getVersion(subject, selector, { deleted })
   const found = inSubject ?? (await registry.getSchema(options.id!))
-  const { id, references, schema, type } = found
+  const { guid, id, metadata, references, ruleSet, schema, type } = found
   // The description goes to stderr, so that stdout can be saved as a schema file.
   if (!run.json) {
     run.note(`${inSubject === undefined ? '' : `${inSubject.subject} version ${inSubject.version}, `}id ${id}, ${type}`)
     if (references.length > 0) run.note(`references: ${referencesText(references)}`)
+    if (metadata ?? ruleSet) run.note('it has metadata or rules, which the JSON output includes')
   }
-  await run.print({ subject, version: inSubject?.version, id, type, references, schema }, () => schemaText(found))
+  await run.print({ subject, version: inSubject?.version, id, guid, type, references, metadata, ruleSet, schema }, () =>
+    schemaText(found)
+  )
 }
 
 async function remove(

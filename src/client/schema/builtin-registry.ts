@@ -3,6 +3,7 @@
 import type { Method, Random } from '../../ports.ts'
 import type * as wire from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
+import { CONFIG_FIELDS, CONFIG_PARTS, pickFields, SCHEMA_PARTS } from '../../schema/contract.ts'
 import { withoutNulls } from '../arguments/argument-rules.ts'
 import { collect, selectRange } from './listings.ts'
 import { withRegistryChecks } from './registry-arguments.ts'
@@ -11,13 +12,13 @@ import type {
   RegisteredSchema,
   RegistryConfig,
   RegistryMode,
-  SchemaDefinition,
   SchemaListOptions,
   SchemaRegistry,
   SchemaType,
   SchemaVersion,
   VersionSelector
 } from './registry-types.ts'
+import { contractWriter, parseParts } from './wire-contracts.ts'
 
 /** Sends a request to any broker, and retries it until a deadline. */
 export type BrokerCall = <Req, Res>(method: Method<Req, Res>, request: Req) => Promise<Res>
@@ -32,6 +33,8 @@ export interface VersionSummary extends Omit<wire.SchemaVersion, 'schema'> {
 export interface BuiltinRegistry extends SchemaRegistry {
   /** Lists versions without their text, which requires only DESCRIBE. */
   scanSummaries(selection: VersionSelection): AsyncIterable<VersionSummary>
+  /** Resolves with true if the cluster's feature level lets it store metadata, rules and imported GUIDs. */
+  hasContracts(): Promise<boolean>
 }
 
 const ALL_VERSIONS = { prefix: '', deleted: false, deletedOnly: false, latestOnly: false, withSchemas: false }
@@ -39,16 +42,9 @@ const ALL_VERSIONS = { prefix: '', deleted: false, deletedOnly: false, latestOnl
 /** With `random`, each deletion gets a request id, so that the registry applies it once however often it is retried. */
 export function builtinRegistry(callBroker: BrokerCall, random?: Random): BuiltinRegistry {
   const { schemas } = methods
+  const call = withRejections(callBroker)
+  const { configToWire, hasContracts, toWire } = contractWriter((request) => call(schemas.listSubjects, request))
   const once = <Req>(request: Req) => ({ ...request, ...(random && { requestId: random.id() }) })
-
-  async function call<Req, Res extends Pick<wire.GetSchemaResponse, 'error'>>(
-    method: Method<Req, Res>,
-    request: NoInfer<Req>
-  ): Promise<Res> {
-    const response = await callBroker(method, request)
-    if (response.error) throw registryError(response.error.code, response.error.message)
-    return response
-  }
 
   const scanVersions = <Item>(
     selection: Partial<wire.ListSchemaVersionsRequest>,
@@ -64,24 +60,35 @@ export function builtinRegistry(callBroker: BrokerCall, random?: Random): Builti
   }
 
   const checked = withRegistryChecks({
-    async register(subject, schema, { id, normalize = false, verbatim, version = 0 } = {}) {
-      const request = { subject, schema: toWire(schema), normalize, version, ...withoutNulls({ id, verbatim }) }
-      return versionOf((await call(schemas.registerSchema, request)).version!)
+    async register(subject, schema, { guid, id, normalize = false, verbatim, version = 0 } = {}) {
+      const imported = withoutNulls({ guid, id, verbatim })
+      const request = { subject, schema: await toWire(schema), normalize, version, withRules: true }
+      return versionOf((await call(schemas.registerSchema, { ...request, ...imported })).version!)
     },
     async lookup(subject, schema, { deleted = false, format, normalize = false } = {}) {
-      const request = { subject, schema: toWire(schema), normalize, deleted, ...formatOf(format) }
+      const request = {
+        subject,
+        schema: await toWire(schema),
+        normalize,
+        deleted,
+        withRules: true,
+        ...formatOf(format)
+      }
       return versionOf((await call(schemas.lookupSchema, request)).version!)
     },
     async checkCompatibility(subject, schema, { normalize = false, version = 0 } = {}) {
-      const request = { subject, schema: toWire(schema), normalize, version: versionNumber(version) }
+      const request = { subject, schema: await toWire(schema), normalize, version: versionNumber(version) }
       const { compatible, messages } = await call(schemas.checkSchema, request)
       return { isCompatible: compatible, messages }
     },
     async getSchema(id, { format } = {}) {
-      return schemaOf(id, (await call(schemas.getSchema, { id, ...formatOf(format) })).schema!)
+      return { id, ...schemaOf((await call(schemas.getSchema, { id, ...formatOf(format) })).schema!) }
+    },
+    async getSchemaByGuid(guid, { format } = {}) {
+      return schemaOf((await call(schemas.getSchema, { id: -1, guid, ...formatOf(format) })).schema!)
     },
     async getVersion(subject, version = 'latest', { deleted = false, format } = {}) {
-      const request = { subject, version: versionNumber(version), deleted, ...formatOf(format) }
+      const request = { subject, version: versionNumber(version), deleted, withRules: true, ...formatOf(format) }
       return versionOf((await call(schemas.getSchemaVersion, request)).version!)
     },
     listSubjects({ deleted = false, deletedOnly = false, subjectPrefix: prefix = '', ...range } = {}) {
@@ -115,10 +122,8 @@ export function builtinRegistry(callBroker: BrokerCall, random?: Random): Builti
     async getConfig({ defaultToGlobal = false, subject } = {}) {
       return configOf(await call(schemas.getSchemaConfig, { ...withoutNulls({ subject }), defaultToGlobal }))
     },
-    async setConfig({ compatibility, compatibilityPolicy, normalize }, { subject } = {}) {
-      const change = { compatibility, compatibilityPolicy, normalize }
-      const clear = Object.entries(change).flatMap(([field, value]) => (value === null ? [field] : []))
-      await call(schemas.setSchemaConfig, { ...withoutNulls({ subject }), config: withoutNulls(change), clear })
+    async setConfig(config, { subject } = {}) {
+      await call(schemas.setSchemaConfig, { ...withoutNulls({ subject }), ...(await configToWire(config)) })
     },
     async deleteConfig({ subject } = {}) {
       return configOf(await call(schemas.deleteSchemaConfig, once(withoutNulls({ subject }))))
@@ -133,7 +138,19 @@ export function builtinRegistry(callBroker: BrokerCall, random?: Random): Builti
       return (await call(schemas.deleteSchemaMode, once(withoutNulls({ subject })))).mode as RegistryMode
     }
   })
-  return { ...checked, url: undefined, scanSummaries: (selection) => scanVersions(selection, {}, summaryOf) }
+  const scanSummaries = (selection: VersionSelection) => scanVersions(selection, {}, summaryOf)
+  return { ...checked, url: undefined, hasContracts, scanSummaries }
+}
+
+function withRejections(callBroker: BrokerCall) {
+  return async <Req, Res extends Pick<wire.GetSchemaResponse, 'error'>>(
+    method: Method<Req, Res>,
+    request: NoInfer<Req>
+  ): Promise<Res> => {
+    const response = await callBroker(method, request)
+    if (response.error) throw registryError(response.error.code, response.error.message)
+    return response
+  }
 }
 
 async function* pagesOf<Page extends { readonly nextPageToken: string }, Item>(
@@ -156,21 +173,19 @@ function versionNumber(version: VersionSelector): number {
   return version === 'latest' ? -1 : version
 }
 
-function toWire({ references, schema, type }: SchemaDefinition): wire.SchemaDefinition {
-  return { type: type ?? 'AVRO', text: schema, references: [...(references ?? [])] }
-}
-
-function schemaOf(id: number, { references, text, type }: wire.SchemaDefinition): RegisteredSchema {
+function schemaOf(definition: wire.SchemaDefinition): Omit<RegisteredSchema, 'id'> {
+  const { guid, references, text, type } = definition
   return {
-    id,
     type: type as SchemaType,
     schema: text,
-    references: references.map(({ name, subject, version }) => ({ name, subject, version }))
+    references: references.map(({ name, subject, version }) => ({ name, subject, version })),
+    ...withoutNulls({ guid }),
+    ...parseParts(SCHEMA_PARTS, definition)
   }
 }
 
 function versionOf({ deleted, id, schema, subject, version }: wire.SchemaVersion): SchemaVersion {
-  return { subject, version, ...schemaOf(id, schema!), ...(deleted && { deleted }) }
+  return { subject, version, id, ...schemaOf(schema!), ...(deleted && { deleted }) }
 }
 
 function summaryOf({ deleted, id, registeredMs, schema, subject, version }: wire.SchemaVersion): VersionSummary {
@@ -178,6 +193,6 @@ function summaryOf({ deleted, id, registeredMs, schema, subject, version }: wire
 }
 
 function configOf({ config }: wire.SchemaConfigResponse): RegistryConfig {
-  const { compatibility, compatibilityPolicy, normalize } = config ?? {}
-  return withoutNulls({ compatibility, compatibilityPolicy, normalize }) as RegistryConfig
+  const fields = withoutNulls(pickFields(config ?? {}, CONFIG_FIELDS))
+  return { ...fields, ...parseParts(CONFIG_PARTS, fields) } as RegistryConfig
 }

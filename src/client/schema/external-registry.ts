@@ -1,8 +1,9 @@
 // The client of an external schema registry, over Confluent's REST API.
 
+import { CONFIG_FIELDS, contractOf, pickFields } from '../../schema/contract.ts'
 import { selectRange } from './listings.ts'
 import { withRegistryChecks, type RegistryMethods } from './registry-arguments.ts'
-import { asRegistryError, registryError, SchemaRegistryError } from './registry-error.ts'
+import { registryError, SchemaRegistryError } from './registry-error.ts'
 import type {
   ExternalRegistry,
   ExternalRegistryOptions,
@@ -37,23 +38,20 @@ export function externalRegistry(options: ExternalRegistryOptions): ExternalRegi
   return {
     ...withRegistryChecks(restMethods(rest)),
     url: rest.url,
-    async getSchemaByGuid(guid) {
-      try {
-        return readSchema(await rest.request('GET', `/schemas/guids/${pathSegment(guid)}`))
-      } catch (error) {
-        throw asRegistryError(error)
-      }
-    },
     close: () => rest.close()
   }
 }
 
 function restMethods(rest: RestConnection): RegistryMethods {
   return {
-    async register(subject, schema, { id, normalize, verbatim, version } = {}) {
+    async register(subject, schema, { guid, id, normalize, verbatim, version } = {}) {
       const body = { ...bodyOf(schema), id, version }
-      const response = readFields(await rest.request('POST', versionsPath(subject), { normalize, verbatim }, body))
-      const registered = readVersion({ ...body, ...response, subject, version: response['version'] ?? version ?? 0 })
+      const response = readFields(
+        await rest.request('POST', versionsPath(subject), { guid, normalize, verbatim }, body)
+      )
+      // A server may discard a contract, so only its response counts.
+      const sent = { ...body, metadata: undefined, ruleSet: undefined }
+      const registered = readVersion({ ...sent, ...response, subject, version: response['version'] ?? version ?? 0 })
       if (registered.version > 0) return registered
       // Many servers return only the id.
       try {
@@ -72,6 +70,9 @@ function restMethods(rest: RestConnection): RegistryMethods {
     },
     async getSchema(id, query) {
       return { id, ...readSchema(await rest.request('GET', `/schemas/ids/${id}`, { ...query })) }
+    },
+    async getSchemaByGuid(guid, query) {
+      return readSchema(await rest.request('GET', `/schemas/guids/${pathSegment(guid)}`, { ...query }))
     },
     async getVersion(subject, version, query) {
       return readVersion(await rest.request('GET', versionsPath(subject, version ?? 'latest'), { ...query }))
@@ -100,10 +101,8 @@ function restMethods(rest: RestConnection): RegistryMethods {
     async getConfig({ defaultToGlobal, subject } = {}) {
       return readConfig(await rest.request('GET', scopedPath('/config', subject), { defaultToGlobal }))
     },
-    async setConfig({ compatibility, compatibilityPolicy, normalize }, { subject } = {}) {
-      readConfig(
-        await rest.request('PUT', scopedPath('/config', subject), {}, { compatibility, compatibilityPolicy, normalize })
-      )
+    async setConfig(config, { subject } = {}) {
+      readConfig(await rest.request('PUT', scopedPath('/config', subject), {}, pickFields(config, CONFIG_FIELDS)))
     },
     async deleteConfig({ subject } = {}) {
       return readConfig(await rest.request('DELETE', scopedPath('/config', subject)))
@@ -146,8 +145,9 @@ async function* schemaPages(rest: RestConnection, query: Query): AsyncGenerator<
   )
 }
 
-function bodyOf({ references, schema, type }: SchemaDefinition): object {
+function bodyOf({ references, schema, type, ...rest }: SchemaDefinition): object {
   return {
+    ...contractOf(rest),
     schema,
     schemaType: type ?? 'AVRO',
     references: Array.from(references ?? [], ({ name, subject, version }) => ({ name, subject, version }))

@@ -4,6 +4,7 @@
 import {
   applyRule,
   BOOLEAN,
+  CHECKED_ON_USE,
   invalidArgumentError,
   listOf,
   required,
@@ -15,7 +16,7 @@ import { collect } from './listings.ts'
 import { asRegistryError, registryError } from './registry-error.ts'
 import type { RegistryConfig, SchemaDefinition, SchemaReference, SchemaRegistry } from './registry-types.ts'
 
-export type RegistryMethods = Omit<SchemaRegistry, 'url' | 'getSchemaByGuid' | 'listSchemas'>
+export type RegistryMethods = Omit<Required<SchemaRegistry>, 'url' | 'listSchemas'>
 
 const INT32_MAX = 2 ** 31 - 1
 
@@ -59,14 +60,26 @@ const schema = required(
     {
       type: STRING,
       schema: required(STRING),
-      references: REFERENCES
+      references: REFERENCES,
+      metadata: CHECKED_ON_USE,
+      ruleSet: CHECKED_ON_USE
     },
     { aliases: { schemaType: 'type' }, unknownKeys: 'ignore' }
   )
 )
 const config = required(
   shape<Omit<RegistryConfig, 'unsupported'>>(
-    { compatibility: STRING, normalize: BOOLEAN, compatibilityPolicy: STRING },
+    {
+      compatibility: STRING,
+      normalize: BOOLEAN,
+      compatibilityPolicy: STRING,
+      validateNewSchemas: BOOLEAN,
+      compatibilityGroup: STRING,
+      defaultMetadata: CHECKED_ON_USE,
+      overrideMetadata: CHECKED_ON_USE,
+      defaultRuleSet: CHECKED_ON_USE,
+      overrideRuleSet: CHECKED_ON_USE
+    },
     { aliases: { compatibilityLevel: 'compatibility' }, ignored: ['unsupported'], unknownKeys: 'reject' }
   )
 )
@@ -75,6 +88,7 @@ const options = shape<Record<string, unknown>>(
     subject: SUBJECT,
     subjectPrefix: STRING,
     id: INT32,
+    guid: STRING,
     version: VERSION,
     offset: COUNT,
     limit: COUNT,
@@ -98,6 +112,7 @@ const PARAMETERS: Readonly<
   lookup: { subject, schema, options },
   checkCompatibility: { subject, schema, options },
   getSchema: { id, options },
+  getSchemaByGuid: { guid: required(STRING), options },
   getVersion: { subject, version: VERSION, options },
   listSubjects: { options },
   listVersions: { subject, options },

@@ -1,11 +1,13 @@
 // The public types of the SDK for a schema registry: the cluster's own (`Weir.schemas`) or an external one.
 
+import type { RuleSet, SchemaContract, SchemaMetadata } from '../../schema/contract-types.ts'
 import type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '../../schema/types.ts'
 
+export type * from '../../schema/contract-types.ts'
 export type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '../../schema/types.ts'
 
 /** A schema to register, look up or check. */
-export interface SchemaDefinition {
+export interface SchemaDefinition extends SchemaContract {
   /** Default: `'AVRO'`. */
   readonly type?: SchemaType | undefined
   /** The schema's text. A Protobuf schema may also be a FileDescriptorProto in base64. */
@@ -14,12 +16,14 @@ export interface SchemaDefinition {
 }
 
 interface Unsupported {
-  /** The names of an external registry's fields that are set, but that Weir ignores, such as `ruleSet`. */
+  /** The names of an external registry's fields that are set, but that Weir ignores, such as `alias`. */
   readonly unsupported?: readonly string[]
 }
 
-export interface RegisteredSchema extends Unsupported {
+export interface RegisteredSchema extends Unsupported, SchemaContract {
   readonly id: number
+  /** Identifies the schema in record headers. Older registries have none. */
+  readonly guid?: string
   readonly type: SchemaType
   readonly schema: string
   readonly references: readonly SchemaReference[]
@@ -49,6 +53,15 @@ export interface RegistryConfig extends Unsupported {
   readonly normalize?: boolean | undefined
   /** With `'LENIENT'`, optional properties may be added to and removed from any object of a JSON schema. */
   readonly compatibilityPolicy?: 'STRICT' | 'LENIENT' | undefined
+  /** If false, a new version may have the defects that an imported one may have, such as an invalid Avro name. */
+  readonly validateNewSchemas?: boolean | undefined
+  /** A metadata property. Only versions with the same value must be compatible. */
+  readonly compatibilityGroup?: string | undefined
+  /** A new version's own metadata and rules are merged over the defaults, and the overrides over the result. */
+  readonly defaultMetadata?: SchemaMetadata | undefined
+  readonly overrideMetadata?: SchemaMetadata | undefined
+  readonly defaultRuleSet?: RuleSet | undefined
+  readonly overrideRuleSet?: RuleSet | undefined
 }
 
 interface Deleted {
@@ -98,6 +111,8 @@ export interface SubjectListOptions extends SchemaListOptions {
 export interface RegisterOptions extends Normalize {
   /** The id to assign. Requires the mode IMPORT. */
   readonly id?: number | undefined
+  /** With `id`, Weir's registry keeps this GUID instead of deriving one. */
+  readonly guid?: string | undefined
   /** With `id`, Weir's registry stores the text as it is if it cannot parse it. */
   readonly verbatim?: boolean | undefined
   /** The version to assign. Requires the mode IMPORT. */
@@ -125,8 +140,7 @@ export interface SchemaRegistry {
     options?: Normalize & { readonly version?: VersionSelector | undefined }
   ): Promise<CompatibilityResult>
   getSchema(id: number, options?: Scope & Format): Promise<RegisteredSchema>
-  /** Absent for the cluster's own registry, which has no GUIDs. */
-  getSchemaByGuid?(guid: string): Promise<Omit<RegisteredSchema, 'id'>>
+  getSchemaByGuid?(guid: string, options?: Format): Promise<Omit<RegisteredSchema, 'id'>>
   /** Returns a version of the subject, by default the latest. */
   getVersion(subject: string, version?: VersionSelector, options?: Deleted & Format): Promise<SchemaVersion>
   listSubjects(

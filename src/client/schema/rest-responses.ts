@@ -1,5 +1,7 @@
 // Validates the JSON of an external registry's responses, and converts it to the SDK's types.
 
+import { CONFIG_PARTS, SCHEMA_PARTS } from '../../schema/contract.ts'
+import { InvalidSchemaError } from '../../schema/errors.ts'
 import { COMPATIBILITY_LEVELS } from '../../schema/types.ts'
 import { isEmpty } from '../arguments/argument-rules.ts'
 import { registryError } from './registry-error.ts'
@@ -16,19 +18,10 @@ import type {
 type Fields = Readonly<Record<string, unknown>>
 
 const BAD_GATEWAY = 502
+const GUID_LENGTH = 36
 /** A parsed `{}` occupies about 20 times its size, so the size limit of a response does not protect the heap. */
 const CONTAINERS_MAX = 500_000
-const UNSUPPORTED_FIELDS = [
-  'metadata',
-  'ruleSet',
-  'alias',
-  'compatibilityGroup',
-  'validateFields',
-  'defaultMetadata',
-  'overrideMetadata',
-  'defaultRuleSet',
-  'overrideRuleSet'
-]
+const UNSUPPORTED_FIELDS = ['alias', 'validateFields']
 
 /** Returns undefined if the body is not JSON. */
 export function parseResponse(body: string): unknown {
@@ -78,7 +71,9 @@ export function readSchema(json: unknown): Omit<RegisteredSchema, 'id'> {
       name: readString(readFields(item)['name']),
       ...readSubjectVersion(item)
     })),
-    ...unsupportedOf(fields)
+    ...(typeof fields['guid'] === 'string' &&
+      fields['guid'].length === GUID_LENGTH && { guid: fields['guid'].toLowerCase() }),
+    ...readParts(fields, SCHEMA_PARTS)
   }
 }
 
@@ -100,7 +95,7 @@ export function readCompatibility(json: unknown): CompatibilityResult {
 
 export function readConfig(json: unknown): RegistryConfig {
   const fields = readFields(json)
-  const { compatibilityPolicy, normalize } = fields
+  const { compatibilityGroup, compatibilityPolicy, normalize, validateNewSchemas } = fields
   const level = fields['compatibilityLevel'] ?? fields['compatibility'] ?? undefined
   const compatibility = COMPATIBILITY_LEVELS.find((known) => known === level)
   if (compatibility !== level) throw unexpected('a compatibility level')
@@ -108,7 +103,9 @@ export function readConfig(json: unknown): RegistryConfig {
     ...(compatibility && { compatibility }),
     ...((compatibilityPolicy === 'STRICT' || compatibilityPolicy === 'LENIENT') && { compatibilityPolicy }),
     ...(typeof normalize === 'boolean' && { normalize }),
-    ...unsupportedOf(fields)
+    ...(typeof validateNewSchemas === 'boolean' && { validateNewSchemas }),
+    ...(typeof compatibilityGroup === 'string' && compatibilityGroup !== '' && { compatibilityGroup }),
+    ...readParts(fields, CONFIG_PARTS)
   }
 }
 
@@ -116,9 +113,22 @@ export function readMode(json: unknown): RegistryMode {
   return readString(readFields(json)['mode']) as RegistryMode
 }
 
-function unsupportedOf(fields: Fields): { readonly unsupported?: readonly string[] } {
+/** A part of a contract in an unknown form is listed as unsupported, so that it does not make a whole listing fail. */
+function readParts(fields: Fields, readers: Readonly<Record<string, (json: unknown, path: string) => object>>): object {
   const unsupported = UNSUPPORTED_FIELDS.filter((name) => !isEmpty(fields[name]))
-  return unsupported.length === 0 ? {} : { unsupported }
+  const parts: Record<string, object> = {}
+  for (const [name, read] of Object.entries(readers)) {
+    const given = fields[name]
+    if (!given) continue
+    try {
+      const part = (parts[name] = read(given, name))
+      if (Object.entries(given).some(([key, value]) => !(key in part) && !isEmpty(value))) unsupported.push(name)
+    } catch (error) {
+      if (!(error instanceof InvalidSchemaError)) throw error
+      if (!isEmpty(given)) unsupported.push(name)
+    }
+  }
+  return unsupported.length === 0 ? parts : { ...parts, unsupported }
 }
 
 function unexpected(expected: string): Error {

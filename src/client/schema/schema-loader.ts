@@ -4,6 +4,7 @@ import { weirError } from '../../base/error-code.ts'
 import { getOrCreate } from '../../base/maps.ts'
 import { systemClock, systemTimers } from '../../os/system.ts'
 import type { Clock, Timers } from '../../ports.ts'
+import { enabledRules } from '../../schema/contract.ts'
 import { InvalidSchemaError, quote } from '../../schema/errors.ts'
 import type { ParsedSchema } from '../../schema/format.ts'
 import { MAX_REFERENCES } from '../../schema/limits.ts'
@@ -99,12 +100,22 @@ export class SchemaLoader {
     if (request === undefined) {
       throw registryError(
         SCHEMA_NOT_FOUND,
-        "the cluster's registry cannot look up a schema by GUID",
+        'the registry cannot look up a schema by GUID',
         'use the registry with which the record was written'
       )
     }
     const within = this.#startDeadline()
-    const schema = await this.parse(await within(request), within)
+    const found = await within(request)
+    // Such a rule transforms the whole payload, which might still parse, with wrong values.
+    const rule = enabledRules(found.ruleSet, 'encodingRules').find(({ kind }) => kind !== 'CONDITION')
+    if (rule !== undefined) {
+      throw registryError(
+        INVALID_SCHEMA,
+        `the schema has the encoding rule ${quote(rule.name)}, which Weir cannot run`,
+        "use Confluent's deserializer for this subject"
+      )
+    }
+    const schema = await this.parse(found, within)
     this.#cache.set(key, schema)
     this.#cachedCharacters += schema.characters
     for (const [oldest, { characters }] of this.#cache) {

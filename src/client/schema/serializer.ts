@@ -1,6 +1,7 @@
 // Encodes keys and values in the format of Confluent's serializers. It uses the registry only while it is created.
 
 import { weirError } from '../../base/error-code.ts'
+import { findWriteRule } from '../../schema/contract.ts'
 import { InvalidValueError } from '../../schema/errors.ts'
 import { readInputJson } from '../../schema/json-text.ts'
 import { writeFrame } from './framing.ts'
@@ -15,8 +16,8 @@ export async function createSerializer<T = unknown>(
   given: SerializerOptions
 ): Promise<Serializer<T>> {
   const options = checkSerializerOptions(given)
-  const [{ id, unsupported }, loaded] = await selectSchema(registry, options)
-  if (unsupported?.includes('ruleSet') === true) {
+  const [{ id, ruleSet, unsupported }, loaded] = await selectSchema(registry, options)
+  if (findWriteRule({ ruleSet }) !== undefined || unsupported?.includes('ruleSet') === true) {
     throw weirError(
       'INVALID_REQUEST',
       `schema ${id} has rules, such as field encryption, which this serializer cannot apply`,

@@ -30,10 +30,11 @@ const SCHEMA = {
   references: optional(listOf(openObject({ name: TEXT, subject: TEXT, version: NUMBER }), MAX_REFERENCES), []),
   id: optional(NUMBER, -1),
   version: optional(NUMBER, 0),
-  ruleSet: unsupported,
-  metadata: unsupported,
+  ruleSet: contractPart,
+  metadata: contractPart,
   schemaTagsToAdd: unsupported,
-  schemaTagsToRemove: unsupported
+  schemaTagsToRemove: unsupported,
+  propagateSchemaTags: unsupported
 }
 
 const CONFIG = {
@@ -44,22 +45,30 @@ const CONFIG = {
   normalize: optional(boolean),
   alias: unsupported,
   aliasForDeks: unsupported,
-  compatibilityGroup: unsupported,
+  compatibilityGroup: optional(TEXT),
+  validateNewSchemas: optional(boolean),
   validateFields: unsupported,
-  defaultMetadata: unsupported,
-  overrideMetadata: unsupported,
-  defaultRuleSet: unsupported,
-  overrideRuleSet: unsupported
+  defaultMetadata: contractPart,
+  overrideMetadata: contractPart,
+  defaultRuleSet: contractPart,
+  overrideRuleSet: contractPart
 }
 
 export function schemaOf(request: RouteRequest): { readonly schema: SchemaDefinition } & RegisterOptions {
-  const { id, references, schema, schemaType: type, version } = bodyOf(request, SCHEMA, 42201)
-  if (schema === undefined)
+  const { id, metadata, references, ruleSet, schema, schemaType: type, version } = bodyOf(request, SCHEMA, 42201)
+  const hasContract = !isBlank(metadata) || !isBlank(ruleSet)
+  if ((schema ?? metadata ?? ruleSet) === undefined)
     throw registryError(42201, 'schema is missing', 'send {"schema":"<the schema as a string>"}')
   return {
-    schema: { type, schema, references: references.map((one) => ({ ...one, subject: unqualified(one.subject) })) },
+    schema: {
+      type,
+      schema: schema ?? '',
+      metadata,
+      ruleSet,
+      references: references.map((one) => ({ ...one, subject: unqualified(one.subject) }))
+    },
     id: id < 0 ? undefined : id,
-    version: version < 1 ? undefined : version
+    version: version === 0 || (version < 0 && !hasContract) ? undefined : version
   }
 }
 
@@ -71,7 +80,13 @@ export function configOf(request: RouteRequest): Parameters<SchemaRegistry['setC
   return {
     compatibility: values.compatibility ?? values.compatibilityLevel ?? field('compatibility'),
     compatibilityPolicy: field('compatibilityPolicy'),
-    normalize: field('normalize')
+    normalize: field('normalize'),
+    validateNewSchemas: field('validateNewSchemas'),
+    defaultMetadata: field('defaultMetadata'),
+    overrideMetadata: field('overrideMetadata'),
+    defaultRuleSet: field('defaultRuleSet'),
+    overrideRuleSet: field('overrideRuleSet'),
+    compatibilityGroup: values.compatibilityGroup === '' ? null : field('compatibilityGroup')
   }
 }
 
@@ -108,15 +123,24 @@ function keyword<const T extends string>(values: readonly T[]): Field<T | undefi
   return (value, name) => field(typeof value === 'string' ? value.toUpperCase() || undefined : value, name, false)
 }
 
-/** Ignoring such a field would do harm. For example, without its rule, a producer would not encrypt a field. */
+/** The SDK validates the content. */
+function contractPart(value: unknown, name: string): object | undefined {
+  return !value || (Array.isArray(value) && value.length === 0) ? undefined : asObject(value, name)
+}
+
+/** Ignoring such a field would do harm. For example, without its tag, a producer would not encrypt a field. */
 function unsupported(value: unknown, name: string): void {
-  if (isEmpty(value) || (typeof value === 'object' && Object.values(value!).every(isEmpty))) return
+  if (isBlank(value)) return
   throw new ApiError(
     422,
     'UNSUPPORTED',
     `${name} is not supported: this registry would neither store nor apply it`,
     'remove the field, or keep this subject in a registry that supports it'
   )
+}
+
+function isBlank(value: unknown): boolean {
+  return isEmpty(value) || (typeof value === 'object' && Object.values(value!).every(isEmpty))
 }
 
 function isEmpty(value: unknown): boolean {

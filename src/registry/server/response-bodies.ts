@@ -2,8 +2,15 @@
 
 import type { RegisteredSchema, RegistryConfig, SchemaVersion } from '../../client/schema/registry-types.ts'
 
-export function schemaBody({ references, schema, type }: RegisteredSchema): object {
-  return { schemaType: type, ...(references.length > 0 && { references }), schema }
+export function schemaBody({
+  guid,
+  metadata,
+  references,
+  ruleSet,
+  schema,
+  type
+}: Omit<RegisteredSchema, 'id'>): object {
+  return { guid, schemaType: type, ...(references.length > 0 && { references }), metadata, ruleSet, schema }
 }
 
 export function versionBody(found: SchemaVersion): object {
@@ -16,6 +23,6 @@ export function versionBody(found: SchemaVersion): object {
   }
 }
 
-export function configBody({ compatibility, compatibilityPolicy, normalize }: RegistryConfig): object {
-  return { normalize, compatibilityLevel: compatibility, compatibilityPolicy }
+export function configBody({ compatibility, compatibilityPolicy, normalize, ...others }: RegistryConfig): object {
+  return { normalize, compatibilityLevel: compatibility, compatibilityPolicy, ...others }
 }

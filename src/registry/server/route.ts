@@ -7,7 +7,7 @@ export interface RouteRequest {
   readonly registry: Weir['schemas']
   readonly clusterId: string
   /** The decoded values of the path's placeholders. */
-  readonly path: { readonly [Name in 'subject' | 'version' | 'id']?: string }
+  readonly path: { readonly [Name in 'subject' | 'version' | 'id' | 'guid']?: string }
   readonly query: URLSearchParams
   readonly body: () => unknown
 }

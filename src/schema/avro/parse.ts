@@ -69,7 +69,7 @@ class TypeBuilder {
     this.#defined = []
     const root = this.#build(node, this.#parser.parse(node), 0)
     const defects = this.#defined.flatMap((type) => this.#complete(type))
-    return { root, defect: defects.find((defect) => defect !== undefined) }
+    return { root, defect: [...new Set(defects)].filter(Boolean).join('\n') || undefined }
   }
 
   /** Performs the steps that need the whole graph, and returns the defects. */

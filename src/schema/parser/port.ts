@@ -16,7 +16,7 @@ export interface SchemaSummary {
   readonly normalized: string
   /** Avro with references: the normalized text with the referenced types expanded, as Java's serializers send it. */
   readonly inlined?: string | undefined
-  /** Why the schema may be imported, but not registered as a new one. */
+  /** Why the schema may be imported, but not registered as a new one. Each reason is one line. */
   readonly defect?: string | undefined
   readonly recordName: string | undefined
 }

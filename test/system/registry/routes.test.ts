@@ -39,7 +39,7 @@ describe("the schema registry's REST API", () => {
 
   it('registers a schema, and finds it by id, version and text', async () => {
     const id = await register('find', { schema: '{ "type": "string" }' })
-    const schema = { schemaType: 'AVRO', schema: '"string"' }
+    const schema = { guid: '095d71cf-1255-6b9d-5e33-0ad575b3df5d', schemaType: 'AVRO', schema: '"string"' }
     const version = { subject: 'find', version: 1, id, ...schema, deleted: false }
     expect(await call('POST /subjects/find/versions', schema)).to.deep.equal({ id, version: 1, ...schema })
     expect(await call('POST /subjects/find', schema)).to.deep.equal(version)
@@ -151,12 +151,10 @@ describe("the schema registry's REST API", () => {
     await expectBodies({ 'GET /subjects?subjectPrefix=big-&offset=2&limit=2': ['big-2', 'big-3'] })
   })
 
-  it('rejects rules and metadata instead of dropping them, but accepts empty ones', async () => {
-    const ruleSet = { domainRules: [{ name: 'pii', type: 'ENCRYPT' }] }
+  it('rejects tag changes and aliases instead of dropping them, but accepts empty fields', async () => {
     for (const [line, name, value] of [
-      ['POST /subjects/rules/versions', 'ruleSet', ruleSet],
-      ['POST /subjects/rules/versions', 'metadata', { tags: { ssn: ['PII'] } }],
-      ['PUT /config/rules', 'defaultRuleSet', ruleSet],
+      ['POST /subjects/rules/versions', 'schemaTagsToAdd', [{ tags: ['PII'] }]],
+      ['POST /subjects/rules/versions', 'propagateSchemaTags', true],
       ['PUT /config/rules', 'alias', 'other']
     ] as const) {
       expect((await send(line, { ...INT, [name]: value })).text).to.include(`${name} is not supported`)

@@ -125,7 +125,7 @@ describe('importing a schema registry @slow', function () {
     for (const subject of ['orders', 'part']) expect((await target.getVersion(subject, 1)).schema).to.include('Own')
   })
 
-  it('reports contexts, rules and oversized schemas, and copies the rest', async () => {
+  it('reports contexts, unreadable rules and oversized schemas, and copies the rest', async () => {
     const unusual: SchemaRegistry = {
       ...changed((one) => ({
         ...one,
@@ -134,15 +134,13 @@ describe('importing a schema registry @slow', function () {
       })),
       listSubjects: async (options) => [...(await source.listSubjects(options)), ':.other:orders']
     }
-    const { imported, problems, warnings } = await importSchemas(unusual, target)
+    const { imported, problems } = await importSchemas(unusual, target)
     expect(problems.map(({ code, subject }) => `${code} ${subject}`)).to.deep.equal([
       'unsupported :.other:orders',
+      'unsupported orders',
       'rejected json'
     ])
-    expect(warnings.map(({ message }) => message)).to.deep.equal([
-      'version 2 of subject "orders": the copy has no ruleSet'
-    ])
-    expect(imported).to.equal(6)
+    expect(imported).to.equal(5)
   })
 
   it('keeps a deleted version that a live one references', async () => {

@@ -1,10 +1,13 @@
 // Gives the target the source's versions under the same ids and numbers. Every pass compares the two registries, so it
 // continues wherever an earlier one stopped.
 
+import { contractOf } from '../../../schema/contract.ts'
 import { SchemaRegistryError } from '../registry-error.ts'
 import type { SchemaVersion } from '../registry-types.ts'
+import { hasRules, NO_KEYS, storesContracts, UNTIL_FINALIZED } from './copy-contracts.ts'
 import { unlessMissing, type CopyRun } from './copy-run.ts'
 import {
+  contractDigest,
   digestOf,
   inReferenceOrder,
   readInventory,
@@ -31,7 +34,7 @@ export async function copyVersions(run: CopyRun): Promise<CopiedVersions> {
   const originals = await readInventory(run, source)
   const copies = await readInventory(run, target)
   await pause?.()
-  const copier = new VersionCopier(run, originals, copies)
+  const copier = new VersionCopier(run, originals, copies, await storesContracts(target))
   const local = [...copies.values()].filter(({ id, isDeleted, key }) => !isDeleted && originals.get(key)?.id !== id)
   // A soft deletion keeps the ids of copied records readable, and can be undone if the source has only lost its data.
   if (isReplica) await copier.softDelete(local)
@@ -48,7 +51,37 @@ export async function copyVersions(run: CopyRun): Promise<CopiedVersions> {
   const subjects = subjectsOf(originals)
   run.result.subjects = subjects.size
   for (const { subject } of run.result.problems) subjects.delete(subject)
+  // These subjects are copied, and need their configurations too.
+  const encrypted = new Set(byId.filter(({ needsKeys }) => needsKeys).map(({ subject }) => subject))
+  for (const subject of encrypted) run.fail('unsupported', { subject }, NO_KEYS)
+  for (const latest of isReplica ? [] : findUnruled(originals, copies)) {
+    run.fail('local', latest, "only the target has it, and it lacks the source's rules; register them there")
+  }
   return { subjects, lastId: byId.at(-1)?.id ?? 0, local }
+}
+
+/** Returns the latest versions that were added after an import that left out the rules, and so inherited none. */
+function findUnruled(originals: Inventory, copies: Inventory): ListedVersion[] {
+  const ruled = latestVersions(originals)
+  return [...latestVersions(copies).values()].filter(({ contract, subject, version }) => {
+    const original = ruled.get(subject)
+    return original?.hasRules === true && version > original.version && contract === undefined
+  })
+}
+
+function latestVersions(inventory: Inventory): Map<string, ListedVersion> {
+  const latest = new Map<string, ListedVersion>()
+  for (const one of inventory.values())
+    if (!one.isDeleted && one.version > (latest.get(one.subject)?.version ?? 0)) latest.set(one.subject, one)
+  return latest
+}
+
+function lackedBy(
+  copy: Pick<ListedVersion, 'contract' | 'guid'>,
+  { contract, guid }: ListedVersion
+): string | undefined {
+  if (copy.contract !== contract) return 'metadata'
+  return guid === undefined || guid === copy.guid ? undefined : 'GUID'
 }
 
 class VersionCopier {
@@ -59,8 +92,10 @@ class VersionCopier {
   /** For each id that the target had before this pass, one version with that id. */
   readonly #holders: Map<number, ListedVersion>
   readonly #equivalents: Map<string, string>
+  readonly #hasContracts: boolean
 
-  constructor(run: CopyRun, originals: Inventory, copies: Inventory) {
+  constructor(run: CopyRun, originals: Inventory, copies: Inventory, hasContracts: boolean) {
+    this.#hasContracts = hasContracts
     this.#run = run
     this.#copies = copies
     this.#holders = new Map(Array.from(copies.values(), (copy) => [copy.id, copy]))
@@ -83,18 +118,37 @@ class VersionCopier {
     }
     const conflict = await this.#findConflict(original, existing)
     if (conflict !== undefined) return run.fail('conflict', original, conflict)
+    if (unsupported.includes('ruleSet')) return run.fail('unsupported', original, 'its rules have an unknown form')
+    if (original.hasRules && !this.#hasContracts)
+      return run.fail('unsupported', original, `its rules cannot be copied ${UNTIL_FINALIZED}`)
     const isHidden = existing?.isDeleted === true && !isDeleted
-    if (existing?.id === id && !(isHidden && run.options.isReplica)) {
-      if (isHidden) run.warn('local', original, 'it stays soft-deleted in the target')
+    const staysHidden = isHidden && !run.options.isReplica
+    if (staysHidden) run.warn('local', original, 'it stays soft-deleted in the target')
+    // Release 0.4 imported neither contracts nor GUIDs.
+    const lacking = existing?.id === id ? lackedBy(existing, original) : undefined
+    if (existing?.id === id && isHidden === staysHidden && (lacking === undefined || !this.#hasContracts)) {
+      this.#warnOfLack(original, lacking)
       run.result.unchanged++
     } else {
-      const failure = run.options.dryRun === true ? undefined : await this.#register(original, existing)
-      if (failure !== undefined) return run.fail('conflict', original, failure)
-      this.#copies.set(key, { ...original, isDeleted: false })
+      if (run.options.dryRun !== true) {
+        const failure = await this.#register(original, existing)
+        if (failure !== undefined) return run.fail('conflict', original, failure)
+        if (staysHidden) await run.options.target.deleteVersion(original.subject, original.version)
+      }
+      this.#copies.set(key, { ...original, isDeleted: staysHidden })
       run.result.imported++
     }
     this.copied.add(key)
     if (unsupported.length > 0) run.warn('unsupported', original, `the copy has no ${unsupported.join(' or ')}`)
+  }
+
+  #warnOfLack(original: ListedVersion, lacking: string | undefined): void {
+    if (lacking === undefined) return
+    this.#run.warn(
+      'unsupported',
+      original,
+      `the copy lacks its ${lacking}${this.#hasContracts ? '' : ` ${UNTIL_FINALIZED}`}`
+    )
   }
 
   /** Deletes each of `versions` in the target, once the source has confirmed that it is not live there. */
@@ -133,16 +187,20 @@ class VersionCopier {
   }
 
   /** Two registries may print a schema differently, and then only the target can tell. */
-  async #isSameSchema(original: ListedVersion, { digest, subject, version }: ListedVersion): Promise<boolean> {
+  async #isSameSchema(
+    original: ListedVersion,
+    { contract, digest, subject, version }: ListedVersion
+  ): Promise<boolean> {
+    if (contract !== undefined && contract !== original.contract) return false
     if (original.digest === digest || this.#equivalents.get(original.digest) === digest) return true
     const { target } = this.#run.options
+    const holder = await target.getVersion(subject, version, { deleted: true })
     const find = ({ references, schema, type }: SchemaVersion) =>
-      unlessMissing(target.lookup(subject, { type, schema, references }, { deleted: true }))
+      unlessMissing(target.lookup(subject, { type, schema, references, ...contractOf(holder) }, { deleted: true }))
     const found = await find(await this.#read(original))
     if (found === undefined) return false
     // If the target normalizes, a lookup can lead to another version that is equivalent.
-    const held =
-      digestOf(found) === digest ? found : await find(await target.getVersion(subject, version, { deleted: true }))
+    const held = digestOf(found) === digest ? found : await find(holder)
     if (held?.id !== found.id) return false
     this.#equivalents.set(original.digest, digest)
     return true
@@ -152,16 +210,16 @@ class VersionCopier {
   async #register(original: ListedVersion, existing: ListedVersion | undefined): Promise<string | undefined> {
     const { prepareTarget, target } = this.#run.options
     const { id, subject, version } = original
-    const { id: currentId, references, schema, type } = await this.#read(original)
+    const { guid, id: currentId, references, schema, type, ...rest } = await this.#read(original)
     if (currentId !== id) return 'it was replaced at the source during the import'
     await prepareTarget?.()
     // The source has deleted the version permanently, and used its number again.
     if (existing !== undefined && existing.id !== id) await this.#purge(existing)
-    const definition = { type, schema, references }
-    const copy = await target.register(subject, definition, { id, version }).catch(async (error: unknown) => {
+    const definition = { type, schema, references, ...(this.#hasContracts && contractOf(rest)) }
+    const copy = await target.register(subject, definition, { guid, id, version }).catch(async (error: unknown) => {
       if (!(error instanceof SchemaRegistryError && error.errorCode === INVALID_SCHEMA)) throw error
       // Records carry the id, and their consumers have parsers of their own.
-      const stored = await target.register(subject, definition, { id, version, verbatim: true })
+      const stored = await target.register(subject, definition, { guid, id, version, verbatim: true })
       this.#run.warn(
         'unsupported',
         original,
@@ -172,6 +230,8 @@ class VersionCopier {
     if (copy.id !== id || copy.version !== version) {
       return `the target has this schema as version ${copy.version} with id ${copy.id}`
     }
+    if (hasRules(rest.ruleSet) && !hasRules(copy.ruleSet)) return 'the target has discarded its rules'
+    this.#warnOfLack(original, lackedBy({ contract: contractDigest(copy), guid: copy.guid }, original))
     this.#equivalents.set(original.digest, digestOf(copy))
     return undefined
   }

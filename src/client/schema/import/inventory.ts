@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 
 import { weirError } from '../../../base/error-code.ts'
 import type { RegisteredSchema, SchemaRegistry, SchemaVersion, SubjectVersion } from '../registry-types.ts'
+import { hasRules, needsKeys } from './copy-contracts.ts'
 import { unlessMissing, visitAll, type CopyRun } from './copy-run.ts'
 
 const VERSIONS_MAX = 500_000
@@ -17,6 +18,11 @@ export interface ListedVersion extends SubjectVersion {
   readonly key: string
   readonly id: number
   readonly digest: string
+  readonly guid: string | undefined
+  /** A digest of the metadata and the rules, if there are any. */
+  readonly contract: string | undefined
+  readonly hasRules: boolean
+  readonly needsKeys: boolean
   /** The keys of the referenced versions. */
   readonly references: readonly string[]
   readonly unsupported: readonly string[]
@@ -35,6 +41,15 @@ export function digestOf({ references, schema, type }: RegisteredSchema): string
   return createHash('sha256').update(header).update(schema).digest('base64')
 }
 
+export function contractDigest({ metadata, ruleSet }: RegisteredSchema): string | undefined {
+  return (
+    (metadata ?? ruleSet) &&
+    createHash('sha256')
+      .update(JSON.stringify([metadata, ruleSet]))
+      .digest('base64')
+  )
+}
+
 export function subjectsOf(inventory: Inventory): Set<string> {
   return new Set(Array.from(inventory.values(), ({ subject }) => subject))
 }
@@ -44,13 +59,26 @@ export async function readInventory(run: CopyRun, registry: SchemaRegistry): Pro
   const subjects = await registry.listSubjects({ deleted: true })
   let chars = 0
   const add = (found: SchemaVersion, isDeleted: boolean) => {
-    const { id, subject, unsupported = [], version } = found
+    const { guid, id, ruleSet, subject, unsupported = [], version } = found
     const [key, references] = [keyOf(found), found.references.map(keyOf)]
     if (!inventory.has(key)) chars += key.length + references.join().length
     if (chars > KEY_CHARS_MAX) throw tooLarge(`${KEY_CHARS_MAX} characters in subject names and references`)
     if (inventory.size > VERSIONS_MAX) throw tooLarge(`${VERSIONS_MAX} versions`)
     if (obstacleOf(subject) !== undefined) return
-    inventory.set(key, { key, subject, version, id, digest: digestOf(found), references, unsupported, isDeleted })
+    inventory.set(key, {
+      key,
+      subject,
+      version,
+      id,
+      digest: digestOf(found),
+      guid,
+      contract: contractDigest(found),
+      hasRules: hasRules(ruleSet),
+      needsKeys: needsKeys(ruleSet),
+      references,
+      unsupported,
+      isDeleted
+    })
   }
   const scan = async () => {
     // An external registry may not mark its soft-deleted versions, so they are those that a second listing lacks.

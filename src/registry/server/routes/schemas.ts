@@ -13,6 +13,9 @@ export const SCHEMA_ROUTES: readonly Route[] = [
   route('GET', '/schemas/ids/:id/subjects', async (r) =>
     paged(r, [...new Set((await listUsages(r)).map(({ subject }) => subject))])
   ),
+  route('GET', '/schemas/guids/:guid', async (r) =>
+    schemaBody(await r.registry.getSchemaByGuid!(r.path.guid!, formatOf(r)))
+  ),
   route('GET', '/schemas/types', () => SCHEMA_TYPES),
   listing('/schemas', async function* (r) {
     const options = { ...prefixOf(r), ...pageOf(r), ...flagsOf(r, 'deleted', 'latestOnly') }

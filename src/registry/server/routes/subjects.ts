@@ -1,6 +1,6 @@
 // The routes that register, check, read and delete the versions of a subject.
 
-import { SchemaRegistryError } from '../../../client/schema/registry-error.ts'
+import { registryError, SchemaRegistryError } from '../../../client/schema/registry-error.ts'
 import type { SchemaVersion, VersionSelector } from '../../../client/schema/registry-types.ts'
 import { flagsOf, formatOf, paged, pageOf, prefixOf, subjectOf, versionOf } from '../parameters.ts'
 import { schemaOf } from '../request-bodies.ts'
@@ -19,12 +19,14 @@ export const SUBJECT_ROUTES: readonly Route[] = [
     return versionBody(await r.registry.lookup(subjectOf(r), schemaOf(r).schema, options))
   }),
   route('DELETE', SUBJECT, (r) => r.registry.deleteSubject(subjectOf(r), flagsOf(r, 'permanent'))),
+  route('GET', `${SUBJECT}/metadata`, async (r) => versionBody(await findByMetadata(r))),
   route('GET', `${SUBJECT}/versions`, listVersions),
   route('POST', `${SUBJECT}/versions`, async (r) => {
     const { schema, ...numbers } = schemaOf(r)
     const { format } = formatOf(r)
     const added = await r.registry.register(subjectOf(r), schema, {
       ...numbers,
+      guid: r.query.get('guid') ?? undefined,
       ...flagsOf(r, 'normalize', 'verbatim')
     })
     const shown = format === undefined ? added : await r.registry.getSchema(added.id, { format })
@@ -52,6 +54,20 @@ async function listVersions(r: RouteRequest): Promise<readonly number[]> {
     })
   )
   return paged(r, all).map((version) => (deleted.has(version) ? -version : version))
+}
+
+async function findByMetadata(r: RouteRequest): Promise<SchemaVersion> {
+  const keys = r.query.getAll('key')
+  const values = r.query.getAll('value')
+  if (keys.length !== values.length)
+    throw registryError(400, `the query has ${keys.length} keys, but ${values.length} values`)
+  const filter = flagsOf(r, 'deleted')
+  for (const version of (await r.registry.listVersions(subjectOf(r), filter)).toReversed()) {
+    const found = await r.registry.getVersion(subjectOf(r), version, { ...filter, ...formatOf(r) })
+    const { metadata } = found
+    if (metadata !== undefined && keys.every((key, at) => metadata.properties?.[key] === values[at])) return found
+  }
+  throw registryError(40403, 'no version of the subject has these metadata properties')
 }
 
 function getVersion(r: RouteRequest): Promise<SchemaVersion> {

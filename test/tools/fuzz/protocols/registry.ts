@@ -28,7 +28,12 @@ const QUERY = [
   text('subjectPrefix', null, 't', ':*:'),
   ...['offset', 'limit'].map(number).map(optional)
 ]
-const PATH = [word('subject'), text('version', '1', 'latest', '2'), text('id', '1', '2')]
+const PATH = [
+  word('subject'),
+  text('version', '1', 'latest', '2'),
+  text('id', '1', '2'),
+  text('guid', '00000000-0000-0000-0000-000000000000')
+]
 
 function bodyOf(method: string, path: string, type: keyof typeof SCHEMA_TEXTS): FuzzField[] | undefined {
   if (method !== 'POST' && method !== 'PUT') return undefined

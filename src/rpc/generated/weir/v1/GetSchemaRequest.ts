@@ -5,12 +5,16 @@ export interface GetSchemaRequest {
   'id'?: (number);
   'serialized'?: (boolean);
   'resolved'?: (boolean);
+  'guid'?: (string);
   '_resolved'?: "resolved";
+  '_guid'?: "guid";
 }
 
 export interface GetSchemaRequest__Output {
   'id': (number);
   'serialized': (boolean);
   'resolved'?: (boolean);
+  'guid'?: (string);
   '_resolved'?: "resolved";
+  '_guid'?: "guid";
 }

@@ -7,7 +7,9 @@ export interface GetSchemaVersionRequest {
   'deleted'?: (boolean);
   'serialized'?: (boolean);
   'resolved'?: (boolean);
+  'withRules'?: (boolean);
   '_resolved'?: "resolved";
+  '_withRules'?: "withRules";
 }
 
 export interface GetSchemaVersionRequest__Output {
@@ -16,5 +18,7 @@ export interface GetSchemaVersionRequest__Output {
   'deleted': (boolean);
   'serialized': (boolean);
   'resolved'?: (boolean);
+  'withRules'?: (boolean);
   '_resolved'?: "resolved";
+  '_withRules'?: "withRules";
 }

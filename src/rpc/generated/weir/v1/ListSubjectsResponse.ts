@@ -6,10 +6,14 @@ export interface ListSubjectsResponse {
   'error'?: (_weir_v1_SchemaRejection | null);
   'subjects'?: (string)[];
   'nextPageToken'?: (string);
+  'hasContracts'?: (boolean);
+  '_hasContracts'?: "hasContracts";
 }
 
 export interface ListSubjectsResponse__Output {
   'error': (_weir_v1_SchemaRejection__Output | null);
   'subjects': (string)[];
   'nextPageToken': (string);
+  'hasContracts'?: (boolean);
+  '_hasContracts'?: "hasContracts";
 }

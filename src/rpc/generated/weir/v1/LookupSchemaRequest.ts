@@ -9,7 +9,9 @@ export interface LookupSchemaRequest {
   'deleted'?: (boolean);
   'serialized'?: (boolean);
   'resolved'?: (boolean);
+  'withRules'?: (boolean);
   '_resolved'?: "resolved";
+  '_withRules'?: "withRules";
 }
 
 export interface LookupSchemaRequest__Output {
@@ -19,5 +21,7 @@ export interface LookupSchemaRequest__Output {
   'deleted': (boolean);
   'serialized': (boolean);
   'resolved'?: (boolean);
+  'withRules'?: (boolean);
   '_resolved'?: "resolved";
+  '_withRules'?: "withRules";
 }

@@ -9,8 +9,12 @@ export interface RegisterSchemaRequest {
   'id'?: (number);
   'version'?: (number);
   'verbatim'?: (boolean);
+  'guid'?: (string);
+  'withRules'?: (boolean);
   '_id'?: "id";
   '_verbatim'?: "verbatim";
+  '_guid'?: "guid";
+  '_withRules'?: "withRules";
 }
 
 export interface RegisterSchemaRequest__Output {
@@ -20,6 +24,10 @@ export interface RegisterSchemaRequest__Output {
   'id'?: (number);
   'version': (number);
   'verbatim'?: (boolean);
+  'guid'?: (string);
+  'withRules'?: (boolean);
   '_id'?: "id";
   '_verbatim'?: "verbatim";
+  '_guid'?: "guid";
+  '_withRules'?: "withRules";
 }

@@ -6,10 +6,22 @@ export interface SchemaDefinition {
   'type'?: (string);
   'text'?: (string);
   'references'?: (_weir_v1_SchemaReference)[];
+  'metadata'?: (string);
+  'ruleSet'?: (string);
+  'guid'?: (string);
+  '_metadata'?: "metadata";
+  '_ruleSet'?: "ruleSet";
+  '_guid'?: "guid";
 }
 
 export interface SchemaDefinition__Output {
   'type': (string);
   'text': (string);
   'references': (_weir_v1_SchemaReference__Output)[];
+  'metadata'?: (string);
+  'ruleSet'?: (string);
+  'guid'?: (string);
+  '_metadata'?: "metadata";
+  '_ruleSet'?: "ruleSet";
+  '_guid'?: "guid";
 }
