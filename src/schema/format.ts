@@ -6,6 +6,10 @@ import type { SchemaValue } from './value.ts'
 export interface EncodeOptions {
   /** The value is a CSV row: every field is a string, which is converted to the type that the schema has for it. */
   readonly fromText?: boolean | undefined
+  /** Avro: the value is in the specification's JSON encoding, which has one character for each stored byte. */
+  readonly avroJson?: boolean | undefined
+  /** Avro: called for each string that would be another valid value with `avroJson`. */
+  readonly onAmbiguous?: ((field: string, text: string) => void) | undefined
   /** Protobuf: the name of the message type. Default: the first one in the file. */
   readonly messageName?: string | undefined
 }
@@ -33,6 +37,10 @@ export interface ParsedSchema {
   readonly defect?: string | undefined
   /** Protobuf: the FileDescriptorProto in base64. */
   readonly serialized?: string
+  /** Describes the parts of the schema that have no effect, or that other libraries reject. */
+  warnings?(): string[]
+  /** Describes the compatible changes that make other libraries misread values. */
+  changeWarnings?(older: this): string[]
   /** Avro: returns the canonical text with the referenced types expanded. */
   resolve?(): string
   /**

@@ -1,12 +1,11 @@
 // Reads the dates, times and durations in conditions and fields, so that their spelling does not affect a comparison.
 
+import { standardTime } from './cells.ts'
 import { Timestamp } from './value.ts'
 
 const CHARACTERS_MAX = 50
 const TIME_START = /^[+-]?\d+[-:]\d/
 const DURATION = /^(-?\d+)(?:\.(\d{1,9}))?s$/
-/** Matches the offsets `+01` and `+0100`. */
-const SHORT_OFFSET = /(:[\d.]+[+-]\d\d)(\d\d)?$/
 /** Each kind, with the text that completes it to an instant. */
 const KINDS = [
   ['times with a zone', '', ''],
@@ -27,9 +26,7 @@ export function parseTime(text: string | undefined): Time | undefined {
   const [, seconds, fraction = ''] = DURATION.exec(text) ?? []
   if (seconds !== undefined) return { kind: 'durations', nanoseconds: BigInt(seconds + fraction.padEnd(9, '0')) }
   if (!TIME_START.test(text)) return undefined
-  const standard = text
-    .toUpperCase()
-    .replace(SHORT_OFFSET, (_, start: string, minutes?: string) => `${start}:${minutes ?? '00'}`)
+  const standard = standardTime(text.toUpperCase())
   for (const [kind, prefix, suffix] of KINDS) {
     const time = Timestamp.parse(prefix + standard + suffix)
     if (time !== undefined) return { kind, nanoseconds: time.epochNanoseconds }

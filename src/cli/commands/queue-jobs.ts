@@ -91,7 +91,7 @@ async function withDecoded(
   describeJob?: () => Promise<QueueJob>
 ): Promise<ShownJob> {
   if (decoder === undefined || job.content === undefined) return job
-  const decoded = await decodeJob(decoder, job.content, describeJob)
+  const decoded = await decodeJob(decoder, job.topic, job.content, describeJob)
   report.add(job, decoded)
   return { ...job, ...foundParts(decoded, maxBytes) }
 }

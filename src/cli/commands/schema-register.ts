@@ -18,6 +18,7 @@ import {
   type ReferenceArgument
 } from '../schema/schema-arguments.ts'
 import { readSchemaFile, type SchemaFile } from '../schema/schema-file.ts'
+import type { findWarnings } from '../schema/schema-warnings.ts'
 
 interface FileOptions extends RegistryOptions {
   readonly type?: SchemaType
@@ -79,12 +80,19 @@ async function prepare(run: CommandRun, file: string, options: FileOptions): Pro
   return { registry, definition: { ...content, references } }
 }
 
+/** Prints the warnings, and returns them as a member of the JSON result. */
+async function warn(run: CommandRun, ...request: Parameters<typeof findWarnings>): Promise<{ warnings?: readonly string[] }> {
+  const warnings = await (await import('../schema/schema-warnings.ts')).findWarnings(...request)
+  for (const warning of warnings) run.note(`warning: ${printable(warning)}`)
+  return warnings.length === 0 ? {} : { warnings }
+}
+
 async function register(run: CommandRun, subject: string, file: string, options: FileOptions): Promise<void> {
   const { definition, registry } = await prepare(run, file, options)
   const { id, version } = await registry.register(subject, definition, { normalize: options.normalize })
   const { references, type } = definition
   await run.print(
-    { subject, version, id, type, references },
+    { subject, version, id, type, references, ...(await warn(run, registry, subject, definition, { version })) },
     () => `the ${type} schema is version ${version} of ${subject}, with id ${id}\n`
   )
 }
@@ -108,7 +116,7 @@ async function check(run: CommandRun, subject: string, file: string, options: Ch
   if (!subjectExists) run.note(`warning: subject ${subject} has no versions to compare with`)
   else if (compatibility === 'NONE') run.note('warning: the compatibility level NONE accepts every schema')
   await run.print(
-    { subject, compatible: isCompatible, compatibility, subjectExists, messages },
+    { subject, compatible: isCompatible, compatibility, subjectExists, messages, ...(await warn(run, registry, subject, definition, { against })) },
     () =>
       `${file === '-' ? 'the schema' : file} is ${isCompatible ? 'compatible' : 'incompatible'} with ${subject}` +
       `${against === undefined ? '' : ` version ${against}`}${compatibility === null ? '' : ` (${compatibility})`}\n` +

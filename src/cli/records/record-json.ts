@@ -27,8 +27,13 @@ export type RecordLine = Omit<OutgoingRecord, 'topic'> & {
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[]
-  /** The Protobuf messages from which `consume --decode` has decoded the key and the value. */
-  readonly messageNames?: Readonly<Partial<Record<RecordPart, string>>>
+  /** Has an entry for each part that `consume --decode` has printed. */
+  readonly decodedAs?: Readonly<Partial<Record<RecordPart, DecodedAs>>>
+}
+
+export interface DecodedAs {
+  /** The Protobuf message. */
+  readonly messageName?: string
 }
 
 export function bytesToJson(bytes: Uint8Array | null): JsonBytes {

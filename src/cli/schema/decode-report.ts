@@ -1,4 +1,4 @@
-// Tells the user on stderr which records `--decode` could not decode, and why.
+// Tells the user on stderr which records `--decode` could not decode exactly, and why.
 
 import { count } from '../../client/diagnosis/wording.ts'
 import type { DecodedRecord } from '../../client/schema/decoder-types.ts'
@@ -26,14 +26,18 @@ export class DecodeReport {
 
   /** Prints each reason once, with the first record that has it. */
   add({ offset, partition, topic }: RecordPosition, decoded: DecodedRecord): void {
-    if (decoded.key.status !== 'failed' && decoded.value.status !== 'failed') return
-    this.#failures++
-    this.#hasRegistryFailure ||= isRegistryFailure(decoded)
+    if (decoded.key.status === 'failed' || decoded.value.status === 'failed') {
+      this.#failures++
+      this.#hasRegistryFailure ||= isRegistryFailure(decoded)
+    }
     for (const name of ['key', 'value'] as const) {
       const part = decoded[name]
-      if (part.status !== 'failed' || this.#reasons.has(part.reason) || this.#reasons.size === REASONS_SHOWN) continue
-      this.#reasons.add(part.reason)
-      this.#run.note(`warning: the ${name} of ${topic}:${partition}:${offset} stays raw: ${part.reason}`)
+      if (part.status === 'plain') continue
+      const reason = part.status === 'failed' ? part.reason : part.warning
+      if (reason === undefined || this.#reasons.has(reason) || this.#reasons.size === REASONS_SHOWN) continue
+      this.#reasons.add(reason)
+      const outcome = part.status === 'failed' ? 'stays raw:' : 'is decoded, but'
+      this.#run.note(`warning: the ${name} of ${topic}:${partition}:${offset} ${outcome} ${reason}`)
       if (this.#reasons.size === REASONS_SHOWN) this.#run.note('further reasons appear only with --format json')
     }
   }

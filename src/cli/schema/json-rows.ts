@@ -7,7 +7,7 @@ import { printJson, readInputJson } from '../../schema/json-text.ts'
 import type { SchemaObject } from '../../schema/value.ts'
 import { UsageError } from '../parse.ts'
 import { keyFromJson, type KeyField } from '../records/key-field.ts'
-import { bytesFromJson, isObject, parseRecordLine, readRawPart, type RecordLine } from '../records/record-json.ts'
+import { bytesFromJson, isObject, parseRecordLine, readRawPart, type DecodedAs, type RecordLine } from '../records/record-json.ts'
 
 export type EncodedParts = Readonly<Record<RecordPart, boolean>>
 
@@ -20,14 +20,20 @@ export function parseValueRow(text: string, encoded: EncodedParts, keyField: Key
 
 /** The text is a record of `--jsonl`. A value that is a string contains JSON text, unless it has been decoded. */
 export function parseRecordRow(text: string, encoded: EncodedParts, onMissingValue: () => void): RecordLine {
-  const messageNames: Partial<Record<RecordPart, string>> = {}
+  const decodedAs: Partial<Record<RecordPart, DecodedAs>> = {}
   const record = parseRecordLine(text, onMissingValue, (json, name) => {
     if (!encoded[name]) return readRawPart(json, name)
     const [part, schema, error] = [json[name], json[`${name}Schema`], json[`${name}Error`]]
     if (isObject(error)) throw new UsageError(`the ${name} could not be decoded: ${JSON.stringify(error['message'])}`)
     if (part === undefined) return null
     if (schema !== undefined) {
-      if (isObject(schema) && typeof schema['message'] === 'string') messageNames[name] = schema['message']
+      if (isObject(schema) && schema['hasUnknownFields'] === true) {
+        throw new UsageError(
+          `the ${name} had fields that its schema does not declare, which would be lost`,
+          `copy this record without --decode, or remove ${name}Schema.hasUnknownFields to drop them`
+        )
+      }
+      decodedAs[name] = isObject(schema) && typeof schema['message'] === 'string' ? { messageName: schema['message'] } : {}
       if (part !== null) return extractJson(text, [name])
       throw new UsageError(
         `the ${name} is an encoded null, which would be sent as no ${name} at all`,
@@ -39,7 +45,7 @@ export function parseRecordRow(text: string, encoded: EncodedParts, onMissingVal
     const isText = name === 'value' && typeof part === 'string'
     return part === null || isText ? bytesFromJson(part, `the ${name}`) : extractJson(text, [name])
   })
-  return { ...record, messageNames }
+  return { ...record, decodedAs }
 }
 
 /** The path must exist. */

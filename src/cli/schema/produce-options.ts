@@ -15,6 +15,7 @@ export interface SchemaOptions extends RegistryOptions {
   readonly keySchema?: string
   readonly keySchemaVersion?: VersionSelector
   readonly keySchemaMessage?: string
+  readonly avroJson?: boolean
 }
 
 export function addSchemaOptions(command: Command): void {
@@ -27,6 +28,9 @@ export function addSchemaOptions(command: Command): void {
       .option(`${flag}-version <version>`, `the version of ${flag} (default: latest)`, option(parseVersion))
       .option(`${flag}-message <name>`, `the Protobuf message of ${flag} (default: the first)`)
   }
+  command
+    .option('--avro-json', "read Avro's standard JSON, in which bytes and decimals have one character per byte")
+    .option('--no-avro-json', 'read Avro bytes as base64 and decimals as digits, as by default, but without warnings')
   addRegistryOptions(command)
 }
 
@@ -34,7 +38,9 @@ export function hasSchema({ keySchema, schema }: SchemaOptions): boolean {
   return schema !== undefined || keySchema !== undefined
 }
 
-export function validateSchemaOptions(options: SchemaOptions): void {
+export function validateSchemaOptions(options: SchemaOptions & { readonly csv?: boolean }): void {
+  if (options.avroJson && !hasSchema(options)) throw new UsageError('--avro-json requires --schema or --key-schema')
+  if (options.avroJson && options.csv) throw new UsageError('--avro-json cannot be used with --csv')
   if (!hasSchema(options)) rejectRegistryOptions(options, '--schema or --key-schema')
   for (const [flag, name] of [
     ['--schema', 'schema'],

@@ -4,10 +4,11 @@ import { WeirError } from '../../base/error-code.ts'
 import { HEADERS } from '../../client/schema/framing.ts'
 import type { Serializer } from '../../client/schema/serializer-types.ts'
 import { createSerializer } from '../../client/schema/serializer.ts'
+import { standardBoolean, standardNumber, standardTime } from '../../schema/cells.ts'
 import type { CommandRun } from '../command-run.ts'
 import { quoted, UsageError } from '../parse.ts'
 import { decodeUtf8, type InputOptions, type RecordSink } from '../records/record-input.ts'
-import { parseJson } from '../records/record-json.ts'
+import { parseJson, type DecodedAs } from '../records/record-json.ts'
 import { parseRecordRow, parseValueRow, type EncodedParts } from './json-rows.ts'
 import type { SchemaOptions } from './produce-options.ts'
 import { openRegistry } from './registry-options.ts'
@@ -15,7 +16,7 @@ import { openRegistry } from './registry-options.ts'
 const EMPTY = new Uint8Array(0)
 
 /** A decoded record keeps its Protobuf message, unless an option selects one. */
-type SerializerFor = (decodedAs?: string) => Serializer
+type SerializerFor = (decodedAs?: DecodedAs) => Serializer
 
 /** Loads the schemas once, so that the whole input is encoded with the same versions. */
 export async function openEncoder(
@@ -27,9 +28,23 @@ export async function openEncoder(
   const load = async (name: 'schema' | 'keySchema') => {
     const [subject, version, messageName] = [options[name], options[`${name}Version`], options[`${name}Message`]]
     if (subject === undefined) return undefined
-    const serializer = await createSerializer(registry, { subject, version, messageName, isolate: true })
-    return (decodedAs?: string) =>
-      decodedAs === undefined ? serializer : serializer.forMessage(messageName ?? decodedAs)
+    const serializer = await createSerializer(registry, {
+      subject,
+      version,
+      messageName,
+      isolate: true,
+      avroJson: input.form === 'csv' ? false : options.avroJson,
+      onWarning: (message) => run.note(`warning: ${message}`)
+    })
+    // The output of --decode is never in Avro's standard JSON.
+    const forDecoded =
+      input.form === 'jsonl' && serializer.type === 'AVRO'
+        ? await createSerializer(registry, { id: serializer.schemaId, isolate: true, avroJson: false })
+        : serializer
+    return (decodedAs?: DecodedAs) => {
+      if (decodedAs === undefined) return serializer
+      return decodedAs.messageName === undefined ? forDecoded : forDecoded.forMessage(messageName ?? decodedAs.messageName)
+    }
   }
   return new RecordEncoder(await load('keySchema'), await load('schema'), input)
 }
@@ -57,14 +72,14 @@ export class RecordEncoder {
     // Readers prefer a header to the prefix, so a copied header would make them use the old schema.
     const staleHeaders = new Set([this.#keys && HEADERS.key, this.#values && HEADERS.value])
     return {
-      record: ({ messageNames, ...record }, line) => {
+      record: ({ decodedAs, ...record }, line) => {
         const headers = record.headers.filter(({ key }) => !staleHeaders.has(key))
         next.record(
           {
             ...record,
             headers,
-            key: this.#encodeKey(record.key, messageNames?.key),
-            value: this.#encodeValue(record.value, messageNames?.value)
+            key: this.#encodeKey(record.key, decodedAs?.key),
+            value: this.#encodeValue(record.value, decodedAs?.value)
           },
           line
         )
@@ -88,13 +103,13 @@ export class RecordEncoder {
     }
   }
 
-  #encodeKey(key: Uint8Array | null, decodedAs?: string): Uint8Array | null {
+  #encodeKey(key: Uint8Array | null, decodedAs?: DecodedAs): Uint8Array | null {
     if (key === null || this.#keys === undefined) return key
     const text = decodeUtf8(key)
-    return encodeKey(this.#keys(decodedAs), this.inputOptions.form === 'csv' ? JSON.stringify(text) : text)
+    return encodeKey(this.#keys(decodedAs), text, this.inputOptions.form === 'csv' ? cellReadingsOf : readingsOf)
   }
 
-  #encodeValue(value: Uint8Array | null, decodedAs?: string): Uint8Array | null {
+  #encodeValue(value: Uint8Array | null, decodedAs?: DecodedAs): Uint8Array | null {
     if (value === null || this.#values === undefined) return value
     const text = decodeUtf8(value)
     try {
@@ -119,9 +134,9 @@ function jsonParserOf(input: InputOptions, encoded: EncodedParts): InputOptions[
 }
 
 /** Quotes around a key are optional: `alice` and `7` can be strings, and `"7"` a number, if the schema requires it. */
-function encodeKey(serializer: Serializer, text: string): Uint8Array {
+function encodeKey(serializer: Serializer, text: string, read = readingsOf): Uint8Array {
   let reason = ''
-  for (const json of readingsOf(text)) {
+  for (const json of read(text)) {
     try {
       const key = serializer.serializeJson(json)
       if (key !== null) return key
@@ -138,6 +153,10 @@ function readingsOf(text: string): readonly string[] {
   if (json === undefined) return [JSON.stringify(text)]
   if (typeof json === 'string') return [text, json]
   return typeof json === 'object' && json !== null ? [text] : [text, JSON.stringify(text)]
+}
+
+function cellReadingsOf(cell: string): readonly string[] {
+  return [JSON.stringify(cell), standardNumber(cell), standardBoolean(cell), JSON.stringify(standardTime(cell))]
 }
 
 function parseIfJson(text: string): unknown {

@@ -10,6 +10,7 @@ const PARTS = ['key', 'value'] as const
 /** If `content` comes from a list, pass `describeJob`, which is called only if decoding needs more of the record. */
 export async function decodeJob(
   decoder: RecordDecoder,
+  topic: string,
   content: JobContent,
   describeJob?: () => Promise<QueueJob>
 ): Promise<DecodedRecord> {
@@ -17,7 +18,7 @@ export async function decodeJob(
     content.headersTruncated || PARTS.some((part) => isTruncated(content, part) && readFrame(content, part))
   const described = needsMore ? await describeJob?.().catch(ignoreWeirError) : undefined
   const longest = described?.content ?? content
-  const { key, value } = await decoder.decode(longest)
+  const { key, value } = await decoder.decode({ ...longest, topic })
   return { key: unlessTruncated(key, longest, 'key'), value: unlessTruncated(value, longest, 'value') }
 }
 

@@ -5,7 +5,10 @@ import type { ConsumedRecord } from '../consumer/consumer-types.ts'
 
 export type RecordPart = 'key' | 'value'
 
-export type EncodedRecord = Pick<ConsumedRecord, 'key' | 'value' | 'headers'>
+export type EncodedRecord = Pick<ConsumedRecord, 'key' | 'value' | 'headers'> & {
+  /** Lets a decoder tell a 64-bit integer from 8 bytes that start with a schema id. */
+  readonly topic?: string | undefined
+}
 
 export interface DecodedSchema {
   /** Undefined if the record identifies its schema by a GUID. */
@@ -13,6 +16,10 @@ export interface DecodedSchema {
   readonly type: SchemaType
   /** Protobuf: the full name of the value's message type, unless the payload fits several. */
   readonly messageName?: string
+  /** Protobuf: the payload has fields that the schema does not declare, and that the value therefore lacks. */
+  readonly hasUnknownFields?: boolean
+  /** Why the value may differ from what its producer wrote. */
+  readonly warning?: string
 }
 
 export interface DecodedPart extends DecodedSchema {

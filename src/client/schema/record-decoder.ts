@@ -9,6 +9,7 @@ import { printBoundedJson } from './bounded-json.ts'
 import type { DecodeResult, EncodedRecord, RecordDecoder, RecordPart } from './decoder-types.ts'
 import { FailedLookups, type Failure } from './failed-lookups.ts'
 import { readFrame, type Frame } from './framing.ts'
+import { IntegerCheck, mayBeInteger } from './integer-check.ts'
 import { SchemaRegistryError } from './registry-error.ts'
 import type { SchemaRegistry } from './registry-types.ts'
 import { SchemaLoader, type LoadedSchema } from './schema-loader.ts'
@@ -27,17 +28,26 @@ export interface DecoderOptions {
 /** Creates a decoder for records of unknown origin. It remembers a failed lookup for up to 30 seconds. */
 export function createDecoder(registry: SchemaRegistry, { isolate = true, ports }: DecoderOptions = {}): RecordDecoder {
   const loader = new SchemaLoader(registry, { isolate, ports, timeoutMs: LOOKUP_TIMEOUT_MS })
-  const failedLookups = new FailedLookups(ports?.clock ?? systemClock())
+  const clock = ports?.clock ?? systemClock()
+  const failedLookups = new FailedLookups(clock)
+  const integerCheck = new IntegerCheck(loader, clock)
+
+  function decodeChecked(record: EncodedRecord, part: RecordPart, frame: Frame, schema: LoadedSchema) {
+    const result = decodeFrame(frame, schema)
+    return result.status === 'decoded' && mayBeInteger(record[part], frame)
+      ? integerCheck.apply(result, schema, record.topic, part)
+      : result
+  }
 
   function decodePart(record: EncodedRecord, part: RecordPart): DecodeResult | Promise<DecodeResult> {
     const frame = readFrame(record, part)
     if (frame === undefined) return PLAIN
     const cached = loader.cached(frame.schemaKey)
-    if (cached !== undefined) return decodeFrame(frame, cached)
+    if (cached !== undefined) return decodeChecked(record, part, frame, cached)
     const failure = failedLookups.find(frame.schemaKey)
     if (failure !== undefined) return lookupFailure(frame, failure)
     return loader.load(frame.schemaKey).then(
-      (schema) => decodeFrame(frame, schema),
+      (schema) => decodeChecked(record, part, frame, schema),
       (error: unknown) => {
         if (!(error instanceof SchemaRegistryError)) throw error
         return lookupFailure(frame, failedLookups.add(frame.schemaKey, error))
@@ -68,7 +78,9 @@ function decodeFrame(frame: Frame, { parsed, type }: LoadedSchema): DecodeResult
     const value = named ? named.value : parsed.decode(frame.payload)
     const json =
       type === 'JSON' ? compactJson(bufferOf(frame.payload).toString()) : printBoundedJson(value, frame.payload.length)
-    return { status: 'decoded', schemaId, type, value, json, ...named }
+    const decoded = { status: 'decoded', schemaId, type, value, json, ...named } as const
+    if (!named?.hasUnknownFields) return decoded
+    return { ...decoded, warning: `the fields that schema ${frame.schemaKey} does not declare are omitted` }
   } catch (error) {
     if (!(error instanceof InvalidValueError || error instanceof RangeError)) throw error
     const reason = `cannot decode with schema ${frame.schemaKey}: ${error.message}`

@@ -76,6 +76,12 @@ export class SchemaLoader {
     return getOrCreate(this.#loading, key, () => this.#load(key).finally(() => this.#loading.delete(key)))
   }
 
+  /** Lists the subjects that have a schema, including soft-deleted ones. */
+  async subjectsOf(id: number): Promise<readonly string[]> {
+    const usages = await this.#startDeadline()(this.#registry.listUsages(id, { deleted: true }))
+    return [...new Set(usages.map(({ subject }) => subject))]
+  }
+
   async parse(definition: SchemaDefinition, within = this.#startDeadline()): Promise<LoadedSchema> {
     const { schema, type = 'AVRO' } = definition
     try {

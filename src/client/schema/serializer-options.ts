@@ -6,6 +6,7 @@ import {
   applyRule,
   BOOLEAN,
   CHECKED_ON_USE,
+  FUNCTION,
   oneOf,
   required,
   STRING,
@@ -30,6 +31,8 @@ const SERIALIZER = required(
       version: CHECKED_ON_USE,
       id: CHECKED_ON_USE,
       messageName: STRING,
+      avroJson: BOOLEAN,
+      onWarning: FUNCTION,
       isolate: BOOLEAN
     },
     {

@@ -32,6 +32,13 @@ export interface SerializerOptions {
   readonly id?: number | undefined
   /** The name of the Protobuf message. Default: the first one in the file. */
   readonly messageName?: string | undefined
+  /**
+   * If true, `serializeJson` reads Avro's standard JSON, in which bytes and decimals have one character per byte. If
+   * false, they are base64 and digits. Default: false, with one warning for each field where both readings fit.
+   */
+  readonly avroJson?: boolean | undefined
+  /** Receives the warnings of `serializeJson`. Default: `process.emitWarning`. */
+  readonly onWarning?: ((message: string) => void) | undefined
   /** If true and the registry is external, the schema is first parsed in a child process with limits. Default: false. */
   readonly isolate?: boolean | undefined
 }

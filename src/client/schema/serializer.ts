@@ -2,7 +2,8 @@
 
 import { weirError } from '../../base/error-code.ts'
 import { findWriteRule } from '../../schema/contract.ts'
-import { InvalidValueError } from '../../schema/errors.ts'
+import { InvalidValueError, quote } from '../../schema/errors.ts'
+import type { EncodeOptions } from '../../schema/format.ts'
 import { readInputJson } from '../../schema/json-text.ts'
 import { writeFrame } from './framing.ts'
 import type { RegisteredSchema, SchemaRegistry } from './registry-types.ts'
@@ -24,15 +25,30 @@ export async function createSerializer<T = unknown>(
       "use Confluent's serializer for this subject"
     )
   }
-  return serializerOf(id, loaded, options.messageName)
+  return serializerOf(id, loaded, options.messageName, jsonOptionsOf(options))
 }
 
-function serializerOf<T>(id: number, loaded: LoadedSchema, messageName: string | undefined): Serializer<T> {
+function jsonOptionsOf({ avroJson, onWarning = (message) => process.emitWarning(message) }: SerializerOptions): EncodeOptions {
+  if (avroJson !== undefined) return { avroJson }
+  const warned = new Set<string>()
+  return {
+    onAmbiguous(field, text) {
+      if (warned.has(field)) return
+      warned.add(field)
+      onWarning(
+        `${field}: ${quote(text)} is read as digits or base64, but is another value in Avro's standard JSON; ` +
+          'choose with --avro-json or --no-avro-json, or with avroJson in the SDK'
+      )
+    }
+  }
+}
+
+function serializerOf<T>(id: number, loaded: LoadedSchema, messageName: string | undefined, jsonOptions: EncodeOptions): Serializer<T> {
   const { parsed, type } = loaded
-  const encode = (value: unknown, fromText: boolean) => writeFrame(id, parsed.encode(value, { fromText, messageName }))
-  const encodeNullable = (value: unknown) => {
+  const encode = (value: unknown, options?: EncodeOptions) => writeFrame(id, parsed.encode(value, { messageName, ...options }))
+  const encodeNullable = (value: unknown, options?: EncodeOptions) => {
     if (value === undefined) throw new InvalidValueError('the value is undefined; pass null for a tombstone')
-    return value === null ? null : encode(value, false)
+    return value === null ? null : encode(value, options)
   }
   const converting =
     <Input, Output>(run: (input: Input) => Output) =>
@@ -48,9 +64,9 @@ function serializerOf<T>(id: number, loaded: LoadedSchema, messageName: string |
     schemaId: id,
     type,
     serialize: converting(encodeNullable),
-    serializeJson: converting((json: string) => encodeNullable(readInputJson(json))),
-    serializeCells: converting((cells: object) => encode(cells, true)),
-    forMessage: (name) => serializerOf(id, loaded, name)
+    serializeJson: converting((json: string) => encodeNullable(readInputJson(json), jsonOptions)),
+    serializeCells: converting((cells: object) => encode(cells, { fromText: true })),
+    forMessage: (name) => serializerOf(id, loaded, name, jsonOptions)
   }
 }
 

@@ -32,13 +32,10 @@ export function foundParts(
 
 function foundPart(part: Exclude<DecodeResult, { status: 'plain' }>, maxBytes: number): FoundPart {
   if (part.status === 'failed') return part
-  const { json, messageName, schemaId, status, type } = part
+  const { json, value: _value, ...schema } = part
   const jsonBytes = Buffer.byteLength(json)
   return {
-    status,
-    schemaId,
-    type,
-    ...(messageName !== undefined && { messageName }),
+    ...schema,
     json: jsonBytes <= maxBytes ? json : truncate(json, maxBytes),
     jsonBytes
   }

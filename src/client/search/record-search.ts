@@ -249,7 +249,7 @@ class RecordSearch {
     for (const record of records) {
       if (scan.isFinished || (this.#hasProgressed && session.cluster.nowMs >= this.#endMs)) return false
       if (session.isPauseDue) await session.pause()
-      const result = decoder.decode(record)
+      const result = decoder.decode({ ...record, topic: session.topic })
       const decoded = 'then' in result ? await session.wait(result) : result
       const form = filter && filteredForm(record, decoded)
       const isLarge = (form?.key?.length ?? 0) + (form?.value?.length ?? 0) > UNINTERRUPTED_BYTES_MAX

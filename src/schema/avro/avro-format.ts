@@ -12,6 +12,7 @@ import { encode } from './encode.ts'
 import { parseTypes } from './parse.ts'
 import { printSchema } from './print.ts'
 import { type Pair, resolve } from './resolution.ts'
+import { listChangeWarnings, listWarnings } from './warnings.ts'
 
 export class AvroSchema implements ParsedSchema {
   readonly root: AvroType
@@ -32,6 +33,14 @@ export class AvroSchema implements ParsedSchema {
     this.defect = defect
   }
 
+  warnings(): string[] {
+    return listWarnings(this.root)
+  }
+
+  changeWarnings(older: AvroSchema): string[] {
+    return listChangeWarnings(this.root, older.root)
+  }
+
   resolve(): string {
     return printSchema(this.root, new Set(), 'canonical')
   }
@@ -43,8 +52,8 @@ export class AvroSchema implements ParsedSchema {
     )
   }
 
-  encode(value: unknown, options?: EncodeOptions): Uint8Array {
-    const bytes = encode(this.root, value, options?.fromText ?? false)
+  encode(value: unknown, options: EncodeOptions = {}): Uint8Array {
+    const bytes = encode(this.root, value, options)
     return this.root.kind === 'bytes' ? new AvroReader(bytes).sized() : bytes
   }
 }

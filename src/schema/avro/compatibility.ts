@@ -29,7 +29,7 @@ export function listIncompatibilities(root: Pair, newSchema: NewSchema): Incompa
   return found
 }
 
-function pathStep({ reader, writer, record, parts }: Pair, index: number): string {
+export function pathStep({ reader, writer, record, parts }: Pair, index: number): string {
   if (record) return `.${record.fields[index]!.name}`
   if (writer.kind !== 'union') return 'element' in reader ? '[]' : ''
   const branch = parts[index]!.writer

@@ -3,8 +3,10 @@
 
 import { types } from 'node:util'
 
+import { standardBoolean, standardNumber, standardTime } from '../cells.ts'
 import { describeValue, toBoolean, toBytes, toFloat, toInteger } from '../convert.ts'
 import { InvalidValueError } from '../errors.ts'
+import type { EncodeOptions } from '../format.ts'
 import { readInputJson } from '../json-text.ts'
 import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
 import { Decimal, getField, isObject } from '../value.ts'
@@ -23,6 +25,7 @@ import {
 import { AvroWriter, weigh } from './binary.ts'
 import { logicalTypeOf } from './logical-types.ts'
 import { formatPath, type Path } from './path.ts'
+import { readStandardBytes } from './standard-json.ts'
 import { findBranches, isNullable, jsonKindOf } from './unions.ts'
 
 /** Why a value does not fit. It is returned instead of thrown, because unions try their branches in turn. */
@@ -31,19 +34,21 @@ interface Mismatch {
   readonly describe: () => string
 }
 
-export function encode(type: AvroType, value: unknown, fromText: boolean): Uint8Array {
+export function encode(type: AvroType, value: unknown, options: EncodeOptions): Uint8Array {
   const output = new AvroWriter()
-  const mismatch = new Encoder(fromText).write(output, type, value, 0)
+  const mismatch = new Encoder(options).write(output, type, value, 0)
   if (mismatch) throw new InvalidValueError(`${formatPath(rootPath(type), mismatch.path)}: ${mismatch.describe()}`)
   return output.finish()
 }
 
 class Encoder {
-  readonly #fromText: boolean
+  readonly #options: EncodeOptions
   #items = 0
+  /** The innermost field that is being written. It is tracked only for `onAmbiguous`. */
+  #field = 'value'
 
-  constructor(fromText: boolean) {
-    this.#fromText = fromText
+  constructor(options: EncodeOptions) {
+    this.#options = options
   }
 
   write(output: AvroWriter, type: AvroType, input: unknown, depth: number): Mismatch | undefined {
@@ -63,12 +68,30 @@ class Encoder {
     if (type.kind === 'union') return this.#writeUnion(output, type, value, depth)
     if (type.kind === 'record') return this.#writeRecord(output, type, value, depth)
     if ('element' in type) return this.#writeCollection(output, type, value, depth)
-    const logical = logicalTypeOf(type)
-    return writeScalar(output, type, logical ? logical.encode(value) : value) ? undefined : wrongType(type, value)
+    if (typeof value === 'string' && (type.kind === 'bytes' || type.kind === 'fixed'))
+      return this.#writeBytesText(output, type, value)
+    return writeLogical(output, type, value)
+  }
+
+  #writeBytesText(output: AvroWriter, type: PrimitiveType | FixedType, text: string): Mismatch | undefined {
+    const { avroJson, onAmbiguous } = this.#options
+    if (avroJson) {
+      if (writeScalar(output, type, readStandardBytes(type, text))) return undefined
+      const expected = logicalTypeOf(type)?.expected ?? describeType(type)
+      return { path: [], describe: () => `expected ${expected}, as one character per byte, found ${describeValue(text)}` }
+    }
+    const mismatch = writeLogical(output, type, text)
+    if (!onAmbiguous || text === '' || !readStandardBytes(type, text)) return mismatch
+    if (mismatch) {
+      const remedy = "for Avro's standard JSON, use --avro-json, or avroJson in the SDK"
+      return { path: [], describe: () => `${mismatch.describe()}; ${remedy}` }
+    }
+    onAmbiguous(this.#field, text)
+    return undefined
   }
 
   #writeUnion(output: AvroWriter, union: UnionType, value: unknown, depth: number): Mismatch | undefined {
-    const { candidates, content } = findBranches(union, value)
+    const { candidates, content } = findBranches(union, value, this.#options.avroJson)
     if (candidates.length === 1) {
       output.varint(candidates[0]!)
       return this.write(output, union.branches[candidates[0]!]!, content, depth)
@@ -108,7 +131,10 @@ class Encoder {
       } else if (isMissing && !isNullable(field.type)) {
         return { path: [field.name], describe: () => 'the field is missing, and it has no default' }
       } else {
+        const outer = this.#field
+        if (this.#options.onAmbiguous) this.#field = `${type.name}.${field.name}`
         const mismatch = this.write(output, field.type, item ?? null, depth + 1)
+        this.#field = outer
         if (mismatch) return within(field.name, mismatch)
       }
     }
@@ -137,7 +163,7 @@ class Encoder {
 
   /** Deeper strings come from JSON inside a cell, and are not converted. */
   #isCell(depth: number): boolean {
-    return this.#fromText && depth <= 1
+    return this.#options.fromText === true && depth <= 1
   }
 
   #count(items: number): void {
@@ -161,14 +187,20 @@ function convertCell(type: AvroType, cell: string): unknown {
   if (cell === '' && isNullable(type)) return null
   if (type.kind === 'union') return cell
   const kind = jsonKindOf(type)
-  if (kind === 'boolean') return toBoolean(cell) ?? cell
-  if (kind === 'number') return Decimal.parse(cell) ?? cell
+  if (kind === 'boolean') return toBoolean(standardBoolean(cell)) ?? cell
+  if (kind === 'number') return Decimal.parse(standardNumber(cell)) ?? cell
+  if (type.kind === 'long') return standardTime(cell)
   return kind === 'array' || kind === 'object' ? readInputJson(cell) : cell
 }
 
 /** UTF-8 cannot represent an unpaired surrogate. */
 function isText(value: unknown): value is string {
   return typeof value === 'string' && !/\p{Surrogate}/u.test(value)
+}
+
+function writeLogical(output: AvroWriter, type: PrimitiveType | FixedType | EnumType, value: unknown): Mismatch | undefined {
+  const logical = logicalTypeOf(type)
+  return writeScalar(output, type, logical ? logical.encode(value) : value) ? undefined : wrongType(type, value)
 }
 
 /** Returns false if the value does not fit. Numbers may be quoted only where plain JSON cannot represent them all. */

@@ -11,15 +11,14 @@ import {
   type Field,
   isPrimitiveName,
   type NamedType,
-  namespaceOf,
   type RecordType,
   typeName
 } from './avro-type.ts'
 import { DefaultEncoder } from './defaults.ts'
 import { doubleNode } from './java-json.ts'
+import { findNameDefects } from './names.ts'
 import { printDefinition } from './print.ts'
 import {
-  findNamespaceDefect,
   nestingError,
   optionalString,
   readAliases,
@@ -82,7 +81,7 @@ class TypeBuilder {
     this.#byName.set(type.name, type)
     const fields = type.kind === 'record' ? [...type.fields.values()] : []
     return [
-      findNamespaceDefect(namespaceOf(type.name)),
+      ...findNameDefects(type),
       ...fields.map((field) => this.#defaults.prepare(type.name, field))
     ]
   }

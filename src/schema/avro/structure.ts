@@ -11,7 +11,6 @@ import { MAX_SCHEMA_DEPTH } from '../limits.ts'
 import { Decimal } from '../value.ts'
 import { ELEMENT_KEY, isPrimitiveName, namespaceOf, shortName } from './avro-type.ts'
 
-const NAME = /^[A-Za-z_]\w*$/
 const MAX_NAME_LENGTH = 1000
 /** These limits bound the time that avsc takes. The first two include the references. */
 const MAX_NAMED_TYPES = 5000
@@ -165,7 +164,7 @@ export class StructureParser {
   }
 
   #maskName(name: string, what: string): string {
-    if (!NAME.test(name)) throw new InvalidSchemaError(describeInvalidName(what, name))
+    if (name === '') throw new InvalidSchemaError(`invalid ${what} "": it must not be empty`)
     return this.#mask(name)
   }
 
@@ -185,12 +184,6 @@ export class StructureParser {
 
 export function nestingError(): InvalidSchemaError {
   return new InvalidSchemaError(`the nesting of the types exceeds the limit of ${MAX_SCHEMA_DEPTH} levels`)
-}
-
-/** Returns what is wrong with a namespace, if anything. */
-export function findNamespaceDefect(namespace: string): string | undefined {
-  const isValid = namespace === '' || namespace.split('.').every((part) => NAME.test(part))
-  return isValid ? undefined : describeInvalidName('namespace', namespace)
 }
 
 export function optionalString(node: JsonMap, key: string): string | undefined {
@@ -231,10 +224,6 @@ function checkUnique(names: readonly string[], what: string, where: string): voi
 
 function checkLimit(count: number, limit: number, what: string, unit: string): void {
   if (count > limit) throw new InvalidSchemaError(`${what} exceeds the limit of ${limit} ${unit}`)
-}
-
-function describeInvalidName(what: string, name: string): string {
-  return `invalid ${what} ${quote(name)}: use only ASCII letters, digits and "_", and do not start with a digit`
 }
 
 function unexpected(what: string, expected: string, found: JsonNode | undefined): InvalidSchemaError {

@@ -69,13 +69,13 @@ export function needsWrapper(union: UnionType, value: SchemaValue): boolean {
 }
 
 /** Returns the indexes of the branches that may accept an input, best first, and the input without its wrapper. */
-export function findBranches(union: UnionType, value: unknown): { candidates: readonly number[]; content: unknown } {
+export function findBranches(union: UnionType, value: unknown, isWrapped = false): { candidates: readonly number[]; content: unknown } {
   const { kinds, indexes, isAmbiguous, preferred } = layoutOf(union)
   if (value === null) return { candidates: indexes.has('null') ? [indexes.get('null')!] : [], content: value }
   if (isObject(value)) {
     const [name = '', other] = Object.keys(value)
     const index = other === undefined ? indexes.get(name) : undefined
-    if (index !== undefined && (isAmbiguous || !union.branches.some((branch) => canHaveKey(branch, name)))) {
+    if (index !== undefined && (isWrapped || isAmbiguous || !union.branches.some((branch) => canHaveKey(branch, name)))) {
       return { candidates: [index], content: value[name] }
     }
   }
@@ -84,7 +84,9 @@ export function findBranches(union: UnionType, value: unknown): { candidates: re
   const rank = (index: number): number => {
     // Text stays text, even if it could also be read as base64 or as a time.
     if (typeof value === 'string' && ['string', 'enum'].includes(union.branches[index]!.kind)) return 0
-    return kinds[index] === kind ? 1 : 2
+    if (kinds[index] === kind) return 1
+    // The CSV cell `1` is a boolean only if it cannot be a number.
+    return kinds[index] === 'boolean' ? 3 : 2
   }
   return { candidates: preferred.toSorted((a, b) => rank(a) - rank(b)), content: value }
 }

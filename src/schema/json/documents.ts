@@ -7,7 +7,7 @@ import type { ResolvedReference } from '../types.ts'
 const DEFAULT_BASE = 'weir://schemas/'
 const DEFAULT_DRAFT = 7
 const MAX_URI_LENGTH = 2048
-const META_SCHEMA = /^https?:\/\/json-schema\.org\/draft[-/](04|06|07|2019|2020)(?:-\d\d)?\/schema#?$/
+export const META_SCHEMA = /^https?:\/\/json-schema\.org\/draft[-/](04|06|07|2019|2020)(?:-\d\d)?\/schema#?$/
 /** The values of these keywords are data, in which `$id` means nothing. */
 const DATA_KEYWORDS = new Set(['const', 'default', 'enum', 'examples'])
 /** The keys in the values of these keywords are names, not keywords. */

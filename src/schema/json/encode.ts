@@ -4,6 +4,7 @@ import { Buffer } from 'node:buffer'
 import { types } from 'node:util'
 
 import { getOrCreate } from '../../base/maps.ts'
+import { standardBoolean, standardNumber } from '../cells.ts'
 import { describeValue, toBoolean, toDecimal, toTimestamp, toInteger } from '../convert.ts'
 import { InvalidValueError, quote } from '../errors.ts'
 import { printJson, readInputJson, type JsonMap, type JsonNode } from '../json-text.ts'
@@ -80,7 +81,7 @@ function convertRow(schema: SchemaNode, validator: Validator, row: JsonMap): Jso
     if (value instanceof Decimal && typeof cell === 'string') rejectAmbiguousInteger(name, cell, [...all, ...some])
     if (value !== undefined) converted.set(name, value)
     // Validation will reject the cell. The reading of the expected type gives the more useful error.
-    else if (cell !== '') converted.set(name, commonKinds(withParts(all)).includes('string') ? cell : readings.at(-1)!)
+    else if (cell !== '') converted.set(name, commonKinds(withParts(all)).includes('string') ? cell : readings.slice(0, 2).at(-1)!)
   }
   return converted
 }
@@ -115,8 +116,8 @@ function readingsOf(cell: string): JsonNode[] {
   if (cell === '') return [null, '']
   try {
     const parsed =
-      toBoolean(cell) ?? toDecimal(cell) ?? (/^(null$|[[{])/.test(cell) ? toJsonNode(readInputJson(cell)) : undefined)
-    return parsed === undefined ? [cell] : [cell, parsed]
+      toBoolean(cell) ?? toDecimal(standardNumber(cell)) ?? (/^(null$|[[{])/.test(cell) ? toJsonNode(readInputJson(cell)) : undefined)
+    return [cell, parsed, toBoolean(standardBoolean(cell))].filter((reading) => reading !== undefined)
   } catch (error) {
     if (error instanceof InvalidValueError) return [cell]
     throw error

@@ -10,6 +10,7 @@ import type { SchemaValue } from '../value.ts'
 import { findIncompatibilities } from './compatibility/inclusion.ts'
 import { encodeJson } from './encode.ts'
 import { sortKeys } from './exact-values.ts'
+import { IgnoredKeywords } from './ignored-keywords.ts'
 import { buildGraph, type SchemaGraph } from './schema-graph.ts'
 import { Validator } from './validator.ts'
 
@@ -19,16 +20,24 @@ class JsonSchema implements ParsedSchema {
   readonly recordName: string | undefined
   readonly defect: string | undefined
   readonly graph: SchemaGraph
+  readonly #references: readonly ResolvedReference[]
   #validator: Validator | undefined
 
   constructor(text: string, references: readonly ResolvedReference[]) {
     const document = readSchemaJson(text)
     const title = document instanceof Map ? document.get('title') : undefined
+    this.#references = references
     this.graph = buildGraph(document, references)
     this.defect = this.graph.defect
     this.canonical = printJson(document)
     this.normalized = printJson(sortKeys(document))
     this.recordName = typeof title === 'string' ? title : undefined
+  }
+
+  warnings(): string[] {
+    const ignored = new IgnoredKeywords()
+    buildGraph(readSchemaJson(this.canonical), this.#references, ignored)
+    return ignored.describe()
   }
 
   /** The payload is not validated. Most serializers do not validate either, and their records must stay readable. */

@@ -8,7 +8,7 @@ import { isValidPattern } from './patterns.ts'
 import { ANYTHING, KINDS, NO_ENTRIES, type Bound, type Kind, type SchemaNode } from './schema-node.ts'
 
 /** The draft that introduced each keyword. Earlier drafts ignore it, like any unknown keyword. */
-const FIRST_DRAFT: Readonly<Record<string, number>> = {
+export const FIRST_DRAFT: Readonly<Record<string, number>> = {
   const: 6,
   contains: 6,
   propertyNames: 6,
@@ -46,6 +46,8 @@ export interface KeywordContext {
 }
 
 export class KeywordReader {
+  /** The keywords that `read` has applied. */
+  readonly applied = new Set<string>()
   readonly #schema: JsonMap
   readonly #context: KeywordContext
 
@@ -171,7 +173,9 @@ export class KeywordReader {
 
   #get(keyword: string): JsonNode | undefined {
     const value = this.#schema.get(keyword)
-    return value !== undefined && this.#context.draft >= (FIRST_DRAFT[keyword] ?? 0) ? value : undefined
+    if (value === undefined || this.#context.draft < (FIRST_DRAFT[keyword] ?? 0)) return undefined
+    this.applied.add(keyword)
+    return value
   }
 
   #string(keyword: string): string | undefined {

@@ -5,6 +5,7 @@ import type { JsonMap, JsonNode } from '../json-text.ts'
 import { MAX_SCHEMA_DEPTH } from '../limits.ts'
 import type { ResolvedReference } from '../types.ts'
 import { Documents } from './documents.ts'
+import type { IgnoredKeywords } from './ignored-keywords.ts'
 import { KeywordReader } from './keywords.ts'
 import { ANYTHING, NOTHING, possibleParts, type SchemaNode } from './schema-node.ts'
 
@@ -21,7 +22,7 @@ interface LocatedNode {
   readonly path: string
 }
 
-export function buildGraph(root: JsonNode, references: readonly ResolvedReference[]): SchemaGraph {
+export function buildGraph(root: JsonNode, references: readonly ResolvedReference[], ignored?: IgnoredKeywords): SchemaGraph {
   const documents = new Documents(root, references)
   const nodes = new Map<JsonMap, LocatedNode>()
   const subschema = (schema: JsonNode, path: string): SchemaNode => {
@@ -40,7 +41,9 @@ export function buildGraph(root: JsonNode, references: readonly ResolvedReferenc
       subschema(isDynamic ? documents.resolveDynamic(ref, schema) : documents.resolve(ref, schema), ref)
     const { draft } = documents.scopeOf(schema)
     try {
-      Object.assign(node, new KeywordReader(schema, { draft, path, subschema, resolve }).read())
+      const reader = new KeywordReader(schema, { draft, path, subschema, resolve })
+      Object.assign(node, reader.read())
+      ignored?.add(schema, reader.applied, draft, path)
     } catch (error) {
       throw error instanceof InvalidValueError ? new InvalidSchemaError(`${error.message} at ${quote(path)}`) : error
     }

@@ -42,7 +42,7 @@ export const jobRoutes = new Hono<ConsoleEnv>()
     const { decode, id, ...position } = queryOf(c, { ...JOB, decode: DECODE })
     const job = await c.var.weir.admin.describeJob(id, position)
     if (!decode || job.content === undefined) return c.json(rowOf(job))
-    const decoded = await decodeJob(c.env.decoders.get(c.var.weir), job.content)
+    const decoded = await decodeJob(c.env.decoders.get(c.var.weir), job.topic, job.content)
     return c.json(rowOf(job, foundParts(decoded, DETAIL_BYTES)))
   })
   .post('/queue/job/retry', async (c) => {
@@ -67,7 +67,7 @@ async function decodedRows(c: ConsoleContext, id: string, jobs: readonly QueueJo
     signal.throwIfAborted()
     const { content, offset, partition, topic } = job
     const describe = () => weir.admin.describeJob(id, { topic, partition, offset })
-    rows.push(rowOf(job, content && foundParts(await decodeJob(decoder, content, describe), LISTED_BYTES)))
+    rows.push(rowOf(job, content && foundParts(await decodeJob(decoder, topic, content, describe), LISTED_BYTES)))
     await yieldToEventLoop(c.env.timers)
   }
   return rows

@@ -170,6 +170,140 @@ describe('schemas on the command line @slow', function () {
       await weir('produce empty --jsonl --schema json', line, 2)
   })
 
+  describe('exact values', () => {
+    const record = (fields: Record<string, unknown>, namespace?: string) =>
+      JSON.stringify({
+        type: 'record',
+        name: 'R',
+        namespace,
+        fields: Object.entries(fields).map(([name, type]) => ({ name, type }))
+      })
+    const decimal = (scale: number) => ({ type: 'bytes', logicalType: 'decimal', precision: 9, scale })
+    const time = (unit: string) => ({ type: 'long', logicalType: `timestamp-${unit}` })
+    const idOf = async (subject: string, schema: string, type: 'AVRO' | 'PROTOBUF' = 'AVRO') =>
+      (await client.schemas.register(subject, { schema, type })).id
+    const framed = (id: number, payload: string) => ({
+      base64: Buffer.from(id.toString(16).padStart(10, '0') + payload, 'hex').toString('base64')
+    })
+
+    it('registers and evolves the names that Java accepts', async () => {
+      for (const type of ['int', 'long']) {
+        const { err } = await weir('schema register names -', record({ größe: type }, 'shop-db.public.items'))
+        expect(err).to.include('namespace "shop-db.public.items"')
+      }
+      expect(await decode(await produce('--schema names', '{"größe":1000000000}'))).to.equal('{"größe":1000000000}\n')
+    })
+
+    it('does not show a 64-bit key as a record of the schema that it appears to name', async () => {
+      const schema = record({ a: 'int', b: 'int' })
+      // With the id 1, these bytes are the number 17010000.
+      const bytes = framed(await idOf('elsewhere-value', schema), '038d50')
+      const topic = await produce('--jsonl', JSON.stringify({ key: bytes, value: bytes }))
+      await idOf(`${topic}-value`, schema)
+      const consume = (filter = '') => weir(`consume ${topic} --until end --decode --format json${filter}`)
+      for (const { err, out } of [await consume(), await consume(' --where a=-2')]) {
+        expect(JSON.parse(out)).to.deep.include({ key: bytes, value: { a: -2, b: -5127 } })
+        expect(err).to.match(/the key of .* stays raw: .*64-bit integer/)
+      }
+      await idOf('custom', schema)
+      const doubtful = await consume()
+      expect(doubtful.out).to.include('"key":{"a":-2')
+      expect(doubtful.err).to.match(/the key of .*64-bit integer/)
+      await idOf(`${topic}-key`, schema)
+      expect((await consume()).err).not.to.include('warning')
+    })
+
+    it('reports unknown Protobuf fields, and does not copy a record without them', async () => {
+      const id = await idOf('narrow', 'syntax = "proto3"; message Narrow { int32 a = 1; }', 'PROTOBUF')
+      const topic = await produce('--jsonl', JSON.stringify({ value: framed(id, '0008011002') }))
+      const { err, out } = await weir(`consume ${topic} --until end --decode --format json`)
+      expect(err).to.include('does not declare')
+      expect((await weir('produce empty --jsonl --schema narrow', out, 2)).err).to.include('without --decode')
+    })
+
+    it("reads Avro's standard JSON on request, and warns once where it would differ", async () => {
+      await idOf('standard', record({ price: ['null', decimal(2)], data: 'bytes' }))
+      const line = '{"price":{"bytes":"2"},"data":"test"}\n'
+      const topic = await produce('--schema standard --avro-json', `${line}{"price":{"bytes":"ÿ"},"data":""}`)
+      const exact = '{"price":0.50,"data":"dGVzdA=="}\n{"price":-0.01,"data":""}\n'
+      expect(await decode(topic)).to.equal(exact)
+      const decoded = await decode(topic, '--format json')
+      expect(await decode(await produce('--schema standard --avro-json --jsonl', decoded))).to.equal(exact)
+      const warned = async (options: string, input: string) =>
+        (await weir(`produce ${topic} --schema standard${options}`, input)).err.match(/R\.\w+/g)
+      expect(await warned('', line + line)).to.deep.equal(['R.price', 'R.data'])
+      expect(await warned('', '{"price":"19.90","data":""}')).to.equal(null)
+      expect(await warned(' --no-avro-json', line)).to.equal(null)
+      expect(await warned(' --jsonl', decoded)).to.equal(null)
+      for (const invalid of ['{"price":null,"data":"€"}', '{"price":{"bytes":"19.90"},"data":""}'])
+        await weir('produce empty --schema standard --avro-json', invalid, 2)
+    })
+
+    for (const [type, schema] of Object.entries({
+      avro: record({ ok: ['null', 'boolean'], n: ['boolean', 'int'], price: decimal(2), at: time('micros'), s: 'string' }),
+      protobuf:
+        'syntax = "proto3"; message R { google.protobuf.BoolValue ok = 1; int32 n = 2; ' +
+        'confluent.type.Decimal price = 3; google.protobuf.Timestamp at = 4; string s = 5; }',
+      json: '{"properties":{"ok":{"type":"boolean"},"n":{"type":["boolean","integer"]},"price":{"type":"number"}}}'
+    })) {
+      it(`reads CSV cells as databases export them with ${type}`, async () => {
+        await weir(`schema register cells-${type} - --type ${type}`, schema)
+        const rows = [
+          ['t', '2026-01-31 12:00:00+00', true],
+          ['1', '2026-01-31 13:00:00.0000000 +01:00', true],
+          ['f', '2026-01-31 12:00:00 UTC', false],
+          ['0', '2026-01-31 04:00:00.000 -0800', false]
+        ] as const
+        const csv = `ok,n,price,at,s\n${rows.map(([ok, at]) => `${ok},1,-.50,${at},.5\n`).join('')}`
+        const expected = rows.map(
+          ([, at, ok]) =>
+            `{"ok":${ok},"n":1,"price":-0.50,"at":"${type === 'json' ? at : '2026-01-31T12:00:00.000Z'}","s":".5"}\n`
+        )
+        expect(await decode(await produce(`--csv --schema cells-${type}`, csv))).to.equal(expected.join(''))
+        await weir(`produce empty --csv --schema cells-${type}`, csv.replace('\nt,', '\n2,'), 2)
+      })
+    }
+
+    it('reads a CSV key like a cell', async () => {
+      await idOf('instant', JSON.stringify(time('millis')))
+      const topic = await produce('--csv --key-schema instant --key-field at', 'at,x\n2026-01-31 12:00:00+00,y')
+      expect(await decode(topic, '--print %k')).to.equal('"2026-01-31T12:00:00.000Z"\n')
+    })
+
+    it('warns of a changed scale or unit', async () => {
+      await idOf('scaled', record({ price: decimal(2), at: time('millis'), wider: decimal(2) }))
+      const changed = record({ price: ['null', decimal(4)], at: time('micros'), wider: { ...decimal(2), precision: 12 } })
+      for (const command of ['check', 'register']) {
+        const { err, out } = await weir(`schema ${command} scaled - --format json`, changed)
+        expect(err).to.match(/R\.price: .*scale 2 to .*scale 4.*version 1/)
+        expect(err).to.match(/R\.at: .*timestamp-millis to timestamp-micros/)
+        expect(JSON.parse(out)).to.have.property('warnings').with.length(2)
+      }
+      const next = record({ price: ['null', decimal(4)] })
+      expect((await weir('schema check scaled -', next)).err).to.equal('')
+      await client.schemas.setConfig({ compatibility: 'BACKWARD_TRANSITIVE' }, { subject: 'scaled' })
+      expect((await weir('schema check scaled -', next)).err).to.include('version 1')
+    })
+
+    it('warns of what it ignores', async () => {
+      const modern = '"$schema":"https://json-schema.org/draft/2020-12/schema"'
+      const cases = [
+        ['json', '{"prefixItems":[{"type":"string"}]}', /"prefixItems" at "#".*draft 2020/],
+        ['json', '{"properties":{"a":{"format":"email"},"b":{"format":"uri"}}}', /"format" .* and 1 more/],
+        ['json', '{"requried":["a"]}', /"requried"/],
+        ['json', '{"$ref":"#/$defs/a","minimum":1,"$defs":{"a":{}}}', /"minimum".*\$ref/],
+        ['json', '{"$schema":"https://json-schema.org/draft/2021/schema"}', /"\$schema".*draft 7/],
+        ['json', `{${modern},"title":"T","x-owner":"a","prefixItems":[true]}`, /^$/],
+        ['avro', record({ price: decimal(10) }), /R\.price: .*"decimal"/],
+        ['avro', avro({ name: 'day', type: 'int', logicalType: 'date' }), /Row\.day: .*inside "type"/]
+      ] as const
+      for (const [index, [type, schema, expected]] of cases.entries()) {
+        for (const command of ['register', 'check'])
+          expect((await weir(`schema ${command} ignored${index} - --type ${type}`, schema)).err).to.match(expected)
+      }
+    })
+  })
+
   it('keeps the scale of a Protobuf decimal with --jsonl', async () => {
     await weir(
       'schema register price -',
