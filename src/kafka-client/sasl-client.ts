@@ -63,10 +63,12 @@ export class SaslClient {
     } catch (error) {
       return `cannot get a token from the token endpoint: ${(error as Error).message}`
     }
+    const { extensions } = this.#config.secrets
+    const pairs = [`auth=Bearer ${token}`, ...(extensions ? extensions.split('\n') : [])]
     let isAccepted = false
     try {
-      isAccepted = (await round(`n,,\u0001auth=Bearer ${token}\u0001\u0001`)) === ''
-      return isAccepted ? undefined : 'the token was rejected'
+      isAccepted = (await round(`n,,\u0001${pairs.join('\u0001')}\u0001\u0001`)) === ''
+      return isAccepted ? undefined : `the token ${extensions ? 'or an extension ' : ''}was rejected`
     } finally {
       if (!isAccepted) this.#cached = undefined
     }

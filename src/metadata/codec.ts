@@ -433,7 +433,7 @@ const SCHEMAS: Schemas = {
   mirror: {
     number: 27,
     version: 0,
-    level: 3,
+    level: ({ saslExtensions }) => (saslExtensions === undefined ? 3 : 4),
     fields: {
       name: text,
       id: offset,
@@ -467,7 +467,8 @@ const SCHEMAS: Schemas = {
           cert: longText,
           secrets: mirrorSecrets
         })
-      )
+      ),
+      saslExtensions: extended(longText, 2)
     }
   },
   mirrorManager: { number: 28, version: 0, level: 3, fields: { name: text, brokerId: int, epoch: offset } },

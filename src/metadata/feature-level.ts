@@ -36,6 +36,9 @@ export const SCHEMA_CONTRACT_LEVEL = 4
 /** The level at which every broker serves the gRPC `Records` service: `Publish` and `Subscribe`. */
 export const RECORDS_SERVICE_LEVEL = 4
 
+/** The level that adds `MirrorSecrets.extensions`. */
+export const SASL_EXTENSIONS_LEVEL = 4
+
 /** The level that adds directory epochs, displaced replicas and complete segment layouts. */
 export const LINEAGE_LEVEL = 4
 

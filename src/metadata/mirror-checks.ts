@@ -2,10 +2,13 @@
 
 import { parseAddress } from '../base/address.ts'
 import { fault, type Fault } from '../base/error-code.ts'
+import { checkFeatureLevel, SASL_EXTENSIONS_LEVEL } from './feature-level.ts'
 import type { MirrorConnection } from './mirror-changes.ts'
 import { SOURCE_MECHANISMS, type MirrorRegistry, type MirrorSettings, type MirrorSource } from './mirror.ts'
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/
+/** RFC 7628 reserves `auth` for the token. */
+const EXTENSION = /^(?!auth=)[A-Za-z]+=[\t -~]+$/
 const ADDRESSES_MAX = 100
 const ADDRESS_CHARS_MAX = 300
 /** Large enough for an operating system's whole CA bundle. */
@@ -42,6 +45,7 @@ export function checkMirrorRegistry({ secrets, ...registry }: MirrorRegistry): F
   const { ca, cert, url, username } = registry
   const error = checkFields('the schema registry', { ...registry, ...secrets })
   if (error !== undefined) return error
+  if (secrets.extensions) return invalid('a schema registry has no SASL extensions')
   if (!url.split(',').every((one) => /^https?:\/\/[!-~]+$/i.test(one) && !/[@?#]/.test(one))) {
     return invalid('invalid URL of the schema registry: expected http(s)://HOST[:PORT][/PATH] without credentials')
   }
@@ -55,7 +59,7 @@ export function checkMirrorRegistry({ secrets, ...registry }: MirrorRegistry): F
   return invalid('the schema registry needs both a user and a password, or neither', hint)
 }
 
-export function checkMirrorConnection({ secrets, source }: MirrorConnection): Fault | undefined {
+export function checkMirrorConnection(image: { readonly featureLevel: number }, { secrets, source }: MirrorConnection): Fault | undefined {
   const error = checkFields('the source', { ...source, ...secrets })
   if (error !== undefined) return error
   if (!(SOURCE_MECHANISMS as readonly string[]).includes(source.mechanism)) {
@@ -64,7 +68,15 @@ export function checkMirrorConnection({ secrets, source }: MirrorConnection): Fa
   if (/^[^/]*\/\/[^/]*@/.test(source.tokenEndpoint)) {
     return invalid('the URL of the token endpoint contains credentials', 'pass the client id and secret separately')
   }
-  return checkAddresses(source) ?? checkMirrorSecrets({ secrets, source })
+  return checkAddresses(source) ?? checkMirrorSecrets({ secrets, source }) ?? checkExtensions(image, { secrets, source })
+}
+
+function checkExtensions(image: { readonly featureLevel: number }, { secrets, source }: MirrorConnection): Fault | undefined {
+  if (!secrets.extensions) return undefined
+  if (source.mechanism !== 'OAUTHBEARER') return invalid('SASL extensions require the mechanism OAUTHBEARER')
+  const index = secrets.extensions.split('\n').findIndex((line) => !EXTENSION.test(line))
+  if (index === -1) return checkFeatureLevel(image, SASL_EXTENSIONS_LEVEL, 'sending SASL extensions')
+  return invalid(`SASL extension ${index + 1} is invalid: expected a name of letters other than "auth", and a value in printable ASCII`)
 }
 
 /** Returns an error if a secret that the source's settings need is missing, as it is after restoring a backup. */

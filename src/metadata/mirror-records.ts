@@ -11,7 +11,8 @@ type Mirrors = ReadonlyMap<string, MirrorImage>
 const NO_MANAGER = { brokerId: -1, epoch: 0 }
 
 export function mirrorRecord(mirror: MirrorDefinition): MirrorRecord {
-  const { id, name, registry, secrets, settings, source, sourceClusterId, sourceVersion, state } = mirror
+  const { id, name, registry, settings, source, sourceClusterId, sourceVersion, state } = mirror
+  const { extensions, ...secrets } = mirror.secrets
   return {
     kind: 'mirror',
     name,
@@ -22,7 +23,8 @@ export function mirrorRecord(mirror: MirrorDefinition): MirrorRecord {
     secrets,
     sourceVersion,
     settings,
-    ...(registry && { registry })
+    ...(registry && { registry }),
+    ...(extensions && { saslExtensions: extensions })
   }
 }
 
@@ -41,7 +43,8 @@ export function* mirrorRecords(mirrors: Mirrors): Generator<MetadataRecord> {
 export function withoutMirrorSecrets(record: MetadataRecord): MetadataRecord {
   if (record.kind !== 'mirror') return record
   const { registry } = record
-  return { ...record, secrets: NO_SECRETS, ...(registry && { registry: { ...registry, secrets: NO_SECRETS } }) }
+  const { saslExtensions: _extensions, ...rest } = record
+  return { ...rest, secrets: NO_SECRETS, ...(registry && { registry: { ...registry, secrets: NO_SECRETS } }) }
 }
 
 /** The mirrors of a `MetadataDelta`. The map and each set are copied at most once, when they first change. */
@@ -62,9 +65,10 @@ export class MirrorsDraft {
     const { name } = record
     const old = this.mirrors.get(name)
     if (record.kind === 'mirror') {
-      const { kind: _kind, ...definition } = record
+      const { kind: _kind, saslExtensions: extensions, ...definition } = record
+      const secrets = { ...definition.secrets, ...(extensions && { extensions }) }
       const { copiedAcls = new Set<string>(), manager = NO_MANAGER, promotedNames = new Set<string>() } = old ?? {}
-      this.#writable().set(name, { manager, promotedNames, copiedAcls, ...definition })
+      this.#writable().set(name, { manager, promotedNames, copiedAcls, ...definition, secrets })
       return
     }
     assert(old !== undefined, () => `mirror ${name} does not exist`)

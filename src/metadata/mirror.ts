@@ -33,6 +33,8 @@ export interface MirrorSecrets {
   readonly token: string
   /** The unencrypted private key of `MirrorSource.cert`, in PEM format. */
   readonly key: string
+  /** The source's OAUTHBEARER extensions, with one NAME=VALUE per line. */
+  readonly extensions?: string
 }
 
 export const NO_SECRETS: MirrorSecrets = { password: '', token: '', key: '' }

@@ -374,6 +374,8 @@ export interface HistoryRecord {
 /** Creates a mirror or replaces its definition. It contains secrets; see `withoutMirrorSecrets`. */
 export interface MirrorRecord extends MirrorDefinition {
   readonly kind: 'mirror'
+  /** Holds `secrets.extensions`, because the format of a nested field cannot grow. Needs feature level 4. */
+  readonly saslExtensions?: string | undefined
 }
 
 /** A change to the mirror `name`. Needs feature level 3. */

@@ -61,7 +61,7 @@ export async function createMirror(
 ): Promise<CreateMirrorResponse> {
   const { dryRun, name, requestId } = request
   throwIf(checkMirrorName(name))
-  const connection = connectionOf(request)
+  const connection = connectionOf(deps.image(), request)
   const settings = settingsOf(DEFAULT_SETTINGS, request.settings ?? DEFAULT_SETTINGS)
   const registry = registryOf(request)
   const [plan, schemas] = await Promise.all([
@@ -90,7 +90,7 @@ export async function updateMirror(
   caller: BrokerCaller
 ): Promise<void> {
   const { name, sourceClusterId } = mirrorOf(deps.image(), request.name)
-  const connection = (request.source ?? request.secrets) ? connectionOf(request) : undefined
+  const connection = (request.source ?? request.secrets) ? connectionOf(deps.image(), request) : undefined
   if (connection)
     await withSource(deps, { name, sourceClusterId, ...connection }, caller, (source) => source.metadata([]))
   const registry = registryOf(request)
@@ -145,10 +145,10 @@ async function skipGaps(
   })
 }
 
-function connectionOf({ secrets, source }: Pick<CreateMirrorRequest, 'secrets' | 'source'>): MirrorConnection {
+function connectionOf(image: MetadataImage, { secrets, source }: Pick<CreateMirrorRequest, 'secrets' | 'source'>): MirrorConnection {
   if (!source) throw weirError('INVALID_REQUEST', 'the request has no source', 'pass its address with --from')
   const connection = { source, secrets: secrets ?? NO_SECRETS }
-  throwIf(checkMirrorConnection(connection))
+  throwIf(checkMirrorConnection(image, connection))
   return connection
 }
 

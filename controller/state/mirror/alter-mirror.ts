@@ -81,7 +81,7 @@ function checkManager({ command: { brokerId, change }, mirror: { manager, name }
 function create(image: MetadataImage, name: string, change: MirrorChanges['create']): MirrorResult {
   const invalid =
     checkMirrorName(name) ??
-    checkMirrorConnection(change) ??
+    checkMirrorConnection(image, change) ??
     checkMirrorSettings(change.settings) ??
     (change.registry && checkCanFollow(image, name, change.registry))
   if (invalid !== undefined) return errFrom(invalid)
@@ -106,7 +106,7 @@ function update(context: MirrorContext, change: MirrorChanges['update']): Mirror
   const { connection, settings = mirror.settings } = change
   const registry = change.registry?.url === '' ? undefined : (change.registry ?? mirror.registry)
   const invalid =
-    (connection && checkMirrorConnection(connection)) ??
+    (connection && checkMirrorConnection(image, connection)) ??
     checkMirrorSettings(settings) ??
     (change.registry && registry && checkCanFollow(image, mirror.name, registry))
   if (invalid !== undefined) return errFrom(invalid)

@@ -8,6 +8,7 @@ import type { Admin, MirrorListing, MirrorProblem, MirrorStatus } from '../../cl
 import { unknownMirror } from '../../metadata/mirror.ts'
 import { EXIT, option, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
 import { addMirrorOptions, collectTopics, settingsOf, sourceOf, type MirrorOptions } from '../mirror/mirror-options.ts'
+import { supportedSource } from '../mirror/supported-source.ts'
 import * as text from '../output/mirror-text.ts'
 import { startProgress, type ProgressOptions } from '../output/progress-bar.ts'
 import { parseDuration, UsageError } from '../parse.ts'
@@ -85,7 +86,7 @@ async function create(run: CommandRun, name: string, options: MirrorOptions & Op
   const { dryRun = false } = options
   const source = sourceOf(run, options)
   const { admin } = await connectForSource(run)
-  const plan = await admin.createMirror({ name, source, ...settingsOf(options), validateOnly: dryRun })
+  const plan = await admin.createMirror({ name, source: await supportedSource(run, admin, source), ...settingsOf(options), validateOnly: dryRun })
   await run.print({ name, ...plan, dryRun }, () => text.planText(name, plan, dryRun))
   return dryRun && plan.problems.length > 0 ? EXIT.checkFailed : EXIT.success
 }
@@ -95,7 +96,7 @@ async function update(run: CommandRun, name: string, options: MirrorOptions): Pr
   const { admin } = await connectForSource(run)
   const current = await findMirror(admin, name)
   const source =
-    (options.from ?? options.sourceConfig) === undefined ? undefined : sourceOf(run, options, current.source)
+    (options.from ?? options.sourceConfig) === undefined ? undefined : await supportedSource(run, admin, sourceOf(run, options, current.source))
   await admin.updateMirror(name, { source, ...settingsOf(options, current.settings) })
   const updated = await findMirror(admin, name)
   await run.print(updated, () => text.definitionText(updated))

@@ -1,6 +1,7 @@
 // Converts the configuration file of a Java or librdkafka client to the source of a mirror. Brokers never read a path
 // from a request, so the files that it names are read here.
 
+import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 import { nearest } from '../../base/spelling.ts'
@@ -16,6 +17,10 @@ const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const
 const JAAS = 'sasl.jaas.config'
 const TOKEN_ENDPOINT = 'sasl.oauthbearer.token.endpoint.url'
+const EXTENSIONS = 'sasl.oauthbearer.extensions'
+const JAAS_EXTENSION = /^(?:extension_|oauth\.sasl\.extension\.)/
+/** The names of the links that `openssl rehash` creates. */
+const HASHED_NAME = /^[\da-f]{8}\.\d+$/
 const HOSTNAME_CHECK = 'ssl.endpoint.identification.algorithm'
 const KEY_PASSWORD = 'ssl.key.password'
 const REGISTRY_PREFIX = 'schema.registry.'
@@ -36,7 +41,6 @@ const LIBRDKAFKA_KEYS =
 const IGNORED_KEYS = [
   'enable.ssl.certificate.verification',
   'sasl.client.callback.handler.class',
-  'sasl.oauthbearer.extensions',
   'ssl.cipher.suites',
   'ssl.crl.location',
   'ssl.enabled.protocols',
@@ -60,7 +64,7 @@ export function readClientProperties(path: string, warn: (message: string) => vo
   return {
     bootstrap,
     ...(protocol?.endsWith('SSL') && { tls: readTls(file) }),
-    ...(protocol?.startsWith('SASL') && { sasl: readSasl(file) })
+    ...(protocol?.startsWith('SASL') && { sasl: readSasl(file, warn) })
   }
 }
 
@@ -106,9 +110,20 @@ function readTrustedCertificates(file: PropertiesFile, prefix = ''): string | un
   // With `probe`, librdkafka looks for the system's certificates.
   const key = TRUST_KEYS.map((one) => prefix + one).find((one) => (file.get(one) ?? 'probe') !== 'probe')
   if (key === undefined) return undefined
-  const { certificates } = readStore(file, key, file.get(`${prefix}ssl.truststore.password`))
+  const paths = key.endsWith('.location') ? file.listFiles(key) : undefined
+  const { certificates } = paths ? readCaDirectory(file, key, paths) : readStore(file, key, file.get(`${prefix}ssl.truststore.password`))
   if (certificates.length === 0) throw file.error(key, 'found no certificate')
   return toPem(certificates)
+}
+
+/** If the directory is hashed, other clients trust only its links, so a file without one must not become trusted. */
+function readCaDirectory(file: PropertiesFile, key: string, paths: readonly string[]): KeyStore {
+  const hashed = paths.filter((path) => HASHED_NAME.test(basename(path)))
+  const all = (hashed.length > 0 ? hashed : paths).flatMap((path) => {
+    const bytes = file.readFile(key, path)!
+    return bytes.includes('CERTIFICATE-----') ? file.inContext(key, () => readKeyStore(bytes, undefined)).certificates : []
+  })
+  return { keys: [], certificates: [...new Map(all.map((one) => [one.fingerprint256, one])).values()] }
 }
 
 function readIdentity(file: PropertiesFile, prefix = ''): MirrorTls {
@@ -128,7 +143,7 @@ function readStore(file: PropertiesFile, key: string, password: string | undefin
   return file.inContext(key, () => readKeyStore(bytes, password, keyPassword))
 }
 
-function readSasl(file: PropertiesFile): MirrorSasl {
+function readSasl(file: PropertiesFile, warn: (message: string) => void): MirrorSasl {
   const mechanism = file.choice('sasl.mechanism', MECHANISMS) ?? file.choice('sasl.mechanisms', MECHANISMS)
   if (mechanism === undefined) {
     throw file.error(
@@ -139,10 +154,10 @@ function readSasl(file: PropertiesFile): MirrorSasl {
   }
   const text = file.get(JAAS)
   const jaas = text === undefined ? new Map<string, string>() : file.inContext(JAAS, () => parseJaasOptions(text))
-  if ([...jaas].some(([name, value]) => name.startsWith('extension_') || (name === 'tokenauth' && value === 'true'))) {
-    throw file.error(JAAS, 'SASL extensions and delegation tokens are not supported', 'use a password or an API key')
+  if (jaas.get('tokenauth') === 'true') {
+    throw file.error(JAAS, 'delegation tokens are not supported', 'use a password or an API key')
   }
-  if (mechanism === 'OAUTHBEARER') return readOAuth(file, jaas)
+  if (mechanism === 'OAUTHBEARER') return { ...readOAuth(file, jaas), ...readExtensions(file, jaas, warn) }
   const username = jaas.get('username') ?? file.get('sasl.username')
   const password = jaas.get('password') ?? file.get('sasl.password')
   if (username && password) return { mechanism, username, password }
@@ -174,6 +189,17 @@ function readOAuth(file: PropertiesFile, jaas: ReadonlyMap<string, string>): Mir
     'OAUTHBEARER needs a token endpoint with a client id and secret, or the file: URL of a token',
     `set clientId and clientSecret in ${JAAS}; custom login handlers are not supported`
   )
+}
+
+function readExtensions(file: PropertiesFile, jaas: ReadonlyMap<string, string>, warn: (message: string) => void): Pick<MirrorSasl, 'extensions'> {
+  const extensions = new Map<string, string>()
+  for (const [name, value] of jaas) if (JAAS_EXTENSION.test(name)) extensions.set(name.replace(JAAS_EXTENSION, ''), value)
+  for (const item of file.get(EXTENSIONS, true)?.split(/(?<!\\),/) ?? []) {
+    const [, name, value] = /^([A-Za-z]+)=(.+)$/.exec(item.trim()) ?? []
+    if (name !== undefined) extensions.set(name, value!.replaceAll('\\,', ','))
+    else warn(file.error(EXTENSIONS, 'ignoring an item that is not NAME=VALUE with a name of letters').message)
+  }
+  return extensions.size === 0 ? {} : { extensions: Object.fromEntries(extensions) }
 }
 
 function readToken(file: PropertiesFile, url: string): string {

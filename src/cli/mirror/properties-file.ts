@@ -2,8 +2,8 @@
 // so errors name only the line and a well-known key.
 
 import { isUtf8 } from 'node:buffer'
-import { closeSync, existsSync, openSync, readSync } from 'node:fs'
-import { dirname, resolve } from 'node:path'
+import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 
 import { decodeTextFile } from '../../base/text-file.ts'
 import { fileError, UsageError } from '../parse.ts'
@@ -62,10 +62,22 @@ export class PropertiesFile {
 
   /** Reads the file that `key` names. A relative path starts at the working directory, or else beside this file. */
   readFile(key: string, path = this.get(key)): Buffer | undefined {
-    if (path === undefined) return undefined
+    return path === undefined ? undefined : this.#access(key, path, (found) => readBounded(found, 'the file'))
+  }
+
+  /** Returns the paths of the files in the directory that `key` names, or undefined if it names a file. */
+  listFiles(key: string): string[] | undefined {
+    return this.#access(key, this.get(key)!, (found) => {
+      if (!statSync(found).isDirectory()) return undefined
+      const paths = readdirSync(found).map((name) => join(found, name))
+      return paths.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile()).sort()
+    })
+  }
+
+  #access<T>(key: string, path: string, read: (found: string) => T): T {
     return this.inContext(key, () => {
       try {
-        return readBounded(existsSync(path) ? path : resolve(dirname(this.#path), path), 'the file')
+        return read(existsSync(path) ? path : resolve(dirname(this.#path), path))
       } catch (error) {
         if (!(error instanceof Error && 'code' in error)) throw error
         throw new UsageError(`cannot read the file (${String(error.code)})`, 'it must be a file on this machine')

@@ -36,6 +36,12 @@ const PEM = expecting(
   'a string with the contents of a PEM file',
   (value) => typeof value === 'string' && (value === '' || value.includes('-----BEGIN '))
 )
+const EXTENSIONS = expecting(
+  'an object whose keys are letters, and whose values are strings of one line',
+  (value) =>
+    Object.prototype.toString.call(value) === '[object Object]' &&
+    Object.entries(value as object).every(([name, text]) => /^[a-z]+$/i.test(name) && typeof text === 'string' && !text.includes('\n'))
+)
 const NON_EMPTY = expecting('an array of at least one topic', (value) => Array.isArray(value) && value.length > 0)
 /** On the wire, an empty list selects every topic. */
 export const TOPICS: ArgumentRule = {
@@ -53,6 +59,7 @@ const SOURCE = strict<types.MirrorSource>({
     password: SECRET,
     tokenEndpoint: STRING,
     scope: STRING,
+    extensions: EXTENSIONS,
     token: SECRET
   })
 })

@@ -59,6 +59,8 @@ export interface MirrorSasl {
   /** The URL from which the brokers request OAuth tokens. */
   readonly tokenEndpoint?: string | undefined
   readonly scope?: string | undefined
+  /** OAUTHBEARER extensions, such as `logicalCluster`. They are kept secret, and need feature level 4. */
+  readonly extensions?: Readonly<Record<string, string>> | undefined
   /** A fixed token, instead of `tokenEndpoint`. */
   readonly token?: string | undefined
 }

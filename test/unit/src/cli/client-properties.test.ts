@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { readClientProperties } from '../../../../src/cli/mirror/client-properties.ts'
@@ -52,6 +52,31 @@ describe('client.properties of a mirror source', () => {
         sasl: { mechanism: 'SCRAM-SHA-256', username: 'ann', password }
       })
     }
+  })
+
+  it('reads each certificate in a CA directory once', () => {
+    const certs = join(dir, 'certs')
+    mkdirSync(join(certs, 'java'), { recursive: true })
+    writeFileSync(join(certs, 'README'), 'text')
+    symlinkSync('missing', join(certs, 'deadbeef.0'))
+    const text = `${SSL}ssl.ca.location=certs`
+    expect(() => read(text)).to.throw('found no certificate')
+    writeFileSync(join(certs, 'a.pem'), tls.ca)
+    writeFileSync(join(certs, 'b.crt'), tls.cert + tls.key + tls.ca)
+    expect(read(text).tls).to.deep.equal({ ca: tls.ca + tls.cert })
+    // In a hashed directory, OpenSSL trusts only what is linked.
+    symlinkSync('a.pem', join(certs, '0123abcd.0'))
+    expect(read(text).tls).to.deep.equal({ ca: tls.ca })
+  })
+
+  it('reads OAuth extensions', () => {
+    const start = `${OAUTH}${JAAS} oauth.access.token=t`
+    for (const rest of [
+      ' extension_logicalCluster="lkc-1" extension_pool="a=b,c";',
+      ' oauth.sasl.extension.logicalCluster="lkc-1" oauth.sasl.extension.pool="a=b,c";',
+      ';\nsasl.oauthbearer.extensions=logicalCluster=lkc-1, pool=a=b\\,c'
+    ])
+      expect(read(start + rest).sasl?.extensions).to.deep.equal({ logicalCluster: 'lkc-1', pool: 'a=b,c' })
   })
 
   it("reads Java's syntax in any encoding and with any line ends", () => {

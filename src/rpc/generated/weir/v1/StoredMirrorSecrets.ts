@@ -5,10 +5,14 @@ export interface StoredMirrorSecrets {
   'password'?: (string);
   'token'?: (string);
   'key'?: (string);
+  'extensions'?: (string);
+  '_extensions'?: "extensions";
 }
 
 export interface StoredMirrorSecrets__Output {
   'password': (string);
   'token': (string);
   'key': (string);
+  'extensions'?: (string);
+  '_extensions'?: "extensions";
 }

@@ -122,6 +122,11 @@ export function ContentView(props: {
           {formatSentence(printable(decoded.reason))}
         </Notice>
       )}
+      {decoded?.status === 'decoded' && decoded.warning !== undefined && (
+        <Notice tone="warn" title="The decoded form may be inexact.">
+          {formatSentence(printable(decoded.warning))}
+        </Notice>
+      )}
       <pre class={format} role="group" aria-label={label} tabIndex={0}>
         <Formatted content={content} format={format} />
       </pre>
