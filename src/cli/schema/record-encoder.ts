@@ -120,7 +120,8 @@ export class RecordEncoder {
       if (!(error instanceof WeirError)) throw error
       // A syntax error has the same causes and remedies as without a schema.
       parseJson(text, 'expected one JSON value per line, which `jq -c .` produces; for CSV input, add --csv')
-      throw new UsageError(error.message, error.hint)
+      const isPadded = this.inputOptions.form === 'csv' && /":" | "[,}]/.test(text)
+      throw new UsageError(error.message, isPadded ? 'the row has spaces around a cell; --trim removes them' : error.hint)
     }
   }
 }

@@ -42,9 +42,13 @@ function meaningOf(type: AvroType): string {
 
 function findIgnored(type: AvroType, path: string): string[] {
   if (type.kind === 'union') return []
-  const found = (type.kind === 'record' ? [...type.fields.values()] : [])
-    .filter((field) => field.properties.has('logicalType'))
-    .map(({ name }) => `${path}.${name}: "logicalType" is ignored on a field; move it inside "type"`)
+  const found: string[] = []
+  for (const field of type.kind === 'record' ? type.fields.values() : []) {
+    if (field.properties.has('logicalType'))
+      found.push(`${path}.${field.name}: "logicalType" is ignored on a field; move it inside "type"`)
+    if (field.default !== undefined && !field.encodedDefault)
+      found.push(`${path}.${field.name}: the default is ignored: it does not fit the type`)
+  }
   if (type.properties.has('default')) found.push(`${path}: "default" is ignored on a type; move it to the field`)
   if (type.properties.has('logicalType') && !logicalTypeOf(type)) {
     const name = describeValue(type.properties.get('logicalType'))

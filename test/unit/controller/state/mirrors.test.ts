@@ -7,9 +7,10 @@ import { sentenceOf } from '../../../../controller/history/sentences.ts'
 import { planRestore } from '../../../../controller/quorum/quorum-restore.ts'
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
 import { noop } from '../../../../src/base/async.ts'
-import { encodeJoined } from '../../../../src/metadata/codec.ts'
+import { decodeRecord, encodeJoined, encodeRecord } from '../../../../src/metadata/codec.ts'
 import { checkMirrorConnection } from '../../../../src/metadata/mirror-checks.ts'
 import { matchesFilter } from '../../../../src/metadata/mirror-filter.ts'
+import { mirrorRecord, withoutMirrorSecrets } from '../../../../src/metadata/mirror-records.ts'
 import { firstLocalEpoch, mirroredTopics, NO_SECRETS } from '../../../../src/metadata/mirror.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
 import { MIRROR, READS } from '../../src/metadata/samples.ts'
@@ -41,9 +42,24 @@ describe('the definition of a mirror', () => {
       { cert: 'PRIVATE KEY-----hunter2' }
     ]
     for (const field of misplaced) {
-      const error = checkMirrorConnection({ ...MIRROR, source: { ...MIRROR.source, ...field } })
+      const error = checkMirrorConnection({ featureLevel: 3 }, { ...MIRROR, source: { ...MIRROR.source, ...field } })
       expect(error?.message).to.be.a('string').and.not.include('hunter2')
     }
+  })
+
+  it('stores valid OAuth extensions as secrets, from feature level 4', () => {
+    const source = { ...MIRROR.source, mechanism: 'OAUTHBEARER' }
+    const create = (extensions: string) => ({ ...CREATE, source, secrets: { ...MIRROR.secrets, extensions } })
+    expect(new MirrorCluster(3).brokers(1).alter(create('a=1'))).to.equal('INVALID_REQUEST')
+    const cluster = new MirrorCluster(4).brokers(1)
+    for (const bad of ['auth=x', 'a', 'a=1\u0001b=2']) expect(cluster.alter(create(bad))).to.equal('INVALID_REQUEST')
+    expect(cluster.alter(create('a=1\nb=hunter2'))).to.equal('')
+    cluster.alter({ action: 'setPaused', paused: true })
+    const record = decodeRecord(encodeRecord(mirrorRecord(cluster.mirror)))
+    expect(record).to.include({ saslExtensions: 'a=1\nb=hunter2' })
+    expect(JSON.stringify(withoutMirrorSecrets(record))).not.to.include('hunter2')
+    cluster.alter({ action: 'update', connection: { source, secrets: MIRROR.secrets } })
+    expect(mirrorRecord(cluster.mirror)).not.to.have.property('saslExtensions')
   })
 
   it('keeps the secrets when settings change, but not for another address', () => {

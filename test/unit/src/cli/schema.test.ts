@@ -264,6 +264,10 @@ describe('schemas on the command line @slow', function () {
       })
     }
 
+    it('recommends --trim for a padded cell', async () => {
+      expect((await weir('produce empty --csv --schema avro', 'name, id\na, 1\n', 2)).err).to.include('--trim')
+    })
+
     it('reads a CSV key like a cell', async () => {
       await idOf('instant', JSON.stringify(time('millis')))
       const topic = await produce('--csv --key-schema instant --key-field at', 'at,x\n2026-01-31 12:00:00+00,y')

@@ -37,7 +37,8 @@ function setUp(find: (key: number | string) => object | undefined, url?: string)
     if (found === undefined) throw registryError(40403, 'not found')
     return { id: key, type: 'AVRO', references: [], ...found }
   }
-  const registry = { url, getSchema: get, getSchemaByGuid: get, getVersion: get } as unknown as SchemaRegistry
+  const listUsages = () => Promise.resolve([])
+  const registry = { url, listUsages, getSchema: get, getSchemaByGuid: get, getVersion: get } as unknown as SchemaRegistry
   const time = new FakeTime()
   const decoder = createDecoder(registry, { ports: { clock: time, timers: time } })
   const show = async (...record: Parameters<typeof recordOf>) => {
@@ -69,6 +70,24 @@ describe('the record decoder', () => {
     ]) {
       expect(await show(value)).to.equal('plain')
     }
+  })
+
+  it('caches the subjects that decide on 8 bytes, and warns while they are unknown', async () => {
+    const { decoder, registry, time } = setUp(() => INT)
+    const subjects = [undefined, 'other-value', undefined, 't-value']
+    let calls = 0
+    registry.listUsages = () => {
+      const subject = subjects[calls++]
+      return subject ? Promise.resolve([{ subject, version: 1 }]) : Promise.reject(registryError(50001, 'failed'))
+    }
+    const record = recordOf(framed(1, '808001'), { topic: 't' })
+    for (const expected of ['warned', 'failed', 'failed', 'decoded', 'decoded']) {
+      await decoder.decode(record)
+      const { value } = decoder.decode(record) as DecodedRecord
+      expect('warning' in value ? 'warned' : value.status).to.equal(expected)
+      await time.advance(RETRY_AFTER_MS)
+    }
+    expect(calls).to.equal(subjects.length)
   })
 
   it('reads the GUID and the message indexes from a header', async () => {

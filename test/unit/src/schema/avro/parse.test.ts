@@ -60,7 +60,13 @@ describe('Avro parsing', () => {
     const schema = parse(record('R', field('a', 'string', { default: null })))
     expect(schema.defect).to.equal('invalid default of R.a: expected string, found null')
     expect(schema.decode(Uint8Array.of(0))).to.deep.equal({ a: '' })
-    expect(parse(record('my-db.R')).defect).to.include('invalid namespace "my-db"')
+    expect(schema.warnings()).to.deep.equal(['R.a: the default is ignored: it does not fit the type'])
+    expect(parse(record('my db.R')).defect).to.include('invalid namespace "my db"')
+    expect(parse(record('a(){}')).defect).to.include('invalid record name "a(){}"')
+    expect(parse(enumOf('E', 'in-stock')).defect).to.include('invalid symbol "in-stock"')
+    const odd = parse(record('R', field('a;b()', 'int'), field('1', 'int')))
+    expect(odd.defect).to.include('invalid field name "a;b()"')
+    expect(odd.decode(Uint8Array.of(2, 4))).to.deep.equal({ 'a;b()': 1, 1: 2 })
   })
 
   it('treats names and defaults that look like code as text', () => {
@@ -87,8 +93,7 @@ describe('Avro parsing', () => {
       () => record('a.R', field('a', 'constructor')),
       'undefined type name: a.constructor; define it'
     ],
-    ['code as a type name', () => record('a(){}'), 'invalid record name "a(){}"'],
-    ['code as a field name', () => record('R', field('a;b()', 'int')), 'invalid field name "a;b()"'],
+    ['an empty name', () => record('a.'), 'invalid record name ""'],
     ['a field without a type', () => record('R', { name: 'a' }), 'the type of field "a" of record "R" is missing'],
     ['a duplicate field', () => record('R', field('a', 'int'), field('a', 'int')), 'duplicate field "a"'],
     ['a duplicate branch', () => [fixed('F', 1), 'F'], 'duplicate union branch name: "F"'],
