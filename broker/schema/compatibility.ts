@@ -2,6 +2,8 @@
 
 import { yieldToEventLoop } from '../../src/base/async.ts'
 import type { CheckSchemaRequest, CheckSchemaResponse } from '../../src/rpc/messages.ts'
+import { InvalidSchemaError } from '../../src/schema/errors.ts'
+import type { SchemaSource } from '../../src/schema/types.ts'
 import { checkDefect, findCandidate, parseCandidate, type Candidate } from './candidate.ts'
 import { storedContract } from './contracts.ts'
 import { isVerbatim } from './fingerprint.ts'
@@ -68,14 +70,15 @@ export async function findIncompatibilities(
     // A check has no lock, so that readers cannot delay writers. The version may have been deleted in the meantime.
     if (state.version(old)?.id !== old.id) continue
     if (findCandidate(state, [old], candidate, false) !== undefined) continue
-    if (isVerbatim(state.schemas.get(old.id)!.body)) {
+    const subjects = [old.subject]
+    const release = scope.lease.mark()
+    const previous = storedSource(scope, old.id, (subject) => subjects.push(subject))
+    if (isVerbatim(state.schemas.get(old.id)!.body) && !(await canParse(scope, previous))) {
+      release()
       return [
         `version ${old.version} was imported verbatim and cannot be compared; delete it, or set the level to NONE`
       ]
     }
-    const subjects = [old.subject]
-    const release = scope.lease.mark()
-    const previous = storedSource(scope, old.id, (subject) => subjects.push(subject))
     const messages: string[] = []
     for (const direction of directions) {
       const found = await scope
@@ -94,4 +97,15 @@ export async function findIncompatibilities(
       : [`not compatible with version ${old.version}; the details require READ on the subject and on its references`]
   }
   return []
+}
+
+/** An earlier release may have imported a schema verbatim that this one accepts. */
+async function canParse(scope: RequestScope, source: SchemaSource): Promise<boolean> {
+  try {
+    await scope.parser().parse(source, scope.requester)
+    return true
+  } catch (error) {
+    if (error instanceof InvalidSchemaError) return false
+    throw error
+  }
 }

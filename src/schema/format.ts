@@ -18,6 +18,8 @@ export interface NamedValue {
   readonly value: SchemaValue
   /** The full name of the value's Protobuf message. Absent if the payload fits several equally well. */
   readonly messageName?: string
+  /** The payload has fields that the message does not declare. */
+  readonly hasUnknownFields?: boolean
 }
 
 /** A valid schema. A payload is everything after the schema id, which for Protobuf includes the message indexes. */

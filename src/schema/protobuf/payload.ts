@@ -11,6 +11,7 @@ import { InvalidValueError, quote } from '../errors.ts'
 import type { EncodeOptions, NamedValue } from '../format.ts'
 import { MAX_SCHEMA_DEPTH, MAX_VALUE_DEPTH } from '../limits.ts'
 import type { CompiledSchema } from './compile.ts'
+import { standardRow } from './csv-row.ts'
 import { type DecodedMessage, Decoder } from './decode.ts'
 import { Encoder } from './encode.ts'
 import { acceptsWireType, layoutOf } from './layout.ts'
@@ -87,6 +88,7 @@ export function decodePayload(
   if (!rival)
     return {
       value: result.value,
+      ...(result.hasUnknownFields && { hasUnknownFields: true }),
       ...(others.every(({ type }) => type === result.type) && { messageName: result.type.typeName })
     }
   const cause =

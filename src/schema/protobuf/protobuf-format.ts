@@ -5,6 +5,7 @@ import { Buffer } from 'node:buffer'
 import { create, type DescFile, toBinary } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 
+import { quote } from '../errors.ts'
 import type { EncodeOptions, NamedValue, ParsedSchema, SchemaFormat } from '../format.ts'
 import type { ResolvedReference } from '../types.ts'
 import type { SchemaValue } from '../value.ts'
@@ -44,6 +45,13 @@ export class ProtobufSchema implements ParsedSchema {
     const messageType = copyInIndexOrder(file.proto, declaredEntries)
     const proto = Object.assign(create(FileDescriptorProtoSchema), file.proto, { messageType })
     return Buffer.from(toBinary(FileDescriptorProtoSchema, proto)).toString('base64')
+  }
+
+  warnings(): string[] {
+    const { registry, source } = this.#compiled
+    return source.proto.dependency
+      .filter((path) => registry.getFile(path) === undefined)
+      .map((path) => `the import ${quote(path)} and its options are ignored: it has no reference`)
   }
 
   decode(payload: Uint8Array, _reader?: ProtobufSchema, messageName?: string): SchemaValue {

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { InvalidSchemaError } from '../../../../src/schema/errors.ts'
 import { ID_BYTES } from '../../../../broker/schema/registry-state.ts'
 import { SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { methods } from '../../../../src/rpc/protos.ts'
@@ -186,6 +187,17 @@ describe("the schema registry's rules", () => {
     expect(await admin.lookup('s', broken, { normalize: true })).to.include({ id: 5 })
     expect(await outcome(admin.register('t', broken, { verbatim: true }))).to.match(/^42201/)
     expect(await outcome(admin.register('s', A))).to.match(/^40901 .*verbatim/)
+  })
+
+  it('compare with a verbatim version that a later release can parse', async () => {
+    const parse = fixture.parser.parse.bind(fixture.parser)
+    fixture.parser.parse = () => Promise.reject(new InvalidSchemaError('invalid field name'))
+    await admin.setMode('IMPORT')
+    await admin.register('s', record('R', 'größe:int'), { id: 5, verbatim: true })
+    await admin.deleteMode()
+    fixture.parser.parse = parse
+    expect(await outcome(admin.register('s', record('R', 'größe:string')))).to.match(/^40901 .*type changed/)
+    expect(await admin.register('s', record('R', 'größe:long'))).to.include({ version: 2 })
   })
 
   it('let a reader register only what the subject already has', async () => {

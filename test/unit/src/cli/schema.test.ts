@@ -298,6 +298,7 @@ describe('schemas on the command line @slow', function () {
         ['json', '{"$ref":"#/$defs/a","minimum":1,"$defs":{"a":{}}}', /"minimum".*\$ref/],
         ['json', '{"$schema":"https://json-schema.org/draft/2021/schema"}', /"\$schema".*draft 7/],
         ['json', `{${modern},"title":"T","x-owner":"a","prefixItems":[true]}`, /^$/],
+        ['protobuf', 'syntax = "proto3"; import "rules.proto"; message M {}', /import "rules.proto"/],
         ['avro', record({ price: decimal(10) }), /R\.price: .*"decimal"/],
         ['avro', avro({ name: 'day', type: 'int', logicalType: 'date' }), /Row\.day: .*inside "type"/]
       ] as const
