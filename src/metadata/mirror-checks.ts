@@ -59,7 +59,10 @@ export function checkMirrorRegistry({ secrets, ...registry }: MirrorRegistry): F
   return invalid('the schema registry needs both a user and a password, or neither', hint)
 }
 
-export function checkMirrorConnection(image: { readonly featureLevel: number }, { secrets, source }: MirrorConnection): Fault | undefined {
+export function checkMirrorConnection(
+  image: { readonly featureLevel: number },
+  { secrets, source }: MirrorConnection
+): Fault | undefined {
   const error = checkFields('the source', { ...source, ...secrets })
   if (error !== undefined) return error
   if (!(SOURCE_MECHANISMS as readonly string[]).includes(source.mechanism)) {
@@ -68,15 +71,22 @@ export function checkMirrorConnection(image: { readonly featureLevel: number }, 
   if (/^[^/]*\/\/[^/]*@/.test(source.tokenEndpoint)) {
     return invalid('the URL of the token endpoint contains credentials', 'pass the client id and secret separately')
   }
-  return checkAddresses(source) ?? checkMirrorSecrets({ secrets, source }) ?? checkExtensions(image, { secrets, source })
+  return (
+    checkAddresses(source) ?? checkMirrorSecrets({ secrets, source }) ?? checkExtensions(image, { secrets, source })
+  )
 }
 
-function checkExtensions(image: { readonly featureLevel: number }, { secrets, source }: MirrorConnection): Fault | undefined {
+function checkExtensions(
+  image: { readonly featureLevel: number },
+  { secrets, source }: MirrorConnection
+): Fault | undefined {
   if (!secrets.extensions) return undefined
   if (source.mechanism !== 'OAUTHBEARER') return invalid('SASL extensions require the mechanism OAUTHBEARER')
   const index = secrets.extensions.split('\n').findIndex((line) => !EXTENSION.test(line))
   if (index === -1) return checkFeatureLevel(image, SASL_EXTENSIONS_LEVEL, 'sending SASL extensions')
-  return invalid(`SASL extension ${index + 1} is invalid: expected a name of letters other than "auth", and a value in printable ASCII`)
+  return invalid(
+    `SASL extension ${index + 1} is invalid: expected a name of letters other than "auth", and a value in printable ASCII`
+  )
 }
 
 /** Returns an error if a secret that the source's settings need is missing, as it is after restoring a backup. */

@@ -34,7 +34,7 @@ export interface MirrorSecrets {
   /** The unencrypted private key of `MirrorSource.cert`, in PEM format. */
   readonly key: string
   /** The source's OAUTHBEARER extensions, with one NAME=VALUE per line. */
-  readonly extensions?: string
+  readonly extensions?: string | undefined
 }
 
 export const NO_SECRETS: MirrorSecrets = { password: '', token: '', key: '' }

@@ -145,7 +145,10 @@ async function skipGaps(
   })
 }
 
-function connectionOf(image: MetadataImage, { secrets, source }: Pick<CreateMirrorRequest, 'secrets' | 'source'>): MirrorConnection {
+function connectionOf(
+  image: MetadataImage,
+  { secrets, source }: Pick<CreateMirrorRequest, 'secrets' | 'source'>
+): MirrorConnection {
   if (!source) throw weirError('INVALID_REQUEST', 'the request has no source', 'pass its address with --from')
   const connection = { source, secrets: secrets ?? NO_SECRETS }
   throwIf(checkMirrorConnection(image, connection))

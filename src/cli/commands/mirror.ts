@@ -86,7 +86,12 @@ async function create(run: CommandRun, name: string, options: MirrorOptions & Op
   const { dryRun = false } = options
   const source = sourceOf(run, options)
   const { admin } = await connectForSource(run)
-  const plan = await admin.createMirror({ name, source: await supportedSource(run, admin, source), ...settingsOf(options), validateOnly: dryRun })
+  const plan = await admin.createMirror({
+    name,
+    source: await supportedSource(run, admin, source),
+    ...settingsOf(options),
+    validateOnly: dryRun
+  })
   await run.print({ name, ...plan, dryRun }, () => text.planText(name, plan, dryRun))
   return dryRun && plan.problems.length > 0 ? EXIT.checkFailed : EXIT.success
 }
@@ -96,7 +101,9 @@ async function update(run: CommandRun, name: string, options: MirrorOptions): Pr
   const { admin } = await connectForSource(run)
   const current = await findMirror(admin, name)
   const source =
-    (options.from ?? options.sourceConfig) === undefined ? undefined : await supportedSource(run, admin, sourceOf(run, options, current.source))
+    (options.from ?? options.sourceConfig) === undefined
+      ? undefined
+      : await supportedSource(run, admin, sourceOf(run, options, current.source))
   await admin.updateMirror(name, { source, ...settingsOf(options, current.settings) })
   const updated = await findMirror(admin, name)
   await run.print(updated, () => text.definitionText(updated))

@@ -81,7 +81,10 @@ async function prepare(run: CommandRun, file: string, options: FileOptions): Pro
 }
 
 /** Prints the warnings, and returns them as a member of the JSON result. */
-async function warn(run: CommandRun, ...request: Parameters<typeof findWarnings>): Promise<{ warnings?: readonly string[] }> {
+async function warn(
+  run: CommandRun,
+  ...request: Parameters<typeof findWarnings>
+): Promise<{ warnings?: readonly string[] }> {
   const warnings = await (await import('../schema/schema-warnings.ts')).findWarnings(...request)
   for (const warning of warnings) run.note(`warning: ${printable(warning)}`)
   return warnings.length === 0 ? {} : { warnings }
@@ -116,7 +119,14 @@ async function check(run: CommandRun, subject: string, file: string, options: Ch
   if (!subjectExists) run.note(`warning: subject ${subject} has no versions to compare with`)
   else if (compatibility === 'NONE') run.note('warning: the compatibility level NONE accepts every schema')
   await run.print(
-    { subject, compatible: isCompatible, compatibility, subjectExists, messages, ...(await warn(run, registry, subject, definition, { against })) },
+    {
+      subject,
+      compatible: isCompatible,
+      compatibility,
+      subjectExists,
+      messages,
+      ...(await warn(run, registry, subject, definition, { against }))
+    },
     () =>
       `${file === '-' ? 'the schema' : file} is ${isCompatible ? 'compatible' : 'incompatible'} with ${subject}` +
       `${against === undefined ? '' : ` version ${against}`}${compatibility === null ? '' : ` (${compatibility})`}\n` +

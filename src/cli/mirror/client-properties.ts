@@ -111,7 +111,9 @@ function readTrustedCertificates(file: PropertiesFile, prefix = ''): string | un
   const key = TRUST_KEYS.map((one) => prefix + one).find((one) => (file.get(one) ?? 'probe') !== 'probe')
   if (key === undefined) return undefined
   const paths = key.endsWith('.location') ? file.listFiles(key) : undefined
-  const { certificates } = paths ? readCaDirectory(file, key, paths) : readStore(file, key, file.get(`${prefix}ssl.truststore.password`))
+  const { certificates } = paths
+    ? readCaDirectory(file, key, paths)
+    : readStore(file, key, file.get(`${prefix}ssl.truststore.password`))
   if (certificates.length === 0) throw file.error(key, 'found no certificate')
   return toPem(certificates)
 }
@@ -121,7 +123,9 @@ function readCaDirectory(file: PropertiesFile, key: string, paths: readonly stri
   const hashed = paths.filter((path) => HASHED_NAME.test(basename(path)))
   const all = (hashed.length > 0 ? hashed : paths).flatMap((path) => {
     const bytes = file.readFile(key, path)!
-    return bytes.includes('CERTIFICATE-----') ? file.inContext(key, () => readKeyStore(bytes, undefined)).certificates : []
+    return bytes.includes('CERTIFICATE-----')
+      ? file.inContext(key, () => readKeyStore(bytes, undefined)).certificates
+      : []
   })
   return { keys: [], certificates: [...new Map(all.map((one) => [one.fingerprint256, one])).values()] }
 }
@@ -191,9 +195,14 @@ function readOAuth(file: PropertiesFile, jaas: ReadonlyMap<string, string>): Mir
   )
 }
 
-function readExtensions(file: PropertiesFile, jaas: ReadonlyMap<string, string>, warn: (message: string) => void): Pick<MirrorSasl, 'extensions'> {
+function readExtensions(
+  file: PropertiesFile,
+  jaas: ReadonlyMap<string, string>,
+  warn: (message: string) => void
+): Pick<MirrorSasl, 'extensions'> {
   const extensions = new Map<string, string>()
-  for (const [name, value] of jaas) if (JAAS_EXTENSION.test(name)) extensions.set(name.replace(JAAS_EXTENSION, ''), value)
+  for (const [name, value] of jaas)
+    if (JAAS_EXTENSION.test(name)) extensions.set(name.replace(JAAS_EXTENSION, ''), value)
   for (const item of file.get(EXTENSIONS, true)?.split(/(?<!\\),/) ?? []) {
     const [, name, value] = /^([A-Za-z]+)=(.+)$/.exec(item.trim()) ?? []
     if (name !== undefined) extensions.set(name, value!.replaceAll('\\,', ','))

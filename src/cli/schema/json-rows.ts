@@ -7,7 +7,14 @@ import { printJson, readInputJson } from '../../schema/json-text.ts'
 import type { SchemaObject } from '../../schema/value.ts'
 import { UsageError } from '../parse.ts'
 import { keyFromJson, type KeyField } from '../records/key-field.ts'
-import { bytesFromJson, isObject, parseRecordLine, readRawPart, type DecodedAs, type RecordLine } from '../records/record-json.ts'
+import {
+  bytesFromJson,
+  isObject,
+  parseRecordLine,
+  readRawPart,
+  type DecodedAs,
+  type RecordLine
+} from '../records/record-json.ts'
 
 export type EncodedParts = Readonly<Record<RecordPart, boolean>>
 
@@ -33,7 +40,8 @@ export function parseRecordRow(text: string, encoded: EncodedParts, onMissingVal
           `copy this record without --decode, or remove ${name}Schema.hasUnknownFields to drop them`
         )
       }
-      decodedAs[name] = isObject(schema) && typeof schema['message'] === 'string' ? { messageName: schema['message'] } : {}
+      decodedAs[name] =
+        isObject(schema) && typeof schema['message'] === 'string' ? { messageName: schema['message'] } : {}
       if (part !== null) return extractJson(text, [name])
       throw new UsageError(
         `the ${name} is an encoded null, which would be sent as no ${name} at all`,

@@ -43,7 +43,9 @@ export async function openEncoder(
         : serializer
     return (decodedAs?: DecodedAs) => {
       if (decodedAs === undefined) return serializer
-      return decodedAs.messageName === undefined ? forDecoded : forDecoded.forMessage(messageName ?? decodedAs.messageName)
+      return decodedAs.messageName === undefined
+        ? forDecoded
+        : forDecoded.forMessage(messageName ?? decodedAs.messageName)
     }
   }
   return new RecordEncoder(await load('keySchema'), await load('schema'), input)
@@ -121,7 +123,10 @@ export class RecordEncoder {
       // A syntax error has the same causes and remedies as without a schema.
       parseJson(text, 'expected one JSON value per line, which `jq -c .` produces; for CSV input, add --csv')
       const isPadded = this.inputOptions.form === 'csv' && /":" | "[,}]/.test(text)
-      throw new UsageError(error.message, isPadded ? 'the row has spaces around a cell; --trim removes them' : error.hint)
+      throw new UsageError(
+        error.message,
+        isPadded ? 'the row has spaces around a cell; --trim removes them' : error.hint
+      )
     }
   }
 }

@@ -40,7 +40,9 @@ const EXTENSIONS = expecting(
   'an object whose keys are letters, and whose values are strings of one line',
   (value) =>
     Object.prototype.toString.call(value) === '[object Object]' &&
-    Object.entries(value as object).every(([name, text]) => /^[a-z]+$/i.test(name) && typeof text === 'string' && !text.includes('\n'))
+    Object.entries(value as object).every(
+      ([name, text]) => /^[a-z]+$/i.test(name) && typeof text === 'string' && !text.includes('\n')
+    )
 )
 const NON_EMPTY = expecting('an array of at least one topic', (value) => Array.isArray(value) && value.length > 0)
 /** On the wire, an empty list selects every topic. */

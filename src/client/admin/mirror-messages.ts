@@ -13,7 +13,9 @@ import type {
 const NO_PROGRESS = { copiedOffsets: 0, lagOffsets: -1, lagMs: 0, sizeBytes: 0, bytesPerSecond: 0, etaMs: -1 }
 
 export function toConnection({ bootstrap, sasl, tls }: MirrorSource) {
-  const extensions = Object.entries(sasl?.extensions ?? {}).map(([name, value]) => `${name}=${value}`).join('\n')
+  const extensions = Object.entries(sasl?.extensions ?? {})
+    .map(([name, value]) => `${name}=${value}`)
+    .join('\n')
   return {
     source: {
       addresses: [...bootstrap],
@@ -26,7 +28,12 @@ export function toConnection({ bootstrap, sasl, tls }: MirrorSource) {
       tokenEndpoint: sasl?.tokenEndpoint ?? '',
       scope: sasl?.scope ?? ''
     },
-    secrets: { password: sasl?.password ?? '', token: sasl?.token ?? '', key: tls?.key ?? '', ...(extensions && { extensions }) }
+    secrets: {
+      password: sasl?.password ?? '',
+      token: sasl?.token ?? '',
+      key: tls?.key ?? '',
+      ...(extensions && { extensions })
+    }
   }
 }
 

@@ -5,7 +5,9 @@ import type { ConsumedRecord } from '../consumer/consumer-types.ts'
 
 export type RecordPart = 'key' | 'value'
 
-export type EncodedRecord = Pick<ConsumedRecord, 'key' | 'value' | 'headers'> & {
+export type EncodedRecord = Pick<ConsumedRecord, 'key' | 'value' | 'headers'>
+
+export interface RecordToDecode extends EncodedRecord {
   /** Lets a decoder tell a 64-bit integer from 8 bytes that start with a schema id. */
   readonly topic?: string | undefined
 }
@@ -50,7 +52,7 @@ export interface DecodedRecord {
 /** Decodes records for display and search. It caches schemas, so do not share it between users with different ACLs. */
 export interface RecordDecoder {
   /** Returns a promise only if a schema has to be loaded. Failures are part of the result. */
-  decode(record: EncodedRecord): DecodedRecord | Promise<DecodedRecord>
+  decode(record: RecordToDecode): DecodedRecord | Promise<DecodedRecord>
 }
 
 /** A key or value in a search result. */

@@ -33,9 +33,15 @@ export class IntegerCheck {
   }
 
   /** Confirms `decoded`, rejects it, or adds a warning if the subjects do not show where the schema is used. */
-  apply(decoded: DecodedPart, schema: LoadedSchema, topic: string | undefined, part: RecordPart): DecodeResult | Promise<DecodeResult> {
+  apply(
+    decoded: DecodedPart,
+    schema: LoadedSchema,
+    topic: string | undefined,
+    part: RecordPart
+  ): DecodeResult | Promise<DecodeResult> {
     const { schemaId } = decoded
-    const isOwn = (subject: string) => topic === undefined ? subject.endsWith(`-${part}`) : subject === `${topic}-${part}`
+    const isOwn = (subject: string) =>
+      topic === undefined ? subject.endsWith(`-${part}`) : subject === `${topic}-${part}`
     const judge = (subjects: readonly string[]): DecodeResult => {
       if (subjects.some(isOwn)) return decoded
       const reason =
@@ -47,7 +53,8 @@ export class IntegerCheck {
     }
     const known = this.#lookups.get(schema)
     if (known && !('then' in known.subjects) && known.subjects.some(isOwn)) return decoded
-    const { subjects } = known && this.#clock.monotonicMs() < known.expiresMs ? known : this.#lookUp(schemaId!, schema, known)
+    const { subjects } =
+      known && this.#clock.monotonicMs() < known.expiresMs ? known : this.#lookUp(schemaId!, schema, known)
     return 'then' in subjects ? subjects.then(judge) : judge(subjects)
   }
 

@@ -3,7 +3,10 @@
 import type { DecodedSchema, RecordPart, UndecodablePart } from './decoder-types.ts'
 
 /** Returns a member such as `"valueSchema":{…}`, from which `weir produce --jsonl` takes the Protobuf message. */
-export function schemaMember(name: RecordPart, { hasUnknownFields, messageName, schemaId, type, warning }: DecodedSchema): string {
+export function schemaMember(
+  name: RecordPart,
+  { hasUnknownFields, messageName, schemaId, type, warning }: DecodedSchema
+): string {
   return `"${name}Schema":${JSON.stringify({ id: schemaId, type, message: messageName, hasUnknownFields, warning })}`
 }
 

@@ -6,7 +6,7 @@ import { InvalidValueError } from '../../schema/errors.ts'
 import { compactJson } from '../../schema/json-text.ts'
 import type { ClientPorts } from '../types.ts'
 import { printBoundedJson } from './bounded-json.ts'
-import type { DecodeResult, EncodedRecord, RecordDecoder, RecordPart } from './decoder-types.ts'
+import type { DecodeResult, RecordDecoder, RecordPart, RecordToDecode } from './decoder-types.ts'
 import { FailedLookups, type Failure } from './failed-lookups.ts'
 import { readFrame, type Frame } from './framing.ts'
 import { IntegerCheck, mayBeInteger } from './integer-check.ts'
@@ -32,14 +32,14 @@ export function createDecoder(registry: SchemaRegistry, { isolate = true, ports 
   const failedLookups = new FailedLookups(clock)
   const integerCheck = new IntegerCheck(loader, clock)
 
-  function decodeChecked(record: EncodedRecord, part: RecordPart, frame: Frame, schema: LoadedSchema) {
+  function decodeChecked(record: RecordToDecode, part: RecordPart, frame: Frame, schema: LoadedSchema) {
     const result = decodeFrame(frame, schema)
     return result.status === 'decoded' && mayBeInteger(record[part], frame)
       ? integerCheck.apply(result, schema, record.topic, part)
       : result
   }
 
-  function decodePart(record: EncodedRecord, part: RecordPart): DecodeResult | Promise<DecodeResult> {
+  function decodePart(record: RecordToDecode, part: RecordPart): DecodeResult | Promise<DecodeResult> {
     const frame = readFrame(record, part)
     if (frame === undefined) return PLAIN
     const cached = loader.cached(frame.schemaKey)

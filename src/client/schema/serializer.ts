@@ -28,7 +28,10 @@ export async function createSerializer<T = unknown>(
   return serializerOf(id, loaded, options.messageName, jsonOptionsOf(options))
 }
 
-function jsonOptionsOf({ avroJson, onWarning = (message) => process.emitWarning(message) }: SerializerOptions): EncodeOptions {
+function jsonOptionsOf({
+  avroJson,
+  onWarning = (message) => process.emitWarning(message)
+}: SerializerOptions): EncodeOptions {
   if (avroJson !== undefined) return { avroJson }
   const warned = new Set<string>()
   return {
@@ -43,9 +46,15 @@ function jsonOptionsOf({ avroJson, onWarning = (message) => process.emitWarning(
   }
 }
 
-function serializerOf<T>(id: number, loaded: LoadedSchema, messageName: string | undefined, jsonOptions: EncodeOptions): Serializer<T> {
+function serializerOf<T>(
+  id: number,
+  loaded: LoadedSchema,
+  messageName: string | undefined,
+  jsonOptions: EncodeOptions
+): Serializer<T> {
   const { parsed, type } = loaded
-  const encode = (value: unknown, options?: EncodeOptions) => writeFrame(id, parsed.encode(value, { messageName, ...options }))
+  const encode = (value: unknown, options?: EncodeOptions) =>
+    writeFrame(id, parsed.encode(value, { messageName, ...options }))
   const encodeNullable = (value: unknown, options?: EncodeOptions) => {
     if (value === undefined) throw new InvalidValueError('the value is undefined; pass null for a tombstone')
     return value === null ? null : encode(value, options)

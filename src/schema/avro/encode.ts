@@ -78,7 +78,10 @@ class Encoder {
     if (avroJson) {
       if (writeScalar(output, type, readStandardBytes(type, text))) return undefined
       const expected = logicalTypeOf(type)?.expected ?? describeType(type)
-      return { path: [], describe: () => `expected ${expected}, as one character per byte, found ${describeValue(text)}` }
+      return {
+        path: [],
+        describe: () => `expected ${expected}, as one character per byte, found ${describeValue(text)}`
+      }
     }
     const mismatch = writeLogical(output, type, text)
     if (!onAmbiguous || text === '' || !readStandardBytes(type, text)) return mismatch
@@ -198,7 +201,11 @@ function isText(value: unknown): value is string {
   return typeof value === 'string' && !/\p{Surrogate}/u.test(value)
 }
 
-function writeLogical(output: AvroWriter, type: PrimitiveType | FixedType | EnumType, value: unknown): Mismatch | undefined {
+function writeLogical(
+  output: AvroWriter,
+  type: PrimitiveType | FixedType | EnumType,
+  value: unknown
+): Mismatch | undefined {
   const logical = logicalTypeOf(type)
   return writeScalar(output, type, logical ? logical.encode(value) : value) ? undefined : wrongType(type, value)
 }

@@ -18,14 +18,7 @@ import { DefaultEncoder } from './defaults.ts'
 import { doubleNode } from './java-json.ts'
 import { findNameDefects } from './names.ts'
 import { printDefinition } from './print.ts'
-import {
-  nestingError,
-  optionalString,
-  readAliases,
-  readOrder,
-  type Structure,
-  StructureParser
-} from './structure.ts'
+import { nestingError, optionalString, readAliases, readOrder, type Structure, StructureParser } from './structure.ts'
 
 const TYPE_KEYS = ['type', 'name', 'namespace', 'doc', 'aliases', 'fields', 'symbols', 'items', 'values', 'size']
 const ENUM_KEYS = [...TYPE_KEYS, 'default']
@@ -80,10 +73,7 @@ class TypeBuilder {
     }
     this.#byName.set(type.name, type)
     const fields = type.kind === 'record' ? [...type.fields.values()] : []
-    return [
-      ...findNameDefects(type),
-      ...fields.map((field) => this.#defaults.prepare(type.name, field))
-    ]
+    return [...findNameDefects(type), ...fields.map((field) => this.#defaults.prepare(type.name, field))]
   }
 
   #build(node: JsonNode | undefined, structure: Structure, depth: number): AvroType {

@@ -69,13 +69,20 @@ export function needsWrapper(union: UnionType, value: SchemaValue): boolean {
 }
 
 /** Returns the indexes of the branches that may accept an input, best first, and the input without its wrapper. */
-export function findBranches(union: UnionType, value: unknown, isWrapped = false): { candidates: readonly number[]; content: unknown } {
+export function findBranches(
+  union: UnionType,
+  value: unknown,
+  isWrapped = false
+): { candidates: readonly number[]; content: unknown } {
   const { kinds, indexes, isAmbiguous, preferred } = layoutOf(union)
   if (value === null) return { candidates: indexes.has('null') ? [indexes.get('null')!] : [], content: value }
   if (isObject(value)) {
     const [name = '', other] = Object.keys(value)
     const index = other === undefined ? indexes.get(name) : undefined
-    if (index !== undefined && (isWrapped || isAmbiguous || !union.branches.some((branch) => canHaveKey(branch, name)))) {
+    if (
+      index !== undefined &&
+      (isWrapped || isAmbiguous || !union.branches.some((branch) => canHaveKey(branch, name)))
+    ) {
       return { candidates: [index], content: value[name] }
     }
   }

@@ -52,7 +52,9 @@ function findIgnored(type: AvroType, path: string): string[] {
   if (type.properties.has('default')) found.push(`${path}: "default" is ignored on a type; move it to the field`)
   if (type.properties.has('logicalType') && !logicalTypeOf(type)) {
     const name = describeValue(type.properties.get('logicalType'))
-    found.push(`${path}: the logical type ${name} is ignored: it is unknown for ${type.kind}, or has invalid attributes`)
+    found.push(
+      `${path}: the logical type ${name} is ignored: it is unknown for ${type.kind}, or has invalid attributes`
+    )
   }
   return found
 }

@@ -81,7 +81,8 @@ function convertRow(schema: SchemaNode, validator: Validator, row: JsonMap): Jso
     if (value instanceof Decimal && typeof cell === 'string') rejectAmbiguousInteger(name, cell, [...all, ...some])
     if (value !== undefined) converted.set(name, value)
     // Validation will reject the cell. The reading of the expected type gives the more useful error.
-    else if (cell !== '') converted.set(name, commonKinds(withParts(all)).includes('string') ? cell : readings.slice(0, 2).at(-1)!)
+    else if (cell !== '')
+      converted.set(name, commonKinds(withParts(all)).includes('string') ? cell : readings.slice(0, 2).at(-1)!)
   }
   return converted
 }
@@ -116,7 +117,9 @@ function readingsOf(cell: string): JsonNode[] {
   if (cell === '') return [null, '']
   try {
     const parsed =
-      toBoolean(cell) ?? toDecimal(standardNumber(cell)) ?? (/^(null$|[[{])/.test(cell) ? toJsonNode(readInputJson(cell)) : undefined)
+      toBoolean(cell) ??
+      toDecimal(standardNumber(cell)) ??
+      (/^(null$|[[{])/.test(cell) ? toJsonNode(readInputJson(cell)) : undefined)
     return [cell, parsed, toBoolean(standardBoolean(cell))].filter((reading) => reading !== undefined)
   } catch (error) {
     if (error instanceof InvalidValueError) return [cell]

@@ -22,7 +22,11 @@ interface LocatedNode {
   readonly path: string
 }
 
-export function buildGraph(root: JsonNode, references: readonly ResolvedReference[], ignored?: IgnoredKeywords): SchemaGraph {
+export function buildGraph(
+  root: JsonNode,
+  references: readonly ResolvedReference[],
+  ignored?: IgnoredKeywords
+): SchemaGraph {
   const documents = new Documents(root, references)
   const nodes = new Map<JsonMap, LocatedNode>()
   const subschema = (schema: JsonNode, path: string): SchemaNode => {

@@ -21,6 +21,7 @@ import { run } from './fake-process.ts'
 function relay(kafka: FakeKafka, socket: Socket): void {
   const connection = kafka.tcp.connect(kafka.addressOf(1), {
     open: noop,
+    nextBuffer: () => Buffer.alloc(0),
     data: (chunk) => void socket.write(chunk),
     close: () => void socket.destroy()
   })
@@ -50,7 +51,11 @@ describe('a mirror with OAuth extensions @slow', () => {
     kafka.on(saslHandshake, () => ({ errorCode: 0, mechanisms: [] }))
     kafka.on(saslAuthenticate, () => ({ errorCode: 0, authBytes: new Uint8Array(), sessionLifetimeMs: 0 }))
     const server = createServer((socket) => relay(kafka, socket))
-    cleanups.push(() => ports.release(), () => server.close(), () => kafka.disconnect())
+    cleanups.push(
+      () => ports.release(),
+      () => server.close(),
+      () => kafka.disconnect()
+    )
     await once(server.listen(port, '127.0.0.1'), 'listening')
     const cluster = await startCluster({ controllers: 1, brokers: 1 })
     cleanups.push(() => cluster.close())
@@ -70,6 +75,8 @@ describe('a mirror with OAuth extensions @slow', () => {
     const before = logins().length
     kafka.disconnect()
     await until(() => (logins().length > before ? undefined : 'the mirror has not reconnected'))
-    expect([...new Set(logins())]).to.deep.equal(['n,,\u0001auth=Bearer t\u0001cluster=lkc-1\u0001pool=hunter2\u0001\u0001'])
+    expect([...new Set(logins())]).to.deep.equal([
+      'n,,\u0001auth=Bearer t\u0001cluster=lkc-1\u0001pool=hunter2\u0001\u0001'
+    ])
   })
 })

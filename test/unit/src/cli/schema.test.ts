@@ -240,7 +240,13 @@ describe('schemas on the command line @slow', function () {
     })
 
     for (const [type, schema] of Object.entries({
-      avro: record({ ok: ['null', 'boolean'], n: ['boolean', 'int'], price: decimal(2), at: time('micros'), s: 'string' }),
+      avro: record({
+        ok: ['null', 'boolean'],
+        n: ['boolean', 'int'],
+        price: decimal(2),
+        at: time('micros'),
+        s: 'string'
+      }),
       protobuf:
         'syntax = "proto3"; message R { google.protobuf.BoolValue ok = 1; int32 n = 2; ' +
         'confluent.type.Decimal price = 3; google.protobuf.Timestamp at = 4; string s = 5; }',
@@ -276,7 +282,11 @@ describe('schemas on the command line @slow', function () {
 
     it('warns of a changed scale or unit', async () => {
       await idOf('scaled', record({ price: decimal(2), at: time('millis'), wider: decimal(2) }))
-      const changed = record({ price: ['null', decimal(4)], at: time('micros'), wider: { ...decimal(2), precision: 12 } })
+      const changed = record({
+        price: ['null', decimal(4)],
+        at: time('micros'),
+        wider: { ...decimal(2), precision: 12 }
+      })
       for (const command of ['check', 'register']) {
         const { err, out } = await weir(`schema ${command} scaled - --format json`, changed)
         expect(err).to.match(/R\.price: .*scale 2 to .*scale 4.*version 1/)

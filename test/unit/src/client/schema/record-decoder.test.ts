@@ -38,7 +38,13 @@ function setUp(find: (key: number | string) => object | undefined, url?: string)
     return { id: key, type: 'AVRO', references: [], ...found }
   }
   const listUsages = () => Promise.resolve([])
-  const registry = { url, listUsages, getSchema: get, getSchemaByGuid: get, getVersion: get } as unknown as SchemaRegistry
+  const registry = {
+    url,
+    listUsages,
+    getSchema: get,
+    getSchemaByGuid: get,
+    getVersion: get
+  } as unknown as SchemaRegistry
   const time = new FakeTime()
   const decoder = createDecoder(registry, { ports: { clock: time, timers: time } })
   const show = async (...record: Parameters<typeof recordOf>) => {
@@ -80,7 +86,7 @@ describe('the record decoder', () => {
       const subject = subjects[calls++]
       return subject ? Promise.resolve([{ subject, version: 1 }]) : Promise.reject(registryError(50001, 'failed'))
     }
-    const record = recordOf(framed(1, '808001'), { topic: 't' })
+    const record = { ...recordOf(framed(1, '808001')), topic: 't' }
     for (const expected of ['warned', 'failed', 'failed', 'decoded', 'decoded']) {
       await decoder.decode(record)
       const { value } = decoder.decode(record) as DecodedRecord
