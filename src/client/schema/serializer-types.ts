@@ -37,7 +37,7 @@ export interface SerializerOptions {
    * false, they are base64 and digits. Default: false, with one warning for each field where both readings fit.
    */
   readonly avroJson?: boolean | undefined
-  /** Receives the warnings of `serializeJson`. Default: `process.emitWarning`. */
+  /** Receives the warnings of `serializeJson`. Default: a process warning with the code WEIR_AMBIGUOUS_VALUE. */
   readonly onWarning?: ((message: string) => void) | undefined
   /** If true and the registry is external, the schema is first parsed in a child process with limits. Default: false. */
   readonly isolate?: boolean | undefined

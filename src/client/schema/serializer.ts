@@ -2,6 +2,7 @@
 
 import { weirError } from '../../base/error-code.ts'
 import { findWriteRule } from '../../schema/contract.ts'
+import { emitWarning } from '../../os/warning.ts'
 import { InvalidValueError, quote } from '../../schema/errors.ts'
 import type { EncodeOptions } from '../../schema/format.ts'
 import { readInputJson } from '../../schema/json-text.ts'
@@ -30,7 +31,7 @@ export async function createSerializer<T = unknown>(
 
 function jsonOptionsOf({
   avroJson,
-  onWarning = (message) => process.emitWarning(message)
+  onWarning = (message) => emitWarning('WEIR_AMBIGUOUS_VALUE', message)
 }: SerializerOptions): EncodeOptions {
   if (avroJson !== undefined) return { avroJson }
   const warned = new Set<string>()

@@ -44,7 +44,8 @@ export function encodePayload(
     for (const number of type === file.messages[0] ? [0] : [indexes.length, ...indexes]) writer.sint32(number)
     return writer.finish()
   })
-  const message = new Encoder(schema.registry, options.fromText ?? false).encode(type, value)
+  const input = options.fromText ? standardRow(type, value) : value
+  const message = new Encoder(schema.registry, options.fromText ?? false).encode(type, input)
   const payload = new Uint8Array(prefix.length + message.length)
   payload.set(prefix)
   payload.set(message, prefix.length)

@@ -21,7 +21,7 @@ import { run } from './fake-process.ts'
 function relay(kafka: FakeKafka, socket: Socket): void {
   const connection = kafka.tcp.connect(kafka.addressOf(1), {
     open: noop,
-    nextBuffer: () => Buffer.alloc(0),
+    nextBuffer: () => undefined,
     data: (chunk) => void socket.write(chunk),
     close: () => void socket.destroy()
   })
