@@ -1,8 +1,8 @@
 // Encodes keys and values in the format of Confluent's serializers. It uses the registry only while it is created.
 
 import { weirError } from '../../base/error-code.ts'
-import { findWriteRule } from '../../schema/contract.ts'
 import { emitWarning } from '../../os/warning.ts'
+import { findWriteRule } from '../../schema/contract.ts'
 import { InvalidValueError, quote } from '../../schema/errors.ts'
 import type { EncodeOptions } from '../../schema/format.ts'
 import { readInputJson } from '../../schema/json-text.ts'

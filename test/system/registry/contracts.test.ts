@@ -125,7 +125,7 @@ describe('data contracts and GUIDs @slow', () => {
   })
 
   it('accepts an invalid namespace with validateNewSchemas=false', async () => {
-    const namespace = 'shop-db.public.items'
+    const namespace = 'shop db.public.items'
     expect(await add('names', card(1, { namespace }))).to.include({ code: 42201 })
     await configure('/config/names', { validateNewSchemas: false })
     for (const version of [1, 2]) expect(await add('names', card(version, { namespace }))).to.include({ version })

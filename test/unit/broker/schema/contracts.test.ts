@@ -157,7 +157,7 @@ describe('contracts and GUIDs in the schema registry', () => {
 
   it('lets an imported subject keep its defects, but not add one', async () => {
     const { admin } = new RegistryFixture()
-    const name = 'shop-db.public.items.Value'
+    const name = 'shop db.public.items.Value'
     await admin.setMode('IMPORT')
     await admin.register('s', record(name), { id: 1 })
     await admin.setMode('READWRITE')
