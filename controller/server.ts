@@ -11,6 +11,7 @@ import type { Access, Authorizer } from '../src/access/authorizer.ts'
 import { Quotas } from '../src/access/quotas.ts'
 import { ErrorBoundary } from '../src/error-boundary.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
+import { secretsOf } from '../src/metadata/stored-secrets.ts'
 import { DataDirectoryMonitor } from '../src/observe/data-directory.ts'
 import { authenticateClients } from '../src/authentication/delegated-calls.ts'
 import { createAuthenticator } from '../src/authentication/authentication-settings.ts'
@@ -329,6 +330,7 @@ function createStateMachine(controller: ActiveController, feed: MetadataFeed, re
       // An entry without data may have changed the membership.
       if (entries.some(({ data }) => data.length === 0)) readiness.onChange(readiness.isReady())
     },
+    secrets: () => [...controller.image.mirrors.values()].flatMap(secretsOf),
     takeSnapshot: () => controller.takeSnapshot(),
     restore: (index, data) => {
       controller.restore(index, data)

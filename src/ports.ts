@@ -280,6 +280,11 @@ export interface KeyValueStore {
   /** Returns up to `limit` entries with from <= key < to, in ascending order. */
   range(from: Uint8Array, to: Uint8Array, limit: number): Promise<readonly KvEntry[]>
   /**
+   * Removes the deleted values with from <= key <= to from the store's files, if it has any. Every key in that range
+   * must have been deleted.
+   */
+  erase?(from: Uint8Array, to: Uint8Array): Promise<void>
+  /**
    * Returns the path of a store file that was removed or replaced by another process, if any. The store also replaces
    * files itself, so a file is considered lost only if its path is returned by two consecutive calls.
    */

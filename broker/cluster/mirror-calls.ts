@@ -62,12 +62,13 @@ export function mirrorCalls(deps: MirrorCallsDependencies): MirrorCalls {
   }
   return {
     create: (name, create, options) => once(name, { create }, options),
-    update: (name, { connection = null, registry, settings = null }, options) =>
-      once(name, { update: { connection, settings, registry } }, options),
+    update: (name, { connection = null, patch, registry, settings = null }, options) =>
+      once(name, { update: { connection, settings, registry, patch } }, options),
     setPaused: (name, setPaused, options) => once(name, { setPaused }, options),
     remove: (name, remove, options) => once(name, { remove }, options),
     resumeTopics: (name, resumeTopics, options) => once(name, { resumeTopics }, options),
     promote: (name, promote, options) => once(name, { promote }, options),
+    markPartition: (name, markPartition, options) => inParts(name, [{ markPartition }], options),
     syncTopics: (name, change, options) => {
       const lists = split(change.topics, ({ startOffsets }) => startOffsets.length)
       const parts = lists.map((topics) => ({ syncTopics: { ...change, topics } }))

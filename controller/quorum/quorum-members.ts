@@ -3,7 +3,7 @@
 
 import { WeirError, weirError } from '../../src/base/error-code.ts'
 import { formatValue, type ControllerConfig, type NodeAddress } from '../../src/config/keys.ts'
-import { hasSecret } from '../../src/metadata/stored-secrets.ts'
+import { secretsIn } from '../../src/metadata/stored-secrets.ts'
 import type { Ports } from '../../src/ports.ts'
 import { votersHash } from './raft-handshake.ts'
 import type { Member, Membership } from '../raft/types.ts'
@@ -30,7 +30,7 @@ export async function openMemberStore(config: ControllerConfig, ports: Ports): P
   )
   if (!mayStart && !(await disk.exists(identityPathIn(dir)))) throw notListed
   const identity = { nodeId, clusterId: config['cluster.id'], votersHash: votersHash(controllers.map(({ id }) => id)) }
-  const options = { ...identity, dir, join, disk, openKeyValueStore, logger, timers, random, hasSecret }
+  const options = { ...identity, dir, join, disk, openKeyValueStore, logger, timers, random, secretsIn }
   const store = await RaftStore.open(options).catch((error: unknown) => {
     throw mayStart || !(error instanceof WeirError) ? error : notListed
   })

@@ -67,6 +67,8 @@ export interface StateMachine {
   committed(entries: readonly CommittedEntry[]): void
   takeSnapshot(): { readonly index: number; readonly data: Uint8Array }
   restore(index: number, data: Uint8Array): void
+  /** Lists the secrets in the state. All others are erased from the disk. */
+  secrets?(): readonly string[]
 }
 
 export class RaftDriver {
@@ -88,6 +90,8 @@ export class RaftDriver {
   #snapshotIndex: number
   /** The background write of a local snapshot, if one is in progress. */
   #snapshotting: Promise<void> | undefined
+  /** The applied index at the latest attempt to erase secrets. A failed one is repeated after the next entry. */
+  #erasedIndex = 0
   #running = false
   #scheduled = false
   #stopped = deferred<void>()
@@ -450,12 +454,14 @@ export class RaftDriver {
   #snapshotIfDue(): void {
     const entries = this.#applied.index - this.#snapshotIndex
     const due = this.#bytesSinceSnapshot >= this.#deps.snapshotBytes || entries >= this.#deps.snapshotEntries
-    if (!due || entries === 0 || this.#snapshotting !== undefined) return
+    const erases = this.#isErasureDue()
+    if (!(erases || (due && entries > 0)) || this.#snapshotting !== undefined) return
     // The log that knew the membership at the applied index is gone.
     if (this.#node.hasPendingSnapshot) return
     const { index, data } = this.#stateMachine.takeSnapshot()
     this.#snapshotIndex = index
     this.#bytesSinceSnapshot = 0
+    if (erases) this.#erasedIndex = this.#applied.index
     const membership = this.#node.membershipAt(index)
     this.#snapshotting = this.#saveSnapshot({
       index,
@@ -463,12 +469,22 @@ export class RaftDriver {
       data,
       ...(membership && { membership })
     })
+      .then(async () => {
+        if (erases && !this.#closed) await this.#deps.store.eraseUpTo(index)
+        this.#snapshotting = undefined
+        // An idle quorum may have no further Ready.
+        if (!this.#closed && !this.#running && this.#isErasureDue()) this.#snapshotIfDue()
+      })
       .catch((error: unknown) => {
         this.#die(error)
       })
-      .finally(() => {
-        this.#snapshotting = undefined
-      })
+  }
+
+  #isErasureDue(): boolean {
+    const { index } = this.#applied
+    return (
+      index > this.#erasedIndex && this.#deps.store.hasUnusedSecrets(index, () => this.#stateMachine.secrets?.() ?? [])
+    )
   }
 
   async #saveSnapshot(snapshot: Snapshot): Promise<void> {

@@ -65,6 +65,7 @@ function changeOf(request: AlterMirrorRequest): CommandOf<'alterMirror'>['change
       action: 'update',
       ...(update.connection && { connection: connectionOf(update.connection) }),
       ...(update.settings && { settings: settingsOf(update.settings) }),
+      ...(update.patch && { patch: update.patch }),
       ...(update.registry && { registry: registryOf(update.registry) })
     }
   }
@@ -74,6 +75,7 @@ function changeOf(request: AlterMirrorRequest): CommandOf<'alterMirror'>['change
   if (remove) return { action: 'remove', ...remove }
   if (syncTopics) return { action: 'syncTopics', ...syncTopics }
   if (stopTopics) return { action: 'stopTopics', ...stopTopics }
+  if (request.markPartition) return { action: 'markPartition', ...request.markPartition }
   if (resumeTopics) return { action: 'resumeTopics', ...resumeTopics }
   return { action: 'promote', ...required(promote) }
 }

@@ -14,6 +14,7 @@ import {
   type Random,
   type Timers
 } from '../../src/ports.ts'
+import { writeSmallFile } from '../../src/storage/small-file.ts'
 import { rejectKafkaDirectory } from '../../src/storage/kafka-directory.ts'
 import { FullVolume } from './full-volume.ts'
 import { lockDirectory, lockPathIn, readIdentity, votersMismatch, writeIdentity } from './directory-identity.ts'
@@ -30,6 +31,7 @@ import {
 } from './load-store.ts'
 import { STATE_KEY, encodeState, entryKey, type StoreState } from './log-codec.ts'
 import { SnapshotFiles } from './snapshot-files.ts'
+import { StoredSecrets, type SecretFinder } from './stored-secrets.ts'
 import { corruptStateError } from './corrupt-state.ts'
 import { RollbackGuard, guardPathIn } from './rollback-guard.ts'
 
@@ -54,7 +56,7 @@ export interface RaftStoreOptions {
   /** If true, the store is opened even if an earlier quorum recovery was interrupted. */
   readonly forRecovery?: boolean
   /** Before data with a secret is written, the log and the snapshots are closed to other users of the host. */
-  readonly hasSecret?: (data: Uint8Array, kind: 'entry' | 'snapshot') => boolean
+  readonly secretsIn?: SecretFinder
 }
 
 /** The components of an open store. */
@@ -62,6 +64,7 @@ export interface StoreComponents {
   readonly kv: KeyValueStore
   readonly guard: RollbackGuard
   readonly snapshots: SnapshotFiles
+  readonly secrets: StoredSecrets
   readonly lock: DiskLock
   readonly volume: FullVolume
   /** Maps the path of each file that the store keeps open to its file identity, to detect removal or replacement. */
@@ -82,6 +85,8 @@ type CheckedStore = Pick<OpenedStore, 'state'> & { readonly loaded: Omit<LoadedS
 
 const LOG_DIR = 'meta'
 const SNAPSHOT_DIR = 'snapshots'
+/** An empty file which shows that deleted entries may contain secrets. */
+const SECRETS_FLAG = 'had-secrets'
 /** The batch size for deleting compacted entries that were left behind by a crash. */
 const DELETE_BATCH = 64
 /**
@@ -118,7 +123,10 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
     undo.push(() => kv.close())
     const snapshots = await SnapshotFiles.open(disk, `${dir}/${SNAPSHOT_DIR}`)
     const { state, loaded } = await checkStore(options, { kv, guard, snapshots })
-    if (containsSecret(options, loaded)) await makePrivate(disk, dir)
+    // A crash may have interrupted an erasure after its entries were deleted.
+    if (await disk.exists(`${dir}/${SECRETS_FLAG}`)) await eraseCompacted(options, kv, state.firstIndex)
+    const secrets = await findSecrets(options, snapshots, loaded)
+    if (!secrets.isEmpty) await volume.retry(() => prepareForSecrets(disk, dir))
     const { recoveryEpoch = 0, votersHash = options.votersHash } = identity ?? {}
     if (votersHash !== options.votersHash && options.join !== true && storedMembership(loaded) === undefined) {
       throw votersMismatch(dir, votersHash, options.votersHash)
@@ -143,7 +151,7 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
     // Sync even an existing directory, because the process that created it may have been killed before syncing it.
     await disk.syncDir(dir)
     const voterState = { storeId: storeIdOf(directoryId), ...state.voterState }
-    const parts = { kv, guard, snapshots, lock, volume, openFiles: await identities(disk, dir) }
+    const parts = { kv, guard, snapshots, secrets, lock, volume, openFiles: await identities(disk, dir) }
     const isNew = identity === undefined
     return { parts, isNew, directoryId, recoveryEpoch, votersHash, state, loaded: { ...loaded, voterState } }
   } catch (error) {
@@ -154,19 +162,34 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
   }
 }
 
-export function containsSecret(
-  { hasSecret }: Pick<RaftStoreOptions, 'hasSecret'>,
-  { entries, snapshot }: Pick<LoadedStore, 'entries' | 'snapshot'>
-): boolean {
-  if (hasSecret === undefined) return false
-  return (
-    entries.some(({ data }) => hasSecret(data, 'entry')) ||
-    (snapshot !== undefined && hasSecret(snapshot.data, 'snapshot'))
-  )
+async function findSecrets({ secretsIn }: RaftStoreOptions, snapshots: SnapshotFiles, loaded: CheckedStore['loaded']) {
+  const secrets = new StoredSecrets(secretsIn)
+  secrets.add(loaded)
+  for (const meta of secretsIn === undefined ? [] : await snapshots.list()) {
+    if (meta.index === loaded.snapshot?.index) continue
+    const older = await snapshots.read(meta)
+    if (older.ok) secrets.add({ entries: [], snapshot: older.value })
+  }
+  return secrets
 }
 
-export async function makePrivate(disk: Disk, dir: string): Promise<void> {
+/** Removes the deleted entries before `firstIndex` from LevelDB's files, and the tables that a crash left unfinished. */
+export async function eraseCompacted(
+  { dir, disk }: RaftStoreOptions,
+  kv: KeyValueStore,
+  firstIndex: number
+): Promise<void> {
+  if (firstIndex === 1) return
+  await kv.erase?.(entryKey(1), entryKey(firstIndex - 1))
+  for (const name of await disk.list(`${dir}/${LOG_DIR}`)) {
+    if (name.endsWith('.damaged')) await disk.remove(`${dir}/${LOG_DIR}/${name}`)
+  }
+}
+
+export async function prepareForSecrets(disk: Disk, dir: string): Promise<void> {
   for (const name of [LOG_DIR, SNAPSHOT_DIR]) await disk.makeDir(`${dir}/${name}`, { isPrivate: true })
+  const flag = `${dir}/${SECRETS_FLAG}`
+  if (!(await disk.exists(flag))) await writeSmallFile(disk, flag, new Uint8Array(0))
 }
 
 async function identities(disk: Disk, dir: string): Promise<ReadonlyMap<string, string | undefined>> {

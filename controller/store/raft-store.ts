@@ -12,9 +12,9 @@ import { guardRecordOf, type LoadedStore } from './load-store.ts'
 import { STATE_KEY, encodeEntry, encodeState, entryKey, type StoreState } from './log-codec.ts'
 import { RaftLogSummary } from './log-summary.ts'
 import {
-  containsSecret,
-  makePrivate,
+  eraseCompacted,
   openStore,
+  prepareForSecrets,
   type OpenedStore,
   type RaftStoreOptions,
   type StoreComponents
@@ -159,6 +159,39 @@ export class RaftStore {
     })
   }
 
+  /** True if the files contain a secret that the state at `index` no longer uses. */
+  hasUnusedSecrets(index: number, used: () => readonly string[]): boolean {
+    const { secrets } = this.#parts
+    return !secrets.isEmpty && secrets.hasUnused(index, used())
+  }
+
+  /**
+   * Removes every trace of the entries and snapshots that the snapshot at `index` covers. Does nothing unless that is
+   * the latest one and is intact, since they are its only substitute. Rejects as `save` does.
+   */
+  eraseUpTo(index: number): Promise<void> {
+    const { guard, kv, secrets, snapshots } = this.#parts
+    const run = (task: () => Promise<void>) => this.#writes.run(() => this.#guarded(task))
+    return this.#compactions.run(async () => {
+      if (this.#state.snapshot.index !== index) return
+      const kept = await this.#guarded(() => snapshots.read(this.#state.snapshot))
+      if (!kept.ok) return
+      const from = this.#log.firstIndex
+      await run(async () => {
+        this.#log.dropBefore(index + 1)
+        await this.#write([], this.#state.hardState, this.#state.voterState, this.#state.snapshot)
+        await guard.write(guardRecordOf(this.#state, this.#savedRecoveryEpoch))
+      })
+      await this.#deleteCompacted(from, index + 1, run)
+      await run(async () => {
+        await eraseCompacted(this.#options, kv, index + 1)
+        for (const meta of await snapshots.list()) if (meta.index < index) await snapshots.remove(meta)
+      })
+      secrets.forgetUpTo(index)
+      secrets.add({ entries: [], snapshot: kept.value })
+    })
+  }
+
   /**
    * Returns the path of a file that was removed or replaced while the store was open, which means that durable state is
    * lost. Returns undefined if all files are in place. See `KeyValueStore.lostFile`.
@@ -234,7 +267,7 @@ export class RaftStore {
     if (isUnchanged && entries.length === 0 && snapshot === undefined) return
     this.#checkVoterState(voterState)
     this.#checkHardState(hardState)
-    if (containsSecret(this.#options, change)) await this.#parts.volume.retry(() => makePrivate(this.#disk, this.#dir))
+    if (this.#parts.secrets.add(change)) await this.#parts.volume.retry(() => prepareForSecrets(this.#disk, this.#dir))
     const { firstIndex: from, lastIndex: lastBefore } = this.#log
     let ops = snapshot === undefined ? [] : await this.#install(snapshot)
     const meta = snapshot ?? this.#state.snapshot

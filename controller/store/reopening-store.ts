@@ -44,6 +44,13 @@ export class ReopeningStore implements KeyValueStore {
     )
   }
 
+  erase(from: Uint8Array, to: Uint8Array): Promise<void> {
+    return this.#deps.volume.retry(
+      () => this.#kv.erase?.(from, to) ?? Promise.resolve(),
+      () => this.#reopen()
+    )
+  }
+
   lostFile(): Promise<string | undefined> {
     return this.#kv.lostFile()
   }

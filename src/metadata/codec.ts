@@ -478,7 +478,7 @@ const SCHEMAS: Schemas = {
   topicMirror: {
     number: 32,
     version: 0,
-    level: 3,
+    level: ({ purgeMarks }) => (purgeMarks === undefined ? 3 : 4),
     fields: {
       topicId,
       name: text,
@@ -489,7 +489,8 @@ const SCHEMAS: Schemas = {
       generation: int,
       promotedEpochs: ids,
       promotedEnd: optional(offset),
-      wasForced: optional(flag)
+      wasForced: optional(flag),
+      purgeMarks: extended(ids)
     }
   },
   archive: {

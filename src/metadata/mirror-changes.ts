@@ -1,6 +1,7 @@
 // The changes to a mirror that a broker can request from the controller. Each is one Raft entry.
 
 import type { Acl } from './acl.ts'
+import type { MirrorPatch } from './mirror-patch.ts'
 import type { MirrorRegistry, MirrorSecrets, MirrorSettings, MirrorSource, MirrorStop } from './mirror.ts'
 
 /** The two are only replaced together, so that stored secrets cannot be redirected to another address. */
@@ -44,7 +45,9 @@ export interface MirrorChanges {
   /** Absent fields are left unchanged. A registry with an empty URL stops following. */
   readonly update: {
     readonly connection?: MirrorConnection
+    /** Ignored if there is a `patch`. A controller of release 0.4 reads only this field. */
     readonly settings?: MirrorSettings
+    readonly patch?: MirrorPatch
     readonly registry?: MirrorRegistry
   }
   readonly setPaused: { readonly paused: boolean }
@@ -55,6 +58,8 @@ export interface MirrorChanges {
   readonly syncAcls: { readonly managerEpoch: number; readonly add: readonly Acl[]; readonly remove: readonly Acl[] }
   /** `managerEpoch` is -1 in a request from a partition leader. Has per-topic errors. */
   readonly stopTopics: { readonly managerEpoch: number; readonly topics: readonly TopicStop[] }
+  /** Raises an element of `TopicMirror.purgeMarks`. The sender must lead the partition. */
+  readonly markPartition: Pick<TopicStop, 'topicId' | 'partition' | 'leaderEpoch'> & { readonly mark: number }
   /** Ignores topics that are not stopped. */
   readonly resumeTopics: { readonly topics: readonly TopicResumption[] }
   /** Promotes all listed topics or none. Topics that are already promoted are skipped. */

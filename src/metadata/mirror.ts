@@ -4,6 +4,8 @@ import { fault, type Fault } from '../base/error-code.ts'
 
 /** The feature level that adds mirrors. */
 export const MIRROR_LEVEL = 3
+/** The feature level that adds `TopicMirror.purgeMarks`. */
+export const PURGE_MARK_LEVEL = 4
 
 export const SOURCE_MECHANISMS = ['', 'PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const
 
@@ -75,7 +77,7 @@ export interface MirrorManager {
   readonly epoch: number
 }
 
-/** A `promoted` mirror has finished: it has no secrets and no manager, and can only be deleted. */
+/** A `promoted` mirror has finished: it has no manager, and can only be deleted. */
 export type MirrorState = 'active' | 'paused' | 'promoted'
 
 export interface MirrorDefinition {
@@ -130,6 +132,13 @@ export interface TopicMirror {
   readonly promotedEnd?: number
   /** True if the promotion was forced, so that the last commits of groups may be missing. */
   readonly wasForced?: boolean
+  /** For each partition, a number that only increases, so that a delayed request has no effect. See `isUnchecked`. */
+  readonly purgeMarks?: readonly number[]
+}
+
+/** An odd mark means that the partition has copied across holes, and must still be checked for missed tombstones. */
+export function isUnchecked(purgeMark: number): boolean {
+  return purgeMark % 2 === 1
 }
 
 interface MaybeMirrored {

@@ -2,22 +2,29 @@
 
 import { ByteReader } from '../base/bytes.ts'
 import { decodeRecord, kindNumber, MetadataCodecError } from './codec.ts'
-import { hasSecrets } from './mirror.ts'
+import type { MirrorDefinition } from './mirror.ts'
 import type { MirrorRecord } from './records.ts'
 import { SNAPSHOT_HEADER_BYTES } from './snapshot.ts'
 
+export function secretsOf({ registry, secrets }: MirrorDefinition): string[] {
+  return [secrets, registry?.secrets ?? {}]
+    .flatMap((all) => Object.values<string | readonly string[]>({ ...all }).flat())
+    .filter(Boolean)
+}
+
 /** `data` is that of a Raft entry or snapshot. A mirror that cannot be decoded counts as having a secret. */
-export function hasSecret(data: Uint8Array, kind: 'entry' | 'snapshot'): boolean {
+export function secretsIn(data: Uint8Array, kind: 'entry' | 'snapshot'): string[] {
+  const found: string[] = []
   const from = new ByteReader(kind === 'entry' ? data : data.subarray(SNAPSHOT_HEADER_BYTES))
   const mirror = kindNumber('mirror')
   try {
     while (from.fault === undefined && from.remaining > 0) {
       const record = from.bytes(from.uvarint())
-      if (record[0] === mirror && hasSecrets(decodeRecord(record) as MirrorRecord)) return true
+      if (record[0] === mirror) found.push(...secretsOf(decodeRecord(record) as MirrorRecord))
     }
-    return false
+    return found
   } catch (error) {
     if (!(error instanceof MetadataCodecError)) throw error
-    return true
+    return [...found, 'unreadable']
   }
 }

@@ -10,7 +10,10 @@ import { diskError, errnoOf } from './disk-error.ts'
 import { identityOf, nodeDisk } from './node-disk.ts'
 
 /** The typings of `level` omit the methods that are unavailable in browsers. */
-type Database = Level<Uint8Array, Uint8Array> & { getProperty(name: 'leveldb.sstables'): string }
+type Database = Level<Uint8Array, Uint8Array> & {
+  getProperty(name: 'leveldb.sstables'): string
+  compactRange(from: Uint8Array, to: Uint8Array): Promise<void>
+}
 
 /** Opens a store. Rejects with DiskError, whose code is EBUSY if any process already has the store open. */
 export const levelStore: OpenKeyValueStore = async (path) => {
@@ -64,6 +67,18 @@ class LevelStore implements KeyValueStore {
       this.#database.iterator({ gte: from, lt: to, limit }).all()
     )
     return entries.map(([key, value]) => ({ key, value }))
+  }
+
+  async erase(from: Uint8Array, to: Uint8Array): Promise<void> {
+    // LevelDB does not rewrite its lowest level, where the first pass can leave a value beside its deletion. Two more
+    // deletions span the range, so that the second pass must merge them with it. They also report a failed pass.
+    for (let pass = 0; pass < 2; pass++) {
+      await this.#attempt('compact the store', () => this.#database.compactRange(from, to))
+      await this.write(
+        [from, to].map((key) => ({ kind: 'delete', key })),
+        'sync'
+      )
+    }
   }
 
   lostFile(): Promise<string | undefined> {

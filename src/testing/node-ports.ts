@@ -232,6 +232,7 @@ function guardedStore(store: KeyValueStore, faults: FaultState): KeyValueStore {
     get: (key) => faults.guard(store.get(key)),
     write: (batch, durability) => faults.guard(store.write(batch, durability)),
     range: (from, to, limit) => faults.guard(store.range(from, to, limit)),
+    erase: (from, to) => faults.guard(store.erase?.(from, to) ?? Promise.resolve()),
     lostFile: () => faults.guard(store.lostFile()),
     close: () => {
       faults.onCrash.delete(close)

@@ -155,7 +155,7 @@ async function describeMirror(
   const isCurrent = await barrier.catchUp(NODE)
   const mirror = mirrorOf(image(), name)
   if (mirror.state === 'promoted') {
-    const warnings = await findLateRecords(deps, mirror, caller)
+    const warnings = [...(await findLateRecords(deps, mirror, caller)), ...secretWarnings(deps, mirror)]
     return statusOf(image(), mirror, { ...NOTHING_TO_COPY, warnings }, viewer)
   }
   const manager = managers.get(name)

@@ -6,6 +6,7 @@ import type { KafkaSource, SourceConfig } from '../../../src/kafka-client/kafka-
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { MirrorConnection, TopicResumption } from '../../../src/metadata/mirror-changes.ts'
 import { checkMirrorConnection, checkMirrorName, checkMirrorSettings } from '../../../src/metadata/mirror-checks.ts'
+import { applyPatch, type MirrorPatch } from '../../../src/metadata/mirror-patch.ts'
 import {
   hasSecrets,
   mirroredTopics,
@@ -95,8 +96,14 @@ export async function updateMirror(
     await withSource(deps, { name, sourceClusterId, ...connection }, caller, (source) => source.metadata([]))
   const registry = registryOf(request)
   if (registry && registry.url !== '') await previewSchemas(deps, name, registry, sourceWaitMs(caller))
-  const settings = settingsOf(mirrorOf(deps.image(), name).settings, request)
-  await deps.calls.update(name, { ...(connection && { connection }), ...(registry && { registry }), settings }, caller)
+  const { addGroups, addTopics, bytesPerSecond, copyAcls, groups, replicationFactor, topics } = request
+  const patch = { addGroups, addTopics, bytesPerSecond, copyAcls, groups, replicationFactor, topics }
+  const settings = settingsOf(mirrorOf(deps.image(), name).settings, patch)
+  await deps.calls.update(
+    name,
+    { ...(connection && { connection }), ...(registry && { registry }), settings, patch },
+    caller
+  )
 }
 
 export async function resumeMirror(
@@ -159,14 +166,8 @@ function registryOf({ registry }: Pick<CreateMirrorRequest, 'registry'>): Mirror
   return registry ? { ...registry, secrets: registry.secrets ?? NO_SECRETS } : undefined
 }
 
-function settingsOf(old: MirrorSettings, given: Pick<UpdateMirrorRequest, keyof MirrorSettings>): MirrorSettings {
-  const settings = {
-    topics: given.topics ?? old.topics,
-    groups: given.groups ?? old.groups,
-    copyAcls: given.copyAcls ?? old.copyAcls,
-    bytesPerSecond: given.bytesPerSecond ?? old.bytesPerSecond,
-    replicationFactor: given.replicationFactor ?? old.replicationFactor
-  }
+function settingsOf(old: MirrorSettings, patch: MirrorPatch): MirrorSettings {
+  const settings = applyPatch(old, patch)
   throwIf(checkMirrorSettings(settings))
   return settings
 }

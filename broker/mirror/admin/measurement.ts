@@ -4,7 +4,7 @@ import { sleep, withTimeout } from '../../../src/base/async.ts'
 import { weirError, type Result } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
 import { partitionOf } from '../../../src/metadata/image.ts'
-import { mirroredTopics } from '../../../src/metadata/mirror.ts'
+import { isUnchecked, mirroredTopics } from '../../../src/metadata/mirror.ts'
 import type { InspectedCopy, MirrorProblem } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
@@ -13,6 +13,7 @@ import type { ManagedMirror } from '../manager/managed-mirror.ts'
 import type { MirrorManager } from '../manager/mirror-manager.ts'
 import { NO_FINDINGS, problem, problemOf, type Findings } from '../manager/problems.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
+import { mayBePurged } from '../manager/streams-purges.ts'
 import { selectTopics, unusedPatterns, type SelectedTopic } from '../manager/topic-selection.ts'
 import type { TopicRound } from '../manager/topic-sync.ts'
 import { schemaProblem, type SchemaFindings } from '../schemas/source-registry.ts'
@@ -46,6 +47,7 @@ export async function measure(inquiry: Inquiry): Promise<Measurement> {
   const { deadlineMs, manager, names } = inquiry
   const { clock, image, timers } = manager.deps
   const isIncluded = (name: string) => names === undefined || name === '' || names.has(name)
+  const imageBefore = image()
   const [round, before] = await Promise.all([syncTopics(inquiry), inspectCopies(manager)])
   const select = () =>
     selectTopics(image(), manager.mirror(), round.catalog ?? manager.topics.catalog).filter(({ name }) =>
@@ -67,9 +69,14 @@ export async function measure(inquiry: Inquiry): Promise<Measurement> {
     const topics = select().map((selected) => {
       const ends = allEnds.ok ? allEnds.value.get(selected.name) : undefined
       const topic = { ...selected, ends: ends?.ok ? ends.value : undefined, partitions: copies(selected) }
-      if (topic.obstacle !== undefined) problems.push(topic.obstacle)
+      // The round may have missed this stop, and the next one may end it.
+      const mayResume = mayBePurged(topic) && imageBefore.topics.get(topic.copy!.id)?.mirror?.stop === undefined
+      if (topic.obstacle !== undefined) problems.push({ ...topic.obstacle, ...(mayResume && { needsAction: false }) })
       else if (ends?.ok === false) problems.push(problemOf('source', ends.fault, topic.name))
       else if (!explained.has('') && !explained.has(topic.name)) problems.push(...checkCopy(topic, before(selected)))
+      if (topic.copy?.mirror.purgeMarks?.some(isUnchecked) && problems.at(-1)?.topic !== topic.name) {
+        problems.push(problem('connecting', 'it has not been checked for missed tombstones yet', { topic: topic.name }))
+      }
       return topic
     })
     const isComplete = problems.length === 0 && topics.every((topic) => lagOf(topic) === 0)

@@ -23,6 +23,8 @@ import { RecordWalker } from '../../../src/records/record.ts'
 /** All message formats have their magic byte within this many bytes. */
 const MAGIC_END = 17
 
+type DefectKind = 'invalid' | 'old-format' | 'disorder'
+
 export interface FetchedBatches {
   /** The whole batches that end at or after the requested offset. */
   readonly bytes: Uint8Array
@@ -36,39 +38,49 @@ export interface FetchedBatches {
    * so only the next batch can show that the gap is real.
    */
   readonly unconfirmedAt: number
+  /** The size of the last batch in `bytes`. */
+  readonly lastBytes: number
+  /** The base offset of the batch that follows `bytes`, or -1 if the response does not show it. */
+  readonly followingOffset: number
   /** Describes the unusable data that follows `bytes`, if there is any. */
-  readonly defect: { readonly isOldFormat: boolean; readonly text: string } | undefined
+  readonly defect: { readonly kind: DefectKind; readonly text: string } | undefined
 }
 
 /** A response may begin before the requested `offset`, and may end with a part of a batch. Both are left out. */
 export function scanBatches(records: Uint8Array, offset: number, verifiesChecksums = false): FetchedBatches {
   let [from, at, nextOffset, lastEpoch, hasHoles] = [0, 0, offset, -1, false]
   let [previousEnd, unconfirmedAt] = [0, -1]
-  const finish = (text?: string, isOldFormat = false): FetchedBatches => ({
+  let lastBytes = 0
+  const finish = (text?: string, kind: DefectKind = 'invalid'): FetchedBatches => ({
     bytes: records.subarray(from, at),
     nextOffset,
     lastEpoch,
     hasHoles,
     unconfirmedAt,
-    defect: text === undefined ? undefined : { isOldFormat, text }
+    lastBytes,
+    followingOffset: -1,
+    defect: text === undefined ? undefined : { kind, text }
   })
   while (records.length - at >= MAGIC_END) {
     const format = magic(records, at)
     const size = batchBytes(records, at)
-    if (format !== BATCH_MAGIC) return finish(`message format ${format}`, format < BATCH_MAGIC && size >= MAGIC_END)
+    if (format !== BATCH_MAGIC)
+      return finish(`message format ${format}`, format < BATCH_MAGIC && size >= MAGIC_END ? 'old-format' : 'invalid')
     if (size < BATCH_HEADER_BYTES) return finish(`batch size ${size} is smaller than a header`)
-    if (size > records.length - at) break
+    const first = baseOffset(records, at)
+    if (first < previousEnd)
+      return withoutUnconfirmed(finish(`base offset ${first} is out of order`, 'disorder'), offset)
+    if (size > records.length - at) return { ...finish(), unconfirmedAt: -1, followingOffset: first }
     const invalid = verifiesChecksums ? checkBatch(records, at, records.length) : checkNumbers(records, at)
     if (invalid !== undefined) return finish(invalid)
-    const first = baseOffset(records, at)
     const next = lastOffset(records, at) + 1
-    if (first < previousEnd) return withoutUnconfirmed(finish(`base offset ${first} is out of order`), offset)
     previousEnd = next
     if (next <= offset) from += size
     else {
       unconfirmedAt = first > nextOffset ? at - from : -1
       hasHoles ||= first > nextOffset || recordCount(records, at) < next - first
       nextOffset = next
+      lastBytes = size
       lastEpoch = partitionLeaderEpoch(records, at)
     }
     at += size
@@ -80,7 +92,12 @@ export function scanBatches(records: Uint8Array, offset: number, verifiesChecksu
 export function withoutUnconfirmed(batches: FetchedBatches, offset: number): FetchedBatches {
   const { bytes, defect, unconfirmedAt } = batches
   if (unconfirmedAt < 0) return batches
-  return { ...scanBatches(bytes.subarray(0, unconfirmedAt), offset), unconfirmedAt: -1, defect }
+  return {
+    ...scanBatches(bytes.subarray(0, unconfirmedAt), offset),
+    unconfirmedAt: -1,
+    followingOffset: baseOffset(bytes, unconfirmedAt),
+    defect
+  }
 }
 
 /** Makes leading padding begin at `offset`, in place. A source that is a copy itself may pad offsets that were copied. */

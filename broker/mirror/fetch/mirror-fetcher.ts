@@ -8,7 +8,7 @@ import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
 import { NO_UUID } from '../../../src/kafka/schema.ts'
 import type { TopicImage } from '../../../src/metadata/image.ts'
 import type { TopicStop } from '../../../src/metadata/mirror-changes.ts'
-import type { MirrorImage } from '../../../src/metadata/mirror.ts'
+import { PURGE_MARK_LEVEL, type MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { Ports } from '../../../src/ports.ts'
 import type { MirrorCalls } from '../../cluster/mirror-calls.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
@@ -27,7 +27,7 @@ const LINK_INTERVAL_MS = 100
 const CHECK_INTERVAL_MS = 1_000
 /** How often the leaders of working partitions are looked up. A replaced leader may never return an error. */
 const REFRESH_MS = 5_000
-const STOP_TIMEOUT_MS = 10_000
+const CONTROLLER_TIMEOUT_MS = 10_000
 const LOG_INTERVAL_MS = 10_000
 
 export interface MirrorFetcherDependencies {
@@ -35,13 +35,14 @@ export interface MirrorFetcherDependencies {
   readonly ports: Pick<Ports, 'clock' | 'timers' | 'random' | 'logger' | 'metrics' | 'onInternalError'>
   readonly replicas: Pick<ReplicaManager, 'partition'>
   readonly memory: MemoryBudget
-  readonly calls: Pick<MirrorCalls, 'stopTopics'>
+  readonly calls: Pick<MirrorCalls, 'markPartition' | 'stopTopics'>
   /** Returns a new client, which the fetcher closes. */
   openSource(mirror: MirrorImage): KafkaSource
 }
 
 export class MirrorFetcher {
   copiedBytes = 0
+  featureLevel = 0
   readonly #deps: MirrorFetcherDependencies
   readonly #parts: FetchLoopDependencies & CopyDependencies & LinkDependencies
   readonly #boundary: ErrorBoundary
@@ -68,6 +69,9 @@ export class MirrorFetcher {
       ...shared,
       memory: deps.memory,
       checkPurges: (link) => this.#boundary.spawn(purges.add(link)),
+      checkCopied: (link, endOffset, onPassed) => this.#boundary.spawn(purges.addCopied(link, endOffset, onPassed)),
+      canMark: () => this.featureLevel >= PURGE_MARK_LEVEL,
+      storeMark: (change) => deps.calls.markPartition(mirror.name, change, { timeoutMs: CONTROLLER_TIMEOUT_MS }),
       spawn: (task) => this.#boundary.spawn(task),
       onCopied: (bytes) => {
         this.copiedBytes += bytes
@@ -203,7 +207,7 @@ export class MirrorFetcher {
     if (stops.size === 0) return
     try {
       const change = { managerEpoch: -1, topics: [...stops.values()] }
-      await this.#deps.calls.stopTopics(mirror, change, { timeoutMs: STOP_TIMEOUT_MS })
+      await this.#deps.calls.stopTopics(mirror, change, { timeoutMs: CONTROLLER_TIMEOUT_MS })
     } catch (error) {
       logger.warn('failed to stop mirrored topics, retrying', { mirror, reason: failureReason(error) })
     }

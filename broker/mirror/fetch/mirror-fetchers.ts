@@ -38,7 +38,9 @@ export class MirrorFetchers implements CopyProgress {
     for (const [name, topics] of byMirror) {
       const mirror = image.mirrors.get(name)
       if (mirror === undefined) continue
-      getOrCreate(this.#fetchers, name, () => new MirrorFetcher(this.#deps, mirror)).apply(mirror, topics)
+      const fetcher = getOrCreate(this.#fetchers, name, () => new MirrorFetcher(this.#deps, mirror))
+      fetcher.featureLevel = image.featureLevel
+      fetcher.apply(mirror, topics)
     }
   }
 

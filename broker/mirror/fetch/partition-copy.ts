@@ -1,5 +1,6 @@
 // The copy of one source partition during one local leader epoch: its progress, its failures and its link to the source.
 
+import type { MirrorChanges } from '../../../src/metadata/mirror-changes.ts'
 import type { TopicMirror } from '../../../src/metadata/mirror.ts'
 import type { Ports } from '../../../src/ports.ts'
 import { firstHeld } from '../../log/cleanup/plan.ts'
@@ -7,6 +8,7 @@ import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { FetchedBatches } from './fetched-batches.ts'
 import type { CopyState, PartitionProgress } from './progress.ts'
+import { PurgeMark } from './purge-mark.ts'
 import { isSameLeader, type SourceLeader } from './source-leaders.ts'
 
 /** A problem must be seen again after this long before it can stop a topic. */
@@ -32,6 +34,7 @@ export interface Suspicion {
 }
 
 export interface CopyDependencies extends Pick<Ports, 'clock'> {
+  storeMark(change: MirrorChanges['markPartition']): Promise<unknown>
   onCopied(bytes: number): void
   onRetry(copy: PartitionCopy, reason: string): void
 }
@@ -39,6 +42,7 @@ export interface CopyDependencies extends Pick<Ports, 'clock'> {
 export class PartitionCopy {
   readonly partition: Partition
   readonly leader: PartitionLeader
+  readonly mark: PurgeMark
   origin: TopicMirror
   /** Set while a fetch loop serves this partition. Responses for an earlier link are ignored. */
   link: { readonly source: SourceLeader; readonly isMatched: boolean } | undefined
@@ -74,6 +78,8 @@ export class PartitionCopy {
     this.partition = partition
     this.leader = leader
     this.origin = origin
+    const { index, leaderEpoch, topicId } = partition
+    this.mark = new PurgeMark((mark) => deps.storeMark({ topicId, partition: index, leaderEpoch, mark }))
     this.#caughtUpMs = this.#recent.atMs = deps.clock.monotonicMs()
   }
 
@@ -98,10 +104,12 @@ export class PartitionCopy {
     if (halt !== this.#halt || origin.generation !== this.origin.generation) {
       this.link = undefined
       this.retryAtMs = 0
+      this.suspicion = undefined
       this.#recover()
     }
     this.origin = origin
     this.#halt = halt
+    this.mark.observe(origin.purgeMarks?.[this.partition.index])
   }
 
   /** Drops the link. The next one is created after a backoff, from fresh metadata. */
@@ -164,7 +172,8 @@ export class PartitionCopy {
   #recover(): void {
     this.#failures = 0
     this.#reason = ''
-    this.suspicion = undefined
+    // Progress says nothing about a tombstone that was missed earlier.
+    if (!this.mark.isSet || this.suspicion?.code !== 'purged') this.suspicion = undefined
   }
 
   #decay(): void {
@@ -181,6 +190,9 @@ export class PartitionCopy {
     if (this.#halt !== undefined) return [this.#halt, this.origin.stop?.reason ?? '']
     if (this.isStalled) return ['retrying', 'waiting for the replicas in this cluster to be in sync']
     if (this.#reason !== '') return ['retrying', this.#reason]
+    if (this.mark.isSet && this.partition.log.logEndOffset >= this.#sourceEndOffset) {
+      return ['connecting', 'checking for missed tombstones']
+    }
     return [this.link?.isMatched === true ? 'copying' : 'connecting', '']
   }
 

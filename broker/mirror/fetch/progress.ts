@@ -1,7 +1,8 @@
 // What the partition leaders on one broker know about the progress of a mirror.
 
 /**
- * - `connecting`: the copy has not yet been matched with the current leader of the source partition.
+ * - `connecting`: the copy has not yet been matched with the current leader of the source partition, or is
+ *   being checked for missed tombstones.
  * - `copying`: the copy matches the source, and new records are fetched.
  * - `retrying`: a failure that may pass prevents copying.
  * - `paused`, `stopped`: the mirror is paused, or the topic is stopped.
@@ -16,7 +17,7 @@ export interface PartitionProgress {
   readonly leaderEpoch: number
   /** Equal end offsets prove that the copy is complete only in the state `copying`. */
   readonly state: CopyState
-  /** Explains the states `retrying` and `stopped`. Otherwise it is empty. */
+  /** Explains the states `retrying` and `stopped`, and a check. Otherwise it is empty. */
   readonly reason: string
   readonly logStartOffset: number
   /** The first offset that a local queue keeps, even if the source has deleted it. */

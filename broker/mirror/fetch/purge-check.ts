@@ -38,6 +38,7 @@ export interface PurgeCheck {
   readonly openTransactions: ReadonlyMap<number, number>
   /** True if the next marker of each of those producers may end its transaction, even after a hole. */
   readonly trustsMarkers?: boolean
+  /** May read beyond `endOffset`, but not into an open transaction there. */
   readonly readCopy: ReadPage
   /** Reads up to the last stable offset, which must be at least `endOffset`. */
   readonly readSource: ReadPage
@@ -75,6 +76,7 @@ export async function findReplaced({ readCopy, readSource, startOffset }: PurgeC
 async function findOutcomes({ endOffset, openTransactions, readSource, startOffset, trustsMarkers }: PurgeCheck) {
   const open = new Map(openTransactions)
   const aborted = new Map<number, number>()
+  if (open.size === 0) return { aborted, lost: undefined }
   /** A marker is retained as long as any batch of its transaction is. */
   const retained = new Set<number>()
   /** The source has all batches from `endOffset` up to this offset. */

@@ -13,6 +13,8 @@ import { failureReason, fetchPage, listBounds, PAGE_BYTES } from './source-reque
 
 const RECHECK_MS = 100
 
+type Check = (connection: SourceConnection) => Promise<void>
+
 export interface PurgeCheckerDependencies extends Pick<Ports, 'clock' | 'random' | 'timers'> {
   readonly throttle: CopyThrottle
   readonly source: KafkaSource
@@ -20,33 +22,55 @@ export interface PurgeCheckerDependencies extends Pick<Ports, 'clock' | 'random'
 
 export class PurgeChecker {
   readonly #deps: PurgeCheckerDependencies
-  /** A partition has at most one entry. */
-  readonly #queue = new Map<object, SourceLink>()
+  /** A partition has at most one entry of each kind. */
+  readonly #queue = new Map<string, { readonly link: SourceLink; readonly check: Check }>()
   #isRunning = false
 
   constructor(deps: PurgeCheckerDependencies) {
     this.#deps = deps
   }
 
-  async add(added: SourceLink): Promise<void> {
-    this.#queue.set(added.copy.partition, added)
+  /** See `LinkDependencies.checkPurges`. */
+  add(link: SourceLink): Promise<void> {
+    return this.#enqueue('next', link, (connection) => this.#checkNext(link, connection))
+  }
+
+  /** See `LinkDependencies.checkCopied`. */
+  addCopied(link: SourceLink, endOffset: number, onPassed: () => Promise<void>): Promise<void> {
+    return this.#enqueue('copied', link, async (connection) => {
+      const sourceStart = valueOf((await listBounds(connection, [link], 'start'))[0]![1])
+      const logs = this.#logs(link, connection, sourceStart, () => link.decidedOffset)
+      const purged = await findPurged({ ...logs, endOffset, openTransactions: new Map() })
+      if (!link.isCurrent) return
+      const { copy } = link
+      // Both logs are compacted while they are read, so only the same finding confirms an earlier one.
+      if (purged === undefined || copy.suspicion?.reason.includes(`${purged} `) !== true) copy.suspicion = undefined
+      if (purged === undefined) await onPassed()
+      else suspectPurge(link, purged)
+    })
+  }
+
+  async #enqueue(kind: string, added: SourceLink, task: Check): Promise<void> {
+    this.#queue.set(`${kind} ${added.topic} ${added.index}`, { link: added, check: task })
     if (this.#isRunning) return
     this.#isRunning = true
     try {
-      for (const [partition, link] of this.#queue) {
-        this.#queue.delete(partition)
-        if (link.isCurrent) await this.#connectAndCheck(link)
+      for (const [key, { check, link }] of this.#queue) {
+        this.#queue.delete(key)
+        if (link.isCurrent) await this.#connectAndCheck(link, check)
       }
     } finally {
       this.#isRunning = false
     }
   }
 
-  async #connectAndCheck(link: SourceLink): Promise<void> {
+  async #connectAndCheck(link: SourceLink, check: Check): Promise<void> {
     let connection
     try {
       connection = await this.#deps.source.connect(link.source.address)
-      await this.#check(link, connection)
+      // This fails while a new leader's high watermark is too low, which could hide the latest record of a key.
+      valueOf((await listBounds(connection, [link], 'end'))[0]![1])
+      await check(connection)
     } catch (error) {
       link.retry(failureReason(error))
     } finally {
@@ -54,47 +78,54 @@ export class PurgeChecker {
     }
   }
 
-  async #check(link: SourceLink, connection: SourceConnection): Promise<void> {
-    const { clock, random, timers } = this.#deps
-    const { config, log } = link.copy.partition
+  async #checkNext(link: SourceLink, connection: SourceConnection): Promise<void> {
+    const { clock } = this.#deps
+    const { log } = link.copy.partition
     const endOffset = log.logEndOffset
-    // This fails while a new leader's high watermark is too low, which could hide the latest record of a key.
-    valueOf((await listBounds(connection, [link], 'end'))[0]![1])
     const sentMs = clock.monotonicMs()
     // These batches are fetched first, so they include everything in their range that the check finds at the source.
     const next = await this.#read(link, connection, endOffset)
     if (next === undefined) throw weirError('OFFSET_NOT_AVAILABLE', `the source has no stable offset ${endOffset}`)
     const { copy, mayMissPurges } = link
-    const startOffset = Math.max(log.logStartOffset, next.logStartOffset)
     const check: PurgeCheck = {
-      startOffset,
+      ...this.#logs(link, connection, next.logStartOffset, () => endOffset),
       endOffset,
       trustsMarkers: !mayMissPurges || log.logStartOffset === endOffset,
-      openTransactions: new Map(log.producers.openCopies.map((one) => [one.producerId, one.currentTxnStartOffset])),
-      secret: Uint32Array.from({ length: 4 }, () => random.uint32()),
-      readSource: (offset) => this.#read(link, connection, offset),
-      readCopy: async (offset) => {
-        await yieldToEventLoop(timers)
-        if (offset >= endOffset || !link.isCurrent) return undefined
-        const { aborted, bytes, nextOffset } = await link.readCopy(offset, PAGE_BYTES)
-        // The bytes may belong to the tail cache, which reuses its buffers.
-        return { bytes: Buffer.from(bytes), aborted: aborted ?? log.producers.aborted.within(offset, nextOffset) }
-      }
+      openTransactions: new Map(log.producers.openCopies.map((one) => [one.producerId, one.currentTxnStartOffset]))
     }
     const replaced = link.isUnproven ? await findReplaced(check) : undefined
     if (replaced !== undefined) {
       return link.suspect('truncated', `the source has replaced the records that were copied at offset ${replaced}`)
     }
     const purged = await findPurged(check)
-    if (purged === undefined) return link.finishCheck(next, next.highWatermark, sentMs)
+    if (purged === undefined) return link.finishCheck(next, next.highWatermark, sentMs, connection)
     if (!link.isCurrent) return
     copy.markersEnd = Math.min(copy.markersEnd ?? Infinity, next.highWatermark)
     if (check.openTransactions.size > 0 && next.lastStableOffset < copy.markersEnd) {
       return link.retry(`waiting for the source's transaction at offset ${next.lastStableOffset} to end`)
     }
-    if (!mayMissPurges) return link.suspect('truncated', `the source has lost copied records, and lacks ${purged}`)
-    const setting = `delete.retention.ms=${config['delete.retention.ms']}`
-    link.suspect('purged', `compaction at the source removed ${purged} before it was copied (${setting})`)
+    if (!mayMissPurges && !copy.mark.isSet)
+      return link.suspect('truncated', `the source has lost copied records, and lacks ${purged}`)
+    suspectPurge(link, purged)
+  }
+
+  #logs(link: SourceLink, connection: SourceConnection, sourceStart: number, copyEnd: () => number) {
+    const { random, timers } = this.#deps
+    const { log } = link.copy.partition
+    return {
+      startOffset: Math.max(log.logStartOffset, sourceStart),
+      secret: Uint32Array.from({ length: 4 }, () => random.uint32()),
+      readSource: (offset: number) => this.#read(link, connection, offset),
+      readCopy: async (from: number) => {
+        await yieldToEventLoop(timers)
+        const offset = Math.max(from, log.logStartOffset)
+        const endOffset = copyEnd()
+        if (offset >= endOffset || !link.isCurrent) return undefined
+        const { aborted, bytes, nextOffset } = await link.readCopy(offset, PAGE_BYTES, { endOffset })
+        // The bytes may belong to the tail cache, which reuses its buffers.
+        return { bytes: Buffer.from(bytes), aborted: aborted ?? log.producers.aborted.within(offset, nextOffset) }
+      }
+    }
   }
 
   /** Reads validated batches from the source. Resolves with undefined at its last stable offset. */
@@ -114,4 +145,9 @@ export class PurgeChecker {
     }
     throw weirError('OFFSET_NOT_AVAILABLE', `the source returns no records for offset ${offset}`)
   }
+}
+
+function suspectPurge(link: SourceLink, purged: string): void {
+  const setting = `delete.retention.ms=${link.copy.partition.config['delete.retention.ms']}`
+  link.suspect('purged', `compaction at the source removed ${purged} before it was copied (${setting})`)
 }

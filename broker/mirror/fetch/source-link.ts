@@ -6,13 +6,21 @@ import { noop } from '../../../src/base/async.ts'
 import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts'
 import type { SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
 import type { Clock } from '../../../src/ports.ts'
-import { baseOffset, crcOf, maxTimestamp, partitionLeaderEpoch, recordCount } from '../../../src/records/batch.ts'
+import {
+  baseOffset,
+  batchBytes,
+  maxTimestamp,
+  partitionLeaderEpoch,
+  producerId,
+  recordCount
+} from '../../../src/records/batch.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import { RemoteReadError } from '../../log/tier/remote-records.ts'
 import { compareBatches, scanBatches, trimPadding, withoutUnconfirmed, type FetchedBatches } from './fetched-batches.ts'
+import { GapCheck } from './gap-check.ts'
 import type { PartitionCopy, StopCode } from './partition-copy.ts'
 import type { SourceLeader } from './source-leaders.ts'
-import { findEpochEnd, rejection, type FetchedPartition } from './source-requests.ts'
+import { failureReason, fetchBatch, findEpochEnd, rejection, type FetchedPartition } from './source-requests.ts'
 import type { FetchPosition } from './source-session.ts'
 
 /** A compaction pass computes its delete horizon when it starts, so part of delete.retention.ms may have passed. */
@@ -25,14 +33,11 @@ export interface LinkDependencies {
   readonly clock: Clock
   /** Must end with `SourceLink.finishCheck`, or with a failure of the link. */
   checkPurges(link: SourceLink): void
+  /** Checks the records before `endOffset` while copying continues. Must call `onPassed`, or end the link. */
+  checkCopied(link: SourceLink, endOffset: number, onPassed: () => Promise<void>): void
+  /** False if the cluster's feature level has no purge marks. */
+  canMark(): boolean
   spawn(task: Promise<void>): void
-}
-
-/** A batch that followed a gap and arrived alone. It is appended only if a fetch at its base offset returns it again. */
-interface LoneBatch {
-  readonly offset: number
-  readonly crc: number
-  state: 'requested' | 'found' | 'absent'
 }
 
 export class SourceLink implements FetchPosition {
@@ -47,12 +52,13 @@ export class SourceLink implements FetchPosition {
    * - `matching`: fetches the last copied batch again.
    * - `waiting`: the source's high watermark is below the end of the copy, as is usual after a failover. A fetch at
    *   that end is out of range only if the source has lost records.
-   * - `checking`: a purge check is queued or running.
+   * - `checking`: waits for a purge check, or for the mark that defers it.
    */
   #step: 'matching' | 'waiting' | 'copying' | 'checking'
   /** True if neither the last batch nor its leader epoch could be compared, so that both logs must be. */
   #isUnproven = false
-  #lone: LoneBatch | undefined
+  #isCheckingCopied = false
+  readonly #gaps = new GapCheck()
   #sourceStart = -1
   #sourceEnd = -1
   #emptySinceMs: number | undefined
@@ -82,8 +88,12 @@ export class SourceLink implements FetchPosition {
     return this.#step !== 'checking' && !this.copy.isStalled
   }
   get fetchOffset(): number {
-    if (this.#lone?.state === 'requested') return this.#lone.offset
     return this.#step === 'matching' ? this.#end - 1 : this.#end
+  }
+  /** The offset before which the copy has the outcome of every transaction. */
+  get decidedOffset(): number {
+    const { openCopies } = this.copy.partition.log.producers
+    return openCopies.reduce((least, one) => Math.min(least, one.currentTxnStartOffset), this.#end)
   }
   get #end(): number {
     return this.copy.partition.log.logEndOffset
@@ -115,19 +125,57 @@ export class SourceLink implements FetchPosition {
     if (this.#step === 'waiting') this.#step = this.#isEmpty ? 'copying' : 'matching'
     else if (this.#step === 'matching') await this.#match(scanBatches(records, this.#end - 1, true), connection)
     if (this.#step !== 'copying' || !this.isCurrent) return
-    const batches = scanBatches(records, this.#end)
-    if (this.#lone?.state === 'requested' && batches.bytes.length > 0) {
-      this.#lone.state = isSameBatch(this.#lone, batches.bytes) ? 'found' : 'absent'
-      if (this.#lone.state === 'absent') return
-    }
+    await this.#orRetry(this.#accept(scanBatches(records, this.#end), sentMs, connection))
+  }
+
+  async #accept(batches: FetchedBatches, sentMs: number, connection: SourceConnection): Promise<void> {
     if (this.#isEmpty && this.copy.partition.log.producers.transactions.firstOffset === Infinity) {
       this.copy.checked = { brokerId: this.source.id, atMs: sentMs }
       this.#isUnproven = false
     } else if ((batches.hasHoles && this.mayMissPurges) || (this.#isUnproven && batches.bytes.length > 0)) {
-      this.#step = 'checking'
-      return this.#deps.checkPurges(this)
+      const canDefer = !this.#isUnproven && this.#deps.canMark() && (await this.#retainsMarkers(connection))
+      if (!this.isCurrent) return
+      if (!canDefer || !this.copy.mark.permitsHoles) {
+        this.#step = 'checking'
+        return canDefer ? this.#deps.spawn(this.#orRetry(this.#setMark())) : this.#deps.checkPurges(this)
+      }
     }
-    this.#append(batches)
+    await this.#append(batches, connection)
+  }
+
+  #orRetry(task: Promise<void>): Promise<void> {
+    return task.catch((error: unknown) => this.retry(failureReason(error)))
+  }
+
+  /**
+   * A missed marker cannot wait for a later check, because the producer's next one would decide the transaction. The
+   * source retains a marker as long as any batch of its transaction.
+   */
+  async #retainsMarkers(connection: SourceConnection): Promise<boolean> {
+    for (const open of this.copy.partition.log.producers.openCopies) {
+      const offset = open.currentTxnStartOffset
+      if (offset < this.#sourceStart) return false
+      const { bytes } = await fetchBatch(connection, this, offset)
+      if (bytes.length === 0 || baseOffset(bytes) > offset || producerId(bytes) !== open.producerId) return false
+    }
+    return true
+  }
+
+  async #setMark(): Promise<void> {
+    await this.copy.mark.set()
+    this.#step = 'copying'
+  }
+
+  /** The transactions that are open in a complete copy are open at the source, which has compacted nothing after them. */
+  #checkCopiedIfDue(): void {
+    if (!this.copy.mark.isSet || this.#isCheckingCopied || this.#step !== 'copying' || this.#end < this.#sourceEnd)
+      return
+    this.#isCheckingCopied = true
+    const clear = this.copy.mark.beginCheck()
+    this.#deps.checkCopied(this, this.decidedOffset, async () => {
+      await clear()
+      this.#isCheckingCopied = false
+    })
   }
 
   /** Handles OFFSET_OUT_OF_RANGE. `sourceStart` is the log start offset that the same leader has reported since. */
@@ -155,27 +203,33 @@ export class SourceLink implements FetchPosition {
     }
     if (!this.isMatched) return
     this.copy.recordSourceEnd(this.#sourceEnd, sentMs)
+    this.#checkCopiedIfDue()
     assert(this.copy.leader.copies?.isMirrored, 'only a mirrored partition follows the log start of a source')
     if (this.#sourceStart <= this.copy.partition.log.logStartOffset) return
     this.#deps.spawn(this.copy.leader.copies.followSourceStart(this.#sourceStart))
   }
 
   /** Appends the batches that were fetched at `sentMs`, before a purge check that found nothing missing. */
-  finishCheck(batches: FetchedBatches, highWatermark: number, sentMs: number): void {
+  async finishCheck(
+    batches: FetchedBatches,
+    highWatermark: number,
+    sentMs: number,
+    connection: SourceConnection
+  ): Promise<void> {
     if (!this.isCurrent) return
-    this.#step = 'copying'
     this.#isUnproven = false
     this.#sourceEnd = highWatermark
     this.copy.checked = { brokerId: this.source.id, atMs: sentMs }
-    this.#append(batches)
+    await this.#append(batches, connection)
+    this.#step = 'copying'
   }
 
   /** Reads at least one batch of the copy. Rejects with WeirError if that is not possible now. */
-  async readCopy(offset: number, maxBytes: number, { waitsForBucket = true } = {}) {
+  async readCopy(offset: number, maxBytes: number, { endOffset = this.#end, waitsForBucket = true } = {}) {
     const { log } = this.copy.partition
     const onDownload = waitsForBucket ? undefined : noop
     try {
-      const read = await log.read({ offset, endOffset: this.#end, maxBytes, atLeastOneBatch: true, onDownload })
+      const read = await log.read({ offset, endOffset, maxBytes, atLeastOneBatch: true, onDownload })
       if (read.bytes.length > 0) return read
     } catch (error) {
       if (!(error instanceof CorruptRangeError || error instanceof RemoteReadError)) throw error
@@ -198,6 +252,7 @@ export class SourceLink implements FetchPosition {
   async #match(batches: FetchedBatches, connection: SourceConnection): Promise<void> {
     const { bytes } = batches
     if (bytes.length === 0) return this.rejectDefect(batches)
+    this.#gaps.follow({ lastBytes: batchBytes(bytes), followingOffset: -1 })
     let result
     try {
       // All partitions of the fetch loop wait for this read. After a download, the next link finds the batch cached.
@@ -243,7 +298,7 @@ export class SourceLink implements FetchPosition {
     return end.ok && end.value >= this.#end
   }
 
-  #append(batches: FetchedBatches): void {
+  async #append(batches: FetchedBatches, connection: SourceConnection): Promise<void> {
     const end = this.#end
     // The checksum does not cover the base offset. Kafka may return newer batches than its high watermark shows.
     if (batches.hasHoles && batches.nextOffset > this.#sourceEnd) {
@@ -254,8 +309,13 @@ export class SourceLink implements FetchPosition {
     }
     if (batches.bytes.length === 0) return this.rejectDefect(batches)
     const { unconfirmedAt } = batches
-    if (unconfirmedAt > 0) return this.#append({ ...withoutUnconfirmed(batches, end), defect: undefined })
-    if (unconfirmedAt === 0 && !this.#confirmOffset(batches.bytes)) return
+    if (unconfirmedAt > 0) return this.#append({ ...withoutUnconfirmed(batches, end), defect: undefined }, connection)
+    if (baseOffset(batches.bytes) > end) {
+      const read = (offset: number, maxBytes: number) => fetchBatch(connection, this, offset, maxBytes)
+      const damage = await this.#gaps.findDamage(batches, end, this.#sourceStart, read)
+      if (damage !== undefined) this.suspect('corrupt', `the source's batch at offset ${end} is corrupt: ${damage}`)
+    } else this.#gaps.follow(batches)
+    if (!this.isCurrent) return
     trimPadding(batches.bytes, end)
     const appended = this.copy.leader.copies!.append(batches.bytes)
     if (appended.ok) {
@@ -267,30 +327,15 @@ export class SourceLink implements FetchPosition {
     if (code !== ErrorCode.CORRUPT_MESSAGE && code !== ErrorCode.MESSAGE_TOO_LARGE) return this.retry(message)
     const intact = scanBatches(batches.bytes, end, true)
     if (intact.defect === undefined) this.suspect('corrupt', message)
-    else this.#append(intact)
-  }
-
-  /** Returns true once the source has confirmed the base offset of a lone batch. */
-  #confirmOffset(bytes: Uint8Array): boolean {
-    const offset = baseOffset(bytes)
-    if (this.#lone === undefined || !isSameBatch(this.#lone, bytes)) {
-      this.#lone = { offset, crc: crcOf(bytes), state: 'requested' }
-    } else if (this.#lone.state === 'absent') {
-      // If compaction had removed or changed the batch in the meantime, it would not have been sent again.
-      this.suspect('corrupt', `the source's batch at offset ${this.#end} has the wrong base offset ${offset}`)
-    }
-    return this.#lone.state === 'found'
+    else await this.#append(intact, connection)
   }
 
   /** Ends the link if unusable data follows the batches. */
   rejectDefect({ defect, nextOffset }: FetchedBatches): void {
     if (defect === undefined) return
     const batch = `the source's batch at offset ${nextOffset}`
-    if (defect.isOldFormat) this.suspect('old-format', `${batch} has ${defect.text}, but only format 2 can be copied`)
+    if (defect.kind === 'old-format')
+      this.suspect('old-format', `${batch} has ${defect.text}, but only format 2 can be copied`)
     else this.suspect('corrupt', `${batch} is corrupt: ${defect.text}`)
   }
-}
-
-function isSameBatch({ crc, offset }: LoneBatch, bytes: Uint8Array): boolean {
-  return baseOffset(bytes) === offset && crcOf(bytes) === crc
 }

@@ -1,11 +1,12 @@
 // The requests that a mirror sends to the leader of a source partition. Each names the expected leader epoch, so that a
 // broker with other metadata rejects it.
 
-import { err, errorName, ok, WeirError, type Err, type Result } from '../../../src/base/error-code.ts'
+import { err, errorName, ok, weirError, WeirError, type Err, type Result } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
 import type { FetchResult, SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
 import { listOffsets, offsetForLeaderEpoch, type fetch } from '../../../src/kafka/messages/record-messages.ts'
 import { NO_UUID, type Sent } from '../../../src/kafka/schema.ts'
+import { scanBatches, type FetchedBatches } from './fetched-batches.ts'
 import type { FetchPosition } from './source-session.ts'
 
 export const PAGE_BYTES = 512 * 1024
@@ -13,6 +14,7 @@ export const PAGE_BYTES = 512 * 1024
 const BY_NAME_VERSION = 12
 const CONSUMER = -1
 const TIMESTAMPS = { start: -2, end: -1 }
+const READ_UNCOMMITTED = 0
 const READ_COMMITTED = 1
 
 export type FetchedPartition = FetchResult['response']['responses'][number]['partitions'][number]
@@ -32,24 +34,40 @@ export function sendFetch(connection: SourceConnection, topicId: string, request
   return connection.fetch(request, { maxVersion: topicId === NO_UUID ? BY_NAME_VERSION : undefined })
 }
 
-/** Reads from one partition with read_committed, outside a session. */
+/** Reads from one partition outside a session, by default with read_committed. */
 export async function fetchPage(
   connection: SourceConnection,
   { index: partition, sourceLeaderEpoch: currentLeaderEpoch, sourceTopicId: topicId, topic }: FetchPosition,
-  fetchOffset: number
+  fetchOffset: number,
+  { isolationLevel = READ_COMMITTED, partitionMaxBytes = PAGE_BYTES } = {}
 ): Promise<FetchedPartition | 'throttled'> {
   const { response } = await sendFetch(connection, topicId, {
     maxWaitMs: 500,
     minBytes: 1,
-    isolationLevel: READ_COMMITTED,
-    topics: [
-      { topic, topicId, partitions: [{ partition, currentLeaderEpoch, fetchOffset, partitionMaxBytes: PAGE_BYTES }] }
-    ]
+    isolationLevel,
+    topics: [{ topic, topicId, partitions: [{ partition, currentLeaderEpoch, fetchOffset, partitionMaxBytes }] }]
   })
   const fetched = response.responses[0]?.partitions[0]
   if (response.throttleTimeMs > 0 && (fetched?.records?.length ?? 0) === 0) return 'throttled'
   if (fetched?.errorCode === 0) return fetched
   throw new WeirError(rejection(connection, 'Fetch', fetched?.errorCode ?? response.errorCode).fault)
+}
+
+/** Reads the first batch that ends at or after `offset`, and what else fits in `partitionMaxBytes`. */
+export async function fetchBatch(
+  connection: SourceConnection,
+  position: FetchPosition & { readonly isCurrent: boolean },
+  offset: number,
+  partitionMaxBytes = 1
+): Promise<FetchedBatches> {
+  while (position.isCurrent) {
+    const page = await fetchPage(connection, position, offset, { isolationLevel: READ_UNCOMMITTED, partitionMaxBytes })
+    if (page === 'throttled') continue
+    const batches = scanBatches(page.records ?? new Uint8Array(0), offset)
+    if (batches.bytes.length > 0 || batches.defect !== undefined) return batches
+    break
+  }
+  throw weirError('OFFSET_NOT_AVAILABLE', `the source returns no records for offset ${offset}`)
 }
 
 export async function listBounds<P extends FetchPosition>(

@@ -30,11 +30,14 @@ const BATCHED_VERSION = 8
 /** All groups must have the same coordinator and kind. Rejects with a WeirError. */
 export async function readSourceOffsets(
   source: KafkaSource,
-  groups: readonly SourceGroup[]
+  groups: readonly SourceGroup[],
+  { requireStable = true } = {}
 ): Promise<readonly Result<readonly SourceOffset[]>[]> {
   const { brokerId, isQueue } = groups[0]!
   const ids = groups.map(({ group }) => group)
-  const read = await (isQueue ? readPositions : readCommits)(source, brokerId, ids)
+  const read = await (isQueue
+    ? readPositions(source, brokerId, ids)
+    : readCommits(source, brokerId, ids, requireStable))
   return ids.map((id) => {
     const found = read.find(({ groupId }) => groupId === id)
     if (found === undefined) return err('UNKNOWN_SERVER_ERROR', 'the source omitted the group from its response')
@@ -57,13 +60,18 @@ function ofQueue(offsets: readonly SourceOffset[]): readonly SourceOffset[] {
   return offsets.filter((one) => mayHaveOffset(one) || !started.has(one.topic))
 }
 
-async function readCommits(source: KafkaSource, brokerId: number, ids: readonly string[]): Promise<GroupOffsets[]> {
+async function readCommits(
+  source: KafkaSource,
+  brokerId: number,
+  ids: readonly string[],
+  requireStable: boolean
+): Promise<GroupOffsets[]> {
   const versions = { minVersion: 2, maxVersion: BATCHED_VERSION }
   const isBatched = (await source.broker(brokerId)).versionOf(offsetFetch, versions) === BATCHED_VERSION
   const read: GroupOffsets[] = []
   for (const part of isBatched ? [ids] : ids.map((id) => [id])) {
     const groups = part.map((groupId) => ({ groupId, topics: null }))
-    const response = await source.send(brokerId, offsetFetch, { ...groups[0]!, groups, requireStable: true }, versions)
+    const response = await source.send(brokerId, offsetFetch, { ...groups[0]!, groups, requireStable }, versions)
     // The response shows which version was used. It may differ after a reconnect.
     const results = isBatched || response.groups.length > 0 ? response.groups : [{ ...response, groupId: part[0]! }]
     for (const { errorCode, groupId, topics } of results) {

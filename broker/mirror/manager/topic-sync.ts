@@ -9,6 +9,7 @@ import { CONTROLLER_CALL, type ManagedMirror } from './managed-mirror.ts'
 import { mergeFindings, NO_FINDINGS, problemOf, type Findings } from './problems.ts'
 import { readCatalog } from './source-catalog.ts'
 import { readOffsets } from './source-offsets.ts'
+import { findPurges } from './streams-purges.ts'
 import { expectedNames, selectTopics, type Copy, type SelectedTopic } from './topic-selection.ts'
 import { readSettings } from './topic-settings.ts'
 
@@ -66,6 +67,9 @@ export class TopicSync {
     if (managed.mirror().state !== 'active') return NO_FINDINGS
     const selected = selectTopics(managed.deps.image(), managed.mirror(), catalog)
     await this.#stopLost(selected)
+    const purged = await findPurges(managed.source, selected)
+    if (purged.length > 0)
+      await managed.deps.calls.resumeTopics(managed.mirror().name, { topics: purged }, CONTROLLER_CALL)
     const followed = selected.flatMap(({ copy, obstacle, original }) =>
       original === undefined || obstacle !== undefined ? [] : [{ ...original, copy }]
     )

@@ -3,6 +3,8 @@
 import { weirError } from '../../../src/base/error-code.ts'
 import type { Timers } from '../../../src/ports.ts'
 import * as batch from '../../../src/records/batch.ts'
+import { batchesIn } from '../../../src/records/record.ts'
+import { scanBatches } from '../fetch/fetched-batches.ts'
 import { compareBatches, type ComparedRange } from './compare-batches.ts'
 import type { PageReader } from './page-reads.ts'
 import type { VerifiedPage, VerifyRequest } from './verify-page.ts'
@@ -33,8 +35,8 @@ export async function comparePage(
   const offset = Math.max(firstAtSource, copyStart)
   if (offset >= endOffset) return { ...NOTHING, nextOffset: endOffset, endOffset }
   const [copied, original] = await Promise.all([
-    readBatches(copy, offset, copyEnd),
-    readBatches(source, offset, sourceEnd)
+    readBatches(copy, offset, copyStart, copyEnd),
+    readBatches(source, offset, sourceStart, sourceEnd)
   ])
   if (typeof copied === 'string') return differs(offset, `the copy has an invalid batch: ${copied}`)
   const local = copied.batches.find((one) => batch.partitionLeaderEpoch(one) >= localEpoch)
@@ -48,20 +50,19 @@ export async function comparePage(
   return { ...(await compareBatches(timers, original.batches, copied.batches, range)), nextOffset, endOffset }
 }
 
-/** Resolves with the valid batches from `offset` on, or with the reason why the first one is invalid. */
-export async function readBatches(reader: PageReader, offset: number, endOffset: number) {
-  const bytes = offset < endOffset ? await reader.read(offset) : new Uint8Array(0)
-  const batches: Uint8Array[] = []
-  let nextOffset = offset
-  for (let at = 0; at < bytes.length; at += batch.batchBytes(bytes, at)) {
-    const problem = batch.checkBatch(bytes, at, bytes.length)
-    if (problem !== undefined && batches.length === 0) return problem
-    if (problem !== undefined) break
-    if (batch.lastOffset(bytes, at) < nextOffset) continue
-    batches.push(bytes.subarray(at, at + batch.batchBytes(bytes, at)))
-    nextOffset = batch.lastOffset(bytes, at) + 1
+/**
+ * Resolves with the valid batches from `offset` on, or with the reason why there are none. Pages overlap by one batch,
+ * because only the order of two neighbors reveals a damaged base offset.
+ */
+export async function readBatches(reader: PageReader, offset: number, startOffset: number, endOffset: number) {
+  if (offset >= endOffset) return { batches: [], nextOffset: offset }
+  for (const from of offset > startOffset ? [offset - 1, offset] : [offset]) {
+    const { bytes, defect, nextOffset } = scanBatches(await reader.read(from), offset, true)
+    if (defect?.kind === 'disorder') return `from offset ${nextOffset} on, ${defect.text}`
+    const batches = Array.from(batchesIn(bytes), (at) => bytes.subarray(at, at + batch.batchBytes(bytes, at)))
+    if (batches.length > 0) return { batches, nextOffset }
+    if (defect !== undefined) return defect.text
   }
-  if (batches.length > 0 || offset >= endOffset) return { batches, nextOffset }
   throw weirError('OFFSET_NOT_AVAILABLE', `a leader returned no records at offset ${offset} of ${endOffset}`, 'retry')
 }
 

@@ -98,7 +98,7 @@ export class KeyCheck {
       this.#phase = side === 'copy' ? 'source' : 'judge'
       return
     }
-    const page = await readBatches(reader, offset, logEnd)
+    const page = await readBatches(reader, offset, startOffset, logEnd)
     if (typeof page === 'string') {
       this.difference = { offset, reason: `the ${side} has an invalid batch: ${page}` }
       return

@@ -54,7 +54,14 @@ async function attempt(deps: VerifyDependencies, cluster: KafkaSource, request: 
   const copy = copyReader(deps.brokerCalls, topic, partition)
   const localEpoch = firstLocalEpoch(topic, partition)
   const compared = { source, copy, isCompacted: await source.isCompacted(), localEpoch }
-  if (!request.checkKeys) return comparePage(deps.timers, compared, request)
+  if (!request.checkKeys) {
+    const page = await comparePage(deps.timers, compared, request)
+    // The damage that stopped the copy lies just beyond the compared range.
+    const { stop } = topic.mirror
+    const isDamaged = stop?.code === 'corrupt' && stop.reason.startsWith(`partition ${partition}:`)
+    if (!isDamaged || page.difference !== undefined || page.nextOffset < page.endOffset) return page
+    return { ...page, difference: { offset: page.endOffset, reason: `the copy has stopped: ${stop.reason}` } }
+  }
   if (endOffset < 0) throw weirError('INVALID_REQUEST', 'check_keys requires an end offset')
   if (!keyChecks.has(cluster)) keyChecks.set(cluster, new KeyChecks(deps))
   return keyChecks.get(cluster)!.advance(`${topic.id} ${partition}`, compared, endOffset)

@@ -11,6 +11,7 @@ import {
   checkMirrorSecrets,
   checkMirrorSettings
 } from '../../../src/metadata/mirror-checks.ts'
+import { applyPatch } from '../../../src/metadata/mirror-patch.ts'
 import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
 import { MIRROR_LEVEL, mirroredTopics, unknownMirror } from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
@@ -18,10 +19,10 @@ import { createAcls } from '../acl-commands.ts'
 import { checkBrokerEpoch } from '../broker-epoch.ts'
 import { accept } from '../command-result.ts'
 import { deleteTopics } from '../deleted-topic-commands.ts'
-import { checkCanFollow, stopFollowing } from './followed-registry.ts'
+import { checkCanFollow, skipAtCreation, stopFollowing } from './followed-registry.ts'
 import type { AlterMirror, MirrorContext, MirrorResult } from './mirror-request.ts'
 import { syncTopics } from './sync-topics.ts'
-import { promote, resumeTopics, stopTopics } from './topic-states.ts'
+import { markPartition, promote, resumeTopics, stopTopics } from './topic-states.ts'
 
 const MIRRORS_MAX = 32
 const CLUSTER_ID_CHARS_MAX = 255
@@ -58,6 +59,8 @@ function dispatch(image: MetadataImage, command: AlterMirror): MirrorResult {
       return syncAcls(context, change)
     case 'stopTopics':
       return stopTopics(context, change)
+    case 'markPartition':
+      return markPartition(context, change)
     case 'resumeTopics':
       return resumeTopics(context, change)
     case 'promote':
@@ -98,12 +101,17 @@ function create(image: MetadataImage, name: string, change: MirrorChanges['creat
   if (image.mirrors.size >= MIRRORS_MAX) {
     return err('POLICY_VIOLATION', `the cluster has reached the limit of ${MIRRORS_MAX} mirrors`, 'delete a mirror')
   }
-  return accept([], [mirrorRecord({ ...change, name, id: image.offset + 1, state: 'active', sourceVersion: 0 })])
+  const skips = change.registry ? [] : skipAtCreation(image)
+  return accept(
+    [],
+    [mirrorRecord({ ...change, name, id: image.offset + 1, state: 'active', sourceVersion: 0 }), ...skips]
+  )
 }
 
 function update(context: MirrorContext, change: MirrorChanges['update']): MirrorResult {
   const { image, mirror } = context
-  const { connection, settings = mirror.settings } = change
+  const { connection, patch } = change
+  const settings = patch ? applyPatch(mirror.settings, patch) : (change.settings ?? mirror.settings)
   const registry = change.registry?.url === '' ? undefined : (change.registry ?? mirror.registry)
   const invalid =
     (connection && checkMirrorConnection(image, connection)) ??

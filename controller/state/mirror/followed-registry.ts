@@ -8,6 +8,9 @@ import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { schemaMirrorOf, skipSchemaIds } from '../../../src/metadata/schema-registry.ts'
 import type { MirrorContext } from './mirror-request.ts'
 
+/** About 200 skips can exhaust the ids, so promotions leave the rest to restores and followed registries. */
+const PROMOTION_SKIPS_MAX = 100
+
 export function checkCanFollow(image: MetadataImage, name: string, registry: MirrorRegistry): Fault | undefined {
   const follower = schemaMirrorOf(image)?.name ?? name
   if (follower === name) return checkMirrorRegistry(registry)
@@ -20,4 +23,16 @@ export function checkCanFollow(image: MetadataImage, name: string, registry: Mir
 /** Even after an orderly promotion, nothing keeps the source's registry from issuing more ids. */
 export function stopFollowing({ image, mirror }: MirrorContext): MetadataRecord[] {
   return mirror.registry === undefined ? [] : [skipSchemaIds(image)]
+}
+
+/** Copied records carry the ids of the source's registry, so this one must not start at 1 too. */
+export function skipAtCreation(image: MetadataImage): MetadataRecord[] {
+  return (image.schemaIdSkips ?? 0) === 0 && schemaMirrorOf(image) === undefined ? [skipSchemaIds(image)] : []
+}
+
+/** After an import, both registries would continue from the same id. A mirror skips once, at its first promotion. */
+export function skipAtPromotion({ image, mirror }: MirrorContext): MetadataRecord[] {
+  const skips = image.schemaIdSkips ?? 0
+  const isDue = skips === 0 || (mirror.promotedNames.size === 0 && skips < PROMOTION_SKIPS_MAX)
+  return isDue && schemaMirrorOf(image) === undefined ? [skipSchemaIds(image)] : []
 }

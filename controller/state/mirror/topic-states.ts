@@ -2,14 +2,15 @@
 
 import { err, errFrom, fault, type Fault } from '../../../src/base/error-code.ts'
 import { printable } from '../../../src/base/printable.ts'
+import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
 import type { TopicImage } from '../../../src/metadata/image.ts'
 import type { MirrorChanges, TopicStop } from '../../../src/metadata/mirror-changes.ts'
 import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
-import { mirroredTopics, NO_SECRETS, type TopicMirror } from '../../../src/metadata/mirror.ts'
+import { mirroredTopics, PURGE_MARK_LEVEL, type TopicMirror } from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { accept } from '../command-result.ts'
 import { renewLeaderEpoch } from '../leaders/elector.ts'
-import { stopFollowing } from './followed-registry.ts'
+import { skipAtPromotion, stopFollowing } from './followed-registry.ts'
 import type { MirrorContext, MirrorResult } from './mirror-request.ts'
 
 const CODE_CHARS_MAX = 40
@@ -58,7 +59,24 @@ export function stopTopics(
   return accept(reply, [...records.values()])
 }
 
-function checkLeader(topic: Copy, brokerId: number, { leaderEpoch, partition }: TopicStop): Fault | undefined {
+export function markPartition(context: MirrorContext, change: MirrorChanges['markPartition']): MirrorResult {
+  const { mark, partition, topicId } = change
+  const topic = copyOf(context, topicId)
+  if (topic === undefined) return errFrom(unknownCopy(context, topicId))
+  const invalid =
+    checkFeatureLevel(context.image, PURGE_MARK_LEVEL, 'a deferred check for tombstones') ??
+    checkLeader(topic, context.command.brokerId, change)
+  if (invalid !== undefined) return errFrom(invalid)
+  const marks = topic.partitions.map((_, index) => topic.mirror.purgeMarks?.[index] ?? 0)
+  if (mark <= marks[partition]!) return accept([], [])
+  return accept([], [{ kind: 'topicMirror', topicId, ...topic.mirror, purgeMarks: marks.with(partition, mark) }])
+}
+
+function checkLeader(
+  topic: Copy,
+  brokerId: number,
+  { leaderEpoch, partition }: Pick<TopicStop, 'leaderEpoch' | 'partition'>
+): Fault | undefined {
   const state = topic.partitions[partition]
   if (state?.leader === brokerId && state.leaderEpoch === leaderEpoch) return undefined
   return fault(
@@ -124,11 +142,9 @@ export function promote(
       ...renewEpochs(topic, () => true)
     )
   }
+  if (records.length > 0) records.push(...skipAtPromotion(context))
   if (finish) {
-    records.push(
-      ...stopFollowing(context),
-      mirrorRecord({ ...mirror, state: 'promoted', secrets: NO_SECRETS, registry: undefined })
-    )
+    records.push(...stopFollowing(context), mirrorRecord({ ...mirror, state: 'promoted', registry: undefined }))
   }
   return accept([], records)
 }

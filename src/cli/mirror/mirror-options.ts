@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 
-import type { MirrorChange, MirrorListing, MirrorSource } from '../../client/types.ts'
+import type { MirrorChange, MirrorListing, MirrorSource, MirrorUpdate } from '../../client/types.ts'
 import { parseSize } from '../../config/units.ts'
 import { option, type CommandRun } from '../command-run.ts'
 import { collectText, integer, quoted, UsageError } from '../parse.ts'
@@ -69,15 +69,19 @@ export function sourceOf(run: CommandRun, { from, sourceConfig }: MirrorOptions,
 }
 
 /** Patterns are added to the `current` ones, so that excluding a topic does not start copying those excluded before. */
-export function settingsOf(options: MirrorOptions, current?: MirrorListing['settings']): Omit<MirrorChange, 'source'> {
+export function settingsOf(options: MirrorOptions, current?: MirrorListing['settings']): Omit<MirrorUpdate, 'source'> {
   const extend = (old: Filter | undefined, include: readonly string[] = [], exclude: readonly string[] = []) => {
     if (options.resetFilters === true) return { include, exclude }
     if (include.length + exclude.length === 0) return undefined
-    return old === undefined ? { include, exclude } : addPatterns(old, { include, exclude })
+    if (old !== undefined) rejectNarrowing(old, include)
+    return { include, exclude }
   }
+  const topics = extend(current?.topics, options.topic, options.excludeTopic)
+  const groups = extend(current?.groups, options.group, options.excludeGroup)
   return {
-    topics: extend(current?.topics, options.topic, options.excludeTopic),
-    groups: extend(current?.groups, options.group, options.excludeGroup),
+    ...(current === undefined || options.resetFilters === true
+      ? { topics, groups }
+      : { addTopics: topics, addGroups: groups }),
     copyAcls: options.acls,
     schemaRegistry: registryOf(options),
     bytesPerSecond: options.rate,
@@ -96,8 +100,7 @@ function registryOf({
   return url
 }
 
-/** Including a pattern takes back its exclusion, and never deselects other names. */
-function addPatterns(old: Filter, { exclude, include }: Filter): Filter {
+function rejectNarrowing(old: Filter, include: readonly string[]): void {
   const selectsAll = old.include.length === 0
   const narrowing = include.find((pattern) => selectsAll && !old.exclude.includes(pattern))
   if (narrowing !== undefined) {
@@ -105,9 +108,5 @@ function addPatterns(old: Filter, { exclude, include }: Filter): Filter {
       `cannot add ${quoted(narrowing)}: the mirror already selects every name that is not excluded`,
       'to replace all topic and group patterns, add --reset-filters'
     )
-  }
-  return {
-    include: selectsAll ? [] : [...new Set([...old.include, ...include])],
-    exclude: [...new Set([...old.exclude.filter((pattern) => !include.includes(pattern)), ...exclude])]
   }
 }

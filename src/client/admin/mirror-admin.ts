@@ -1,6 +1,7 @@
 // The admin operations for mirrors. A request can go to any broker, which forwards it to the mirror's manager.
 
 import { weirError } from '../../base/error-code.ts'
+import { addPatterns } from '../../metadata/mirror-patch.ts'
 import type { Method } from '../../ports.ts'
 import { methods } from '../../rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
@@ -10,8 +11,10 @@ import { toConnection, toFilter, toMirrorListing, toMirrorStatus, toRegistry } f
 import type {
   DescribeMirrorOptions,
   MirrorAdmin,
+  MirrorFilter,
   MirrorPromotion,
   MirrorStatus,
+  MirrorUpdate,
   PromoteMirrorOptions,
   WaitForMirrorOptions
 } from './mirror-types.ts'
@@ -39,17 +42,14 @@ export function mirrorAdmin(cluster: ClusterClient): MirrorAdmin {
         dryRun: mirror.validateOnly ?? false,
         requestId: cluster.ports.random.id()
       }),
-    updateMirror: async (
-      name,
-      { bytesPerSecond, copyAcls, groups, replicationFactor, schemaRegistry, source, topics }
-    ) => {
+    updateMirror: async (name, change) => {
+      const { bytesPerSecond, copyAcls, replicationFactor, schemaRegistry, source } = change
       await callWithSource(cluster, mirrors.updateMirror, {
         name,
         ...(source ? toConnection(source) : { source: null, secrets: null }),
         ...(schemaRegistry && { registry: toRegistry(schemaRegistry) }),
         ...(schemaRegistry === false && { registry: toRegistry({ url: '' }) }),
-        topics: topics ? toFilter(topics) : null,
-        groups: groups ? toFilter(groups) : null,
+        ...(await filterChanges(cluster, name, change)),
         copyAcls,
         bytesPerSecond,
         replicationFactor
@@ -71,6 +71,27 @@ export function mirrorAdmin(cluster: ClusterClient): MirrorAdmin {
     deleteMirror: async (name, { deleteTopics = false } = {}) => {
       await callBroker(cluster, mirrors.deleteMirror, { name, deleteTopics, requestId: cluster.ports.random.id() })
     }
+  }
+}
+
+/** A broker of release 0.4 ignores added patterns, so the request also has the filters that would result now. */
+async function filterChanges(
+  cluster: ClusterClient,
+  name: string,
+  { addGroups, addTopics, groups, topics }: MirrorUpdate
+) {
+  const listed = (addTopics ?? addGroups) && (await callBroker(cluster, methods.mirrors.listMirrors, {}))
+  const current = listed?.mirrors.find((mirror) => mirror.name === name)?.settings
+  const resulting = (given?: MirrorFilter, added?: MirrorFilter, old?: MirrorFilter | null) => {
+    const base = added ? (given ?? old) : given
+    if (!base) return null
+    return added ? addPatterns(toFilter(base), toFilter(added)) : toFilter(base)
+  }
+  return {
+    topics: resulting(topics, addTopics, current?.topics),
+    groups: resulting(groups, addGroups, current?.groups),
+    ...(addTopics && !topics && { addTopics: toFilter(addTopics) }),
+    ...(addGroups && !groups && { addGroups: toFilter(addGroups) })
   }
 }
 

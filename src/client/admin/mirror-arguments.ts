@@ -99,7 +99,10 @@ function nameAndOptions<T>(fields: FieldRules<T>) {
 
 export const MIRROR_PARAMETERS = {
   createMirror: [['mirror', required(NEW_MIRROR)]],
-  updateMirror: [NAME, ['change', required(strict<types.MirrorChange>(CHANGE))]],
+  updateMirror: [
+    NAME,
+    ['change', required(strict<types.MirrorUpdate>({ ...CHANGE, addTopics: FILTER, addGroups: FILTER }))]
+  ],
   listMirrors: [],
   describeMirror: nameAndOptions<types.DescribeMirrorOptions>({ partitionsOf: NAMES }),
   waitForMirror: nameAndOptions<types.WaitForMirrorOptions>({

@@ -6,7 +6,7 @@ import type { TopicPartition } from '../../base/topic-partition.ts'
 export interface MirrorAdmin {
   /** Checks the source and starts copying. With `validateOnly`, only reports what would be copied. */
   createMirror(mirror: NewMirror): Promise<MirrorPlan>
-  updateMirror(name: string, change: MirrorChange): Promise<void>
+  updateMirror(name: string, change: MirrorUpdate): Promise<void>
   /** Lists the mirrors without contacting their sources. */
   listMirrors(): Promise<readonly MirrorListing[]>
   /** Reads the current state of the source, and reports how much of it has been copied. */
@@ -97,6 +97,12 @@ export interface MirrorChange {
   readonly bytesPerSecond?: number | undefined
   /** The replication factor of new copies, or 0 for this cluster's default. */
   readonly replicationFactor?: number | undefined
+}
+
+export interface MirrorUpdate extends MirrorChange {
+  /** Adds patterns to the filter, keeping those of concurrent updates. Including a pattern takes back its exclusion. */
+  readonly addTopics?: MirrorFilter | undefined
+  readonly addGroups?: MirrorFilter | undefined
 }
 
 /** By default, a mirror copies all topics and groups but no ACLs, and is not throttled. */

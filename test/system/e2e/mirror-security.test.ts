@@ -8,6 +8,7 @@ import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../src/client/index.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { until } from '../../support/ledger.ts'
+import { filesWith } from '../../support/search-files.ts'
 import { scratch } from '../../support/scratch.ts'
 import { PASSWORD, RequestSender, SETTINGS } from '../../unit/src/access/callers.ts'
 
@@ -29,13 +30,14 @@ describe('a mirror between secured clusters', function () {
     for (const one of opened.toReversed()) await one.close()
   })
 
-  async function start(brokers: number, secure = true): Promise<[LocalCluster, Weir]> {
+  async function start(brokers: number, secure = true): Promise<[LocalCluster, Weir, string]> {
+    const data = newDir()
     const configs = secure ? { controllerConfig: SETTINGS, brokerConfig: SETTINGS } : {}
     const cluster = await LocalCluster.start({
       controllers: 1,
       brokers,
       port: 'free',
-      data: newDir(),
+      data,
       secure,
       logLevel: 'info',
       ...configs
@@ -43,11 +45,13 @@ describe('a mirror between secured clusters', function () {
     opened.push(cluster)
     const weir = await connect(secure ? readClientFile(cluster.clientFile!) : { bootstrap: cluster.bootstrap })
     opened.push(weir)
-    return [cluster, weir]
+    return [cluster, weir, data]
   }
 
   it('reports missing rights, acts as the caller on any broker, and reveals no secret', async () => {
-    const [[source, { admin: original }], [target, { admin }]] = [await start(1), await start(2)]
+    const [source, sourceClient] = await start(1)
+    const original = sourceClient.admin
+    const [target, { admin }, targetDir] = await start(2)
     for (const name of ['public', 'classified', 'unreadable', 'unconfigurable', 'invisible']) {
       await original.createTopic({ name, partitions: 1, replicationFactor: 1 })
     }
@@ -120,5 +124,13 @@ describe('a mirror between secured clusters', function () {
         .join()
     ).to.include('User:operator')
     expect(JSON.stringify([refused, plan, status, logs, await admin.listHistory()])).not.to.include('hunter2')
+
+    const straggler = sourceClient.producer()
+    await straggler.send({ topic: 'public', value: 'late' })
+    await straggler.close()
+    expect((await admin.describeMirror('m')).warnings.map(({ code }) => code)).to.deep.equal(['late'])
+    expect(filesWith(targetDir, SECRET)).to.not.deep.equal([])
+    await admin.deleteMirror('m')
+    await until(() => Promise.resolve(filesWith(targetDir, SECRET)[0]))
   })
 })

@@ -59,8 +59,6 @@ export async function moveStreams(migration: Migration, classpath: string): Prom
       await migration.probe.run({ op: 'trim', topic, partition, offset: offset ?? 0 })
     }
     await migration.mirror('resume', MIRROR)
-    expect(await migration.stopCode(MIRROR, topic)).to.equal('gap')
-    await migration.mirror('resume', MIRROR, '--topic', topic, '--accept-gap', '--yes')
     await migration.mirror('promote', MIRROR, '--yes', ...WAIT)
 
     app = start('weir')

@@ -75,6 +75,9 @@ class ScriptedSource extends FakeKafka {
   readonly sessions = new Map<number, Map<number, Position & { sent?: string | undefined }>>()
   hasSessions = true
   throttleTimeMs = 0
+  /** If true, a response is a range of the log's bytes, as Kafka's is. Otherwise it has whole batches. */
+  slices = false
+  sentBytes = 0
   /** Alters the records of each response. */
   alter = (records: Buffer): Buffer => records
   #lastSessionId = 0
@@ -135,14 +138,20 @@ class ScriptedSource extends FakeKafka {
       let errorCode = fetchOffset < logStartOffset || fetchOffset > end ? ErrorCode.OFFSET_OUT_OF_RANGE : 0
       if (currentLeaderEpoch !== view.epoch) errorCode = ErrorCode.FENCED_LEADER_EPOCH
       if (view.topicId !== SOURCE_TOPIC_ID) errorCode = ErrorCode.UNKNOWN_TOPIC_ID
-      const batches = view.batches.filter((one) => {
-        const isSent = errorCode === 0 && room > 0 && lastOffset(one) >= fetchOffset && lastOffset(one) < limit
-        if (isSent) room -= one.length
-        return isSent
+      const maxBytes = Math.min(room, position.partitionMaxBytes)
+      const first = view.batches.findIndex((one) => lastOffset(one) >= fetchOffset)
+      let bytes = 0
+      const batches = view.batches.filter((one, at) => {
+        if (errorCode !== 0 || first < 0 || at < first || bytes >= maxBytes || lastOffset(one) >= limit) return false
+        bytes += one.length
+        return true
       })
+      room -= bytes
+      if (this.slices) bytes = Math.min(bytes, Math.max(maxBytes, batches[0]?.length ?? 0))
+      this.sentBytes += bytes
       position.sent = `${errorCode} ${logStartOffset} ${highWatermark}`
       if (errorCode === 0 && batches.length === 0 && sent === position.sent) return []
-      const records = this.alter(Buffer.concat(batches))
+      const records = this.alter(Buffer.concat(batches, bytes))
       return [{ partitionIndex, errorCode, highWatermark, lastStableOffset, logStartOffset, records }]
     })
     return { sessionId, responses: [{ topic: 'orders', topicId: SOURCE_TOPIC_ID, partitions }] }
@@ -169,30 +178,49 @@ export interface FetcherOptions {
   readonly replicas?: readonly (readonly number[])[]
   readonly configs?: Readonly<Record<string, string>>
   readonly startOffset?: number
+  readonly featureLevel?: number
 }
 
-export async function startFetcher({ replicas = [[1]], configs = {}, startOffset = 0 }: FetcherOptions = {}) {
+export async function startFetcher({
+  replicas = [[1]],
+  configs = {},
+  startOffset = 0,
+  featureLevel = 3
+}: FetcherOptions = {}) {
   const time = new FakeTime()
   const broker = await start(time, fakeData(time))
   const source = new ScriptedSource(time, replicas.length)
   const memory = new MemoryBudget(broker.ports, 4 * 1024 * 1024, () => {})
   const stops: TopicStop[] = []
-  const fetchers = new MirrorFetchers({
+  const marks = replicas.map(() => 0)
+  const fetchers: MirrorFetchers = new MirrorFetchers({
     brokerId: 1,
     ports: broker.ports,
     replicas: broker.replicas,
     memory,
     openSource: (mirror) => source.open(broker.ports, mirror),
     calls: {
+      markPartition: async (_name, { mark, partition }) => {
+        marks[partition] = Math.max(marks[partition]!, mark)
+        await sleep(time, 5)
+        publish()
+        return { faults: [] }
+      },
       stopTopics: (_name, { topics }) => {
         stops.push(...topics)
         return Promise.resolve({ faults: [] })
       }
     }
   })
+  const publish = (): void => {
+    const image = broker.image()
+    const copy = image.topics.get(TOPIC_ID)!
+    const topics = new Map([[TOPIC_ID, { ...copy, mirror: { ...copy.mirror!, purgeMarks: [...marks] } }]])
+    fetchers.apply({ ...image, featureLevel, topics })
+  }
   const apply = async (...records: readonly MetadataRecord[]) => {
     await broker.apply(...records)
-    fetchers.apply(broker.image())
+    publish()
   }
   const origin: TopicMirror = {
     name: 'old',
@@ -218,6 +246,7 @@ export async function startFetcher({ replicas = [[1]], configs = {}, startOffset
     view: source.view,
     memory,
     stops,
+    marks,
     fetchers,
     apply,
     progress: (partition = 0) => fetchers.progress('old')[partition]!,

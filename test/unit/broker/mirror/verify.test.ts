@@ -26,7 +26,7 @@ function reader(batches: readonly Uint8Array[], start = 0, perRead = 2): PageRea
     startOffset: () => Promise.resolve(start),
     endOffset: () => Promise.resolve(batches.length === 0 ? start : lastOffset(batches.at(-1)!) + 1),
     read: (offset) => {
-      const found = batches.filter((one) => lastOffset(one) >= offset).slice(0, perRead + 1)
+      const found = batches.slice(batches.findIndex((one) => lastOffset(one) >= offset)).slice(0, perRead + 1)
       return Promise.resolve(Buffer.concat(found.map((one, at) => (at === perRead ? one.subarray(0, 70) : one))))
     }
   }
@@ -87,6 +87,15 @@ describe('the verification of a mirrored partition', () => {
     const corrupt = reader(log.with(1, Uint8Array.from(log[1]!).fill(9, 65, 66)))
     expect(await verify(corrupt, reader(log))).to.match(/^3: the source has an invalid batch: CRC/)
     expect(await verify(reader(log), corrupt)).to.match(/^3: the copy has an invalid batch: CRC/)
+  })
+
+  it('finds a damaged base offset that has hidden a batch from the copy', async () => {
+    for (const wrongOffset of [0, 6]) {
+      for (const perRead of [1, 2, 9]) {
+        const source = reader(log.with(1, batch(wrongOffset)), 0, perRead)
+        expect(await verify(source, reader(log.toSpliced(1, 1)))).to.include('out of order')
+      }
+    }
   })
 
   it('counts the records that only one side has compacted', async () => {

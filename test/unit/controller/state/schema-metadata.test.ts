@@ -11,7 +11,7 @@ import { checkMirrorRegistry } from '../../../../src/metadata/mirror-checks.ts'
 import { mirrorRecord, withoutMirrorSecrets } from '../../../../src/metadata/mirror-records.ts'
 import { NO_SECRETS, type MirrorRegistry } from '../../../../src/metadata/mirror.ts'
 import { schemaMirrorOf } from '../../../../src/metadata/schema-registry.ts'
-import { hasSecret } from '../../../../src/metadata/stored-secrets.ts'
+import { secretsIn } from '../../../../src/metadata/stored-secrets.ts'
 import { MIRROR } from '../../src/metadata/samples.ts'
 import { MirrorCluster, sourceTopic } from './mirror-cluster.ts'
 
@@ -35,19 +35,25 @@ describe("a mirror's schema registry", () => {
       cluster.alter({ action: 'update', registry })
       cluster.alter({ action: 'update', connection: MIRROR })
       cluster.promote(['t'])
-      expect([schemaMirrorOf(cluster.image)?.registry, cluster.image.schemaIdSkips]).to.deep.equal([
-        registry,
-        undefined
-      ])
+      expect([schemaMirrorOf(cluster.image)?.registry, cluster.image.schemaIdSkips]).to.deep.equal([registry, 1])
       expect(end(cluster)).to.equal('')
-      expect([schemaMirrorOf(cluster.image), cluster.image.schemaIdSkips]).to.deep.equal([undefined, 1])
+      expect([schemaMirrorOf(cluster.image), cluster.image.schemaIdSkips]).to.deep.equal([undefined, 2])
     })
   }
+
+  it('has its ids skipped at the creation and the first promotion if it is not followed', () => {
+    const cluster = MirrorCluster.with(sourceTopic('a'), sourceTopic('b'))
+    expect(cluster.image.schemaIdSkips).to.equal(1)
+    for (const topic of ['a', 'b']) {
+      cluster.promote([topic])
+      expect(cluster.image.schemaIdSkips).to.equal(2)
+    }
+  })
 
   it('has secrets that are stored, but not exported', () => {
     const record = mirrorRecord({ ...MIRROR, secrets: NO_SECRETS, registry })
     expect(decodeRecord(encodeRecord(record))).to.deep.equal(record)
-    expect(hasSecret(encodeJoined([record]), 'entry')).to.equal(true)
+    expect(secretsIn(encodeJoined([record]), 'entry')).to.deep.equal(['hunter2'])
     expect(JSON.stringify(withoutMirrorSecrets(record))).not.to.include('hunter2')
   })
 

@@ -18,6 +18,7 @@ import type { Ports } from '../../../../src/ports.ts'
 import { encodeSnapshotFile } from '../../../../src/storage/metadata-snapshot.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { makeTempDir } from '../../../support/paths.ts'
+import { filesWith } from '../../../support/search-files.ts'
 import { EACH_KIND, replayed } from '../../src/metadata/samples.ts'
 
 describe("the secrets in a controller's files", () => {
@@ -26,6 +27,41 @@ describe("the secrets in a controller's files", () => {
     temp = makeTempDir('secrets')
   })
   afterEach(() => temp.remove())
+
+  function open() {
+    const config = { 'node.id': 1, 'cluster.id': 'c', 'data.dir': temp.path, controllers: [{ id: 1 }] }
+    const ports = { disk: nodeDisk(), openKeyValueStore: levelStore, timers: new FakeTime(), random: seededRandom(1) }
+    return openMemberStore(config as unknown as ControllerConfig, ports as unknown as Ports)
+  }
+
+  for (const place of ['the log', 'an older snapshot', 'deleted entries']) {
+    it(`are erased from ${place} after a restart`, async () => {
+      const cleaned = EACH_KIND.map(withoutMirrorSecrets)
+      const snapshot = (index: number, records: readonly MetadataRecord[]) => ({
+        index,
+        term: 1,
+        data: encodeSnapshot(replayed(records))
+      })
+      const entries = [EACH_KIND, cleaned, cleaned].map((records, at) => ({
+        index: at + 1,
+        term: 1,
+        data: joinRecords(encodeRecords(records))
+      }))
+      const before = await open()
+      await before.save({ hardState: { term: 1, vote: 0, commit: 2 }, entries, snapshot: undefined })
+      if (place === 'an older snapshot') await before.compactTo(snapshot(1, EACH_KIND), 2)
+      await before.compactTo(snapshot(2, cleaned), place === 'the log' ? 1 : 3)
+      await before.close()
+      expect(filesWith(temp.path, 'hunter2')).to.not.deep.equal([])
+      const store = await open()
+      if (store.hasUnusedSecrets(2, () => [])) await store.eraseUpTo(2)
+      await store.close()
+      expect([store.hasUnusedSecrets(2, () => []), filesWith(temp.path, 'hunter2')]).to.deep.equal([false, []])
+      const after = await open()
+      await after.close()
+      expect(after.loaded.entries.map(({ index }) => index)).to.deep.equal([3])
+    })
+  }
 
   for (const kind of ['entry', 'snapshot'] as const) {
     it(`are hidden from other users from the first ${kind} that has one`, async () => {
@@ -36,14 +72,7 @@ describe("the secrets in a controller's files", () => {
           mkdirSync(dir, { recursive: true })
           chmodSync(dir, 0o775)
         }
-        const config = { 'node.id': 1, 'cluster.id': 'c', 'data.dir': temp.path, controllers: [{ id: 1 }] }
-        const ports = {
-          disk: nodeDisk(),
-          openKeyValueStore: levelStore,
-          timers: new FakeTime(),
-          random: seededRandom(1)
-        }
-        return openMemberStore(config as unknown as ControllerConfig, ports as unknown as Ports)
+        return open()
       }
       const store = await openShared()
       const save = (index: number, records: readonly MetadataRecord[]) =>

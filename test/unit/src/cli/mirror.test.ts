@@ -65,6 +65,7 @@ describe('weir mirror', () => {
     const unchanged = { source: null, groups: null, copyAcls: undefined }
     const topics = { include: [], exclude: ['tmp-*', 'a', 'b'] }
     expect(requests.at(-2)).to.deep.include({ ...unchanged, topics, bytesPerSecond: 1536 })
+    expect(requests.at(-2)).to.deep.include({ addTopics: { include: [], exclude: ['a', 'b'] } })
     await weir('update old --reset-filters --topic a --no-acls')
     expect(requests.at(-2)).to.deep.include({ topics: { include: ['a'], exclude: [] }, copyAcls: false })
   })

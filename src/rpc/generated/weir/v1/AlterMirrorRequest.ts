@@ -9,6 +9,7 @@ import type { SyncAclsChange as _weir_v1_SyncAclsChange, SyncAclsChange__Output 
 import type { StopTopicsChange as _weir_v1_StopTopicsChange, StopTopicsChange__Output as _weir_v1_StopTopicsChange__Output } from '../../weir/v1/StopTopicsChange.ts';
 import type { ResumeTopicsChange as _weir_v1_ResumeTopicsChange, ResumeTopicsChange__Output as _weir_v1_ResumeTopicsChange__Output } from '../../weir/v1/ResumeTopicsChange.ts';
 import type { PromoteTopicsChange as _weir_v1_PromoteTopicsChange, PromoteTopicsChange__Output as _weir_v1_PromoteTopicsChange__Output } from '../../weir/v1/PromoteTopicsChange.ts';
+import type { MarkPartitionChange as _weir_v1_MarkPartitionChange, MarkPartitionChange__Output as _weir_v1_MarkPartitionChange__Output } from '../../weir/v1/MarkPartitionChange.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface AlterMirrorRequest {
@@ -28,9 +29,10 @@ export interface AlterMirrorRequest {
   'stopTopics'?: (_weir_v1_StopTopicsChange | null);
   'resumeTopics'?: (_weir_v1_ResumeTopicsChange | null);
   'promote'?: (_weir_v1_PromoteTopicsChange | null);
+  'markPartition'?: (_weir_v1_MarkPartitionChange | null);
   '_principal'?: "principal";
   '_host'?: "host";
-  'change'?: "create"|"update"|"setPaused"|"remove"|"syncTopics"|"syncAcls"|"stopTopics"|"resumeTopics"|"promote";
+  'change'?: "create"|"update"|"setPaused"|"remove"|"syncTopics"|"syncAcls"|"stopTopics"|"resumeTopics"|"promote"|"markPartition";
 }
 
 export interface AlterMirrorRequest__Output {
@@ -50,7 +52,8 @@ export interface AlterMirrorRequest__Output {
   'stopTopics'?: (_weir_v1_StopTopicsChange__Output | null);
   'resumeTopics'?: (_weir_v1_ResumeTopicsChange__Output | null);
   'promote'?: (_weir_v1_PromoteTopicsChange__Output | null);
+  'markPartition'?: (_weir_v1_MarkPartitionChange__Output | null);
   '_principal'?: "principal";
   '_host'?: "host";
-  'change'?: "create"|"update"|"setPaused"|"remove"|"syncTopics"|"syncAcls"|"stopTopics"|"resumeTopics"|"promote";
+  'change'?: "create"|"update"|"setPaused"|"remove"|"syncTopics"|"syncAcls"|"stopTopics"|"resumeTopics"|"promote"|"markPartition";
 }

@@ -16,10 +16,14 @@ export interface UpdateMirrorRequest {
   'bytesPerSecond'?: (number | string | Long);
   'replicationFactor'?: (number);
   'registry'?: (_weir_v1_MirrorRegistry | null);
+  'addTopics'?: (_weir_v1_MirrorFilter | null);
+  'addGroups'?: (_weir_v1_MirrorFilter | null);
   '_copyAcls'?: "copyAcls";
   '_bytesPerSecond'?: "bytesPerSecond";
   '_replicationFactor'?: "replicationFactor";
   '_registry'?: "registry";
+  '_addTopics'?: "addTopics";
+  '_addGroups'?: "addGroups";
 }
 
 export interface UpdateMirrorRequest__Output {
@@ -32,8 +36,12 @@ export interface UpdateMirrorRequest__Output {
   'bytesPerSecond'?: (number);
   'replicationFactor'?: (number);
   'registry'?: (_weir_v1_MirrorRegistry__Output | null);
+  'addTopics'?: (_weir_v1_MirrorFilter__Output | null);
+  'addGroups'?: (_weir_v1_MirrorFilter__Output | null);
   '_copyAcls'?: "copyAcls";
   '_bytesPerSecond'?: "bytesPerSecond";
   '_replicationFactor'?: "replicationFactor";
   '_registry'?: "registry";
+  '_addTopics'?: "addTopics";
+  '_addGroups'?: "addGroups";
 }

@@ -1,0 +1,59 @@
+// Tests concurrent updates of a mirror, the purges of Kafka Streams, and schema ids after a failover.
+
+import { expect } from 'chai'
+
+import { mirrorScenario } from './mirror-scenario.ts'
+
+const REGISTRY = { brokerConfig: { 'schema.registry.listen': '127.0.0.1:8081' } }
+
+describe('simulated mirrors: upkeep', () => {
+  it('keeps all concurrent updates', () =>
+    mirrorScenario({}, async ({ from, target }) => {
+      const { admin } = target.weir
+      const settings = async () => (await admin.listMirrors())[0]!.settings
+      await admin.createMirror({ name: 'm', source: { bootstrap: from } })
+      const changes = [{ bytesPerSecond: 5 }, { replicationFactor: 2 }, { groups: { include: ['g'], exclude: [] } }]
+      await Promise.all(changes.map((change) => admin.updateMirror('m', change)))
+      for (const change of changes) expect(await settings()).to.deep.include(change)
+      const names = ['a', 'b', 'c']
+      await Promise.all(names.map((name) => admin.updateMirror('m', { addTopics: { exclude: [name] } })))
+      expect((await settings()).topics.exclude).to.have.members(names)
+    }))
+
+  it('does not reuse the schema ids of a registry that it did not follow', () =>
+    mirrorScenario({ source: REGISTRY, target: REGISTRY }, async ({ from, source, target }) => {
+      const register = async ({ weir }: typeof source, type: string) =>
+        (await weir.schemas.register(type, { type: 'AVRO', schema: `"${type}"` })).id
+      await source.weir.admin.createTopic({ name: 't', partitions: 1 })
+      await target.weir.admin.createMirror({ name: 'm', source: { bootstrap: from } })
+      await target.weir.admin.waitForMirror('m', { timeoutMs: 60_000 })
+      expect(await register(source, 'int')).to.equal(1)
+      const early = await register(target, 'long')
+      expect(early).to.be.above(1_000_000)
+      await target.weir.admin.promoteMirror('m', { force: true })
+      expect(await register(target, 'string')).to.be.above(early + 1_000_000)
+    }))
+
+  for (const [topic, committed, continues] of [
+    ['app-x-repartition', 3, true],
+    ['app-x-repartition', 2, false],
+    ['app-orders', 3, false]
+  ] as const) {
+    it(`${continues ? 'continues' : 'stops'} ${topic} if ${committed} of 3 purged records were processed`, () =>
+      mirrorScenario({}, async ({ from, source: { weir }, target }) => {
+        const { admin } = target.weir
+        const wait = () => admin.waitForMirror('m', { timeoutMs: 60_000 }).then(() => 'caught up', String)
+        await weir.admin.createTopic({ name: topic, partitions: 1 })
+        await admin.createMirror({ name: 'm', source: { bootstrap: from } })
+        await wait()
+        await admin.pauseMirror('m')
+        const producer = weir.producer()
+        for (const value of 'abcd') await producer.send({ topic, value })
+        await producer.close()
+        await weir.admin.resetGroup('app', committed, { partitions: [{ topic, partition: 0 }], execute: true })
+        await weir.admin.trimPartition({ topic, partition: 0 }, 3)
+        await admin.resumeMirror('m')
+        expect(await wait()).to.include(continues ? 'caught up' : 'deleted offsets 0 to 2')
+      }))
+  }
+})

@@ -1,0 +1,89 @@
+// Tests how a mirror tells the holes that compaction leaves from damage and missed tombstones, and what that costs.
+
+import { expect } from 'chai'
+
+import { batch, IN_TRANSACTION, marker, mirrorRecord, startFetcher } from './fetcher-fixture.ts'
+
+const COMPACTED = { featureLevel: 4, configs: { 'cleanup.policy': 'compact', 'delete.retention.ms': '100' } }
+
+describe('a mirror that meets holes', () => {
+  for (const [what, wrongOffset] of [
+    ['lowered', 0],
+    ['raised', 2]
+  ] as const) {
+    for (const size of [10, 40_000, 600_000]) {
+      it(`stops at a ${what} base offset among batches of ${size} bytes`, async () => {
+        const { progress, source, stops, time, view } = await startFetcher()
+        source.slices = true
+        view.batches = [0, wrongOffset, 2, 3, 4].map((offset, at) => batch(offset, `${at}=${'x'.repeat(size)}`))
+        await time.advance(8_000)
+        expect([stops[0]?.code, progress().logEndOffset]).to.deep.equal(['corrupt', 1])
+      })
+    }
+  }
+
+  for (const kind of ['plain', 'transactional']) {
+    for (const slices of [true, false]) {
+      it(`reads a compacted topic at most three times (${kind}, ${slices ? 'sliced' : 'whole'} batches)`, async () => {
+        const { apply, marks, progress, source, time, view } = await startFetcher(COMPACTED)
+        const count = 64 * Number(process.env['COMPACTED_MIB'] ?? 6)
+        source.slices = slices
+        await apply(mirrorRecord('active', 2_000_000))
+        view.batches = Array.from({ length: count }, (_, at) => at).flatMap((at) => {
+          const one = batch(3 * at, `${at}=${'x'.repeat(16_310)}`, kind === 'plain' ? {} : IN_TRANSACTION)
+          return kind !== 'plain' && at % 8 === 7 ? [one, marker(3 * at + 1, 'COMMIT')] : [one]
+        })
+        await time.advance(count * 100)
+        const size = view.batches.reduce((sum, { length }) => sum + length, 0)
+        const figure = `read ${(source.sentBytes / 2 ** 20).toFixed(1)} MiB for ${(size / 2 ** 20).toFixed(1)} MiB`
+        if (process.env['COMPACTED_MIB'] !== undefined) process.stdout.write(`${figure}\n`)
+        expect(source.sentBytes / size, figure).to.be.at.most(3)
+        expect(progress()).to.include({ state: 'copying', lagMs: 0 })
+        expect(marks).to.deep.equal([2])
+      })
+    }
+  }
+
+  async function afterPause(before: Uint8Array[], after: Uint8Array[], highWatermark?: number) {
+    const rig = await startFetcher(COMPACTED)
+    rig.view.batches = before
+    await rig.time.advance(1_000)
+    await rig.apply(mirrorRecord('paused'))
+    await rig.time.advance(1_000)
+    Object.assign(rig.view, { batches: after, highWatermark })
+    await rig.apply(mirrorRecord('active'))
+    await rig.time.advance(8_000)
+    return rig
+  }
+
+  it('finds a tombstone that an earlier leader has missed, and never reports the copy as complete', async () => {
+    const kept = batch(1, 'b=1')
+    const { progress, reelect, stops, time, view } = await afterPause(
+      [batch(0, 'a=1'), kept],
+      [kept, batch(3, 'c=1')],
+      5
+    )
+    expect(progress().logEndOffset).to.equal(4)
+    await reelect()
+    view.batches.push(batch(4, 'd=1'))
+    for (let step = 0; step < 800; step++) {
+      await time.advance(10)
+      if (progress().logEndOffset === 5) expect(progress().state).to.not.equal('copying')
+    }
+    expect(stops[0]?.code).to.equal('purged')
+  })
+
+  it('accepts a key that was written again, and a transaction that is still open', async () => {
+    const kept = batch(1, 'b=1')
+    const after = [kept, batch(3, 'a=2'), batch(4, 'c=1', IN_TRANSACTION)]
+    const { marks, progress } = await afterPause([batch(0, 'a=1'), kept], after)
+    expect([progress().state, ...marks]).to.deep.equal(['copying', 2])
+  })
+
+  it('appends nothing after a missed marker', async () => {
+    const kept = batch(1, 'b=1')
+    const after = [kept, batch(3, 'a=2', IN_TRANSACTION), marker(4, 'COMMIT')]
+    const { progress, stops } = await afterPause([batch(0, 'a=1', IN_TRANSACTION), kept], after)
+    expect([stops[0]?.code, progress().logEndOffset]).to.deep.equal(['purged', 2])
+  })
+})
