@@ -20,7 +20,10 @@ export function secretsIn(data: Uint8Array, kind: 'entry' | 'snapshot'): string[
   try {
     while (from.fault === undefined && from.remaining > 0) {
       const record = from.bytes(from.uvarint())
-      if (record[0] === mirror) found.push(...secretsOf(decodeRecord(record) as MirrorRecord))
+      if (record[0] !== mirror) continue
+      const decoded = decodeRecord(record) as MirrorRecord
+      found.push(...secretsOf(decoded))
+      if (decoded.saslExtensions !== undefined) found.push(decoded.saslExtensions)
     }
     return found
   } catch (error) {

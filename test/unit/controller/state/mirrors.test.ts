@@ -13,6 +13,7 @@ import { matchesFilter } from '../../../../src/metadata/mirror-filter.ts'
 import { mirrorRecord, withoutMirrorSecrets } from '../../../../src/metadata/mirror-records.ts'
 import { firstLocalEpoch, mirroredTopics, NO_SECRETS } from '../../../../src/metadata/mirror.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
+import { secretsIn, secretsOf } from '../../../../src/metadata/stored-secrets.ts'
 import { MIRROR, READS } from '../../src/metadata/samples.ts'
 import { nameOf } from './cluster.ts'
 import { MirrorCluster, PLACEMENT, sourceTopic } from './mirror-cluster.ts'
@@ -57,6 +58,7 @@ describe('the definition of a mirror', () => {
     cluster.alter({ action: 'setPaused', paused: true })
     const record = decodeRecord(encodeRecord(mirrorRecord(cluster.mirror)))
     expect(record).to.include({ saslExtensions: 'a=1\nb=hunter2' })
+    expect(secretsIn(encodeJoined([record]), 'entry')).to.have.members(secretsOf(cluster.mirror))
     expect(JSON.stringify(withoutMirrorSecrets(record))).not.to.include('hunter2')
     cluster.alter({ action: 'update', connection: { source, secrets: MIRROR.secrets } })
     expect(mirrorRecord(cluster.mirror)).not.to.have.property('saslExtensions')
