@@ -124,6 +124,12 @@ describe('data contracts and GUIDs @slow', () => {
     )
   })
 
+  it('accepts letters outside ASCII in names', async () => {
+    // Only Confluent's server needs the setting for this.
+    await configure('/config/letters', { validateNewSchemas: false })
+    for (const version of [1, 2]) expect(await add('letters', card(version, { name: 'größe' }))).to.include({ version })
+  })
+
   it('accepts an invalid namespace with validateNewSchemas=false', async () => {
     const namespace = 'shop db.public.items'
     expect(await add('names', card(1, { namespace }))).to.include({ code: 42201 })

@@ -130,12 +130,16 @@ describe("the schema registry's REST API with security", () => {
       const { admin, schemas } = secure.weir
       const subject = `secret-${index}`
       const body = { schema: `{"type":"fixed","name":"F${index}","size":1}`, compatibility: 'NONE', mode: 'READWRITE' }
-      const { id } = await schemas.register(subject, { schema: body.schema })
+      const { guid, id } = await schemas.register(subject, { schema: body.schema, metadata: {} })
       // Registering a schema that the subject already has needs only READ.
       if (operation === 'WRITE') body.schema = '"int"'
       await schemas.setConfig({ compatibility: 'NONE' }, { subject })
       await schemas.setMode('READWRITE', { subject })
-      const line = route.replace(':subject', subject).replace(':version', '1').replace(':id', String(id))
+      const line = route
+        .replace(':subject', subject)
+        .replace(':version', '1')
+        .replace(':id', String(id))
+        .replace(':guid', guid!)
       const outcome = async (options: RestOptions) => {
         const { code, text } = await send(line, options, route.startsWith('P') ? body : undefined)
         return scope === 'each' && text === '[]' ? 40301 : code
