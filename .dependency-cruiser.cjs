@@ -125,7 +125,7 @@ module.exports = {
     only('src/access/', ports, 'src/(base|metadata)/'),
     only('src/authentication/', ports, 'src/os/(scram|token-keys)[.]ts$', 'src/(access|base|metadata)/'),
     only('src/rpc/', ports, sockets, 'src/os/(host-resolver|system|thread)[.]ts$', 'src/(base|records)/'),
-    only('src/client/', ports, 'src/metadata/(acl|topic-name)[.]ts$', 'src/(base|records|rpc|os|schema)/'),
+    only('src/client/', ports, 'src/metadata/(acl|mirror-patch|topic-name)[.]ts$', 'src/(base|records|rpc|os|schema)/'),
     {
       name: 'data-client-ignores-upper-layers',
       severity: 'error',
