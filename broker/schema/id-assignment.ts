@@ -23,6 +23,15 @@ function gapOf(events: number, wallMs: number): number {
 }
 
 /**
+ * Returns the records that must accompany an imported id. The source continues after its highest id, so an import that
+ * overtakes the latest gap makes that gap due again.
+ */
+export function reopenGap({ gaps, highestId }: RegistryState, image: MetadataImage, id: number): RegistryRecord[] {
+  const { schemaIdSkips: skips = 0 } = image
+  return id > highestId && skips > 0 && gaps.skips >= skips ? [{ ...gaps, skips: skips - 1 }] : []
+}
+
+/**
  * Returns the next id, and the records that must be in the same batch as its schema.
  *
  * After a restore, an unclean election or the end of mirroring, records may carry ids that the log does not have. Each

@@ -28,7 +28,7 @@ import {
   withVersion
 } from './contracts.ts'
 import { deriveGuid, guidsOf, idsWithGuid, indexGuids, isGuid } from './guids.ts'
-import { assignId } from './id-assignment.ts'
+import { assignId, reopenGap } from './id-assignment.ts'
 import { describeVersion, requireSubject, storedDefinition } from './lookups.ts'
 import { checkLive, checkPinned } from './references.ts'
 import { entryBytes, ID_BYTES, isLive, storedBytes } from './registry-state.ts'
@@ -218,7 +218,9 @@ function importVersion(
     if (other !== id && state.schemas.get(other)!.body.equivalence !== candidate.equivalence)
       throw new Rejection('notPermitted', `GUID ${guid} belongs to a different schema, with the id ${other}`)
   }
-  return writeVersion(scope, { subject, version, id }, candidate, [], guid)
+  // A mirror leaves its own gap when it stops following.
+  const gap = isFromMirror(scope) ? [] : reopenGap(state, scope.image(), id)
+  return writeVersion(scope, { subject, version, id }, candidate, gap, guid)
 }
 
 function isImporting(scope: RequestScope, subject: string): boolean {

@@ -124,7 +124,10 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
     const snapshots = await SnapshotFiles.open(disk, `${dir}/${SNAPSHOT_DIR}`)
     const { state, loaded } = await checkStore(options, { kv, guard, snapshots })
     // A crash may have interrupted an erasure after its entries were deleted.
-    if (await disk.exists(`${dir}/${SECRETS_FLAG}`)) await eraseCompacted(options, kv, state.firstIndex)
+    if (await disk.exists(`${dir}/${SECRETS_FLAG}`)) {
+      await eraseCompacted(options, kv, state.firstIndex)
+      await removeDamagedSnapshots(snapshots, loaded.snapshot?.index ?? 0)
+    }
     const secrets = await findSecrets(options, snapshots, loaded)
     if (!secrets.isEmpty) await volume.retry(() => prepareForSecrets(disk, dir))
     const { recoveryEpoch = 0, votersHash = options.votersHash } = identity ?? {}
@@ -159,6 +162,13 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
     // LevelDB reports inconsistent files as EBADMSG, which means that the state is corrupt.
     if (error instanceof DiskError && error.code === 'EBADMSG') throw corruptStateError(dir, error.message)
     throw error
+  }
+}
+
+/** A damaged snapshot cannot be searched for secrets, and cannot replace a later one. */
+async function removeDamagedSnapshots(snapshots: SnapshotFiles, beforeIndex: number): Promise<void> {
+  for (const meta of await snapshots.list()) {
+    if (meta.index < beforeIndex && !(await snapshots.read(meta)).ok) await snapshots.remove(meta)
   }
 }
 

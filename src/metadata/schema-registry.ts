@@ -7,6 +7,9 @@ import type { MetadataRecord } from './records.ts'
 /** The minimum number of ids that the registry leaves unused for each increment of `MetadataImage.schemaIdSkips`. */
 export const SCHEMA_ID_GAP = 1_000_000
 
+/** About 200 skips can exhaust the ids, so promotions leave the rest to restores and followed registries. */
+export const PROMOTION_SKIPS_MAX = 100
+
 /** Returns the record that makes the registry skip the ids that its predecessor may have issued unseen. */
 export function skipSchemaIds({ schemaIdSkips = 0 }: MetadataImage): MetadataRecord {
   return { kind: 'schemaIdSkips', count: schemaIdSkips + 1 }

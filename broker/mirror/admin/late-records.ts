@@ -1,4 +1,4 @@
-// Finds the records that a source has beyond the promoted copies. A mirror cannot fence the source's producers.
+// Finds the records and tombstones that promoted copies may lack. A mirror cannot fence the source's producers.
 
 import { ErrorCode, errorName } from '../../../src/base/error-code.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
@@ -9,7 +9,7 @@ import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
-import { problem } from '../manager/problems.ts'
+import { problem, tombstoneWarnings } from '../manager/problems.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
 import { withSource } from './definition.ts'
 import { promotedTopics } from './status.ts'
@@ -24,10 +24,12 @@ export async function findLateRecords(
 ): Promise<readonly MirrorProblem[]> {
   const promoted = promotedTopics(deps.image(), mirror)
   if (promoted.length === 0) return []
-  if (checkMirrorSecrets(mirror) !== undefined) return [unchecked('the mirror no longer has its credentials')]
+  const tombstones = promoted.flatMap(tombstoneWarnings)
+  if (checkMirrorSecrets(mirror) !== undefined)
+    return [...tombstones, unchecked('the mirror no longer has its credentials')]
   const brief = { ...caller, timeoutMs: Math.min(caller.timeoutMs, TIMEOUT_MS) }
   const found = await resultOf(withSource(deps, mirror, brief, (source) => compareEnds(source, promoted)))
-  return found.ok ? found.value : [unchecked(found.fault.message)]
+  return [...tombstones, ...(found.ok ? found.value : [unchecked(found.fault.message)])]
 }
 
 async function compareEnds(source: KafkaSource, promoted: readonly TopicImage[]): Promise<MirrorProblem[]> {

@@ -6,13 +6,14 @@ import { durationText } from '../../../src/base/quantities.ts'
 import type { SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { MirrorImage } from '../../../src/metadata/mirror.ts'
+import { PROMOTION_SKIPS_MAX, schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
 import type { Caller } from '../../../src/ports.ts'
 import type { MirrorProblem, PromoteMirrorRequest, PromoteMirrorResponse } from '../../../src/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { GroupReport } from '../groups/group-report.ts'
 import { CONTROLLER_CALL } from '../manager/managed-mirror.ts'
 import type { MirrorManager } from '../manager/mirror-manager.ts'
-import { distinct, mergeFindings, problem, problemOf } from '../manager/problems.ts'
+import { distinct, mergeFindings, problem, problemOf, tombstoneWarnings } from '../manager/problems.ts'
 import { readOffsets, type TopicOffsets } from '../manager/source-offsets.ts'
 import { schemaProblem } from '../schemas/source-registry.ts'
 import {
@@ -83,7 +84,11 @@ export async function promote(
   const topics = [
     ...(names ?? new Set([...known, ...promotedTopics(image(), mirror).map((topic) => topic.name)]))
   ].sort()
-  const warnings = [...(force ? problems : []), ...checked.warnings.filter(({ code }) => code !== 'setting')]
+  const warnings = [
+    ...(force ? problems : []),
+    ...checked.warnings.filter(({ code }) => code !== 'setting'),
+    ...idWarnings(image())
+  ]
   const response = { promoted: false, topics, blockers: force ? [] : problems, warnings }
   if (dryRun || response.blockers.length > 0) return response
   if (signal.aborted) throw weirError('REQUEST_TIMED_OUT', 'the request ended before the promotion', 'retry')
@@ -100,6 +105,12 @@ export async function promote(
   }
   valueOf(result)
   return { ...response, promoted: true }
+}
+
+function idWarnings(image: MetadataImage): MirrorProblem[] {
+  if ((image.schemaIdSkips ?? 0) < PROMOTION_SKIPS_MAX || schemaMirrorOf(image) !== undefined) return []
+  const text = `ids have reached the limit of ${PROMOTION_SKIPS_MAX} skips, so new ones may repeat the source's`
+  return [schemaProblem(`${text}; run \`weir schema import\` before registering schemas here`)]
 }
 
 function endOf({ partitions }: MeasuredTopic): number {
@@ -236,7 +247,7 @@ function splitTransactions({ topics }: Measurement): MirrorProblem[] {
 function lossesOf(topic: MeasuredTopic): MirrorProblem[] {
   const { copy, name, partitions } = topic
   if (copy === undefined) return [problem('pending', 'it has not been copied at all', { topic: name })]
-  const losses = checkLag(topic)
+  const losses = [...checkLag(topic), ...tombstoneWarnings(copy)]
   if (lagOf(topic) < 0) {
     const reports = partitions.flatMap((one) => (one === undefined || one.sourceEndOffset < 0 ? [] : [one]))
     const lag = reports.reduce((sum, one) => sum + Math.max(one.sourceEndOffset - one.logEndOffset, 0), 0)

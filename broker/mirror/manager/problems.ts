@@ -2,6 +2,8 @@
 
 import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
 import { printable } from '../../../src/base/printable.ts'
+import type { TopicImage } from '../../../src/metadata/image.ts'
+import { isUnchecked } from '../../../src/metadata/mirror.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 
 const MESSAGE_CHARS_MAX = 1_500
@@ -41,6 +43,12 @@ export function problem(code: string, text: string, details: Details = {}): Mirr
 export function problemOf(code: string, error: Fault, topic = ''): MirrorProblem {
   const text = error.hint === undefined || error.hint === 'retry' ? error.message : `${error.message}; ${error.hint}`
   return problem(DENIED.has(error.code) ? 'denied' : code, text, { topic, needsAction: PERMANENT.has(error.code) })
+}
+
+/** Describes what a forced promotion leaves unchecked. The marks outlast the promotion. */
+export function tombstoneWarnings({ mirror, name }: TopicImage): MirrorProblem[] {
+  const text = 'it has not passed the check for missed tombstones, so it may have keys that the source has deleted'
+  return mirror?.purgeMarks?.some(isUnchecked) ? [problem('purged', text, { topic: name })] : []
 }
 
 export function distinct(problems: readonly MirrorProblem[]): MirrorProblem[] {

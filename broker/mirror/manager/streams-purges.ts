@@ -25,14 +25,16 @@ export async function findPurges(source: KafkaSource, selected: readonly Selecte
   const { fault, groups } = await listSourceGroups(source, { include: [], exclude: [] })
   if (fault !== undefined) return []
   const commits = new Map<string, readonly SourceOffset[]>()
+  const unreadable: string[] = []
   for (const one of groups) {
     if (one.isQueue || !stopped.some(({ name }) => name.startsWith(`${one.group}-`))) continue
     const read = await resultOf(readSourceOffsets(source, [one], { requireStable: false }))
     if (read.ok && read.value[0]?.ok) commits.set(one.group, read.value[0].value)
+    else unreadable.push(one.group)
   }
   return stopped.flatMap(({ copy, name }) => {
     const starts = allStarts.get(name)
-    if (starts?.ok !== true) return []
+    if (starts?.ok !== true || unreadable.some((group) => name.startsWith(`${group}-`))) return []
     const readers = [...commits]
       .filter(([group]) => name.startsWith(`${group}-`))
       .map(([, offsets]) => offsets.filter(({ errorCode, topic }) => topic === name && errorCode === 0))

@@ -47,7 +47,14 @@ export async function comparePage(
     return differs(offset, `the source ends at offset ${sourceEnd}, but the copy ends at ${endOffset}`)
   const nextOffset = Math.min(endOffset, copied.nextOffset, original.nextOffset)
   const range = { offset, endOffset: nextOffset, isCompacted, onUnmatched }
-  return { ...(await compareBatches(timers, original.batches, copied.batches, range)), nextOffset, endOffset }
+  const compared = await compareBatches(timers, original.batches, copied.batches, range)
+  const holeOffset = isCompacted ? Infinity : contiguousEnd(original.batches, offset)
+  return { ...compared, nextOffset, endOffset, ...(holeOffset < nextOffset && { holeOffset }) }
+}
+
+/** A damaged base offset can hide a batch from every fetch, so that both sides appear to have the same hole. */
+function contiguousEnd(batches: readonly Uint8Array[], offset: number): number {
+  return batches.reduce((end, one) => (batch.baseOffset(one) > end ? end : batch.lastOffset(one) + 1), offset)
 }
 
 /**

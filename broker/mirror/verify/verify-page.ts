@@ -21,6 +21,8 @@ export interface VerifiedPage {
   readonly bytes: number
   /** The number of records and markers in this page that only one side of a compacted topic has. */
   readonly compacted: number
+  /** The first offset in this page for which the source returns no batch, although its topic is not compacted. */
+  readonly holeOffset?: number
   /** The first difference. The reason contains no keys or values. */
   readonly difference: { readonly offset: number; readonly reason: string } | undefined
 }

@@ -5,11 +5,8 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { checkMirrorRegistry } from '../../../src/metadata/mirror-checks.ts'
 import type { MirrorRegistry } from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
-import { schemaMirrorOf, skipSchemaIds } from '../../../src/metadata/schema-registry.ts'
+import { PROMOTION_SKIPS_MAX, schemaMirrorOf, skipSchemaIds } from '../../../src/metadata/schema-registry.ts'
 import type { MirrorContext } from './mirror-request.ts'
-
-/** About 200 skips can exhaust the ids, so promotions leave the rest to restores and followed registries. */
-const PROMOTION_SKIPS_MAX = 100
 
 export function checkCanFollow(image: MetadataImage, name: string, registry: MirrorRegistry): Fault | undefined {
   const follower = schemaMirrorOf(image)?.name ?? name

@@ -147,6 +147,11 @@ export function verificationText(result: MirrorVerification): string {
   const { compacted, differences, identical, lagOffsets, missingTopics, partitions, records, schemas } = result
   const lines = [
     ...differences.map((one) => `${one.topic}:${one.partition} differs at offset ${one.offset}: ${one.reason}`),
+    ...(result.holes ?? []).map(
+      ({ offset, partition, topic }) =>
+        `warning: the source skips offset ${offset} of ${topic}:${partition}; unless the topic was once compacted, ` +
+        "the source's log is damaged and the copy may lack records"
+    ),
     ...missingTopics.map((topic) => `${topic} has no copy`),
     ...(schemas
       ? [...schemas.problems.map(({ message }) => message), count(schemas.versions, 'equal schema version')]

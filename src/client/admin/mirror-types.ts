@@ -271,6 +271,11 @@ export interface MirrorVerification {
   readonly lagOffsets: number
   /** The first difference in each partition that has one. */
   readonly differences: readonly (TopicPartition & { readonly offset: number; readonly reason: string })[]
+  /**
+   * The first offset in each partition that the source skips although the topic is not compacted. Unless it once was,
+   * the source's log is damaged. Absent if there is none.
+   */
+  readonly holes?: readonly (TopicPartition & { readonly offset: number })[]
   /** The selected topics that have no copy. */
   readonly missingTopics: readonly string[]
   /** The number of equal schema versions and the problems of the others, if the mirror follows a registry. */

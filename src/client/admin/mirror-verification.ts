@@ -20,6 +20,7 @@ export async function verifyMirror(
     )
   const totals = { partitions: partitions.length, records: 0, bytes: 0, compacted: 0 }
   const found = new Map<TopicPartition, NonNullable<VerifyMirrorResponse['difference']>>()
+  const holes = new Map<TopicPartition, number>()
   const remaining = partitions.values()
   let hasFailed = false
   const verifyRemaining = async () => {
@@ -31,6 +32,7 @@ export async function verifyMirror(
         const position = { offset: page?.nextOffset ?? 0, endOffset: page?.endOffset }
         page = await verifyPage({ name: status.name, ...partition, ...position })
         for (const field of ['records', 'bytes', 'compacted'] as const) totals[field] += page[field]
+        if (typeof page.holeOffset === 'number' && !holes.has(partition)) holes.set(partition, page.holeOffset)
         checkKeys ||= page.compacted > 0
         options.onProgress?.(totals.records)
       } while (!page.difference && page.nextOffset < page.endOffset)
@@ -54,6 +56,9 @@ export async function verifyMirror(
     ...totals,
     lagOffsets: lags.includes(-1) ? -1 : lags.reduce((sum, lag) => sum + lag, 0),
     differences: partitions.filter((one) => found.has(one)).map((one) => ({ ...one, ...found.get(one)! })),
+    ...(holes.size > 0 && {
+      holes: partitions.filter((one) => holes.has(one)).map((one) => ({ ...one, offset: holes.get(one)! }))
+    }),
     missingTopics,
     ...(status.schemaRegistryUrl !== undefined && { schemas: { versions: status.schemaVersions ?? 0, problems } })
   }

@@ -1,7 +1,8 @@
-// Tests concurrent updates of a mirror, the purges of Kafka Streams, and schema ids after a failover.
+// Tests concurrent updates of a mirror, the purges of Kafka Streams, and schema ids and deleted keys after a failover.
 
 import { expect } from 'chai'
 
+import { COMPACTED_TOPIC } from './checkers/keyed-history.ts'
 import { mirrorScenario } from './mirror-scenario.ts'
 
 const REGISTRY = { brokerConfig: { 'schema.registry.listen': '127.0.0.1:8081' } }
@@ -30,8 +31,49 @@ describe('simulated mirrors: upkeep', () => {
       expect(await register(source, 'int')).to.equal(1)
       const early = await register(target, 'long')
       expect(early).to.be.above(1_000_000)
+      const id = early + 5
+      await target.weir.schemas.setMode('IMPORT', { subject: 'imported' })
+      await target.weir.schemas.register('imported', { type: 'AVRO', schema: '"bytes"' }, { id })
+      const afterImport = await register(target, 'float')
+      expect(afterImport).to.be.above(id + 1_000_000)
+      expect(await register(target, 'double')).to.equal(afterImport + 1)
       await target.weir.admin.promoteMirror('m', { force: true })
-      expect(await register(target, 'string')).to.be.above(early + 1_000_000)
+      expect(await register(target, 'string')).to.be.above(afterImport + 1_000_000)
+    }))
+
+  it('warns of deleted keys during and after a forced promotion', () =>
+    mirrorScenario({}, async ({ from, source, target, until, world }) => {
+      const { admin } = target.weir
+      const topic = COMPACTED_TOPIC
+      const configs = {
+        'cleanup.policy': 'compact',
+        'delete.retention.ms': '100',
+        'segment.ms': '1000',
+        'min.cleanable.dirty.ratio': '0'
+      }
+      await source.weir.admin.createTopic({ name: topic, partitions: 1, configs })
+      const producer = source.weir.producer()
+      for (const key of 'ab') await producer.send({ topic, key, value: 'v' })
+      await admin.createMirror({ name: 'm', source: { bootstrap: from } })
+      await admin.waitForMirror('m', { timeoutMs: 60_000 })
+      await admin.pauseMirror('m')
+      await producer.send({ topic, key: 'a', value: null })
+      await until(async () => {
+        await world.sleep(5_000)
+        await producer.send({ topic, key: 'c', value: 'v' })
+        return (await source.weir.search({ topic })).records.every(({ offset }) => offset !== 2)
+      }, 120_000)
+      await producer.close()
+      await admin.resumeMirror('m')
+      const { cluster } = target
+      await until(
+        () =>
+          cluster.leaderOf(topic, 0).broker!.replicas.partition(cluster.image!.topicIdByName.get(topic)!, 0)!.log
+            .highWatermark > 2
+      )
+      for (const { warnings } of [await admin.promoteMirror('m', { force: true }), await admin.describeMirror('m')]) {
+        expect(warnings.map(({ message }) => message).join()).to.include('keys that the source has deleted')
+      }
     }))
 
   for (const [topic, committed, continues] of [

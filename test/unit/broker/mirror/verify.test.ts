@@ -98,6 +98,18 @@ describe('the verification of a mirrored partition', () => {
     }
   })
 
+  it('names a hole that both sides have, unless the topic is compacted', async () => {
+    const holeOf = async (batches: readonly Uint8Array[], offset: number, isCompacted = false) => {
+      const partition = { source: reader(batches), copy: reader(batches), isCompacted, localEpoch: Infinity }
+      return (await comparePage(new FakeTime(), partition, { offset, endOffset: -1 })).holeOffset
+    }
+    for (const offset of [0, 1, 3]) {
+      expect(await holeOf(log.toSpliced(1, 1), offset)).to.equal(3)
+      expect(await holeOf(log.toSpliced(1, 1), offset, true)).to.equal(undefined)
+      expect(await holeOf(log, offset)).to.equal(undefined)
+    }
+  })
+
   it('counts the records that only one side has compacted', async () => {
     const zipped = batch(0, { codec: codecByName('gzip') }, { value: null })
     const cleaned = filterBatch(zipped, 0, { keeps: ({ offset }) => offset > 0, horizonMs: 99 })!

@@ -1,7 +1,7 @@
 // Tests that the secrets in a controller's files reach neither other users of the host nor `weir log dump`.
 
 import { expect } from 'chai'
-import { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
+import { appendFileSync, chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { openMemberStore } from '../../../../controller/quorum/quorum-members.ts'
@@ -28,25 +28,26 @@ describe("the secrets in a controller's files", () => {
   })
   afterEach(() => temp.remove())
 
-  function open() {
+  function open(openKeyValueStore = levelStore) {
     const config = { 'node.id': 1, 'cluster.id': 'c', 'data.dir': temp.path, controllers: [{ id: 1 }] }
-    const ports = { disk: nodeDisk(), openKeyValueStore: levelStore, timers: new FakeTime(), random: seededRandom(1) }
+    const ports = { disk: nodeDisk(), openKeyValueStore, timers: new FakeTime(), random: seededRandom(1) }
     return openMemberStore(config as unknown as ControllerConfig, ports as unknown as Ports)
   }
 
+  const cleaned = EACH_KIND.map(withoutMirrorSecrets)
+  const snapshot = (index: number, records: readonly MetadataRecord[]) => ({
+    index,
+    term: 1,
+    data: encodeSnapshot(replayed(records))
+  })
+  const entries = [EACH_KIND, cleaned, cleaned].map((records, at) => ({
+    index: at + 1,
+    term: 1,
+    data: joinRecords(encodeRecords(records))
+  }))
+
   for (const place of ['the log', 'an older snapshot', 'deleted entries']) {
     it(`are erased from ${place} after a restart`, async () => {
-      const cleaned = EACH_KIND.map(withoutMirrorSecrets)
-      const snapshot = (index: number, records: readonly MetadataRecord[]) => ({
-        index,
-        term: 1,
-        data: encodeSnapshot(replayed(records))
-      })
-      const entries = [EACH_KIND, cleaned, cleaned].map((records, at) => ({
-        index: at + 1,
-        term: 1,
-        data: joinRecords(encodeRecords(records))
-      }))
       const before = await open()
       await before.save({ hardState: { term: 1, vote: 0, commit: 2 }, entries, snapshot: undefined })
       if (place === 'an older snapshot') await before.compactTo(snapshot(1, EACH_KIND), 2)
@@ -62,6 +63,39 @@ describe("the secrets in a controller's files", () => {
       expect(after.loaded.entries.map(({ index }) => index)).to.deep.equal([3])
     })
   }
+
+  for (const failingWrite of [1, 2, 3, 4]) {
+    it(`are erased without loss if write ${failingWrite} of the first attempt fails`, async () => {
+      let writesLeft = Infinity
+      const before = await open(async (path) => {
+        const kv = await levelStore(path)
+        const write = kv.write.bind(kv)
+        kv.write = (...args) => (--writesLeft === 0 ? Promise.reject(new Error('crash')) : write(...args))
+        return kv
+      })
+      await before.save({ hardState: { term: 1, vote: 0, commit: 2 }, entries, snapshot: undefined })
+      await before.compactTo(snapshot(2, cleaned), 1)
+      writesLeft = failingWrite
+      expect(await before.eraseUpTo(2).catch(String)).to.include('crash')
+      await before.close()
+      const store = await open()
+      if (store.hasUnusedSecrets(2, () => [])) await store.eraseUpTo(2)
+      await store.close()
+      expect([store.loaded.snapshot?.index, store.loaded.entries.at(-1)?.index]).to.deep.equal([2, 3])
+      expect(filesWith(temp.path, 'hunter2')).to.deep.equal([])
+    })
+  }
+
+  it('are erased from a damaged older snapshot', async () => {
+    const before = await open()
+    await before.save({ hardState: { term: 1, vote: 0, commit: 2 }, entries, snapshot: undefined })
+    await before.compactTo(snapshot(1, EACH_KIND), 2)
+    await before.compactTo(snapshot(2, cleaned), 3)
+    await before.close()
+    appendFileSync(join(temp.path, 'snapshots', '1-1.snapshot'), 'damage')
+    await (await open()).close()
+    expect(filesWith(temp.path, 'hunter2')).to.deep.equal([])
+  })
 
   for (const kind of ['entry', 'snapshot'] as const) {
     it(`are hidden from other users from the first ${kind} that has one`, async () => {

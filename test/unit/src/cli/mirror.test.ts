@@ -167,12 +167,14 @@ describe('weir mirror', () => {
         records: 5,
         bytes: 1,
         compacted: 0,
+        ...(partition === 1 && { holeOffset: offset }),
         difference: partition === 2 && offset === 5 ? { offset: 9, reason: 'other value' } : null
       })
     })
     const { code, out } = await weir('verify old --topic orders')
     expect(code).to.equal(4)
     expect(out).to.contain('orders:2 differs at offset 9').and.to.contain('not identical: 40 equal records')
+    expect(out.match(/skips offset [^;]*/g)).to.deep.equal(['skips offset 0 of orders:1'])
     expect((await weir('verify old --topic clash')).code).to.equal(4)
     expect((await weir('verify old --topic orders,other')).code).to.equal(1)
   })

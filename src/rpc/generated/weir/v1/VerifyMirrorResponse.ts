@@ -10,6 +10,8 @@ export interface VerifyMirrorResponse {
   'bytes'?: (number | string | Long);
   'compacted'?: (number | string | Long);
   'difference'?: (_weir_v1_MirrorDifference | null);
+  'holeOffset'?: (number | string | Long);
+  '_holeOffset'?: "holeOffset";
 }
 
 export interface VerifyMirrorResponse__Output {
@@ -19,4 +21,6 @@ export interface VerifyMirrorResponse__Output {
   'bytes': (number);
   'compacted': (number);
   'difference': (_weir_v1_MirrorDifference__Output | null);
+  'holeOffset'?: (number);
+  '_holeOffset'?: "holeOffset";
 }
