@@ -18,6 +18,8 @@ export interface NamedValue {
   readonly value: SchemaValue
   /** The full name of the value's Protobuf message. Absent if the payload fits several equally well. */
   readonly messageName?: string
+  /** Why the payload may have another type. */
+  readonly warning?: string
   /** The payload has fields that the message does not declare. */
   readonly hasUnknownFields?: boolean
 }
@@ -51,7 +53,7 @@ export interface ParsedSchema {
    */
   decode(payload: Uint8Array, reader?: this, messageName?: string): SchemaValue
   /** Protobuf: like `decode`, and also tells which of the schema's messages the payload holds. */
-  decodeNamed?(payload: Uint8Array): NamedValue
+  decodeNamed?(payload: Uint8Array, messageName?: string): NamedValue
   /** Encodes a decoded value or its JSON form, or throws an `InvalidValueError` that names the field. */
   encode(value: unknown, options?: EncodeOptions): Uint8Array
 }

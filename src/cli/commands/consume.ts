@@ -14,7 +14,7 @@ import { DEFAULT_PRINT, RecordPrinter, type PrintOptions } from '../records/reco
 import { SearchReport } from '../records/search-report.ts'
 import { option, type CommandRun, type CommandLine, type ExitCode } from '../command-run.ts'
 import { DecodingPrinter } from '../schema/decoding-printer.ts'
-import { addRegistryOptions, openDecoder, type DecodeOptions } from '../schema/registry-options.ts'
+import { addDecodeOptions, openDecoder, type DecodeOptions } from '../schema/registry-options.ts'
 
 const POLL_MS = 200
 const ISOLATIONS = ['read_committed', 'read_uncommitted'] as const
@@ -82,7 +82,7 @@ export function addConsume(program: Command, cli: CommandLine): void {
     .option('--null-marker <text>', 'text to print for a null key or value', 'null')
     .option('-D, --record-separator <text>', 'text to print after each record', '\\n')
     .option('--decode', 'print and search keys and values that have an Avro, Protobuf or JSON schema as JSON')
-  addRegistryOptions(command).action(cli.action(consume))
+  addDecodeOptions(command).action(cli.action(consume))
 }
 
 async function consume(run: CommandRun, topics: readonly string[], options: ConsumeOptions): Promise<ExitCode | void> {

@@ -11,7 +11,7 @@ import { option, type CommandLine, type CommandRun, type ExitCode } from '../com
 import { jobDocument, jobListText, jobText, type ShownJob } from '../output/job-text.ts'
 import { integer, oneOf, quoted, UsageError } from '../parse.ts'
 import { DecodeReport } from '../schema/decode-report.ts'
-import { addRegistryOptions, openDecoder, type DecodeOptions } from '../schema/registry-options.ts'
+import { addDecodeOptions, openDecoder, type DecodeOptions } from '../schema/registry-options.ts'
 import { withError } from './group.ts'
 
 const LIMIT = 20
@@ -50,7 +50,7 @@ export function addJobs(queue: Command, cli: CommandLine): void {
     .option('--cancel <job>', 'remove a job from the queue, and abort it if it is running', option(parseJob))
     .option('-y, --yes', 'skip the confirmation prompt')
     .option('--decode', 'show keys and values that have an Avro, Protobuf or JSON schema as JSON')
-  addRegistryOptions(command).action(cli.action(runJobs))
+  addDecodeOptions(command).action(cli.action(runJobs))
 }
 
 function parseJob(text: string, previous?: JobPosition): JobPosition {

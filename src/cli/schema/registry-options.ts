@@ -25,6 +25,8 @@ export interface RegistryOptions {
 
 export interface DecodeOptions extends RegistryOptions {
   readonly decode?: boolean
+  readonly schemaMessage?: string
+  readonly keySchemaMessage?: string
 }
 
 interface ExternalAccess {
@@ -82,14 +84,22 @@ export async function openExternalRegistry(run: CommandRun, access: ExternalAcce
   })
 }
 
+export function addDecodeOptions(command: Command): Command {
+  return addRegistryOptions(command)
+    .option('--schema-message <name>', 'the Protobuf message of all values, for those that fit several')
+    .option('--key-schema-message <name>', 'the Protobuf message of all keys, for those that fit several')
+}
+
 /** Resolves with undefined unless --decode is set. */
 export async function openDecoder(run: CommandRun, options: DecodeOptions): Promise<RecordDecoder | undefined> {
+  const { keySchemaMessage: key, schemaMessage: value } = options
   if (options.decode !== true) {
+    if ((key ?? value) !== undefined) throw new UsageError('--schema-message and --key-schema-message require --decode')
     rejectRegistryOptions(options, '--decode')
     return undefined
   }
   const { createDecoder } = await import('../../client/schema/record-decoder.ts')
-  return createDecoder(await openRegistry(run, options))
+  return createDecoder(await openRegistry(run, options), { messageName: { key, value } })
 }
 
 function readVariable(name: string): string | undefined {

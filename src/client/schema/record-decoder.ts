@@ -21,19 +21,24 @@ const PLAIN = { status: 'plain' } as const
 export interface DecoderOptions {
   /** If true, each schema of an external registry is first parsed in a child process with limits. Default: true. */
   readonly isolate?: boolean | undefined
+  /** Protobuf: the message type that all keys or all values have, for payloads that fit several. */
+  readonly messageName?: { readonly key?: string | undefined; readonly value?: string | undefined } | undefined
   /** Overrides the clock and the timers. */
   readonly ports?: Pick<ClientPorts, 'clock' | 'timers'> | undefined
 }
 
 /** Creates a decoder for records of unknown origin. It remembers a failed lookup for up to 30 seconds. */
-export function createDecoder(registry: SchemaRegistry, { isolate = true, ports }: DecoderOptions = {}): RecordDecoder {
+export function createDecoder(
+  registry: SchemaRegistry,
+  { isolate = true, messageName, ports }: DecoderOptions = {}
+): RecordDecoder {
   const loader = new SchemaLoader(registry, { isolate, ports, timeoutMs: LOOKUP_TIMEOUT_MS })
   const clock = ports?.clock ?? systemClock()
   const failedLookups = new FailedLookups(clock)
   const integerCheck = new IntegerCheck(loader, clock)
 
   function decodeChecked(record: RecordToDecode, part: RecordPart, frame: Frame, schema: LoadedSchema) {
-    const result = decodeFrame(frame, schema)
+    const result = decodeFrame(frame, schema, messageName?.[part])
     return result.status === 'decoded' && mayBeInteger(record[part], frame)
       ? integerCheck.apply(result, schema, record.topic, part)
       : result
@@ -71,10 +76,10 @@ function lookupFailure(frame: Frame, failure: Failure): DecodeResult {
   return { status: 'failed', schemaId: idOf(frame), ...failure }
 }
 
-function decodeFrame(frame: Frame, { parsed, type }: LoadedSchema): DecodeResult {
+function decodeFrame(frame: Frame, { parsed, type }: LoadedSchema, messageName: string | undefined): DecodeResult {
   const schemaId = idOf(frame)
   try {
-    const named = parsed.decodeNamed?.(frame.payload)
+    const named = parsed.decodeNamed?.(frame.payload, messageName)
     const value = named ? named.value : parsed.decode(frame.payload)
     const json =
       type === 'JSON' ? compactJson(bufferOf(frame.payload).toString()) : printBoundedJson(value, frame.payload.length)

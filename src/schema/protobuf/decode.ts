@@ -1,19 +1,17 @@
 // Decodes a message with the library, and converts the result to the values that all formats share.
 
-import { type DescMessage, fromBinary, type Registry, ScalarType } from '@bufbuild/protobuf'
+import { type DescMessage, type Registry, ScalarType } from '@bufbuild/protobuf'
 
 import { shortestFloat } from '../binary-numbers.ts'
 import { InvalidValueError } from '../errors.ts'
 import { type SchemaObject, type SchemaValue, setField } from '../value.ts'
+import { defer, isDeferred, readDeferred, readMessage } from './codec.ts'
 import { isImplicit, isRequired, keyOf, valuesOf } from './fields.ts'
-import { getSlot, type Layout, layoutOf, type Slot, type WireMessage } from './layout.ts'
+import { getSlot, type Layout, layoutOf, type Slot, slotsIn, type WireMessage } from './layout.ts'
 import { scalarOf, type ScalarValue } from './scalars.ts'
 import { Traversal } from './traversal.ts'
 import { conversionOf } from './well-known.ts'
 import { WireCheck } from './wire-check.ts'
-
-/** `WireCheck` has already found the unknown fields and limited the nesting. */
-const READ_OPTIONS = { readUnknownFields: false, recursionLimit: Infinity }
 
 export interface DecodedMessage {
   readonly value: SchemaValue
@@ -45,19 +43,21 @@ export class Decoder {
     const check = new WireCheck(bytes, this.#traversal)
     check.checkMessage(layout, bytes.length)
     this.#hasUnknownFields ||= check.hasUnknownFields
-    return fromBinary(layout.wire, bytes, READ_OPTIONS)
+    const message = readMessage(layout, bytes, check.weight)
+    if (isDeferred(message)) this.#traversal.count(check.skips)
+    return message
   }
 
-  #message(layout: Layout, message: WireMessage): SchemaValue {
+  #message(layout: Layout, read: WireMessage): SchemaValue {
+    const message = isDeferred(read) ? readDeferred(layout, read) : read
     const object: SchemaObject = {}
-    for (const slot of layout.slots.values()) {
+    for (const slot of message === read ? layout.slots.values() : slotsIn(layout, message, layout.alwaysPresent)) {
       const { field } = slot
       const item = getSlot(message, slot)
       if (slot.isRepeated ? (item as unknown[]).length === 0 : item === undefined) {
         if (isRequired(field)) throw new InvalidValueError(`the required field ${field.name} is missing`)
         if (!isImplicit(field) || field.kind === 'extension') continue
-        // Empty lists were counted before the library allocated them.
-        if (!slot.isRepeated) this.#traversal.count()
+        this.#traversal.count()
       }
       this.#traversal.enter(field.name)
       setField(object, this.#traversal.countName(keyOf(field)), this.#field(slot, item))
@@ -76,6 +76,8 @@ export class Decoder {
 
   /** Converts in place, so that a large record is not in memory twice. */
   #list(slot: Slot, items: unknown[]): SchemaValue {
+    // An empty list may be shared.
+    if (items.length === 0) return []
     for (let index = 0; index < items.length; index++) {
       this.#traversal.enter(index)
       items[index] = this.#single(slot, items[index])
@@ -84,11 +86,12 @@ export class Decoder {
     return items as SchemaValue[]
   }
 
-  #map({ slots }: Layout, entries: readonly WireMessage[]): SchemaValue {
+  #map(layout: Layout, entries: readonly WireMessage[]): SchemaValue {
     const map: SchemaObject = {}
-    const keySlot = slots.get(1)!
-    const valueSlot = slots.get(2)!
-    for (const [index, entry] of entries.entries()) {
+    const keySlot = layout.slots.get(1)!
+    const valueSlot = layout.slots.get(2)!
+    for (const [index, read] of entries.entries()) {
+      const entry = isDeferred(read) ? readDeferred(layout, read) : read
       this.#traversal.enter(index)
       const key = this.#single(keySlot, getSlot(entry, keySlot)) as ScalarValue
       setField(map, String(key), this.#single(valueSlot, getSlot(entry, valueSlot)))
@@ -99,7 +102,7 @@ export class Decoder {
 
   /** An absent item is zero or empty. */
   #single({ child, field }: Slot, item: unknown): SchemaValue {
-    if (child) return this.#message(child, (item as WireMessage | undefined) ?? this.#read(child, new Uint8Array()))
+    if (child) return this.#message(child, (item as WireMessage | undefined) ?? defer(new Uint8Array()))
     // The caller may reuse the payload's buffer.
     if (typeof item === 'object') return new Uint8Array(item as Uint8Array)
     const value = (item ?? scalarOf(field).zero) as ScalarValue

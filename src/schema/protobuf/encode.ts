@@ -2,23 +2,16 @@
 
 import { types } from 'node:util'
 
-import {
-  create,
-  type DescEnum,
-  type DescMessage,
-  type DescOneof,
-  type Registry,
-  ScalarType,
-  toBinary
-} from '@bufbuild/protobuf'
+import { type DescEnum, type DescMessage, type DescOneof, type Registry, ScalarType } from '@bufbuild/protobuf'
 
 import { describeValue, toDecimal } from '../convert.ts'
 import { InvalidValueError, quote } from '../errors.ts'
 import { readInputJson } from '../json-text.ts'
 import { isObject } from '../value.ts'
 import { readAny } from './any.ts'
+import { sparseMessage, writeMessage } from './codec.ts'
 import { type Field, fieldsOf, isImplicit, isRequired, valuesOf } from './fields.ts'
-import { type Layout, layoutOf, setSlot, type Slot, weightOf, type WireMessage } from './layout.ts'
+import { type Layout, layoutOf, setSlot, type Slot, type WireMessage } from './layout.ts'
 import { type Scalar, scalarOf, SCALARS, type ScalarValue } from './scalars.ts'
 import { Traversal } from './traversal.ts'
 import { conversionOf, declaredScale } from './well-known.ts'
@@ -27,6 +20,7 @@ export class Encoder {
   readonly #registry: Registry
   readonly #isCsv: boolean
   readonly #traversal = new Traversal()
+  #weight = 0
 
   /** `registry` supplies extensions, and the types that an `Any` may hold. */
   constructor(registry: Registry, isCsv: boolean) {
@@ -40,7 +34,8 @@ export class Encoder {
 
   #toBinary(type: DescMessage, value: unknown, isCsvRow: boolean): Uint8Array {
     const layout = layoutOf(type, this.#registry)
-    return toBinary(layout.wire, this.#message(layout, value, undefined, isCsvRow))
+    const message = this.#message(layout, value, undefined, isCsvRow)
+    return writeMessage(layout, message, this.#weight)
   }
 
   #message(layout: Layout, value: unknown, holder: Field | undefined, isCsvRow = false): WireMessage {
@@ -80,8 +75,8 @@ export class Encoder {
   }
 
   #create(layout: Layout): WireMessage {
-    this.#traversal.countDeclared(weightOf(layout))
-    return create(layout.wire)
+    this.#weight += layout.weight
+    return sparseMessage(layout)
   }
 
   #packAny(type: DescMessage, json: unknown): object | undefined {

@@ -17,9 +17,8 @@ import { WireType } from '@bufbuild/protobuf/wire'
 import { Edition, FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt'
 
 import { getOrCreate, groupByKey } from '../../base/maps.ts'
-import { type Field, isGroup } from './fields.ts'
+import { type Field, isGroup, isImplicit, isRequired } from './fields.ts'
 import { scalarOf } from './scalars.ts'
-import { LimitError } from './traversal.ts'
 
 /** The library allocates each list and oneof of a message, which costs as much as visiting this many fields. */
 const CONTAINER_WEIGHT = 32
@@ -33,12 +32,15 @@ export interface Layout {
   readonly wire: DescMessage
   /** The fields and extensions, in ascending order of their numbers. */
   readonly slots: Map<number, Slot>
-  /** The lists and maps that a decoded value has even if they are empty. */
-  readonly collections: Slot[]
+  /** The fields that every decoded value has, set or not. */
+  readonly alwaysPresent: Slot[]
+  /** The library's work for one empty message, in declared fields. Infinite if it cannot use `wire`. */
+  weight: number
 }
 
 export interface Slot {
   readonly field: Field
+  readonly wire: DescField
   /** The properties of a `WireMessage` for the field and its oneof. */
   readonly property: string
   readonly oneof: string | undefined
@@ -64,9 +66,15 @@ export function layoutOf(root: DescMessage, registry: Registry | undefined): Lay
   return result
 }
 
-/** The work that one message causes even if it is empty, in declared fields. */
-export function weightOf({ wire }: Layout): number {
-  return wire.fields.length + (CONTAINER_WEIGHT - 1) * wire.members.length
+/** Returns the slots that a sparse message sets, and `others`, in ascending order of their numbers. */
+export function slotsIn({ slots }: Layout, message: WireMessage, others: readonly Slot[] = []): Slot[] {
+  const slotOf = (property: string): Slot => slots.get(Number(property.slice(1)))!
+  const found = new Set(others)
+  for (const property of Object.keys(message)) {
+    const slot = slotOf(property)
+    found.add(slot.oneof === undefined ? slot : slotOf((message[property] as { case: string }).case))
+  }
+  return [...found].sort((a, b) => a.field.number - b.field.number)
 }
 
 /** A list of numbers may also be packed. */
@@ -86,10 +94,17 @@ export function setSlot(message: WireMessage, { oneof, property }: Slot, value: 
 
 function emptyLayout(type: DescMessage): Layout {
   const file = { ...type.file, edition: Edition.EDITION_PROTO3 } as const
-  return { type, wire: { ...type, file, typeName: 'Wire', fields: [], members: [] }, slots: new Map(), collections: [] }
+  return {
+    type,
+    wire: { ...type, file, typeName: 'Wire', fields: [], members: [] },
+    slots: new Map(),
+    alwaysPresent: [],
+    weight: 0
+  }
 }
 
-function addFields({ collections, slots, wire }: Layout, fields: Field[], find: (type: DescMessage) => Layout): void {
+function addFields(layout: Layout, fields: Field[], find: (type: DescMessage) => Layout): void {
+  const { alwaysPresent, slots, wire } = layout
   const oneofs = new Map<unknown, NonNullable<DescField['oneof']>>()
   const byNumber = new Map(fields.map((field) => [field.number, field]))
   for (const [number, field] of [...byNumber].sort(([a], [b]) => a - b)) {
@@ -116,11 +131,12 @@ function addFields({ collections, slots, wire }: Layout, fields: Field[], find: 
     // `create` initializes only the members, so the other fields stay absent.
     if (isRepeated) wire.members.push(wireField)
     const wireType = isGroup(field) ? WireType.StartGroup : child ? WireType.LengthDelimited : scalarOf(field).wireType
-    const slot = { field, property, oneof: oneof?.localName, isRepeated, wireType, child }
+    const slot = { field, wire: wireField, property, oneof: oneof?.localName, isRepeated, wireType, child }
     slots.set(number, slot)
-    if (isRepeated && field.kind === 'field') collections.push(slot)
+    if (field.kind === 'field' && (isImplicit(field) || isRequired(field))) alwaysPresent.push(slot)
   }
   for (const oneof of oneofs.values()) wire.members.push(oneof)
+  layout.weight = wire.fields.length + (CONTAINER_WEIGHT - 1) * wire.members.length
 }
 
 function entryLayout(map: DescField & { fieldKind: 'map' }, find: (type: DescMessage) => Layout): Layout {
@@ -143,13 +159,13 @@ function extensionsOf(type: DescMessage, registry: Registry | undefined): DescEx
 
 /**
  * On first use, the library recurses through all reachable types. After a stack overflow it would keep codecs that lack
- * fields. Starting with the innermost types keeps the recursion shallow.
+ * fields. Starting with the innermost types keeps the recursion shallow, except in a long cycle.
  */
 function prepareCodecs(outermostFirst: readonly Layout[]): void {
   try {
     for (const { wire } of outermostFirst.toReversed()) toBinary(wire, fromBinary(wire, new Uint8Array()))
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
-    throw new LimitError(`too many of ${outermostFirst.length} message types contain each other`, { cause: error })
+    for (const layout of outermostFirst) layout.weight = Infinity
   }
 }

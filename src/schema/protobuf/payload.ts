@@ -21,12 +21,17 @@ import { LimitError } from './traversal.ts'
 /** A smaller first byte would be the tag of field 0, so it can only be the number of indexes. */
 const MIN_TAG = 8
 const MAX_READINGS = 100
-const NAME_THE_TYPE = 'read it with a deserializer that sets messageName'
+const NAME_THE_TYPE = 'name its type with --schema-message or --key-schema-message, or with messageName in the SDK'
 
 /** One way to read a payload. */
 interface Reading {
   readonly type: DescMessage
   readonly start: number
+}
+
+interface Choice {
+  readonly reading: Reading
+  readonly named: NamedValue
 }
 
 const prefixes = new WeakMap<DescMessage, Uint8Array>()
@@ -52,7 +57,7 @@ export function encodePayload(
   return payload
 }
 
-/** Nearly all payloads have one reading. Of several, those that explain every field must agree. */
+/** Nearly all payloads have one reading. */
 export function decodePayload(
   file: DescFile,
   schema: CompiledSchema,
@@ -60,19 +65,58 @@ export function decodePayload(
   messageName: string | undefined
 ): NamedValue {
   const expected = messageName === undefined ? undefined : findByName(file, schema, messageName)
-  const readings = listReadings(file, schema, payload, expected)
+  const read = (unindexed: readonly DescMessage[]): Reading[] =>
+    listReadings(file, schema, payload, { expected, unindexed })
+  if ((payload[0] ?? MIN_TAG) < MIN_TAG) return decodeReadings(schema, payload, read([])).named
+  // @kafkajs/confluent-schema-registry writes no indexes.
+  if (expected) return decodeReadings(schema, payload, read([expected])).named
+  const types = possibleTypes(file, schema, payload)
+  const standalone = standaloneTypes(file)
+  const part = types.find((type) => !standalone.has(type))
+  // Confluent's deserializers obey indexes, and default to the first message. Such a record must not fail because it
+  // resembles a part.
+  const defined =
+    part && tryDecode(() => decodeReadings(schema, payload, read(types.filter((type) => standalone.has(type)))))
+  if (!defined || (defined.reading.start === 0 && defined.reading.type !== file.messages[0]))
+    return decodeReadings(schema, payload, read(types)).named
+  const doubt = `the payload, read as ${defined.reading.type.typeName}, may be ${part.typeName} without message indexes`
+  return { ...defined.named, warning: `${doubt}; ${NAME_THE_TYPE}` }
+}
+
+function tryDecode(decode: () => Choice): Choice | undefined {
+  try {
+    return decode()
+  } catch (error) {
+    if (error instanceof LimitError || !(error instanceof InvalidValueError)) throw error
+    return undefined
+  }
+}
+
+const standaloneTypesByFile = new WeakMap<DescFile, Set<DescMessage>>()
+
+/** Returns the first message, and the other top-level messages that are not part of another one. */
+function standaloneTypes(file: DescFile): Set<DescMessage> {
+  return getOrCreate(standaloneTypesByFile, file, () => {
+    const fields = [...nestedTypes(file)].flatMap((type) => (type.kind === 'message' ? type.fields : []))
+    const parts = new Set(fields.filter(({ message, parent }) => message !== parent).map(({ message }) => message))
+    return new Set(file.messages.filter((type, index) => index === 0 || !parts.has(type)))
+  })
+}
+
+/** The readings that explain every field must agree. */
+function decodeReadings(schema: CompiledSchema, payload: Uint8Array, readings: readonly Reading[]): Choice {
   if (readings.length > MAX_READINGS) {
     throw new InvalidValueError(
       `the payload has ${readings.length} possible types, and the limit is ${MAX_READINGS}; ${NAME_THE_TYPE}`
     )
   }
   const decoder = new Decoder(schema.registry)
-  const results: (DecodedMessage & { type: DescMessage })[] = []
+  const results: (DecodedMessage & Reading)[] = []
   let failure: unknown
   for (const { type, start } of readings) {
     try {
       const { value, hasUnknownFields } = decoder.decode(type, payload.subarray(start))
-      if (start > 0 || !hasUnknownFields) results.push({ type, value, hasUnknownFields })
+      if (start > 0 || !hasUnknownFields) results.push({ type, start, value, hasUnknownFields })
       else
         failure ??= new InvalidValueError(
           `the payload has no message indexes, and has fields that ${type.typeName} does not declare`
@@ -86,12 +130,14 @@ export function decodePayload(
   const [result, ...others] = complete.length > 0 ? complete : results
   if (!result) throw failure
   const rival = others.find(({ value }) => !isDeepStrictEqual(value, result.value))
-  if (!rival)
-    return {
+  if (!rival) {
+    const named = {
       value: result.value,
       ...(result.hasUnknownFields && { hasUnknownFields: true }),
       ...(others.every(({ type }) => type === result.type) && { messageName: result.type.typeName })
     }
+    return { reading: result, named }
+  }
   const cause =
     readings[0]!.start > 0
       ? 'serializers disagree on whether maps count in message indexes'
@@ -105,7 +151,7 @@ function listReadings(
   file: DescFile,
   schema: CompiledSchema,
   payload: Uint8Array,
-  expected: DescMessage | undefined
+  { expected, unindexed }: { expected: DescMessage | undefined; unindexed: readonly DescMessage[] }
 ): Reading[] {
   if (payload[0] === 0 && !expected) return [{ type: firstMessage(file), start: 1 }]
   const reader = new BinaryReader(payload)
@@ -113,9 +159,6 @@ function listReadings(
   const [first = -1, ...rest] = indexes
   let types = first < 0 ? [] : file.messages.slice(first, first + 1)
   for (const index of rest) types = types.flatMap((type) => messagesAtIndex(type, index, schema.declaredEntries))
-  // @kafkajs/confluent-schema-registry writes no indexes.
-  const unindexed =
-    (payload[0] ?? MIN_TAG) < MIN_TAG ? [] : expected ? [expected] : possibleTypes(file, schema, payload)
   const readings = [
     ...types.filter((type) => type === (expected ?? type)).map((type) => ({ type, start: reader.pos })),
     ...unindexed.map((type) => ({ type, start: 0 }))

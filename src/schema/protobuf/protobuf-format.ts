@@ -58,8 +58,8 @@ export class ProtobufSchema implements ParsedSchema {
     return decodePayload(this.file, this.#compiled, payload, messageName).value
   }
 
-  decodeNamed(payload: Uint8Array): NamedValue {
-    return decodePayload(this.file, this.#compiled, payload, undefined)
+  decodeNamed(payload: Uint8Array, messageName?: string): NamedValue {
+    return decodePayload(this.file, this.#compiled, payload, messageName)
   }
 
   encode(value: unknown, options: EncodeOptions = {}): Uint8Array {

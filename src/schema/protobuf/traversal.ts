@@ -5,7 +5,6 @@ import { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '../limits.ts'
 
 const MAX_PRINTED_STEPS = 12
 const CHARACTERS_PER_VALUE = 32
-const MAX_DECLARED_FIELDS = 100_000_000
 
 /** Unlike other errors, this one does not show that the data has another type. */
 export class LimitError extends InvalidValueError {}
@@ -13,18 +12,10 @@ export class LimitError extends InvalidValueError {}
 export class Traversal {
   readonly #path: (string | number)[] = []
   #items = 0
-  #declaredFields = 0
 
   count(items = 1): void {
     this.#items += items
     if (this.#items > MAX_VALUE_ITEMS) throw new LimitError(`the data exceeds the limit of ${MAX_VALUE_ITEMS} values`)
-  }
-
-  /** Unset fields cost time and memory too, and two bytes of a payload can stand for thousands of them. */
-  countDeclared(fields: number): void {
-    this.#declaredFields += fields
-    if (this.#declaredFields > MAX_DECLARED_FIELDS)
-      throw new LimitError(`the messages exceed the limit of ${MAX_DECLARED_FIELDS} declared fields`)
   }
 
   /** A long name counts as several values, since a few bytes of a payload can repeat it in the output. */

@@ -7,7 +7,7 @@ import { ScalarType } from '@bufbuild/protobuf'
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
 
 import { InvalidValueError } from '../errors.ts'
-import { acceptsWireType, type Layout, type Slot, weightOf } from './layout.ts'
+import { acceptsWireType, type Layout, type Slot } from './layout.ts'
 import type { Traversal } from './traversal.ts'
 
 /** A byte array occupies about 200 bytes of heap, so it counts as this many additional values. */
@@ -15,6 +15,11 @@ const BYTE_ARRAY_OVERHEAD = 2
 
 export class WireCheck {
   hasUnknownFields = false
+  /** The sum of the messages' weights. */
+  weight = 0
+  /** How often fields are skipped to find the ends of groups, if the messages are deferred. */
+  skips = 0
+  #groupDepth = 0
   readonly #bytes: Uint8Array
   readonly #reader: BinaryReader
   readonly #traversal: Traversal
@@ -27,13 +32,17 @@ export class WireCheck {
 
   /** Checks the fields up to `end`, or up to the end tag of `group`. An unknown group has no layout. */
   checkMessage(layout: Layout | undefined, end: number, group?: number, isMapEntry = false): void {
-    if (layout) this.#traversal.countDeclared(weightOf(layout))
+    if (layout) this.weight += layout.weight
     let lengths: Map<Slot, number> | undefined
     const needsEndTag = group !== undefined
-    while (needsEndTag || this.#reader.pos < end) {
+    const outerDepth = this.#groupDepth
+    if (layout) this.#groupDepth = needsEndTag ? outerDepth + 1 : 0
+    const stop = needsEndTag ? Infinity : end
+    while (this.#reader.pos < stop) {
       const [number, wireType] = this.#reader.tag()
       this.#checkEnd(end)
       if (wireType === WireType.EndGroup && number === group) break
+      this.skips += this.#groupDepth
       const slot = layout?.slots.get(number)
       if (!slot) this.#unknown(number, wireType, end)
       else if (isMapEntry) this.#item(slot, wireType, end)
@@ -46,7 +55,7 @@ export class WireCheck {
         this.#traversal.leave()
       }
     }
-    if (layout) for (const slot of layout.collections) if (!lengths?.has(slot)) this.#traversal.count()
+    this.#groupDepth = outerDepth
   }
 
   /** Returns the list's new length. */

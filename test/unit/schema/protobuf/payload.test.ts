@@ -106,7 +106,6 @@ describe('Protobuf payloads', () => {
     assertInvalid(() => decode(schema, '1200'), /fits both B and C/)
     assert.equal(decode(schema, '0801 1200'), '{"b":1,"c":{"c":""}}')
     assert.equal(decode(schema, '1201ff'), '{"c":"/w=="}')
-    assertInvalid(() => decode(message('int32 a = 1; message N { int32 n = 1; }'), '0801'), /fits both M and M.N/)
     assert.deepEqual(schema.decode(Uint8Array.of(8, 1), undefined, 'B'), { b: 1 })
   })
 
@@ -204,9 +203,39 @@ describe('Protobuf payloads', () => {
     assert.equal(decode(parse(`${PROTO3} ${types.join('')} message T3000 {}`), '0a00'), '{"next":{}}')
   })
 
-  it('limits the unset oneofs that a small payload expands to', () => {
+  it('reads and writes many sparse messages of a wide type', () => {
     const oneofs = Array.from({ length: 500 }, (_, n) => `oneof o${n} { bool f${n} = ${n + 2}; }`)
-    assertInvalid(() => decode(message(`repeated M m = 1; ${oneofs.join('')}`), '0a00'.repeat(7000)), /declared fields/)
+    const schema = message(`repeated M m = 1; ${oneofs.join('')}`)
+    const value = { m: Array.from({ length: 7000 }, (_, n) => ({ m: [], [`f${n % 500}`]: true })) }
+    assert.deepEqual(schema.decode(schema.encode(value)), value)
+  })
+
+  it('counts the empty lists of a message once, however many parts it has', () => {
+    const lists = Array.from({ length: 50 }, (_, n) => `repeated bool f${n} = ${n + 2};`)
+    const schema = message(`M m = 1; ${lists.join('')}`)
+    assert.equal(decode(schema, `00${'0a00'.repeat(21_000)}`), decode(schema, '00 0a00'))
+  })
+
+  it('reads and writes a long cycle of types @slow', () => {
+    const types = Array.from({ length: 3000 }, (_, n) => `message T${n} { optional ${n ? `T${n - 1}` : 'M'} t = 1; }`)
+    const schema = parse(`message M { optional T2999 t = 1; oneof o { M m = 2; int32 n = 3; }
+      repeated group G = 4 { repeated int32 p = 16 [packed = true]; } map<int32, M> k = 5; } ${types.join('')}`)
+    const hex = '00 0a020a00 1800 23 8201020102 24 2a0408011200'
+    const json = '{"t":{"t":{}},"n":0,"g":[{"p":[1,2]}],"k":{"1":{"g":[],"k":{}}}}'
+    assert.equal(decode(schema, hex), json)
+    assert.equal(toHex(schema.encode(readJson(json))), hex.replaceAll(' ', ''))
+    // A replaced case of a oneof, a padded tag, an unknown field, and a message in two parts.
+    assert.equal(decode(schema, '00 12022324 1801 928000020a00 7801 12021805'), decode(schema, '00 12040a001805'))
+  })
+
+  it('reads a payload without indexes as the first message, and warns if it may be a part', () => {
+    const parts = Array.from({ length: 101 }, (_, n) => `message N${n} { int32 n = 1; }`)
+    const schema = message(`int32 a = 1; int32 b = 2; ${parts.join('')}`)
+    assert.equal(decode(schema, ''), '{"a":0,"b":0}')
+    assert.equal(decode(schema, '0801'), '{"a":1,"b":0}')
+    assert.match(schema.decodeNamed(Uint8Array.of(8, 1)).warning!, /read as M, may be M.N0/)
+    assert.equal(schema.decodeNamed(Uint8Array.of(16, 1)).warning, undefined)
+    assert.deepEqual(schema.decodeNamed(Uint8Array.of(8, 1), 'M.N7'), { value: { n: 1 }, messageName: 'M.N7' })
   })
 
   it('converts CSV cells', () => {

@@ -347,6 +347,9 @@ describe('schemas on the command line @slow', function () {
     const { id } = await client.schemas.getVersion('events')
     const withoutIndexes = await produce('--whole-file', Uint8Array.of(0, 0, 0, 0, id, 8, 1))
     expect(await decode(withoutIndexes, '--format json')).to.include(`"valueSchema":{"id":${id},"type":"PROTOBUF"}`)
+    expect(await decode(withoutIndexes, '--format json --schema-message Refunded')).to.include('p.Refunded')
+    expect(await decode(withoutIndexes, '--format json --key-schema-message Refunded')).not.to.include('p.Refunded')
+    await weir(`consume ${withoutIndexes} --until end --schema-message Paid`, '', 2)
   })
 
   it('names the option or command that corrects a common mistake', async () => {
