@@ -151,7 +151,11 @@ module.exports = {
       ports,
       'src/(base|client|metadata|os|records|rpc|schema)/'
     ),
-    only('src/console/ui/', 'src/console/api/', 'src/base/(backup-text|job-count-text|job-state|loss-text|printable)[.]ts$'),
+    only(
+      'src/console/ui/',
+      'src/console/api/',
+      'src/base/(backup-text|job-count-text|job-state|loss-text|printable)[.]ts$'
+    ),
     only(
       'src/registry/gateway/',
       'src/(http|registry)/messages[.]ts$',

@@ -78,7 +78,8 @@ function AcknowledgeDialog({ loss, onClose }: { readonly loss: DataLoss; readonl
     >
       <p>
         The loss then no longer makes the cluster unhealthy, and stays in the history. No records are restored.
-        {loss.detail === undefined && ' If you need them, export them from the quarantine of the brokers before it expires.'}
+        {loss.detail === undefined &&
+          ' If you need them, export them from the quarantine of the brokers before it expires.'}
       </p>
       {topic === '__consumer_offsets' && <p>{STATE_LOSS_WARNING} Start the workers of every queue first.</p>}
     </ConfirmDialog>
