@@ -113,12 +113,12 @@ export async function copyGroups(inquiry: Inquiry): Promise<GroupReport> {
   return report.ok ? report.value : { groups: [], fault: report.fault }
 }
 
-export async function syncSchemas(inquiry: Inquiry): Promise<SchemaFindings> {
+export async function syncSchemas(inquiry: Inquiry, { isFinal = false } = {}): Promise<SchemaFindings> {
   const { manager } = inquiry
   if (manager.mirror().registry === undefined) return NO_FINDINGS
   if (manager.schemas === undefined)
     return { problems: [schemaProblem('not copied while the mirror is paused')], warnings: [] }
-  const round = await inTime(inquiry, manager.schemas.sync())
+  const round = await inTime(inquiry, isFinal ? manager.schemas.syncAll(inquiry.deadlineMs) : manager.schemas.sync())
   if (round.ok) return round.value
   const late = schemaProblem(
     "the comparison has not finished; the source's registry is unreachable, or needs a longer --timeout"

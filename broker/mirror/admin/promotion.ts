@@ -145,7 +145,7 @@ async function checkComplete(inquiry: Inquiry): Promise<Measurement> {
     inTime(inquiry, readOffsets(manager.source, originals, 'start')),
     hiddenWarnings(inquiry),
     // A schema is registered before its records are written, so this finds those of all records up to the ends.
-    syncSchemas(inquiry),
+    syncSchemas(inquiry, { isFinal: true }),
     quietMsOf(inquiry, originals).then((quietMs) => sleep(manager.deps.timers, quietMs))
   ])
   if (!starts.ok) return { ...first, problems: [problemOf('source', starts.fault)] }

@@ -4,9 +4,10 @@
 
 import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { isRetriable, weirError, WeirError } from '../../../src/base/error-code.ts'
+import { durationText } from '../../../src/base/quantities.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { ManagedMirror } from '../manager/managed-mirror.ts'
-import { mergeFindings, NO_FINDINGS, type Findings } from '../manager/problems.ts'
+import { mergeFindings, NO_FINDINGS } from '../manager/problems.ts'
 import { Rounds } from '../manager/rounds.ts'
 import type { ExternalRegistry } from './registry-client.ts'
 import { findingsOf, openSourceRegistry, schemaProblem, type SchemaFindings } from './source-registry.ts'
@@ -16,8 +17,10 @@ const COMPARISON_PAUSE_MS = 30_000
 const COMPARISON_PAUSE_MS_MAX = 600_000
 /** A periodic comparison also waits this many times as long as the previous one took. */
 const PAUSE_FACTOR = 10
-/** If the configurations take longer than this, only periodic comparisons include them, so that requests can finish. */
+/** If the configurations take longer than this, only periodic comparisons and promotions include them. */
 const QUICK_CONFIGS_MS = 3_000
+/** A promotion that begins this soon after another has run out of time counts as its retry. */
+const RETRY_MS = 10_000
 const ID_MAX = 2 ** 31 - 1
 
 export class SchemaFollower {
@@ -37,7 +40,9 @@ export class SchemaFollower {
   /** The id to ask for. Undefined until the versions have been compared. */
   #nextId: number | undefined
   #dueMs = -Infinity
-  #configs: Findings & { readonly durationMs: number } = { ...NO_FINDINGS, durationMs: 0 }
+  #configs = { ...NO_FINDINGS, startMs: -Infinity, durationMs: 0 }
+  #promotionStartMs = -Infinity
+  #retryUntilMs = -Infinity
 
   constructor(managed: Pick<ManagedMirror, 'deps' | 'mirror'>, boundary: ErrorBoundary) {
     this.#managed = managed
@@ -47,10 +52,28 @@ export class SchemaFollower {
     this.#probes.start()
   }
 
-  /** Copies the versions that the source has after this call. */
-  sync(): Promise<SchemaFindings> {
+  /** Copies the versions that the source has after this call. Warns if the configurations are older. */
+  async sync(): Promise<SchemaFindings> {
+    const { clock } = this.#managed.deps
+    const startMs = clock.monotonicMs()
     this.#isRequested = true
-    return this.#rounds.run()
+    const found = await this.#rounds.run()
+    if (found.problems.length > 0 || this.#configs.startMs >= startMs) return found
+    const age = durationText(Math.ceil(clock.monotonicMs() - this.#configs.startMs))
+    const warning = schemaProblem(`configuration changes of the last ${age} may be missing`)
+    return { ...found, warnings: [...found.warnings, warning] }
+  }
+
+  /** Also copies slow configurations. A retry does not start again, because they can take longer than any request. */
+  async syncAll(deadlineMs: number): Promise<SchemaFindings> {
+    const { clock } = this.#managed.deps
+    const startMs = clock.monotonicMs()
+    if (startMs > this.#retryUntilMs) this.#promotionStartMs = startMs
+    this.#retryUntilMs = deadlineMs + RETRY_MS
+    const found = await this.sync()
+    // The promotion's remaining checks need time too.
+    if (deadlineMs - clock.monotonicMs() > (deadlineMs - startMs) / 4) this.#retryUntilMs = -Infinity
+    return found
   }
 
   close(): void {
@@ -84,7 +107,8 @@ export class SchemaFollower {
     const { registry } = this.#managed.mirror()
     const source = (this.#source ??= await openSourceRegistry(registry!, this.#closing.signal))
     const startMs = clock.monotonicMs()
-    const [isRequested, isDue] = [this.#isRequested, startMs >= this.#dueMs]
+    const isRequested = this.#isRequested
+    const isDue = startMs >= this.#dueMs || this.#configs.startMs < this.#promotionStartMs
     if (!isRequested && !isDue && !this.#isStale) return
     this.#isRequested = this.#isStale = false
     const target = builtinRegistry(callRegistry)
@@ -97,7 +121,7 @@ export class SchemaFollower {
       const [configs, configsStartMs] = [new CopyRun(options), clock.monotonicMs()]
       await copyConfigs(configs, copied)
       const endMs = clock.monotonicMs()
-      this.#configs = { ...findingsOf(configs.result), durationMs: endMs - configsStartMs }
+      this.#configs = { ...findingsOf(configs.result), startMs: configsStartMs, durationMs: endMs - configsStartMs }
       this.#dueMs = endMs + Math.min(COMPARISON_PAUSE_MS + PAUSE_FACTOR * (endMs - startMs), COMPARISON_PAUSE_MS_MAX)
     }
     const found = findingsOf(versions.result)
