@@ -33,8 +33,7 @@ const SCHEMA = {
   ruleSet: contractPart,
   metadata: contractPart,
   schemaTagsToAdd: unsupported,
-  schemaTagsToRemove: unsupported,
-  propagateSchemaTags: unsupported
+  schemaTagsToRemove: unsupported
 }
 
 const CONFIG = {
@@ -123,9 +122,10 @@ function keyword<const T extends string>(values: readonly T[]): Field<T | undefi
   return (value, name) => field(typeof value === 'string' ? value.toUpperCase() || undefined : value, name, false)
 }
 
-/** The SDK validates the content. */
+/** The SDK validates the content. Release 0.4 accepted empty members of any type, such as `[]` for a map. */
 function contractPart(value: unknown, name: string): object | undefined {
-  return !value || (Array.isArray(value) && value.length === 0) ? undefined : asObject(value, name)
+  if (!isBlank(value)) return asObject(value, name)
+  return !value || Array.isArray(value) ? undefined : {}
 }
 
 /** Ignoring such a field would do harm. For example, without its tag, a producer would not encrypt a field. */

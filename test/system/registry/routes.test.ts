@@ -154,7 +154,6 @@ describe("the schema registry's REST API", () => {
   it('rejects tag changes and aliases instead of dropping them, but accepts empty fields', async () => {
     for (const [line, name, value] of [
       ['POST /subjects/rules/versions', 'schemaTagsToAdd', [{ tags: ['PII'] }]],
-      ['POST /subjects/rules/versions', 'propagateSchemaTags', true],
       ['PUT /config/rules', 'alias', 'other']
     ] as const) {
       expect((await send(line, { ...INT, [name]: value })).text).to.include(`${name} is not supported`)
@@ -162,6 +161,18 @@ describe("the schema registry's REST API", () => {
     expect(await codeOf('GET /subjects/rules/versions')).to.equal(40401)
     const empty = { ruleSet: { domainRules: [] }, metadata: null, references: null, schemaType: '', id: -1, version: 0 }
     await register('rules', { ...INT, ...empty, unknown: 1 })
+    await register('rules', { ...INT, metadata: { tags: [], sensitive: {} } })
+  })
+
+  it('accepts propagateSchemaTags unless a rule would lose its tags', async () => {
+    const body = (type: string, tags?: string[]) => ({
+      schema: JSON.stringify({ type: 'record', name: 'T', fields: [{ name: 'a', type, 'confluent:tags': tags }] }),
+      propagateSchemaTags: true
+    })
+    for (const type of ['int', 'long']) await register('tags', body(type, ['PII']))
+    await register('tags', { ruleSet: { domainRules: [{ name: 'mask', type: 'CEL_FIELD', tags: ['PII'] }] } })
+    await register('tags', body('long', ['PII']))
+    expect((await send('POST /subjects/tags/versions', body('double'))).text).to.include('propagateSchemaTags')
   })
 
   it('responds to bad requests with their codes', async () => {

@@ -1,5 +1,6 @@
 // The routes for the configuration and the mode, of the registry and of a subject.
 
+import { storesContracts } from '../../../client/schema/import/copy-contracts.ts'
 import { flagsOf, subjectOf } from '../parameters.ts'
 import { configOf, modeOf } from '../request-bodies.ts'
 import { configBody } from '../response-bodies.ts'
@@ -10,7 +11,9 @@ export const SETTING_ROUTES: readonly Route[] = ['', '/:subject'].flatMap((scope
     configBody(await r.registry.getConfig({ ...scopeOf(r), ...flagsOf(r, 'defaultToGlobal') }))
   ),
   route('PUT', `/config${scope}`, async (r) => {
-    const config = configOf(r)
+    const config = { ...configOf(r) }
+    // Release 0.4 ignored this field, so a request with it must not fail during an upgrade.
+    if (config.validateNewSchemas === false && !(await storesContracts(r.registry))) delete config.validateNewSchemas
     await r.registry.setConfig(config, scopeOf(r))
     return config
   }),

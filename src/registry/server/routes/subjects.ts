@@ -6,6 +6,7 @@ import { flagsOf, formatOf, paged, pageOf, prefixOf, subjectOf, versionOf } from
 import { schemaOf } from '../request-bodies.ts'
 import { schemaBody, versionBody } from '../response-bodies.ts'
 import { listing, route, type Route, type RouteRequest } from '../route.ts'
+import { checkTagPropagation } from '../tag-propagation.ts'
 
 const SUBJECT = '/subjects/:subject'
 const VERSION = `${SUBJECT}/versions/:version`
@@ -24,6 +25,7 @@ export const SUBJECT_ROUTES: readonly Route[] = [
   route('POST', `${SUBJECT}/versions`, async (r) => {
     const { schema, ...numbers } = schemaOf(r)
     const { format } = formatOf(r)
+    await checkTagPropagation(r, schema)
     const added = await r.registry.register(subjectOf(r), schema, {
       ...numbers,
       guid: r.query.get('guid') ?? undefined,

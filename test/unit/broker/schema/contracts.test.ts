@@ -9,6 +9,7 @@ import { CopyRun } from '../../../../src/client/schema/import/copy-run.ts'
 import { copyVersions } from '../../../../src/client/schema/import/copy-versions.ts'
 import { importSchemas } from '../../../../src/client/schema/import/import-schemas.ts'
 import { createDecoder, createSerializer } from '../../../../src/client/schema/index.ts'
+import { SETTING_ROUTES } from '../../../../src/registry/server/routes/settings.ts'
 import { methods } from '../../../../src/rpc/protos.ts'
 import { outcome, record, RegistryFixture } from './registry-fixture.ts'
 
@@ -91,6 +92,14 @@ describe('contracts and GUIDs in the schema registry', () => {
       expect(await importSchemas(source, target)).to.deep.include({ imported, problems: [], warnings: [] })
     expect(await target.listSchemas({ deleted: true })).to.deep.equal(await source.listSchemas({ deleted: true }))
     expect(await target.getSchemaByGuid!(old.guid!)).to.include(INT)
+  })
+
+  it('ignores validateNewSchemas in a REST request below level 4, as release 0.4 did', async () => {
+    const { admin } = new RegistryFixture()
+    const { handle } = SETTING_ROUTES.find(({ method, path }) => method === 'PUT' && path === '/config')!
+    const body = () => ({ compatibility: 'FULL', validateNewSchemas: false })
+    await handle({ registry: admin, clusterId: '', path: {}, query: new URLSearchParams(), body })
+    expect(await admin.getConfig()).to.deep.equal({ compatibility: 'FULL' })
   })
 
   it('reports an id that has other rules in the target', async () => {
