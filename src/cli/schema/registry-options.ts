@@ -99,7 +99,7 @@ export async function openDecoder(run: CommandRun, options: DecodeOptions): Prom
     return undefined
   }
   const { createDecoder } = await import('../../client/schema/record-decoder.ts')
-  return createDecoder(await openRegistry(run, options), { messageName: { key, value } })
+  return createDecoder(await openRegistry(run, options), { checkIntegers: true, messageName: { key, value } })
 }
 
 function readVariable(name: string): string | undefined {

@@ -51,7 +51,7 @@ export interface DecodedRecord {
 
 /** Decodes records for display and search. It caches schemas, so do not share it between users with different ACLs. */
 export interface RecordDecoder {
-  /** Returns a promise only if a schema has to be loaded. Failures are part of the result. */
+  /** Returns a promise only if a schema has to be loaded, or for `checkIntegers`. Failures are part of the result. */
   decode(record: RecordToDecode): DecodedRecord | Promise<DecodedRecord>
 }
 

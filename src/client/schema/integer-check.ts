@@ -9,7 +9,7 @@ import { SchemaRegistryError } from './registry-error.ts'
 import type { LoadedSchema, SchemaLoader } from './schema-loader.ts'
 
 const INTEGER_BYTES = 8
-const TOPIC_SUBJECT = /-(key|value)$/
+const DOUBT = 'its 8 bytes may be a 64-bit integer'
 
 interface Lookup {
   subjects: readonly string[] | Promise<readonly string[]>
@@ -19,6 +19,10 @@ interface Lookup {
 /** If a header names the schema, the payload includes all of `bytes`, and there is no doubt. */
 export function mayBeInteger(bytes: Uint8Array | null, { payload }: Frame): boolean {
   return bytes?.length === INTEGER_BYTES && payload.length < INTEGER_BYTES
+}
+
+export function withDoubt(decoded: DecodedPart, reason = DOUBT): DecodedPart {
+  return { ...decoded, warning: decoded.warning === undefined ? reason : `${decoded.warning}, and ${reason}` }
 }
 
 export class IntegerCheck {
@@ -45,11 +49,13 @@ export class IntegerCheck {
     const judge = (subjects: readonly string[]): DecodeResult => {
       if (subjects.some(isOwn)) return decoded
       const reason =
-        `its 8 bytes may be a 64-bit integer; if they are a record of schema ${schemaId}, ` +
+        `${DOUBT}; if they are a record of schema ${schemaId}, ` +
         `register that schema under ${topic ?? 'TOPIC'}-${part}`
-      return subjects.length > 0 && subjects.every((subject) => TOPIC_SUBJECT.test(subject))
+      // A record may have been copied from another topic, but its key is then still a key.
+      const otherPart = part === 'key' ? '-value' : '-key'
+      return subjects.length > 0 && subjects.every((subject) => subject.endsWith(otherPart))
         ? { status: 'failed', schemaId, problem: 'invalid-payload', reason }
-        : { ...decoded, warning: decoded.warning === undefined ? reason : `${decoded.warning}, and ${reason}` }
+        : withDoubt(decoded, reason)
     }
     const known = this.#lookups.get(schema)
     if (known && !('then' in known.subjects) && known.subjects.some(isOwn)) return decoded

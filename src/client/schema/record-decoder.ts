@@ -9,7 +9,7 @@ import { printBoundedJson } from './bounded-json.ts'
 import type { DecodeResult, RecordDecoder, RecordPart, RecordToDecode } from './decoder-types.ts'
 import { FailedLookups, type Failure } from './failed-lookups.ts'
 import { readFrame, type Frame } from './framing.ts'
-import { IntegerCheck, mayBeInteger } from './integer-check.ts'
+import { IntegerCheck, mayBeInteger, withDoubt } from './integer-check.ts'
 import { SchemaRegistryError } from './registry-error.ts'
 import type { SchemaRegistry } from './registry-types.ts'
 import { SchemaLoader, type LoadedSchema } from './schema-loader.ts'
@@ -23,6 +23,8 @@ export interface DecoderOptions {
   readonly isolate?: boolean | undefined
   /** Protobuf: the message type that all keys or all values have, for payloads that fit several. */
   readonly messageName?: { readonly key?: string | undefined; readonly value?: string | undefined } | undefined
+  /** If true, the schema's subjects decide whether 8 bytes are a record or a 64-bit integer. Default: false. */
+  readonly checkIntegers?: boolean | undefined
   /** Overrides the clock and the timers. */
   readonly ports?: Pick<ClientPorts, 'clock' | 'timers'> | undefined
 }
@@ -30,7 +32,7 @@ export interface DecoderOptions {
 /** Creates a decoder for records of unknown origin. It remembers a failed lookup for up to 30 seconds. */
 export function createDecoder(
   registry: SchemaRegistry,
-  { isolate = true, messageName, ports }: DecoderOptions = {}
+  { checkIntegers = false, isolate = true, messageName, ports }: DecoderOptions = {}
 ): RecordDecoder {
   const loader = new SchemaLoader(registry, { isolate, ports, timeoutMs: LOOKUP_TIMEOUT_MS })
   const clock = ports?.clock ?? systemClock()
@@ -39,9 +41,8 @@ export function createDecoder(
 
   function decodeChecked(record: RecordToDecode, part: RecordPart, frame: Frame, schema: LoadedSchema) {
     const result = decodeFrame(frame, schema, messageName?.[part])
-    return result.status === 'decoded' && mayBeInteger(record[part], frame)
-      ? integerCheck.apply(result, schema, record.topic, part)
-      : result
+    if (result.status !== 'decoded' || !mayBeInteger(record[part], frame)) return result
+    return checkIntegers ? integerCheck.apply(result, schema, record.topic, part) : withDoubt(result)
   }
 
   function decodePart(record: RecordToDecode, part: RecordPart): DecodeResult | Promise<DecodeResult> {

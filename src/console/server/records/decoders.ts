@@ -50,7 +50,7 @@ export class Decoders {
       this.#timers.cancel(timer)
       this.#builtin.delete(oldest)
     }
-    const decoder = createDecoder(weir.schemas)
+    const decoder = createDecoder(weir.schemas, { checkIntegers: true })
     const timer = this.#timers.after(BUILTIN_AGE_MS, () => void this.#builtin.delete(weir))
     this.#builtin.set(weir, { decoder, timer })
     return decoder
@@ -63,7 +63,7 @@ export class Decoders {
       // A request may still be using it.
       this.#timers.after(EXTERNAL_AGE_MS, () => registry.close())
     })
-    return createDecoder(registry)
+    return createDecoder(registry, { checkIntegers: true })
   }
 }
 

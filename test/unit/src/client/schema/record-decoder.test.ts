@@ -78,16 +78,26 @@ describe('the record decoder', () => {
     }
   })
 
+  it('decodes 8 bytes from any topic at once, with a warning', async () => {
+    const { decoder, registry } = setUp(() => INT)
+    registry.listUsages = () => Promise.resolve([{ subject: 'orders-value', version: 1 }])
+    await decoder.decode(recordOf(framed(1)))
+    const bytes = framed(1, '808001')
+    const { key, value } = decoder.decode({ ...recordOf(bytes, { key: bytes }), topic: 'dead' }) as DecodedRecord
+    for (const part of [key, value]) expect(part).to.include({ value: 8192 }).and.have.property('warning')
+  })
+
   it('caches the subjects that decide on 8 bytes, and warns while they are unknown', async () => {
-    const { decoder, registry, time } = setUp(() => INT)
-    const subjects = [undefined, 'other-value', undefined, 't-value']
+    const { registry, time } = setUp(() => INT)
+    const decoder = createDecoder(registry, { checkIntegers: true, ports: { clock: time, timers: time } })
+    const subjects = [undefined, 'other-key', undefined, 'other-value', 't-value']
     let calls = 0
     registry.listUsages = () => {
       const subject = subjects[calls++]
       return subject ? Promise.resolve([{ subject, version: 1 }]) : Promise.reject(registryError(50001, 'failed'))
     }
     const record = { ...recordOf(framed(1, '808001')), topic: 't' }
-    for (const expected of ['warned', 'failed', 'failed', 'decoded', 'decoded']) {
+    for (const expected of ['warned', 'failed', 'failed', 'warned', 'decoded', 'decoded']) {
       await decoder.decode(record)
       const { value } = decoder.decode(record) as DecodedRecord
       expect('warning' in value ? 'warned' : value.status).to.equal(expected)
