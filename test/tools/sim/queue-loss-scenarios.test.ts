@@ -63,6 +63,7 @@ async function fixtureOf({ cluster, until, weir, world }: BucketScenario) {
   }
 }
 
+/** The scenarios destroy flushed records of the only replica, which the replication checker would report. */
 function scenario(act: (fixture: Awaited<ReturnType<typeof fixtureOf>>) => Promise<void>) {
   return () =>
     bucketScenario({ isChecked: false, brokers: 1, brokerConfig: BROKER_CONFIG }, async (base) =>
