@@ -37,7 +37,6 @@ export async function refreshJobHolds({ log }: Partition): Promise<void> {
 /** Removes the names of the queues that `principal` may not describe. */
 export function visibleHolds(access: Access, principal: Principal, holds: readonly CleanupHold[]): CleanupHold[] {
   const isVisible = (group: string) => group === '' || access.isAuthorized(principal, 'describeGroup', group)
-  return mergeOverlapping(
-    holds.map((hold) => (isVisible(hold.group) ? hold : { ...hold, group: '', unsubscribed: undefined }))
-  )
+  const unnamed = ({ kind, localBytes, sizeBytes }: CleanupHold) => ({ kind, group: '', sizeBytes, localBytes })
+  return mergeOverlapping(holds.map((hold) => (isVisible(hold.group) ? hold : unnamed(hold))))
 }
