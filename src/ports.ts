@@ -316,7 +316,8 @@ export interface Method<Req, Res> {
   readonly inSteps?: {
     decodeRequest(bytes: Uint8Array): Steps<Req> | undefined
     encodeResponse(response: Res, hasLargeItems: boolean): Steps<Uint8Array> | undefined
-    decodeResponse(bytes: Uint8Array): Steps<Res> | undefined
+    /** An untrusted response has the limits of a request. */
+    decodeResponse(bytes: Uint8Array, isUntrusted?: boolean): Steps<Res> | undefined
   }
 }
 

@@ -88,22 +88,22 @@ export async function openListeners(
   backends: RequestBackends,
   { findLocalHost, httpAddress }: { readonly findLocalHost: FindLocalHost; readonly httpAddress: string }
 ): Promise<BrokerListeners> {
-  const kafka = createKafkaListener(config, ports, backends)
+  const kafka = createKafkaListener(config, ports, backends, () => clientHandlers)
   const { authenticator } = backends.security
   const work = createWorkService(ports, backends)
   const records = createRecordsService(config, ports, backends)
-  const clientHandlers = measureRequests(ports, [
+  const clientHandlers: readonly Handler[] = [
     ...createClientHandlers(config, ports, backends, kafka),
     ...schemaService(backends.coordinators.schemas.router, backends.membership.image),
     ...backends.mirrors.forClients,
     ...backends.remote.forClients,
     ...records.forClients,
     work.forClients
-  ])
+  ]
   const grpc = await ports.network.listen(
     config.listen,
     [
-      ...authenticateClients(ports, authenticator, config['tls.mode'], clientHandlers),
+      ...authenticateClients(ports, authenticator, config['tls.mode'], measureRequests(ports, clientHandlers)),
       ...createInterBrokerHandlers(config, ports, backends),
       ...forNodesOnly('broker', () => undefined, [
         ...work.forBrokers,
@@ -150,7 +150,12 @@ async function bindKafkaListener(config: BrokerConfig, kafka: KafkaListener): Pr
   return addresses
 }
 
-function createKafkaListener(config: BrokerConfig, ports: Ports, backends: RequestBackends): KafkaListener {
+function createKafkaListener(
+  config: BrokerConfig,
+  ports: Ports,
+  backends: RequestBackends,
+  clientHandlers: () => readonly Handler[]
+): KafkaListener {
   const { coordinators, membership, replicas, security } = backends
   const openFilesMax = ports.disk.openFilesMax()
   return kafkaListener({
@@ -164,6 +169,7 @@ function createKafkaListener(config: BrokerConfig, ports: Ports, backends: Reque
     },
     memory: backends.memory,
     compilePattern: compileTopicPattern,
+    clientHandlers,
     ports,
     access: security.access,
     quotas: security.quotas,

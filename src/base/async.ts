@@ -129,6 +129,16 @@ export function yieldToEventLoop(timers: EventLoop, priority: number = Priority.
   })
 }
 
+/** Runs each slice of `work` in a separate event loop iteration, and yields once more before resolving. */
+export async function runSliced<T>(timers: EventLoop, work: Iterator<unknown, T>): Promise<T> {
+  await yieldToEventLoop(timers)
+  for (;;) {
+    const step = work.next()
+    await yieldToEventLoop(timers)
+    if (step.done === true) return step.value
+  }
+}
+
 /** Returns the result of `promise`, or rejects with `createError()` after `timeoutMs`. `promise` is not canceled. */
 export function withTimeout<V, T>(
   timers: DelayTimers<T>,

@@ -8,6 +8,7 @@ import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import { readUntrustedResponse, writeRequest, type Api } from '../kafka/api.ts'
 import { apiVersions, metadata, saslAuthenticate, saslHandshake } from '../kafka/messages/cluster-messages.ts'
 import { fetch } from '../kafka/messages/record-messages.ts'
+import { tunnel } from '../kafka/messages/tunnel-messages.ts'
 import type { Received, Sent, Shape } from '../kafka/schema.ts'
 import { FrameSocket } from './frame-socket.ts'
 import type { FetchResult, SendOptions, SourceConfig, SourceConnection, SourcePorts } from './kafka-source.ts'
@@ -26,7 +27,9 @@ const SESSION_SHARE = 0.8
 /** Kafka closes a connection that re-authenticates twice within a second. */
 const SESSION_MS_MIN = 1_000
 const QUOTED_LENGTH_MAX = 200
-const READ_ONLY_API = /^(Fetch|Metadata|OffsetFetch|OffsetForLeaderEpoch|FindCoordinator|List\w+|\w*Describe\w*)$/
+const NO_TOPICS = { topics: [], allowAutoTopicCreation: false }
+const READ_ONLY_API =
+  /^(Fetch|Metadata|OffsetFetch|OffsetForLeaderEpoch|FindCoordinator|WeirTunnel|List\w+|\w*Describe\w*)$/
 
 interface Decoded<Res extends Shape> {
   readonly response: Received<Res>
@@ -69,9 +72,11 @@ export class BrokerConnection implements SourceConnection {
       hint = `check that this is a Kafka listener, and whether it requires ${source.tls ? 'a client certificate' : 'TLS'}`
       const { apiKeys } = (await this.#exchange(apiVersions, {}, HANDSHAKE)).response
       this.#versions = new Map(apiKeys.map((range) => [range.apiKey, range]))
+      // Another product may use the same key for something else.
+      this.#versions.delete(tunnel.key)
       hint = source.mechanism === '' ? 'check whether the listener requires SASL' : 'check the SASL settings'
       if (source.mechanism !== '') await this.#authenticate()
-      const { clusterId } = await this.send(metadata, { topics: [], allowAutoTopicCreation: false }, METADATA_OPTIONS)
+      const { clusterId } = await this.send(metadata, NO_TOPICS, METADATA_OPTIONS)
       if (sourceClusterId === '' || clusterId === sourceClusterId) return
       throw this.#socket.fail(
         'INCONSISTENT_CLUSTER_ID',
@@ -82,6 +87,16 @@ export class BrokerConnection implements SourceConnection {
       this.close()
       throw error instanceof WeirError ? new WeirError({ hint, ...error.fault() }) : error
     }
+  }
+
+  /** Returns true if the broker serves the tunnel. Until it has said so, this connection cannot send that API. */
+  async negotiateTunnel(): Promise<boolean> {
+    if (this.#versions.has(tunnel.key)) return true
+    const { brokers, hasTunnel } = await this.send(metadata, { ...NO_TOPICS, withTunnel: true }, METADATA_OPTIONS)
+    // A broker that has just started does not know the cluster's feature level.
+    if (brokers.length === 0) throw weirError('BROKER_NOT_AVAILABLE', 'the source lists no live brokers')
+    if (hasTunnel === true) this.#versions.set(tunnel.key, { minVersion: tunnel.first, maxVersion: tunnel.last })
+    return hasTunnel === true
   }
 
   get isClosed(): boolean {

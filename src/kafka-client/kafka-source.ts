@@ -15,7 +15,7 @@ import type { metadata } from '../kafka/messages/cluster-messages.ts'
 import type { fetch } from '../kafka/messages/record-messages.ts'
 import type { Received, Sent, Shape } from '../kafka/schema.ts'
 import type { MirrorSecrets, MirrorSource } from '../metadata/mirror.ts'
-import type { Ports } from '../ports.ts'
+import type { Method, Ports } from '../ports.ts'
 
 export type SourcePorts = Pick<Ports, 'clock' | 'timers' | 'random' | 'tcp'>
 
@@ -84,6 +84,14 @@ export interface KafkaSource {
     request: Sent<Req>,
     options?: SendOptions
   ): Promise<Received<Res>>
+  /** Asks whether the source serves `call`. That takes Weir 0.5 or later, with a finalized upgrade. */
+  isWeir(): Promise<boolean>
+  /**
+   * Calls a read-only gRPC method of a Weir source as the mirror's user. broker/listener/kafka/tunnel-api.ts lists the
+   * methods. Rejects with the method's own error, or with UNSUPPORTED_VERSION if the source does not serve it. The source
+   * may work on the call for `timeoutMs`, which is 10 s by default and at most 30 s.
+   */
+  call<Req, Res>(brokerId: number | 'any', method: Method<Req, Res>, request: Req, timeoutMs?: number): Promise<Res>
   /** Opens a dedicated connection, which the caller must close. */
   connect(address: string): Promise<SourceConnection>
   /** Closes all connections, including dedicated ones. Calls in progress and later calls reject. */

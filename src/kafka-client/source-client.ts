@@ -1,22 +1,17 @@
 // Finds the brokers of a source cluster and keeps shared connections to them.
 
-import { noop } from '../base/async.ts'
+import { noop, runSliced } from '../base/async.ts'
 import { weirError, WeirError } from '../base/error-code.ts'
+import { printable } from '../base/printable.ts'
 import type { Api } from '../kafka/api.ts'
 import { metadata } from '../kafka/messages/cluster-messages.ts'
 import { fetch } from '../kafka/messages/record-messages.ts'
+import { tunnel } from '../kafka/messages/tunnel-messages.ts'
 import type { Received, Sent, Shape } from '../kafka/schema.ts'
 import { OFFSETS_TOPIC } from '../metadata/topic-name.ts'
-import type { Timer, Timers } from '../ports.ts'
+import type { Method, Timer, Timers } from '../ports.ts'
 import { BrokerConnection, METADATA_OPTIONS, type ConnectionContext } from './broker-connection.ts'
-import type {
-  KafkaSource,
-  SendOptions,
-  SourceConfig,
-  SourceConnection,
-  SourceMetadata,
-  SourcePorts
-} from './kafka-source.ts'
+import type { KafkaSource, SendOptions, SourceConfig, SourceMetadata, SourcePorts } from './kafka-source.ts'
 import { SaslClient } from './sasl-client.ts'
 import { sourceMetadataOf } from './source-metadata.ts'
 
@@ -28,6 +23,10 @@ const STAGGER_MS = 1_000
 const ADVERTISED_TRIES_MAX = 3
 const KAFKA_3_1_METADATA_VERSION = 12
 const CONNECTIONS_MAX = 2_000
+const CALL_TIMEOUT_MS = 10_000
+/** The connection waits this much longer than the source works on a call, so that the source reports the timeout. */
+const CALL_MARGIN_MS = 5_000
+const ERROR_LENGTH_MAX = 1_000
 
 /** Returns a client that connects on first use. */
 export function openKafkaSource(ports: SourcePorts, config: SourceConfig): KafkaSource {
@@ -36,14 +35,16 @@ export function openKafkaSource(ports: SourcePorts, config: SourceConfig): Kafka
 
 class SourceClient implements KafkaSource {
   readonly #context: ConnectionContext
-  readonly #open = new Set<SourceConnection>()
+  readonly #open = new Set<BrokerConnection>()
   /** The shared connections that are open or being opened, by address. */
-  readonly #shared = new Map<string, Promise<SourceConnection>>()
+  readonly #shared = new Map<string, Promise<BrokerConnection>>()
   /** Fetches have their own, because a byte quota suspends the whole connection. */
-  readonly #sharedForFetches = new Map<string, Promise<SourceConnection>>()
+  readonly #sharedForFetches = new Map<string, Promise<BrokerConnection>>()
+  /** So do tunneled calls, which may wait for a coordinator or a controller. */
+  readonly #sharedForCalls = new Map<string, Promise<BrokerConnection>>()
   #brokers: ReadonlyMap<number, string> = new Map()
-  #any: { readonly connection: SourceConnection; readonly untilMs: number } | undefined
-  #choosing: Promise<SourceConnection> | undefined
+  #any: { readonly connection: BrokerConnection; readonly untilMs: number } | undefined
+  #choosing: Promise<BrokerConnection> | undefined
   #rotations = 0
   #hasOffsetsTopic = false
   #isClosed = false
@@ -76,7 +77,7 @@ class SourceClient implements KafkaSource {
     return !this.#hasOffsetsTopic && (await this.#anyBroker()).versionOf(metadata) < KAFKA_3_1_METADATA_VERSION
   }
 
-  async broker(brokerId: number | 'any', pool = this.#shared): Promise<SourceConnection> {
+  async broker(brokerId: number | 'any', pool = this.#shared): Promise<BrokerConnection> {
     if (brokerId === 'any') return this.#anyBroker()
     if (!pool.has(this.#brokers.get(brokerId) ?? '')) await this.metadata([])
     const address = this.#brokers.get(brokerId)
@@ -91,16 +92,59 @@ class SourceClient implements KafkaSource {
     options?: SendOptions
   ): Promise<Received<Res>> {
     const pool = api.key === fetch.key ? this.#sharedForFetches : this.#shared
-    const connection = await this.broker(brokerId, pool)
+    return retryingOnce(
+      () => this.broker(brokerId, pool),
+      (connection) => connection.send(api, request, options)
+    )
+  }
+
+  isWeir(): Promise<boolean> {
+    return retryingOnce(
+      () => this.#anyBroker(),
+      (connection) => connection.negotiateTunnel()
+    )
+  }
+
+  async call<Req, Res>(
+    brokerId: number | 'any',
+    method: Method<Req, Res>,
+    request: Req,
+    timeoutMs = CALL_TIMEOUT_MS
+  ): Promise<Res> {
+    const pool = this.#sharedForCalls
+    const sent = { method: method.path, timeoutMs: Math.ceil(timeoutMs), message: method.encodeRequest(request) }
+    const {
+      errorCode: code,
+      errorHint,
+      errorMessage,
+      message
+    } = await retryingOnce(
+      async () =>
+        brokerId === 'any' ? this.#sharedTo((await this.#anyBroker()).address, pool) : this.broker(brokerId, pool),
+      async (connection) => {
+        if (await connection.negotiateTunnel())
+          return connection.send(tunnel, sent, { timeoutMs: timeoutMs + CALL_MARGIN_MS })
+        throw weirError('UNSUPPORTED_VERSION', `source broker ${connection.address}: it is not Weir 0.5 or later`)
+      }
+    )
+    if (code !== 0) {
+      const quoted = (text: string | null) => printable((text ?? '').slice(0, ERROR_LENGTH_MAX))
+      throw new WeirError({
+        code,
+        message: quoted(errorMessage),
+        ...(errorHint !== null && { hint: quoted(errorHint) })
+      })
+    }
     try {
-      return await connection.send(api, request, options)
+      const steps = method.inSteps?.decodeResponse(message, true)
+      return steps === undefined ? method.decodeResponse(message) : await runSliced(this.#context.ports.timers, steps)
     } catch (error) {
-      if (!(error instanceof WeirError) || error.name !== 'NETWORK_EXCEPTION') throw error
-      return (await this.broker(brokerId, pool)).send(api, request, options)
+      if (!(error instanceof RangeError)) throw error
+      throw weirError('NETWORK_EXCEPTION', `the source sent a malformed response to ${method.path}: ${error.message}`)
     }
   }
 
-  async connect(address: string): Promise<SourceConnection> {
+  async connect(address: string): Promise<BrokerConnection> {
     this.#checkCanConnect()
     return this.#connect(address, noop)
   }
@@ -116,7 +160,7 @@ class SourceClient implements KafkaSource {
     throw weirError('NETWORK_EXCEPTION', `the limit of ${CONNECTIONS_MAX} connections to the source is reached`)
   }
 
-  async #connect(address: string, onClose: () => void): Promise<SourceConnection> {
+  async #connect(address: string, onClose: () => void): Promise<BrokerConnection> {
     const connection: BrokerConnection = new BrokerConnection(this.#context, address, () => {
       this.#open.delete(connection)
       onClose()
@@ -126,7 +170,7 @@ class SourceClient implements KafkaSource {
     return connection
   }
 
-  async #sharedTo(address: string, pool = this.#shared): Promise<SourceConnection> {
+  async #sharedTo(address: string, pool = this.#shared): Promise<BrokerConnection> {
     const existing = pool.get(address)
     if (existing !== undefined) return existing
     this.#checkCanConnect()
@@ -135,7 +179,7 @@ class SourceClient implements KafkaSource {
     return opening
   }
 
-  #anyBroker(): Promise<SourceConnection> {
+  #anyBroker(): Promise<BrokerConnection> {
     const any = this.#any
     if (any?.connection.isClosed === false && this.#context.ports.clock.monotonicMs() < any.untilMs) {
       return Promise.resolve(any.connection)
@@ -143,7 +187,7 @@ class SourceClient implements KafkaSource {
     return (this.#choosing ??= this.#chooseBroker().finally(() => (this.#choosing = undefined)))
   }
 
-  async #chooseBroker(): Promise<SourceConnection> {
+  async #chooseBroker(): Promise<BrokerConnection> {
     const { config, ports } = this.#context
     const turn = this.#rotations++
     const advertised = rotated([...this.#brokers.values()].sort(), turn).slice(0, ADVERTISED_TRIES_MAX)
@@ -151,6 +195,20 @@ class SourceClient implements KafkaSource {
     const connection = await firstToConnect(ports.timers, [...addresses], (address) => this.#sharedTo(address))
     this.#any = { connection, untilMs: ports.clock.monotonicMs() + ROTATE_MS }
     return connection
+  }
+}
+
+/** If the connection breaks, repeats `use` on a new one. */
+async function retryingOnce<T>(
+  connect: () => Promise<BrokerConnection>,
+  use: (connection: BrokerConnection) => Promise<T>
+): Promise<T> {
+  const connection = await connect()
+  try {
+    return await use(connection)
+  } catch (error) {
+    if (!(error instanceof WeirError) || error.name !== 'NETWORK_EXCEPTION') throw error
+    return use(await connect())
   }
 }
 
@@ -162,13 +220,13 @@ function rotated<T>(items: readonly T[], by: number): T[] {
 function firstToConnect(
   timers: Timers,
   addresses: readonly string[],
-  connect: (address: string) => Promise<SourceConnection>
-): Promise<SourceConnection> {
+  connect: (address: string) => Promise<BrokerConnection>
+): Promise<BrokerConnection> {
   return new Promise((resolve, reject) => {
     const waiting = [...addresses]
     const errors: WeirError[] = []
     let timer: Timer | undefined
-    const onConnected = (connection: SourceConnection) => {
+    const onConnected = (connection: BrokerConnection) => {
       waiting.length = 0
       if (timer !== undefined) timers.cancel(timer)
       resolve(connection)

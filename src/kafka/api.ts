@@ -25,6 +25,8 @@ export interface ApiDescription<Req extends Shape, Res extends Shape> {
   readonly last: number
   /** The lowest version advertised in ApiVersions responses. Defaults to `first`. */
   readonly listedFrom?: number
+  /** True for an API of Weir's own. It is not advertised, and its responses keep Weir's error codes. */
+  readonly isPrivate?: true
   /** The first flexible version (KIP-482), in which lengths are varints and structs end with tagged fields. */
   readonly flexibleFrom: number
   /** Replaces the default limits on the contents of a request. */

@@ -36,6 +36,9 @@ export const SCHEMA_CONTRACT_LEVEL = 4
 /** The level at which every broker serves the gRPC `Records` service: `Publish` and `Subscribe`. */
 export const RECORDS_SERVICE_LEVEL = 4
 
+/** The level at which every broker serves gRPC calls through its Kafka listener. */
+export const TUNNEL_LEVEL = 4
+
 /** The level that adds `MirrorSecrets.extensions`. */
 export const SASL_EXTENSIONS_LEVEL = 4
 

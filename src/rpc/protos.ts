@@ -120,7 +120,8 @@ function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
     inSteps: {
       decodeRequest: (bytes: Uint8Array) => request.decodeInSteps(bytes, REQUEST_LIMITS),
       encodeResponse: response.encodeInSteps,
-      decodeResponse: (bytes: Uint8Array) => response.decodeInSteps(bytes, NO_LIMITS)
+      decodeResponse: (bytes: Uint8Array, isUntrusted = false) =>
+        response.decodeInSteps(bytes, isUntrusted ? REQUEST_LIMITS : NO_LIMITS)
     }
   })
 }

@@ -8,6 +8,7 @@ import { describeCluster, describeTopicPartitions, metadata } from '../../../src
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
 import { isDeadJobsTopic, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/metadata/image.ts'
+import { TUNNEL_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { SCHEMAS_TOPIC, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AutoCreation } from './auto-creation.ts'
@@ -54,6 +55,7 @@ export function clusterHandlers(deps: ClusterDependencies): readonly ApiHandler[
         // known to be reachable and forwards admin requests to the real controller.
         controllerId: deps.brokerId,
         topics,
+        ...(request.withTunnel === true && image.featureLevel >= TUNNEL_LEVEL && { hasTunnel: true }),
         clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
           ? deps.access.authorizedOperations(client.principal, 'CLUSTER')
           : OPERATIONS_OMITTED

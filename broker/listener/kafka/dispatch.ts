@@ -1,6 +1,6 @@
 // Decodes a Kafka request, runs the handler for its API and encodes the response. This module performs no socket I/O.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
+import { runSliced } from '../../../src/base/async.ts'
 import type { ResponsePart } from '../../../src/base/file-range.ts'
 import { ByteReader } from '../../../src/base/bytes.ts'
 import { ErrorCode, WeirError, type Fault } from '../../../src/base/error-code.ts'
@@ -21,7 +21,6 @@ import { apiVersions } from '../../../src/kafka/messages/cluster-messages.ts'
 import { fetch, produce } from '../../../src/kafka/messages/record-messages.ts'
 import { shareFetch } from '../../../src/kafka/messages/share-fetch-messages.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
-import type { Sliced } from '../../../src/kafka/sliced-codec.ts'
 import type { AuthenticatedSession } from '../../../src/authentication/authenticator.ts'
 import type { SaslExchange } from '../../../src/authentication/sasl.ts'
 import type { RequestMetrics } from '../../../src/observe/request-metrics.ts'
@@ -326,7 +325,7 @@ function encode(
   whenSent?: () => void
 ): DispatchResult | Promise<DispatchResult> {
   if (result === NO_RESPONSE || result instanceof CloseConnection) return result
-  translateErrors(api, version, result)
+  if (api.isPrivate !== true) translateErrors(api, version, result)
   if (!isLarge && carriesRecords(api)) return { parts: writeResponse(api, version, correlationId, result), whenSent }
   // Even a small request can have a large response.
   const slices = writeLargeResponse(api, version, correlationId, result)
@@ -334,16 +333,6 @@ function encode(
   return first?.done === true
     ? { parts: first.value, whenSent }
     : runSliced(timers, slices).then((parts) => ({ parts, whenSent }))
-}
-
-/** Runs each slice of `work` in a separate event loop iteration, and yields once more before resolving. */
-async function runSliced<T>(timers: Timers, work: Sliced<T>): Promise<T> {
-  await yieldToEventLoop(timers)
-  for (;;) {
-    const step = work.next()
-    await yieldToEventLoop(timers)
-    if (step.done === true) return step.value
-  }
 }
 
 /** Closes the connection because of an invalid request. Kafka also does this if it cannot decode a request. */
@@ -358,9 +347,10 @@ function closeConnection({ apiKey, version, clientId }: RequestHeader, reason: s
 /** Java clients 3.3 to 3.7 cannot connect if a supported feature has minimum version 0 (KAFKA-17011). */
 const ZERO_MINIMUM_FROM = 4
 
-/** Creates the ApiVersions handler, which advertises exactly the APIs that have a handler. */
+/** Creates the ApiVersions handler, which advertises exactly the public APIs that have a handler. */
 function versionsHandler(handlers: readonly ApiHandler[], deps: DispatchDependencies): ApiHandler {
   const apiKeys = [...handlers.map(({ api }) => api), apiVersions as unknown as Api]
+    .filter(({ isPrivate }) => isPrivate !== true)
     .sort((a, b) => a.key - b.key)
     .map(({ key, listedFrom, last }) => ({ apiKey: key, minVersion: listedFrom, maxVersion: last }))
   return handler(apiVersions, (_request, { version }) => {

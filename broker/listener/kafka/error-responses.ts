@@ -79,6 +79,7 @@ import {
   txnOffsetCommit,
   writeTxnMarkers
 } from '../../../src/kafka/messages/transaction-messages.ts'
+import { tunnel } from '../../../src/kafka/messages/tunnel-messages.ts'
 import { NO_UUID, type Received, type Sent, type Shape } from '../../../src/kafka/schema.ts'
 import { errorFields } from './admin-requests.ts'
 
@@ -362,6 +363,7 @@ const RESPONSES: ReadonlyMap<number, ErrorResponseRow[1]> = new Map<number, Erro
       errorCode
     }))
   })),
+  row(tunnel, (_request, errorCode, errorMessage) => ({ errorCode, errorMessage, errorHint: null, message: [] })),
   row(describeClientQuotas, (_request, errorCode) => ({ errorCode, entries: null })),
   row(alterClientQuotas, ({ entries }, errorCode, errorMessage) => ({
     entries: entries.map(({ entity }) => ({ errorCode, errorMessage, entity }))

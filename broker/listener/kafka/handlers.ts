@@ -8,7 +8,7 @@ import type { Authenticator } from '../../../src/authentication/authenticator.ts
 import { mechanismsOf } from '../../../src/authentication/sasl.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { RequestMetrics } from '../../../src/observe/request-metrics.ts'
-import type { Ports } from '../../../src/ports.ts'
+import type { Handler, Ports } from '../../../src/ports.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
@@ -49,6 +49,7 @@ import { splitCalls } from '../../cluster/split-calls.ts'
 import { topicHandlers } from './topic-apis.ts'
 import { transactionAdminHandlers, type TransactionAdminDependencies } from './transaction-admin-apis.ts'
 import { transactionHandlers } from './transaction-apis.ts'
+import { tunnelHandler } from './tunnel-api.ts'
 import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
 import { kafkaRequestBytes } from '../../../src/config/kafka-broker-keys.ts'
 
@@ -73,6 +74,8 @@ export interface HandlerDependencies {
   readonly brokerCalls: BrokerCalls
   readonly compilePattern: TransactionAdminDependencies['compilePattern']
   readonly image: () => MetadataImage
+  /** Returns the gRPC handlers that serve clients, without their authentication. */
+  readonly clientHandlers: () => readonly Handler[]
   /** Undefined if no SASL mechanism is enabled. */
   readonly authenticator: Authenticator | undefined
 }
@@ -155,7 +158,8 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         ...logHandlers({ ...lookup, disk: ports.disk, dir: config['data.dir'] }),
         ...reassignmentHandlers(admin, barrier),
         updateFeaturesHandler(admin),
-        quorumHandler({ ...admin, clock })
+        quorumHandler({ ...admin, clock }),
+        tunnelHandler(deps.clientHandlers)
       ],
       {
         onInternalError,

@@ -90,7 +90,9 @@ export const metadata = api({
     includeClusterAuthorizedOperations: bool.from(8).to(10),
     includeTopicAuthorizedOperations: bool.from(8),
     /** Asks for `isMirrored` in a list of all topics. */
-    withMirrored: bool.from(9).tagged(WEIR_TAG)
+    withMirrored: bool.from(9).tagged(WEIR_TAG),
+    /** Asks for `hasTunnel`. */
+    withTunnel: bool.from(9).tagged(WEIR_TAG + 1)
   },
   response: {
     throttleTimeMs: int32.from(3),
@@ -115,7 +117,9 @@ export const metadata = api({
       isMirrored: bool.from(9).tagged(WEIR_TAG)
     }),
     clusterAuthorizedOperations: int32.from(8).to(10).or(-2147483648),
-    errorCode: int16.from(13)
+    errorCode: int16.from(13),
+    /** True if the broker serves the API in tunnel-messages.ts. */
+    hasTunnel: bool.from(9).tagged(WEIR_TAG)
   }
 })
 

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 
 import { expect } from 'chai'
 
+import { TUNNELED_METHODS } from '../../../broker/listener/kafka/tunnel-api.ts'
 import { ACTIONS, type Action } from '../../../src/access/actions.ts'
 import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
@@ -152,6 +153,13 @@ describe('permissions', () => {
         stranger: 'denied',
         allowed: isForNodes ? 'denied' : 'served'
       })
+    })
+
+    if (!TUNNELED_METHODS.some((method) => method === METHODS.get(request))) continue
+    it(`${request} through the Kafka listener: ${operation} ${resource}`, async () => {
+      const sample = sampleFor(GRPC_REQUESTS, name, request)!
+      const ask = async (user?: string) => outcomeOf(await callers.sendTunneled(user, request, sample), sample)
+      expect([await ask(), await ask(STRANGER), await ask(name)]).to.deep.equal(['denied', 'denied', 'served'])
     })
   }
 })

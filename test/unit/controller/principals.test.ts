@@ -221,6 +221,7 @@ describe('the principal of an admin request', () => {
       internalTopics: undefined as never,
       transactions: undefined as never,
       authenticator: undefined,
+      clientHandlers: () => [],
       addOrVerifyPartition: () => Promise.resolve(undefined)
     })
     await listener.listen('broker:9092')

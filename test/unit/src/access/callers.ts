@@ -2,9 +2,11 @@
 
 import { readFileSync } from 'node:fs'
 
+import { WeirError } from '../../../../src/base/error-code.ts'
 import type { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { readClientFile } from '../../../../src/client/index.ts'
 import { apiVersions, saslAuthenticate, saslHandshake } from '../../../../src/kafka/messages/cluster-messages.ts'
+import { tunnel } from '../../../../src/kafka/messages/tunnel-messages.ts'
 import { Certificates } from '../../../../src/os/certificates.ts'
 import type { Method, Peer } from '../../../../src/ports.ts'
 import { grpcNetwork } from '../../../../src/rpc/grpc-network.ts'
@@ -47,6 +49,20 @@ export class RequestSender {
   send(user: string | undefined, request: string, sample: RequestSample): Promise<unknown> {
     const sent = METHODS.has(request) ? this.#sendGrpc(user, request, sample) : this.#sendKafka(user, request, sample)
     return sent.catch((error: unknown) => error)
+  }
+
+  /** Like `send` for a gRPC method, but through the Kafka listener. */
+  async sendTunneled(user: string | undefined, request: string, { messages }: RequestSample): Promise<unknown> {
+    const [client, method] = [await this.connectKafka(user), METHODS.get(request)!]
+    const sent = { method: method.path, timeoutMs: TIMEOUT_MS, message: method.encodeRequest(messages[0]) }
+    try {
+      const { errorCode: code, errorMessage, message } = await client.send(tunnel, 0, sent)
+      return code === 0 ? method.decodeResponse(message) : new WeirError({ code, message: errorMessage ?? '' })
+    } catch (error) {
+      return error
+    } finally {
+      client.close()
+    }
   }
 
   async connectKafka(user: string | undefined): Promise<KafkaClient> {

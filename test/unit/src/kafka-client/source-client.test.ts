@@ -8,8 +8,10 @@ import { seededRandom } from '../../../../src/base/seeded-random.ts'
 import { FrameSocket } from '../../../../src/kafka-client/frame-socket.ts'
 import { metadata, saslAuthenticate, saslHandshake } from '../../../../src/kafka/messages/cluster-messages.ts'
 import { deleteRecords, fetch, listOffsets } from '../../../../src/kafka/messages/record-messages.ts'
+import { tunnel } from '../../../../src/kafka/messages/tunnel-messages.ts'
 import type { MirrorSource } from '../../../../src/metadata/mirror.ts'
 import type { OutgoingHandlers } from '../../../../src/ports.ts'
+import { methods } from '../../../../src/rpc/protos.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { FakeKafka, PLAIN_SOURCE } from '../../../support/fake-kafka.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
@@ -40,6 +42,25 @@ async function errorOf(call: Promise<unknown>): Promise<string> {
 }
 
 describe('source client', () => {
+  it('sends a tunneled call only to a broker that has said that it serves them', async () => {
+    const { kafka, source } = fixture()
+    const brokers = kafka.brokerIds.map((nodeId) => ({ nodeId, host: `kafka${nodeId}`, port: 9092 }))
+    const call = (brokerId: number) => source.call(brokerId, methods.admin.describeAcls, { filter: null })
+    let message: Uint8Array = NO_BYTES
+    // This also advertises the key, which proves nothing.
+    kafka.on(tunnel, () => ({ errorCode: 0, errorMessage: null, errorHint: null, message }))
+    expect(await source.isWeir()).to.equal(false)
+    expect(await errorOf(call(1))).to.match(/^UNSUPPORTED_VERSION: .* not Weir 0.5/)
+    const upgraded = { clusterId: kafka.clusterId, brokers, topics: [] }
+    kafka.on(metadata, (_request, { brokerId }) => ({ ...upgraded, hasTunnel: brokerId === 1 }))
+    expect(await errorOf(call(2))).to.match(/^UNSUPPORTED_VERSION/)
+    expect(kafka.requestsOf(tunnel)).to.deep.equal([])
+    expect(await source.isWeir()).to.equal(true)
+    expect(await call(1)).to.deep.equal({ acls: [] })
+    message = Uint8Array.of(0x0a, 0x7f)
+    expect(await errorOf(call(1))).to.match(/^NETWORK_EXCEPTION: the source sent a malformed response/)
+  })
+
   it('uses the highest common version, and reads a frame that arrives byte by byte', async () => {
     const { kafka, source } = fixture()
     kafka.topics.set('orders', { topicId: 'a'.repeat(32), leaders: [2] })
