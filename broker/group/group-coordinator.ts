@@ -16,7 +16,7 @@ import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordin
 import { joinErrorResponse } from './classic/classic-join.ts'
 import { unknownGroup, type GroupShard } from './group-shard.ts'
 import type { GroupRecord } from './group-records.ts'
-import type { CopiedGroup, CopyOutcome, CopyRound } from './offsets/copy-requests.ts'
+import type { CopiedGroup, CopyOutcome, CopyRound, MirroredUse } from './offsets/copy-requests.ts'
 import { mayBeTrimmed, raiseTrimmed, type FetchLogStarts } from './offsets/trimmed-offsets.ts'
 import type {
   PartitionCommitResult,
@@ -514,6 +514,18 @@ export class GroupCoordinator {
     const isLoading = !found.ok && found.fault.code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
     const shard = isLoading ? await this.#runtime.findLoaded(copied.group) : found
     return callShardAsync(shard, ({ mirrored }) => mirrored.copy(round, copied), errFrom)
+  }
+
+  /** Returns a function for each consumer group, which describes its use of the mirror's topics. */
+  describeMirrored(mirror: string): Result<readonly (() => Result<readonly MirroredUse[]>)[]> {
+    return this.#runtime.listAll(({ groups }) =>
+      Array.from(
+        groups.all,
+        ({ id }) =>
+          () =>
+            callShard(this.#findShard(id), ({ mirrored }) => ok(mirrored.describe(id, mirror)), errFrom)
+      )
+    )
   }
 
   completeCopyRound(round: CopyRound): void {

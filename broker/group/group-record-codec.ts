@@ -179,6 +179,9 @@ const OFFSET_WITH_SUFFIX = { ...byKind.get('offset')!.value, ...TOPIC_ID_SUFFIX 
 
 /** The byte that is appended to a committed offset if `isCopied` is set. */
 const COPIED_SUFFIX = 1
+/** Is appended instead if `lastCopiedOffset` is set. */
+const LAST_COPIED_SUFFIX = { lastCopiedOffset: int64 }
+const LAST_COPIED_BYTES = 8
 
 /** The format in which `regexSubscriber` is appended to a member record. The suffix is versioned and uses UTF-8. */
 const SUBSCRIBER_SUFFIX = { type: bytes, name: bytes, host: bytes }
@@ -225,6 +228,9 @@ export const recordCodec: RecordCodec<GroupRecord> = {
     if (format.kind === 'offset' && version === format.written && reader.remaining === 1) {
       if (reader.int8() === COPIED_SUFFIX) Object.assign(value, { isCopied: true })
     }
+    if (format.kind === 'offset' && version === format.written && reader.remaining === LAST_COPIED_BYTES) {
+      Object.assign(value, readFields(LAST_COPIED_SUFFIX, version, false, reader))
+    }
     if (format.kind === 'member' && reader.remaining > 0 && reader.int16() === SUBSCRIBER_VERSION) {
       Object.assign(value, { regexSubscriber: readSubscriber(reader) })
     }
@@ -243,6 +249,10 @@ function encodeValue(
   }
   const fields = writeVersioned(written, shape, withoutAbsent(kind, value), written >= flexibleFrom)
   if (value['isCopied'] === true) return Buffer.concat([fields, Uint8Array.of(COPIED_SUFFIX)])
+  if (value['lastCopiedOffset'] !== undefined) {
+    // The suffix has no version of its own.
+    return Buffer.concat([fields, writeVersioned(0, LAST_COPIED_SUFFIX, value, false).subarray(2)])
+  }
   const subscriber = value['regexSubscriber'] as Principal | undefined
   return subscriber === undefined ? fields : Buffer.concat([fields, writeSubscriber(subscriber)])
 }

@@ -27,6 +27,11 @@ export interface CommittedOffset {
   readonly topicId: string
   /** True if a mirror has copied the offset from its source. Needs feature level 3. */
   readonly isCopied?: boolean
+  /**
+   * For a commit in a topic that is being mirrored, the last offset that was copied before the group's first commit here,
+   * or -1 if none was. It shows whether the group has since continued at the source.
+   */
+  readonly lastCopiedOffset?: number
 }
 
 /** The state of a classic group at the end of a rebalance. */

@@ -237,19 +237,13 @@ export class GroupShard implements Shard<GroupRecord> {
       const error = this.#checkOffset(image, one)
       if (error === undefined || this.#isKeptForUndelete(image, one)) {
         const topicId = error === undefined ? image.topicIdByName.get(topic)! : one.topicId!
+        const value = { offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp, topicId }
         records.push({
           kind: 'offset',
           group: request.groupId,
           topic: error === undefined ? topic : displacedName(topic, topicId),
           partition,
-          value: {
-            offset,
-            leaderEpoch,
-            metadata,
-            commitTimestamp,
-            expireTimestamp,
-            topicId
-          }
+          value: Object.assign(value, this.mirrored.lastCopied(request.groupId, topic, partition))
         })
       }
       return { topic, partition, fault: error }

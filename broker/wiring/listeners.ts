@@ -20,6 +20,7 @@ import { hasOpenLossOf } from '../share/state-losses.ts'
 import { listQueues } from '../share/hold/queue-listing.ts'
 import { replicaService } from '../listener/grpc/replica-service.ts'
 import { copyGroups } from '../listener/grpc/group-copy.ts'
+import { listMirroredOffsets } from '../listener/grpc/mirrored-offset-list.ts'
 import { syncShareStates } from '../listener/grpc/share-state-sync.ts'
 import { transactionLinks } from '../listener/grpc/transaction-links.ts'
 import { schemaService } from '../listener/grpc/schema-service.ts'
@@ -370,6 +371,9 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
         if (request.groups.some(({ isQueue }) => isQueue)) queueMarks.checkSoon()
         return response
       }),
+      unary(methods.replica.listMirroredOffsets, (request) =>
+        listMirroredOffsets({ groups, image, replicas, timers: ports.timers }, request)
+      ),
       unary(methods.replica.requestPermits, async (request) =>
         valueOf(await groups.requestPermits(request.group, request))
       ),

@@ -246,6 +246,7 @@ export const ACTIONS = {
     'Replica/TakePoint',
     'Replica/InspectCopies',
     'Replica/ListDelayingQueues',
+    'Replica/ListMirroredOffsets',
     'Replica/AllowCompaction',
     'Replica/AnnounceJobs',
     'Replica/RequeueShares',

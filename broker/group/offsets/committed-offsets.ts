@@ -59,6 +59,10 @@ export class CommittedOffsets {
     return found
   }
 
+  topicsOf(group: string): Iterable<string> {
+    return this.#groups.get(group)?.keys() ?? []
+  }
+
   /** Returns all committed offsets of `group`. */
   of(group: string): readonly StoredOffset[] {
     return [...(this.#groups.get(group) ?? [])].flatMap(([topic, partitions]) =>

@@ -1,4 +1,4 @@
-// The requests with which a mirror's manager stores the source's offsets. replica.proto describes the fields.
+// The requests with which a mirror's manager stores and compares offsets. replica.proto describes the fields.
 
 export interface CopyRound {
   readonly mirror: string
@@ -24,4 +24,11 @@ export interface CopiedGroup {
 export interface CopyOutcome {
   readonly movedTopicIds: readonly string[]
   readonly isInUse: boolean
+}
+
+export interface MirroredUse {
+  readonly group: string
+  readonly topicId: string
+  readonly hasMoved: boolean
+  readonly offsets: { readonly partition: number; readonly offset: number; readonly lastCopiedOffset?: number }[]
 }

@@ -4,7 +4,7 @@
 // copy. Its offsets in that topic are then left alone. Deleting the group or those offsets resumes the copying.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import type { TopicImage } from '../../../src/metadata/image.ts'
+import { topicByName, type TopicImage } from '../../../src/metadata/image.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import type { CommittedOffset, GroupRecord } from '../group-records.ts'
@@ -12,7 +12,7 @@ import type { GroupRegistry } from '../group-registry.ts'
 import { notConsumerGroup } from '../share/share-checks.ts'
 import type { ShareGroups } from '../share/share-groups.ts'
 import type { CommittedOffsets, StoredOffset } from './committed-offsets.ts'
-import type { CopiedGroup, CopiedTopic, CopyOutcome, CopyRound } from './copy-requests.ts'
+import type { CopiedGroup, CopiedTopic, CopyOutcome, CopyRound, MirroredUse } from './copy-requests.ts'
 import type { DisplacedOffsets } from './displaced-offsets.ts'
 import type { OffsetRecord, PendingOffsets } from './pending-offsets.ts'
 
@@ -82,6 +82,34 @@ export class MirroredOffsets {
         ? [{ kind: 'offset' as const, group, topic, partition, value: { ...value, commitTimestamp } }]
         : []
     )
+  }
+
+  /** Returns the field that a commit in a mirrored topic inherits from the offset that it replaces. */
+  lastCopied(group: string, topic: string, partition: number): Pick<CommittedOffset, 'lastCopiedOffset'> | undefined {
+    const copy = topicByName(this.#deps.context.image(), topic)
+    if (!isMirrored(copy)) return undefined
+    const stored = this.#deps.offsets.get(group, topic, partition)
+    return stored?.topicId === copy!.id ? lastCopiedOf(stored) : { lastCopiedOffset: -1 }
+  }
+
+  /** Lists the unpromoted topics of `mirror` in which a group has offsets or members. */
+  describe(group: string, mirror: string): readonly MirroredUse[] {
+    const { context, groups, offsets } = this.#deps
+    const names = new Set([...offsets.topicsOf(group), ...(groups.get(group)?.subscribedTopics() ?? [])])
+    return [...names].flatMap((name) => {
+      const topic = topicByName(context.image(), name)
+      if (topic?.mirror?.name !== mirror || !isMirrored(topic)) return []
+      const hasMoved = this.#hasMoved(group, topic)
+      const stored = [...topic.partitions.keys()].flatMap((partition) => {
+        const committed = offsets.get(group, name, partition)
+        return committed?.topicId === topic.id
+          ? { partition, offset: committed.offset, ...lastCopiedOf(committed) }
+          : []
+      })
+      return hasMoved || stored.length > 0
+        ? { group, topicId: topic.id, hasMoved, offsets: hasMoved ? stored : [] }
+        : []
+    })
   }
 
   isForcedCopy(committed: CommittedOffset): boolean {
@@ -164,6 +192,11 @@ export class MirroredOffsets {
       return [{ kind: 'offset', group, topic, partition, value }]
     })
   }
+}
+
+function lastCopiedOf(committed: CommittedOffset): Pick<CommittedOffset, 'lastCopiedOffset'> | undefined {
+  const lastCopiedOffset = committed.isCopied === true ? committed.offset : committed.lastCopiedOffset
+  return lastCopiedOffset === undefined ? undefined : { lastCopiedOffset }
 }
 
 function isBefore(a: CopyRound, b: CopyRound): boolean {

@@ -65,8 +65,12 @@ export async function createMirror(
   const connection = connectionOf(deps.image(), request)
   const settings = settingsOf(DEFAULT_SETTINGS, request.settings ?? DEFAULT_SETTINGS)
   const registry = registryOf(request)
+  // A slow comparison must end before the whole preview times out.
+  const deadlineMs = deps.clock.monotonicMs() + sourceWaitMs(caller) * 0.8
   const [plan, schemas] = await Promise.all([
-    withSource(deps, { name, ...connection }, caller, (source) => preview(deps, source, name, settings)),
+    withSource(deps, { name, ...connection }, caller, (source) =>
+      preview(deps, source, { name, registry, settings }, deadlineMs)
+    ),
     registry ? previewSchemas(deps, name, registry, sourceWaitMs(caller)) : Promise.resolve(NO_FINDINGS)
   ])
   const change = { ...connection, settings, sourceClusterId: plan.sourceClusterId, ...(registry && { registry }) }

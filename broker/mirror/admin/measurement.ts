@@ -8,6 +8,7 @@ import { isUnchecked, mirroredTopics } from '../../../src/metadata/mirror.ts'
 import type { InspectedCopy, MirrorProblem } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
+import { compare, type Comparison } from '../compare/comparison.ts'
 import type { GroupReport } from '../groups/group-report.ts'
 import type { ManagedMirror } from '../manager/managed-mirror.ts'
 import type { MirrorManager } from '../manager/mirror-manager.ts'
@@ -34,6 +35,8 @@ export interface Inquiry {
 export interface MeasuredTopic extends SelectedTopic {
   /** The source's high watermarks, read during the request. */
   readonly ends: readonly number[] | undefined
+  /** When a request first read these ends, on the monotonic clock. */
+  readonly quietSinceMs: number
   /** An element for each partition of the copy. It is undefined if the current leader did not report. */
   readonly partitions: readonly (InspectedCopy | undefined)[]
 }
@@ -55,6 +58,7 @@ export async function measure(inquiry: Inquiry): Promise<Measurement> {
     )
   const originals = round.catalog === undefined ? [] : select().flatMap(({ original }) => original ?? [])
   const allEnds = await inTime(inquiry, readOffsets(manager.source, originals, 'end'))
+  const readMs = clock.monotonicMs()
   const general = round.problems.filter(({ topic }) => isIncluded(topic))
   if (manager.mirror().state === 'paused') {
     const text = `the mirror is paused; run \`weir mirror resume ${manager.mirror().name}\``
@@ -68,7 +72,9 @@ export async function measure(inquiry: Inquiry): Promise<Measurement> {
     const problems = [...general]
     const topics = select().map((selected) => {
       const ends = allEnds.ok ? allEnds.value.get(selected.name) : undefined
-      const topic = { ...selected, ends: ends?.ok ? ends.value : undefined, partitions: copies(selected) }
+      const quietSinceMs =
+        ends?.ok && selected.copy ? manager.quiet.observe(selected.copy.id, ends.value, readMs) : readMs
+      const topic = { ...selected, ends: ends?.ok ? ends.value : undefined, quietSinceMs, partitions: copies(selected) }
       // The round may have missed this stop, and the next one may end it.
       const mayResume = mayBePurged(topic) && imageBefore.topics.get(topic.copy!.id)?.mirror?.stop === undefined
       if (topic.obstacle !== undefined) problems.push({ ...topic.obstacle, ...(mayResume && { needsAction: false }) })
@@ -124,6 +130,14 @@ export async function syncSchemas(inquiry: Inquiry, { isFinal = false } = {}): P
     "the comparison has not finished; the source's registry is unreachable, or needs a longer --timeout"
   )
   return { problems: [late, ...manager.schemas.findings.problems], warnings: [] }
+}
+
+/** Compares what surrounds the measured records. `report` is from a round of groups that began after the measurement. */
+export function compareMeasured(inquiry: Inquiry, { topics }: Measurement, report: GroupReport): Promise<Comparison> {
+  const { deadlineMs, manager, names } = inquiry
+  const { deps, source } = manager
+  const [mirror, isWhole] = [manager.mirror(), names === undefined]
+  return compare({ deps, source, mirror, isPlanned: false, topics, groups: report.groups, isWhole, deadlineMs })
 }
 
 /** A broker of the source that hangs delays this only briefly. */

@@ -4,9 +4,10 @@ import { weirError } from '../../../src/base/error-code.ts'
 import { readListeners } from '../../../src/base/listeners.ts'
 import type { KafkaSource, SourceMetadata, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { MirrorSettings } from '../../../src/metadata/mirror.ts'
+import type { MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { CreateMirrorResponse } from '../../../src/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
+import { compare, listDifferences } from '../compare/comparison.ts'
 import { listSourceGroups } from '../groups/source-groups.ts'
 import { aclTargetOf, NO_AUTHORIZER, planAcls, readAcls, type AclPlan, type AclScope } from '../manager/acl-plan.ts'
 import { findHidden, readReplicaSizes, type ReplicaSizes } from '../manager/hidden-names.ts'
@@ -17,17 +18,20 @@ import { readOffsets } from '../manager/source-offsets.ts'
 import { expectedNames, selectTopics, unusedPatterns } from '../manager/topic-selection.ts'
 import { readSettings } from '../manager/topic-settings.ts'
 
+const TIERED = "some records are only in the source's remote tier, so its size is an estimate; they are all copied"
+
 /** Rejects with a WeirError if the source cannot be read at all, or is this cluster. */
 export async function preview(
   deps: MirrorDependencies,
   source: KafkaSource,
-  name: string,
-  settings: MirrorSettings
+  { name, registry, settings }: Pick<MirrorImage, 'name' | 'registry' | 'settings'>,
+  deadlineMs: number
 ): Promise<CreateMirrorResponse> {
   const image = deps.image()
   const mirror = {
     name,
     settings,
+    registry,
     state: 'active',
     promotedNames: new Set<string>(),
     copiedAcls: new Set<string>()
@@ -42,9 +46,10 @@ export async function preview(
   }
   const selected = selectTopics(image, mirror, catalog)
   const usable = selected.flatMap(({ obstacle, original }) => (obstacle === undefined ? (original ?? []) : []))
-  const [allSettings, starts, ends, sizes, listed] = await Promise.all([
+  const [allSettings, starts, localStarts, ends, sizes, listed] = await Promise.all([
     readSettings(source, image, usable),
     readOffsets(source, usable, 'start'),
+    readOffsets(source, usable, 'local start'),
     readOffsets(source, usable, 'end'),
     readReplicaSizes(source, catalog),
     listSourceGroups(source, settings.groups)
@@ -59,7 +64,9 @@ export async function preview(
   const acls = settings.copyAcls ? await previewAcls(deps, source, scope) : undefined
   const problems = [...(acls?.problems ?? []), ...(listed.fault ? [problemOf('groups', listed.fault)] : [])]
   const hidden = await findHidden(source, mirror, catalog, sizes)
-  const warnings = [...unusedPatterns(mirror, selected), ...hidden, ...(acls?.warnings ?? [])]
+  const sides = { deps, source, mirror, topics: selected, groups: listed.groups, deadlineMs }
+  const differences = listDifferences(await compare({ ...sides, isPlanned: true, isWhole: true }))
+  const warnings = [...differences, ...unusedPatterns(mirror, selected), ...hidden, ...(acls?.warnings ?? [])]
   if (settings.replicationFactor > image.brokers.size) {
     const text = `the replication factor ${settings.replicationFactor} exceeds the ${image.brokers.size} brokers here`
     problems.push(problem('rejected', text, { needsAction: true }))
@@ -70,11 +77,14 @@ export async function preview(
     if (obstacle !== undefined) problems.push(obstacle)
     if (failed?.ok === false) problems.push(problemOf('source', failed.fault, topic))
     if (configs?.ok) warnings.push(...configs.value.warnings)
+    const local = localStarts.get(topic)
+    const shares = start?.ok && end?.ok && local?.ok ? localShares(start.value, local.value, end.value) : []
+    if (shares.some((share) => share < 1)) warnings.push(problem('size', TIERED, { topic }))
     return {
       name: topic,
       partitions: original?.partitions.length ?? 0,
       offsets: start?.ok && end?.ok ? sum(end.value.map((offset, index) => offset - start.value[index]!)) : -1,
-      sizeBytes: original ? sizeOf(original, sizes) : -1
+      sizeBytes: original ? sizeOf(original, sizes, shares) : -1
     }
   })
   return { sourceClusterId: catalog.clusterId, topics, groups, acls: acls?.acls.size ?? 0, problems, warnings }
@@ -101,6 +111,19 @@ async function previewAcls(deps: MirrorDependencies, source: KafkaSource, scope:
   return read.value ? planAcls(read.value, scope) : { acls: new Map(), problems: [], warnings: [NO_AUTHORIZER] }
 }
 
-function sizeOf({ name, partitions }: SourceTopic, sizes: ReplicaSizes): number {
-  return sum(partitions.map(({ leaderId }, index) => sizes.get(name)?.get(`${leaderId} ${index}`) ?? -1))
+/** Returns the fraction of each partition's offsets that is on the source's disks rather than only in its remote tier. */
+function localShares(starts: readonly number[], localStarts: readonly number[], ends: readonly number[]): number[] {
+  return ends.map((end, index) =>
+    localStarts[index]! > starts[index]! ? Math.max(end - localStarts[index]!, 0) / (end - starts[index]!) : 1
+  )
+}
+
+/** Brokers report only local bytes, so the size of tiered records is extrapolated from them. */
+function sizeOf({ name, partitions }: SourceTopic, sizes: ReplicaSizes, shares: readonly number[]): number {
+  return sum(
+    partitions.map(({ leaderId }, index) => {
+      const [bytes, share] = [sizes.get(name)?.get(`${leaderId} ${index}`) ?? -1, shares[index] ?? 1]
+      return bytes < 0 || share === 0 ? -1 : Math.round(bytes / share)
+    })
+  )
 }

@@ -13,11 +13,14 @@ import type {
   MirrorProgress,
   MirrorTopicStatus
 } from '../../../src/rpc/messages.ts'
+import { HALTED, listDifferences } from '../compare/comparison.ts'
+import { areaOf } from '../compare/difference.ts'
 import type { GroupProgress } from '../groups/group-report.ts'
 import { distinct, mergeFindings, problem } from '../manager/problems.ts'
 import { selectTopics } from '../manager/topic-selection.ts'
 import type { SchemaFindings } from '../schemas/source-registry.ts'
 import {
+  compareMeasured,
   copyGroups,
   groupProblems,
   groupWarnings,
@@ -37,6 +40,8 @@ export interface Observation extends Measurement, SchemaFindings {
 }
 
 export const NOTHING_TO_COPY: Observation = { topics: [], groups: [], problems: [], warnings: [] }
+
+const RESTRICTED: ReadonlySet<string> = new Set(['acls', 'access', 'schemas'])
 
 export interface Viewer {
   readonly access: Pick<Access, 'isAuthorized'>
@@ -74,7 +79,10 @@ export async function observe(inquiry: Inquiry): Promise<Observation> {
 async function observeCopies(inquiry: Inquiry): Promise<Observation> {
   const { manager } = inquiry
   const measured = await measure(inquiry)
-  if (isHalted(measured)) return { ...measured, groups: manager.lastGroups?.report.groups ?? [] }
+  if (isHalted(measured)) {
+    const warnings = [...listDifferences(HALTED), ...measured.warnings]
+    return { ...measured, groups: manager.lastGroups?.report.groups ?? [], warnings }
+  }
   const [{ fault, groups }, hidden] = await Promise.all([copyGroups(inquiry), hiddenWarnings(inquiry)])
   // A running group may always have a commit in flight, and any group may be ahead of records that are still copied.
   const isLagging = measured.topics.some((topic) => lagOf(topic) !== 0)
@@ -82,13 +90,15 @@ async function observeCopies(inquiry: Inquiry): Promise<Observation> {
   const problems = [...measured.problems, ...groupProblems({ fault, groups: relevant })]
   // The groups that were just found need their ACLs.
   if (manager.mirror().settings.copyAcls && !isLagging) problems.push(...(await syncTopics(inquiry)).problems)
+  const differences = listDifferences(await compareMeasured(inquiry, measured, { fault, groups }))
   // A copy may have been stopped or deleted, or a topic found, while the groups were copied.
   const measuredIds = new Map(measured.topics.map(({ copy, name }) => [name, copy?.id ?? '']))
   for (const { copy, name, obstacle } of selectTopics(manager.deps.image(), manager.mirror(), manager.topics.catalog)) {
     if (obstacle !== undefined) problems.push(obstacle)
     else if (measuredIds.get(name) !== (copy?.id ?? '')) problems.push(problem('pending', 'it is new', { topic: name }))
   }
-  return { ...measured, groups, problems: distinct(problems), warnings: [...hidden, ...measured.warnings] }
+  const warnings = [...differences, ...hidden, ...measured.warnings]
+  return { ...measured, groups, problems: distinct(problems), warnings }
 }
 
 export function statusOf(
@@ -106,9 +116,8 @@ export function statusOf(
   )
   const groupNames = new Set(['', ...visibleGroups.map(({ group }) => group)])
   // The source's ACLs can name any topic or group, and the problems of schemas any subject.
-  const isVisible = ({ code, group, topic }: MirrorProblem) =>
-    (seesAll || (code !== 'acls' && code !== 'schemas')) &&
-    groupNames.has(group) &&
+  const isVisible = ({ code, group, name, topic }: MirrorProblem) =>
+    (seesAll || (!RESTRICTED.has(areaOf({ name }) ?? code) && groupNames.has(group))) &&
     sees(code === 'setting' ? 'describeTopicConfigs' : 'describeTopic', topic)
 
   const byTopic = groupByKey(problems, ({ topic }) => topic)

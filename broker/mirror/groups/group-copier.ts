@@ -21,6 +21,7 @@ import { completeRound, storeGroups, type GroupStoreDependencies } from './group
 import { copyQueueSettings, isKafkaGroup, readQueueSettings, type QueueSettingsDependencies } from './queue-settings.ts'
 import { findSourceCoordinator, GROUPS_PER_REQUEST, listSourceGroups, type SourceGroup } from './source-groups.ts'
 import { mayHaveOffset, readSourceOffsets } from './source-offsets.ts'
+import { mayRead } from './source-subscriptions.ts'
 
 export interface GroupCopierDependencies extends GroupStoreDependencies, QueueSettingsDependencies {
   readonly clock: Clock
@@ -39,6 +40,8 @@ interface RunningRound {
   /** By name. */
   readonly topics: ReadonlyMap<string, TopicImage>
   readonly groups: GroupProgress[]
+  /** True if the round precedes a promotion. */
+  readonly isFinal: boolean
   /** True if an offset of the source was not sent to its coordinator. */
   hasOmitted: boolean
   isCanceled(): boolean
@@ -76,6 +79,7 @@ export class GroupCopier {
       source,
       topics: new Map(copies.map((topic) => [topic.name, topic])),
       groups: [],
+      isFinal: topics !== undefined,
       hasOmitted: false,
       isCanceled: () =>
         signal?.aborted === true || this.#deps.image().mirrors.get(mirror)?.manager.epoch !== managerEpoch
@@ -136,9 +140,13 @@ export class GroupCopier {
     const found = results.flatMap((result, at) => {
       const read = result.ok ? result.value.filter(({ topic }) => topics.has(topic)) : []
       if (!result.ok || read.length === 0) return []
-      const isActive = this.#commits.observe(groups[at]!, result.value, this.#deps.clock.monotonicMs())
+      const isActive = this.#commits.observe(groups[at]!, read, this.#deps.clock.monotonicMs())
       return [{ ...groups[at]!, isActive, read }]
     })
+    // Only a promotion needs to know which topics the members read.
+    for (const one of round.isFinal ? found.filter(({ isActive }) => isActive) : []) {
+      one.isActive = await mayRead(source, one, [...new Set(one.read.map(({ topic }) => topic))])
+    }
     const ends = await readCopiedEnds(
       this.#deps.brokerCalls,
       source,

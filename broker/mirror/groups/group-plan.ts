@@ -48,7 +48,7 @@ export function progressOf(
   const finished = isActive ? 0 : copied.reduce((sum, one) => sum + finishedAfter(one, ends(one)!.offset), 0)
   const dead = copied.reduce((sum, { deadJobs = 0 }) => sum + deadJobs, 0)
   const notes = [
-    ...(source.isStreams === true
+    ...(source.type === 'streams'
       ? ['Weir does not support group.protocol=streams, so restart the application with group.protocol=classic']
       : []),
     ...(dead === 0

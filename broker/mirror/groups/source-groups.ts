@@ -12,8 +12,8 @@ import { resultOf } from '../../cluster/admin-calls.ts'
 export interface SourceGroup {
   readonly group: string
   readonly isQueue: boolean
-  /** True if the group uses the Streams rebalance protocol (KIP-1071). */
-  readonly isStreams?: boolean
+  /** The listed type in lower case, such as `classic`, `consumer` or `streams`. It is empty before Kafka 3.8. */
+  readonly type?: string
   /** True unless the group is known to have no members. */
   readonly isActive: boolean
   /** The id of the coordinator at the source. */
@@ -74,7 +74,7 @@ async function listAt(source: KafkaSource, brokerId: number, filter: NameFilter)
   return selected.map(({ groupId, groupState, groupType }) => ({
     group: groupId,
     isQueue: groupType.toLowerCase() === 'share',
-    isStreams: groupType.toLowerCase() === 'streams',
+    type: groupType.toLowerCase(),
     isActive: !IDLE_STATES.has(states.get(groupId) ?? groupState),
     brokerId
   }))

@@ -11,6 +11,7 @@ import type { GroupReport } from '../groups/group-report.ts'
 import { SchemaFollower } from '../schemas/schema-follower.ts'
 import { findHidden, readReplicaSizes } from './hidden-names.ts'
 import type { ManagedMirror, MirrorDependencies } from './managed-mirror.ts'
+import { QuietWatch } from './quiet-watch.ts'
 import { Rounds } from './rounds.ts'
 import { selectTopics } from './topic-selection.ts'
 import { TopicSync, type TopicRound } from './topic-sync.ts'
@@ -28,14 +29,14 @@ export class MirrorManager implements ManagedMirror {
   readonly schemas: SchemaFollower | undefined
   /** The latest round that found all groups, and its start on the monotonic clock. */
   lastGroups: { readonly report: GroupReport; readonly atMs: number } | undefined
-  /** When a promotion last found that the source receives records, on the monotonic clock. */
-  producerSeenMs = -Infinity
+  readonly quiet = new QuietWatch()
   /** The number of problems that the latest rounds have left. */
   readonly problemCounts = { topics: 0, groups: 0 }
   readonly #initial: MirrorImage
   readonly #copier: GroupCopier
   readonly #topicRounds: Rounds<TopicRound>
   readonly #groupRounds: Rounds<GroupReport>
+  readonly #quietRounds: Rounds<void>
   readonly #closing = new AbortController()
   /** The groups that have offsets in the copies. */
   #groupNames = new Set<string>()
@@ -51,7 +52,11 @@ export class MirrorManager implements ManagedMirror {
     const boundary = new ErrorBoundary(deps, { task: 'mirror manager', mirror: mirror.name })
     this.#topicRounds = new Rounds(deps.clock, boundary, TOPIC_PAUSE_MS, () => this.#syncTopics())
     this.#groupRounds = new Rounds(deps.clock, boundary, GROUP_PAUSE_MS, () => this.#copyGroups())
+    this.#quietRounds = new Rounds(deps.clock, boundary, TOPIC_PAUSE_MS, async () => {
+      if (this.isCurrent) await this.quiet.sample(this, this.topics.catalog)
+    })
     if (mirror.state !== 'active') return
+    this.#quietRounds.start()
     this.#topicRounds.start()
     this.#groupRounds.start()
     this.schemas = mirror.registry && new SchemaFollower(this, boundary)
@@ -101,6 +106,7 @@ export class MirrorManager implements ManagedMirror {
     this.#closing.abort()
     this.#topicRounds.stop()
     this.#groupRounds.stop()
+    this.#quietRounds.stop()
     this.schemas?.close()
     this.source.close()
   }

@@ -10,18 +10,18 @@ import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 
 const PARTITIONS_PER_REQUEST = 1_000
-const TIMESTAMPS = { start: -2, end: -1 }
+const TIMESTAMPS = { start: -2, end: -1, 'local start': -4 }
+/** Earlier versions would search for the timestamp -4. */
+const LOCAL_START_OPTIONS = { minVersion: 8 }
 
 /** For each topic name, the offset of every partition, or the first error. */
 export type TopicOffsets = ReadonlyMap<string, Result<readonly number[]>>
 
-/** A number selects the first record with at least that timestamp. The offset is -1 if there is none. */
 export async function readOffsets(
   source: KafkaSource,
   topics: readonly SourceTopic[],
-  which: keyof typeof TIMESTAMPS | number
+  which: keyof typeof TIMESTAMPS
 ): Promise<TopicOffsets> {
-  const isTime = typeof which === 'number'
   const found = new Map<string, Result<number>>()
   const all = topics.flatMap(({ name, partitions, topicId }) =>
     partitions.map((partition) => ({ name, topicId, ...partition }))
@@ -38,10 +38,11 @@ export async function readOffsets(
         partitions: partitions.map(({ leaderEpoch, partitionIndex }) => ({
           partitionIndex,
           currentLeaderEpoch: leaderEpoch,
-          timestamp: isTime ? which : TIMESTAMPS[which]
+          timestamp: TIMESTAMPS[which]
         }))
       }))
-      const response = await resultOf(source.send(leaderId, listOffsets, { replicaId: -1, topics: requested }))
+      const options = which === 'local start' ? LOCAL_START_OPTIONS : {}
+      const response = await resultOf(source.send(leaderId, listOffsets, { replicaId: -1, topics: requested }, options))
       if (!response.ok) {
         for (const { name, partitionIndex } of led.slice(start)) found.set(`${partitionIndex} ${name}`, response)
         return
@@ -50,7 +51,7 @@ export async function readOffsets(
         for (const { errorCode, offset, partitionIndex } of partitions) {
           const error = errorName(errorCode)
           if (errorCode !== 0) found.set(`${partitionIndex} ${name}`, err(error, error))
-          else if (offset >= 0 || isTime) found.set(`${partitionIndex} ${name}`, ok(offset))
+          else if (offset >= 0) found.set(`${partitionIndex} ${name}`, ok(offset))
         }
       }
     }
@@ -63,7 +64,7 @@ export async function readOffsets(
     for (const index of partitions.keys()) {
       const offset = found.get(`${index} ${name}`) ?? err('LEADER_NOT_AVAILABLE', 'no leader reported it')
       if (!offset.ok) {
-        const message = `cannot read the ${isTime ? 'offset' : which} of partition ${index} at the source: ${offset.fault.message}`
+        const message = `cannot read the ${which} of partition ${index} at the source: ${offset.fault.message}`
         return errFrom({ ...offset.fault, message })
       }
       offsets.push(offset.value)

@@ -31,6 +31,15 @@ export function isWanted(mirror: Selector, name: string): boolean {
   return !SOURCE_STATE_TOPICS.has(name) && selectsTopic(mirror, name)
 }
 
+/**
+ * True for a topic such as `__amazon_msk_canary` that only a wildcard selects. Providers write to these continuously, and
+ * their customers cannot stop that. They are still copied, because an application may use such a name too.
+ */
+export function isProviderTopic({ settings }: Pick<Selector, 'settings'>, name: string): boolean {
+  const include = settings.topics.include.filter((pattern) => pattern.startsWith('__'))
+  return name.startsWith('__') && (include.length === 0 || !matchesFilter({ include, exclude: [] }, name))
+}
+
 /** Returns the names that the source should have: those of the copies, and those that the filter spells out. */
 export function expectedNames(image: MetadataImage, mirror: Selector): readonly string[] {
   const named = mirror.settings.topics.include.filter((name) => !topicNameFault(name) && selectsTopic(mirror, name))

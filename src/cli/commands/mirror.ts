@@ -11,12 +11,18 @@ import { addMirrorOptions, collectTopics, settingsOf, sourceOf, type MirrorOptio
 import { supportedSource } from '../mirror/supported-source.ts'
 import * as text from '../output/mirror-text.ts'
 import { startProgress, type ProgressOptions } from '../output/progress-bar.ts'
-import { parseDuration, UsageError } from '../parse.ts'
+import { collectText, parseDuration, UsageError } from '../parse.ts'
 
 interface Options {
   readonly topic?: readonly string[]
   readonly dryRun?: boolean
   readonly yes?: boolean
+}
+
+interface PromoteOptions extends Options {
+  readonly accept?: readonly string[]
+  readonly force?: boolean
+  readonly wait?: number
 }
 
 const YES = ['-y, --yes', 'skip the confirmation prompt'] as const
@@ -50,7 +56,7 @@ export function addMirror(program: Command, cli: CommandLine): void {
     .action(cli.action(status))
   mirror
     .command('verify <name>')
-    .description('compare the copied records with the source; exit with code 4 if they differ')
+    .description('compare records, groups, queues, access and schemas with the source; exit with code 4 if they differ')
     .option('--topic <name>', 'compare only this topic (repeatable)', option(collectTopics))
     .action(cli.action(verify))
   mirror.command('pause <name>').description('suspend copying; the topics remain read-only').action(cli.action(pause))
@@ -63,8 +69,9 @@ export function addMirror(program: Command, cli: CommandLine): void {
     .action(cli.action(resume))
   mirror
     .command('promote <name>')
-    .description('check that the source is quiet, copy the last records and offsets, and make the topics writable')
+    .description('wait until the source is quiet, compare both clusters, and make the topics writable')
     .option('--topic <name>', 'promote only this topic (repeatable)', option(collectTopics))
+    .option('--accept <name>', 'promote despite this difference between the clusters (repeatable)', option(collectText))
     .option('--force', 'for a lost source: promote what has been copied, and abort open transactions')
     .option(
       '--wait <duration>',
@@ -201,17 +208,11 @@ async function resume(
 async function promote(
   run: CommandRun,
   name: string,
-  {
-    dryRun = false,
-    force = false,
-    topic: topics,
-    wait,
-    yes
-  }: Options & { readonly force?: boolean; readonly wait?: number }
+  { accept, dryRun = false, force = false, topic: topics, wait, yes }: PromoteOptions
 ): Promise<ExitCode> {
   const { admin } = await connectForSource(run)
   if (!dryRun && yes !== true) {
-    const preview = await admin.promoteMirror(name, { topics, force, validateOnly: true })
+    const preview = await admin.promoteMirror(name, { topics, force, accept, validateOnly: true })
     if (!(await run.confirm(text.promotionQuestion(preview, force), preview.promoted))) return EXIT.failure
   }
   let blockers: readonly MirrorProblem[] = []
@@ -224,6 +225,7 @@ async function promote(
     const result = await admin.promoteMirror(name, {
       topics,
       force,
+      accept,
       validateOnly: dryRun,
       waitMs: wait ?? run.timeoutOr(PROMOTION_WAIT_MS),
       onBlocked

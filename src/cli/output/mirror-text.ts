@@ -2,6 +2,7 @@
 
 import { printable } from '../../base/printable.ts'
 import { bytesText, durationText } from '../../base/quantities.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { count, named } from '../../client/diagnosis/wording.ts'
 import type {
   MirrorListing,
@@ -153,6 +154,7 @@ export function verificationText(result: MirrorVerification): string {
         "the source's log is damaged and the copy may lack records"
     ),
     ...missingTopics.map((topic) => `${topic} has no copy`),
+    ...(result.clusterDifferences ?? []).map((one) => problemText('warning', one)),
     ...(schemas
       ? [...schemas.problems.map(({ message }) => message), count(schemas.versions, 'equal schema version')]
       : []),
@@ -183,7 +185,14 @@ export function promotionText({ blockers, promoted, topics, warnings }: MirrorPr
 }
 
 export function problemLines(label: string, problems: readonly MirrorProblem[]): string {
-  return problems.map(({ message }) => `${label}: ${printable(message)}\n`).join('')
+  return problems.map((one) => `${printable(problemText(label, one))}\n`).join('')
+}
+
+/** A difference is labeled with its effect. One that refuses a promotion says how to accept it. */
+function problemText(label: string, { effect, message, name = '', needsAction }: MirrorProblem): string {
+  if (effect === undefined) return `${label}: ${message}`
+  const remedy = needsAction ? ` (to promote anyway: --accept ${shellWord(name)})` : ''
+  return `${effect === 'unknown' ? effect : `would ${effect}`}: ${message}${remedy}`
 }
 
 function findingLines({ problems, warnings }: Pick<MirrorPlan, 'problems' | 'warnings'>): string {

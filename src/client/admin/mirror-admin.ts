@@ -1,6 +1,7 @@
 // The admin operations for mirrors. A request can go to any broker, which forwards it to the mirror's manager.
 
 import { weirError } from '../../base/error-code.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { addPatterns } from '../../metadata/mirror-patch.ts'
 import type { Method } from '../../ports.ts'
 import { methods } from '../../rpc/protos.ts'
@@ -12,6 +13,7 @@ import type {
   DescribeMirrorOptions,
   MirrorAdmin,
   MirrorFilter,
+  MirrorProblem,
   MirrorPromotion,
   MirrorStatus,
   MirrorUpdate,
@@ -137,21 +139,23 @@ async function waitForMirror(
 async function promoteMirror(
   cluster: ClusterClient,
   name: string,
-  { force = false, onBlocked, topics, validateOnly = false, waitMs }: PromoteMirrorOptions
+  { accept = [], force = false, onBlocked, topics, validateOnly = false, waitMs }: PromoteMirrorOptions
 ): Promise<MirrorPromotion> {
-  const request = { name, topics: topics ?? [], force, dryRun: validateOnly }
-  let reason: string | undefined
+  const request = { name, topics: topics ?? [], force, dryRun: validateOnly, accept: [...accept] }
+  let blockers: readonly MirrorProblem[] = []
   for await (const _ of attempts(cluster, durationOption(cluster, 'waitMs', waitMs))) {
     const promotion = await callWithSource(cluster, methods.mirrors.promoteMirror, request)
     if (promotion.promoted || validateOnly) return promotion
-    onBlocked?.(promotion.blockers)
-    const permanent = promotion.blockers.find(({ needsAction }) => needsAction)
-    reason = (permanent ?? promotion.blockers[0])?.message
-    if (permanent !== undefined) break
+    blockers = promotion.blockers
+    onBlocked?.(blockers)
+    if (blockers.some(({ needsAction }) => needsAction)) break
   }
+  const blocker = blockers.find(({ needsAction }) => needsAction) ?? blockers[0]
   throw weirError(
     'POLICY_VIOLATION',
-    `mirror ${name} was not promoted: ${reason}`,
-    'resolve this and try again; force the promotion only if the source is lost'
+    `mirror ${name} was not promoted: ${blocker?.message}`,
+    blocker?.name === undefined
+      ? 'resolve this and try again; force the promotion only if the source is lost'
+      : `resolve this and try again, or accept it with --accept ${shellWord(blocker.name)}`
   )
 }

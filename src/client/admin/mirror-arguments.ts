@@ -116,6 +116,7 @@ export const MIRROR_PARAMETERS = {
   promoteMirror: nameAndOptions<types.PromoteMirrorOptions>({
     topics: TOPICS,
     force: BOOLEAN,
+    accept: NAMES,
     validateOnly: BOOLEAN,
     waitMs: CHECKED_ON_USE,
     onBlocked: FUNCTION

@@ -122,6 +122,13 @@ export interface MirrorProblem {
   readonly group: string
   /** True if waiting cannot help, because an operator must change something. */
   readonly needsAction: boolean
+  /** Set if the code is `difference`: the name by which a promotion accepts it, such as `group:billing`. */
+  readonly name?: string | undefined
+  /**
+   * What the difference would do: `lose`, `repeat` or `expose` data, or `deny` access. It is `unknown` if the clusters
+   * could not be compared. A promotion is refused if `needsAction` is true.
+   */
+  readonly effect?: string | undefined
 }
 
 export interface MirrorPlan {
@@ -259,7 +266,10 @@ export interface VerifyMirrorOptions {
 }
 
 export interface MirrorVerification {
-  /** True if no difference, missing topic or schema problem was found. The source may have newer records; see `lagOffsets`. */
+  /**
+   * True if the copied records are equal, no topic or schema is missing, and none of the `clusterDifferences` would refuse
+   * a promotion. The source may have newer records; see `lagOffsets`.
+   */
   readonly identical: boolean
   readonly partitions: number
   /** The number of records that are equal on both sides. */
@@ -276,6 +286,8 @@ export interface MirrorVerification {
    * the source's log is damaged. Absent if there is none.
    */
   readonly holes?: readonly (TopicPartition & { readonly offset: number })[]
+  /** How the groups, queues, access and schemas differ, or what could not be compared. Absent if there is nothing. */
+  readonly clusterDifferences?: readonly MirrorProblem[]
   /** The selected topics that have no copy. */
   readonly missingTopics: readonly string[]
   /** The number of equal schema versions and the problems of the others, if the mirror follows a registry. */
@@ -294,6 +306,8 @@ export interface PromoteMirrorOptions {
   readonly topics?: readonly string[] | undefined
   /** Promotes what has been copied, whatever the state of the source, and aborts open transactions. */
   readonly force?: boolean | undefined
+  /** The names of the differences between the clusters that must not prevent the promotion. */
+  readonly accept?: readonly string[] | undefined
   /** Runs the checks once, and resolves with the `blockers`. */
   readonly validateOnly?: boolean | undefined
   /** How long to repeat the checks. Default: the `timeoutMs` of the connection. */
@@ -307,7 +321,7 @@ export interface MirrorPromotion {
   /** The requested topics, including those that were promoted earlier. */
   readonly topics: readonly string[]
   readonly blockers: readonly MirrorProblem[]
-  /** What may be missing after a forced promotion. */
+  /** The differences between the clusters that remain, and what may be missing after a forced promotion. */
   readonly warnings: readonly MirrorProblem[]
 }
 

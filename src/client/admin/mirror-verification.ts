@@ -51,14 +51,19 @@ export async function verifyMirror(
   const missingTopics = topics.filter((topic) => !hasCopy(topic)).map(({ name }) => name)
   const lags = topics.map(({ progress }) => progress.lagOffsets)
   const problems = status.problems.filter(({ code }) => code === 'schemas')
+  const clusterDifferences = status.warnings.filter(
+    ({ code, topic }) => code === 'difference' && (topic === '' || topics.some(({ name }) => name === topic))
+  )
+  const isRefused = clusterDifferences.some(({ needsAction }) => needsAction)
   return {
-    identical: found.size === 0 && missingTopics.length === 0 && problems.length === 0,
+    identical: found.size === 0 && missingTopics.length === 0 && problems.length === 0 && !isRefused,
     ...totals,
     lagOffsets: lags.includes(-1) ? -1 : lags.reduce((sum, lag) => sum + lag, 0),
     differences: partitions.filter((one) => found.has(one)).map((one) => ({ ...one, ...found.get(one)! })),
     ...(holes.size > 0 && {
       holes: partitions.filter((one) => holes.has(one)).map((one) => ({ ...one, offset: holes.get(one)! }))
     }),
+    ...(clusterDifferences.length > 0 && { clusterDifferences }),
     missingTopics,
     ...(status.schemaRegistryUrl !== undefined && { schemas: { versions: status.schemaVersions ?? 0, problems } })
   }

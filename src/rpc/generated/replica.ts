@@ -104,6 +104,8 @@ import type { ListGroupsRequest as _weir_v1_ListGroupsRequest, ListGroupsRequest
 import type { ListGroupsResponse as _weir_v1_ListGroupsResponse, ListGroupsResponse__Output as _weir_v1_ListGroupsResponse__Output } from './weir/v1/ListGroupsResponse.ts';
 import type { ListJobsRequest as _weir_v1_ListJobsRequest, ListJobsRequest__Output as _weir_v1_ListJobsRequest__Output } from './weir/v1/ListJobsRequest.ts';
 import type { ListJobsResponse as _weir_v1_ListJobsResponse, ListJobsResponse__Output as _weir_v1_ListJobsResponse__Output } from './weir/v1/ListJobsResponse.ts';
+import type { ListMirroredOffsetsRequest as _weir_v1_ListMirroredOffsetsRequest, ListMirroredOffsetsRequest__Output as _weir_v1_ListMirroredOffsetsRequest__Output } from './weir/v1/ListMirroredOffsetsRequest.ts';
+import type { ListMirroredOffsetsResponse as _weir_v1_ListMirroredOffsetsResponse, ListMirroredOffsetsResponse__Output as _weir_v1_ListMirroredOffsetsResponse__Output } from './weir/v1/ListMirroredOffsetsResponse.ts';
 import type { ListQueuesRequest as _weir_v1_ListQueuesRequest, ListQueuesRequest__Output as _weir_v1_ListQueuesRequest__Output } from './weir/v1/ListQueuesRequest.ts';
 import type { ListQueuesResponse as _weir_v1_ListQueuesResponse, ListQueuesResponse__Output as _weir_v1_ListQueuesResponse__Output } from './weir/v1/ListQueuesResponse.ts';
 import type { ListShareJobsRequest as _weir_v1_ListShareJobsRequest, ListShareJobsRequest__Output as _weir_v1_ListShareJobsRequest__Output } from './weir/v1/ListShareJobsRequest.ts';
@@ -111,6 +113,8 @@ import type { ListShareJobsResponse as _weir_v1_ListShareJobsResponse, ListShare
 import type { LoadedShare as _weir_v1_LoadedShare, LoadedShare__Output as _weir_v1_LoadedShare__Output } from './weir/v1/LoadedShare.ts';
 import type { LogChange as _weir_v1_LogChange, LogChange__Output as _weir_v1_LogChange__Output } from './weir/v1/LogChange.ts';
 import type { MarkerResult as _weir_v1_MarkerResult, MarkerResult__Output as _weir_v1_MarkerResult__Output } from './weir/v1/MarkerResult.ts';
+import type { MirroredGroupOffset as _weir_v1_MirroredGroupOffset, MirroredGroupOffset__Output as _weir_v1_MirroredGroupOffset__Output } from './weir/v1/MirroredGroupOffset.ts';
+import type { MirroredGroupTopic as _weir_v1_MirroredGroupTopic, MirroredGroupTopic__Output as _weir_v1_MirroredGroupTopic__Output } from './weir/v1/MirroredGroupTopic.ts';
 import type { NodeClient as _weir_v1_NodeClient, NodeDefinition as _weir_v1_NodeDefinition } from './weir/v1/Node.ts';
 import type { NodeEndpoint as _weir_v1_NodeEndpoint, NodeEndpoint__Output as _weir_v1_NodeEndpoint__Output } from './weir/v1/NodeEndpoint.ts';
 import type { OffsetToCommit as _weir_v1_OffsetToCommit, OffsetToCommit__Output as _weir_v1_OffsetToCommit__Output } from './weir/v1/OffsetToCommit.ts';
@@ -312,6 +316,8 @@ export interface ProtoGrpcType {
       ListGroupsResponse: MessageTypeDefinition<_weir_v1_ListGroupsResponse, _weir_v1_ListGroupsResponse__Output>
       ListJobsRequest: MessageTypeDefinition<_weir_v1_ListJobsRequest, _weir_v1_ListJobsRequest__Output>
       ListJobsResponse: MessageTypeDefinition<_weir_v1_ListJobsResponse, _weir_v1_ListJobsResponse__Output>
+      ListMirroredOffsetsRequest: MessageTypeDefinition<_weir_v1_ListMirroredOffsetsRequest, _weir_v1_ListMirroredOffsetsRequest__Output>
+      ListMirroredOffsetsResponse: MessageTypeDefinition<_weir_v1_ListMirroredOffsetsResponse, _weir_v1_ListMirroredOffsetsResponse__Output>
       ListQueuesRequest: MessageTypeDefinition<_weir_v1_ListQueuesRequest, _weir_v1_ListQueuesRequest__Output>
       ListQueuesResponse: MessageTypeDefinition<_weir_v1_ListQueuesResponse, _weir_v1_ListQueuesResponse__Output>
       ListShareJobsRequest: MessageTypeDefinition<_weir_v1_ListShareJobsRequest, _weir_v1_ListShareJobsRequest__Output>
@@ -319,6 +325,8 @@ export interface ProtoGrpcType {
       LoadedShare: MessageTypeDefinition<_weir_v1_LoadedShare, _weir_v1_LoadedShare__Output>
       LogChange: MessageTypeDefinition<_weir_v1_LogChange, _weir_v1_LogChange__Output>
       MarkerResult: MessageTypeDefinition<_weir_v1_MarkerResult, _weir_v1_MarkerResult__Output>
+      MirroredGroupOffset: MessageTypeDefinition<_weir_v1_MirroredGroupOffset, _weir_v1_MirroredGroupOffset__Output>
+      MirroredGroupTopic: MessageTypeDefinition<_weir_v1_MirroredGroupTopic, _weir_v1_MirroredGroupTopic__Output>
       Node: SubtypeConstructor<typeof grpc.Client, _weir_v1_NodeClient> & { service: _weir_v1_NodeDefinition }
       NodeEndpoint: MessageTypeDefinition<_weir_v1_NodeEndpoint, _weir_v1_NodeEndpoint__Output>
       OffsetToCommit: MessageTypeDefinition<_weir_v1_OffsetToCommit, _weir_v1_OffsetToCommit__Output>

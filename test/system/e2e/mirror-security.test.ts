@@ -111,7 +111,7 @@ describe('a mirror between secured clusters', function () {
       await operator!.call(methods.mirrors.resumeMirror, skip, TIMEOUT_MS).catch(String)
     ])
       expect(outcome).to.include('not authorized to DELETE topic')
-    const promotion = { name: 'm', topics: [], force: false, dryRun: false }
+    const promotion = { name: 'm', topics: [], force: false, dryRun: false, accept: [] }
     await until(
       async () => (await operator!.call(methods.mirrors.promoteMirror, promotion, TIMEOUT_MS)).blockers[0]?.message
     )

@@ -267,7 +267,7 @@ describe('simulated mirrors: promotion', () => {
       const startMs = world.nowMs
       const { warnings } = await admin.promoteMirror('m', { force: true })
       expect(world.nowMs - startMs).to.be.below(5_000)
-      expect(codesOf(warnings)).to.deep.equal(['source', 'lag', 'transaction', 'transaction', 'groups'])
+      expect(codesOf(warnings)).to.deep.equal(['source', 'lag', 'transaction', 'transaction', 'groups', 'difference'])
       // The abort marker has offset 11.
       expect(await write(target)).to.equal(12)
     }))

@@ -278,7 +278,12 @@ describe('mirror status', () => {
       topics: []
     } as const
     const observed = {
-      topics: selectTopics(image, mirror, undefined).map((topic) => ({ ...topic, ends: [], partitions: [] })),
+      topics: selectTopics(image, mirror, undefined).map((topic) => ({
+        ...topic,
+        ends: [],
+        quietSinceMs: 0,
+        partitions: []
+      })),
       groups: [group, { ...group, group: 'public', reason: 'classified-0', topics: ['classified'] }],
       problems: [problem('gap', 'lost', { topic: 'classified' }), problem('failed', 'no', { group: group.group })],
       warnings: [problem('setting', 'classified value', { topic: 'public' }), problem('acls', 'topic:classified')]

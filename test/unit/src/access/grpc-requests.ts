@@ -277,6 +277,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Replica/ReadMissedMarkers': of({ topicId: '', partition: 0 }),
   'Replica/ReadProducers': of({ topicId: '', partition: 0, offset: 0 }),
   'Replica/AllowCompaction': of({ topic: '', topicId: '', partition: 0, endOffset: 0 }),
+  'Replica/ListMirroredOffsets': of({ mirror: 'm', offsetsPartitions: [] }),
   'Replica/ListDelayingQueues': of({ offsetsPartitions: [], topicIds: [] }),
   'Replica/AnnounceJobs': of({ topicId: '' }),
   'Replica/InspectShares': of({ partitions: [] }),

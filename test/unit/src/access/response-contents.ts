@@ -302,6 +302,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'Replica/TakePoint',
   'Replica/InspectCopies',
   'Replica/ListDelayingQueues',
+  'Replica/ListMirroredOffsets',
   'Replica/AllowCompaction',
   'Replica/AnnounceJobs',
   'Replica/RequeueShares',

@@ -7,6 +7,10 @@ export interface MirrorProblem {
   'topic'?: (string);
   'group'?: (string);
   'needsAction'?: (boolean);
+  'name'?: (string);
+  'effect'?: (string);
+  '_name'?: "name";
+  '_effect'?: "effect";
 }
 
 export interface MirrorProblem__Output {
@@ -15,4 +19,8 @@ export interface MirrorProblem__Output {
   'topic': (string);
   'group': (string);
   'needsAction': (boolean);
+  'name'?: (string);
+  'effect'?: (string);
+  '_name'?: "name";
+  '_effect'?: "effect";
 }

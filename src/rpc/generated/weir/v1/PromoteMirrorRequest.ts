@@ -6,6 +6,7 @@ export interface PromoteMirrorRequest {
   'topics'?: (string)[];
   'force'?: (boolean);
   'dryRun'?: (boolean);
+  'accept'?: (string)[];
 }
 
 export interface PromoteMirrorRequest__Output {
@@ -13,4 +14,5 @@ export interface PromoteMirrorRequest__Output {
   'topics': (string)[];
   'force': (boolean);
   'dryRun': (boolean);
+  'accept': (string)[];
 }

@@ -28,6 +28,8 @@ import type { KnownEpochRequest as _weir_v1_KnownEpochRequest, KnownEpochRequest
 import type { KnownEpochResponse as _weir_v1_KnownEpochResponse, KnownEpochResponse__Output as _weir_v1_KnownEpochResponse__Output } from '../../weir/v1/KnownEpochResponse.ts';
 import type { ListDelayingQueuesRequest as _weir_v1_ListDelayingQueuesRequest, ListDelayingQueuesRequest__Output as _weir_v1_ListDelayingQueuesRequest__Output } from '../../weir/v1/ListDelayingQueuesRequest.ts';
 import type { ListDelayingQueuesResponse as _weir_v1_ListDelayingQueuesResponse, ListDelayingQueuesResponse__Output as _weir_v1_ListDelayingQueuesResponse__Output } from '../../weir/v1/ListDelayingQueuesResponse.ts';
+import type { ListMirroredOffsetsRequest as _weir_v1_ListMirroredOffsetsRequest, ListMirroredOffsetsRequest__Output as _weir_v1_ListMirroredOffsetsRequest__Output } from '../../weir/v1/ListMirroredOffsetsRequest.ts';
+import type { ListMirroredOffsetsResponse as _weir_v1_ListMirroredOffsetsResponse, ListMirroredOffsetsResponse__Output as _weir_v1_ListMirroredOffsetsResponse__Output } from '../../weir/v1/ListMirroredOffsetsResponse.ts';
 import type { ListShareJobsRequest as _weir_v1_ListShareJobsRequest, ListShareJobsRequest__Output as _weir_v1_ListShareJobsRequest__Output } from '../../weir/v1/ListShareJobsRequest.ts';
 import type { ListShareJobsResponse as _weir_v1_ListShareJobsResponse, ListShareJobsResponse__Output as _weir_v1_ListShareJobsResponse__Output } from '../../weir/v1/ListShareJobsResponse.ts';
 import type { PingRequest as _weir_v1_PingRequest, PingRequest__Output as _weir_v1_PingRequest__Output } from '../../weir/v1/PingRequest.ts';
@@ -179,6 +181,15 @@ export interface ReplicaClient extends grpc.Client {
   listDelayingQueues(argument: _weir_v1_ListDelayingQueuesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListDelayingQueuesResponse__Output>): grpc.ClientUnaryCall;
   listDelayingQueues(argument: _weir_v1_ListDelayingQueuesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListDelayingQueuesResponse__Output>): grpc.ClientUnaryCall;
   listDelayingQueues(argument: _weir_v1_ListDelayingQueuesRequest, callback: grpc.requestCallback<_weir_v1_ListDelayingQueuesResponse__Output>): grpc.ClientUnaryCall;
+  
+  ListMirroredOffsets(argument: _weir_v1_ListMirroredOffsetsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMirroredOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  ListMirroredOffsets(argument: _weir_v1_ListMirroredOffsetsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListMirroredOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  ListMirroredOffsets(argument: _weir_v1_ListMirroredOffsetsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMirroredOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  ListMirroredOffsets(argument: _weir_v1_ListMirroredOffsetsRequest, callback: grpc.requestCallback<_weir_v1_ListMirroredOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  listMirroredOffsets(argument: _weir_v1_ListMirroredOffsetsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMirroredOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  listMirroredOffsets(argument: _weir_v1_ListMirroredOffsetsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListMirroredOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  listMirroredOffsets(argument: _weir_v1_ListMirroredOffsetsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListMirroredOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  listMirroredOffsets(argument: _weir_v1_ListMirroredOffsetsRequest, callback: grpc.requestCallback<_weir_v1_ListMirroredOffsetsResponse__Output>): grpc.ClientUnaryCall;
   
   ListShareJobs(argument: _weir_v1_ListShareJobsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListShareJobsResponse__Output>): grpc.ClientUnaryCall;
   ListShareJobs(argument: _weir_v1_ListShareJobsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListShareJobsResponse__Output>): grpc.ClientUnaryCall;
@@ -338,6 +349,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   ListDelayingQueues: grpc.handleUnaryCall<_weir_v1_ListDelayingQueuesRequest__Output, _weir_v1_ListDelayingQueuesResponse>;
   
+  ListMirroredOffsets: grpc.handleUnaryCall<_weir_v1_ListMirroredOffsetsRequest__Output, _weir_v1_ListMirroredOffsetsResponse>;
+  
   ListShareJobs: grpc.handleUnaryCall<_weir_v1_ListShareJobsRequest__Output, _weir_v1_ListShareJobsResponse>;
   
   Ping: grpc.handleBidiStreamingCall<_weir_v1_PingRequest__Output, _weir_v1_PingResponse>;
@@ -385,6 +398,7 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   JoinTransaction: MethodDefinition<_weir_v1_JoinTransactionRequest, _weir_v1_JoinTransactionResponse, _weir_v1_JoinTransactionRequest__Output, _weir_v1_JoinTransactionResponse__Output>
   KnownEpoch: MethodDefinition<_weir_v1_KnownEpochRequest, _weir_v1_KnownEpochResponse, _weir_v1_KnownEpochRequest__Output, _weir_v1_KnownEpochResponse__Output>
   ListDelayingQueues: MethodDefinition<_weir_v1_ListDelayingQueuesRequest, _weir_v1_ListDelayingQueuesResponse, _weir_v1_ListDelayingQueuesRequest__Output, _weir_v1_ListDelayingQueuesResponse__Output>
+  ListMirroredOffsets: MethodDefinition<_weir_v1_ListMirroredOffsetsRequest, _weir_v1_ListMirroredOffsetsResponse, _weir_v1_ListMirroredOffsetsRequest__Output, _weir_v1_ListMirroredOffsetsResponse__Output>
   ListShareJobs: MethodDefinition<_weir_v1_ListShareJobsRequest, _weir_v1_ListShareJobsResponse, _weir_v1_ListShareJobsRequest__Output, _weir_v1_ListShareJobsResponse__Output>
   Ping: MethodDefinition<_weir_v1_PingRequest, _weir_v1_PingResponse, _weir_v1_PingRequest__Output, _weir_v1_PingResponse__Output>
   ReadCopy: MethodDefinition<_weir_v1_ReadCopyRequest, _weir_v1_ReadCopyResponse, _weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse__Output>

@@ -1,0 +1,115 @@
+// Compares the committed offsets of consumer groups. The copier keeps a group equal until it is used in this cluster or
+// deleted at the source, so these are the cases that can differ.
+
+import { ErrorCode, throwIf, valueOf, weirError } from '../../../src/base/error-code.ts'
+import { groupByKey } from '../../../src/base/maps.ts'
+import { NODE } from '../../../src/base/principal.ts'
+import { StringMap, StringSet } from '../../../src/base/string-map.ts'
+import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
+import { matchesFilter } from '../../../src/metadata/mirror-filter.ts'
+import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import type { MirroredGroupTopic } from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import { resultOf } from '../../cluster/admin-calls.ts'
+import { GROUPS_PER_REQUEST, listSourceGroups } from '../groups/source-groups.ts'
+import { readSourceOffsets, type SourceOffset } from '../groups/source-offsets.ts'
+import { difference, type Difference, type Sides } from './difference.ts'
+
+const COORDINATOR_CALL = { principal: NODE, timeoutMs: 5_000 }
+
+export async function compareGroups(sides: Sides): Promise<readonly Difference[]> {
+  if (sides.isPlanned) return []
+  const listed = await listLocal(sides)
+  if (listed === undefined) {
+    return [difference('unknown', 'group', 'groups cannot be compared until every broker here runs release 0.5')]
+  }
+  const copies = new Map(
+    sides.topics.flatMap((topic) => (topic.copy && topic.original ? [[topic.copy.id, topic]] : []))
+  )
+  const local = listed.filter(
+    (one) => copies.has(one.topicId) && matchesFilter(sides.mirror.settings.groups, one.group)
+  )
+  if (local.length === 0) return []
+  const atSource = await readSource(sides, new StringSet(local.map(({ group }) => group)))
+  const active = new StringSet(sides.groups.flatMap(({ group, isActive }) => (isActive ? group : [])))
+  return local.flatMap((here) => {
+    const { ends, name } = copies.get(here.topicId)!
+    const there = (atSource.get(here.group)?.get(name) ?? []).map((one) => ({
+      ...one,
+      // No record will ever be read for an offset beyond the end.
+      offset: Math.min(one.offset, ends?.[one.partition] ?? Infinity)
+    }))
+    return compareGroup(name, here, there, active.has(here.group)) ?? []
+  })
+}
+
+/** Returns the most harmful difference of a group in one topic. */
+function compareGroup(
+  topic: string,
+  { group, hasMoved, offsets }: MirroredGroupTopic,
+  there: readonly SourceOffset[],
+  isActive: boolean
+): Difference | undefined {
+  const found = (effect: Difference['effect'], text: string) => {
+    const remedy = "to continue from the source's state, delete the group here"
+    return difference(effect, `group:${group}`, `group ${group} ${text}; ${remedy}`, { topic, group })
+  }
+  if (there.length === 0) {
+    const text = 'no longer has offsets at the source, but would skip the records before those that were copied'
+    return hasMoved ? undefined : found('lose', text)
+  }
+  if (!hasMoved) return undefined
+  const own = new Map(offsets.map((one) => [one.partition, one]))
+  const pairs = there.flatMap(({ errorCode, offset, partition }) =>
+    errorCode === 0 ? { partition, source: offset, here: own.get(partition) } : []
+  )
+  const positions = ({ here, partition, source }: (typeof pairs)[number]) =>
+    `partition ${partition} is at ${here?.offset ?? 'no offset'} here and at ${source} at the source`
+  // A group that has moved early is ahead too, but then its offset at the source is still the one that was copied.
+  const ahead = pairs.filter(({ here, source }) => here !== undefined && here.offset > source)
+  const forked = ahead.find(({ here, source }) => (here!.lastCopiedOffset ?? source) !== source)
+  if (forked) return found('lose', `has committed in both clusters, and would skip records: ${positions(forked)}`)
+  const behind = pairs.find(({ here, source }) => here === undefined || here.offset < source)
+  if (behind) return found('repeat', `has been used here, and would receive records again: ${positions(behind)}`)
+  if (isActive || pairs.length < there.length)
+    return found('repeat', 'has been used here, and still runs at the source')
+  const unknown = ahead.find(({ here }) => typeof here!.lastCopiedOffset !== 'number')
+  return unknown && found('unknown', `may have committed in both clusters: ${positions(unknown)}`)
+}
+
+/** Resolves with undefined if a coordinator runs an earlier release. */
+async function listLocal({ deps, mirror }: Sides): Promise<readonly MirroredGroupTopic[] | undefined> {
+  const shards = coordinatorTopic(deps.image(), OFFSETS_TOPIC)?.partitions ?? []
+  const byLeader = groupByKey([...shards.keys()], (index) => shards[index]!.leader)
+  if (byLeader.has(-1)) throw weirError('COORDINATOR_NOT_AVAILABLE', 'a group coordinator of this cluster is offline')
+  const responses = await Promise.all(
+    Array.from(byLeader, ([leader, offsetsPartitions]) => {
+      const request = { mirror: mirror.name, offsetsPartitions }
+      return resultOf(deps.brokerCalls.call(leader, methods.replica.listMirroredOffsets, request, COORDINATOR_CALL))
+    })
+  )
+  if (responses.some((one) => !one.ok && one.fault.code === ErrorCode.UNSUPPORTED_VERSION)) return undefined
+  return responses.flatMap((one) => valueOf(one).groups)
+}
+
+/** Resolves with the offsets by group and topic. */
+async function readSource({ mirror, source }: Sides, names: StringSet) {
+  const listed = await listSourceGroups(source, mirror.settings.groups)
+  throwIf(listed.fault)
+  const offsets = new StringMap<ReadonlyMap<string, readonly SourceOffset[]>>()
+  const wanted = listed.groups.filter(({ group, isQueue }) => !isQueue && names.has(group))
+  await Promise.all(
+    Array.from(groupByKey(wanted, ({ brokerId }) => brokerId).values(), async (all) => {
+      for (let at = 0; at < all.length; at += GROUPS_PER_REQUEST) {
+        const groups = all.slice(at, at + GROUPS_PER_REQUEST)
+        for (const [index, read] of (await readSourceOffsets(source, groups)).entries()) {
+          offsets.set(
+            groups[index]!.group,
+            groupByKey(valueOf(read), ({ topic }) => topic)
+          )
+        }
+      }
+    })
+  )
+  return offsets
+}
