@@ -280,7 +280,7 @@ interop: build
 # Migrates from Kafka 4.4 and 3.4 with `weir mirror`. Requires Java 17 or newer, Maven and Python. SHORT=1 omits the tests
 # with `@slow` in their title.
 interop-mirrors: build
-	@$(MOCHA) --exit $(if $(SHORT),--grep @slow --invert) dist/test/system/interop/mirrors/mirrors.test.js
+	@$(MOCHA) --exit $(if $(SHORT),--grep @slow --invert) 'dist/test/system/interop/mirrors/*.test.js'
 
 # Tests tiering and restores on a directory, MinIO and SeaweedFS, which micromamba installs. STORES=directory,minio
 # selects stores. SHORT=1 omits the tests with `@slow` in their title.

@@ -78,12 +78,12 @@ export function mirrorCalls(deps: MirrorCallsDependencies): MirrorCalls {
       const parts = split(change.topics).map((topics) => ({ stopTopics: { ...change, topics } }))
       return inParts(name, parts, options)
     },
-    syncAcls: async (name, { add, managerEpoch, remove }, options) => {
+    syncAcls: async (name, { add, remove, ...fence }, options) => {
       // No intermediate state may grant more than both the old and the new ACLs do, so restrictions come first.
       const adding = (acls: typeof add) =>
-        split(acls).map((part) => ({ syncAcls: { managerEpoch, add: part, remove: [] } }))
+        split(acls).map((part) => ({ syncAcls: { ...fence, add: part, remove: [] } }))
       const removing = (acls: typeof add) =>
-        split(acls).map((part) => ({ syncAcls: { managerEpoch, add: [], remove: part } }))
+        split(acls).map((part) => ({ syncAcls: { ...fence, add: [], remove: part } }))
       const only = (acls: typeof add, isDeny: boolean) =>
         acls.filter(({ permission }) => (permission === 'DENY') === isDeny)
       const denied = await inParts(name, [...adding(only(add, true)), ...removing(only(remove, false))], options)

@@ -1,5 +1,6 @@
 // Creates the components that copy from other clusters. They are idle until the metadata has a mirror.
 
+import { parseSuperUsers } from '../../src/access/access.ts'
 import type { Access } from '../../src/access/authorizer.ts'
 import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
 import { NODE } from '../../src/base/principal.ts'
@@ -37,7 +38,6 @@ export function createMirrors(
 ): Mirrors {
   const { clock, logger, metrics, onInternalError, random, timers } = ports
   const calls = mirrorCalls({ link, brokerId, brokerEpoch, random, clock, timers, image })
-  const enforcedDefault = live.values['allow.everyone.if.no.acl.found'] ? 'open' : 'denied'
   const closing = new AbortController()
   const asNode = { principal: NODE, forwarded: undefined, signal: closing.signal, timeoutMs: REGISTRY_TIMEOUT_MS }
   const deps: MirrorDependencies = {
@@ -52,7 +52,12 @@ export function createMirrors(
     calls,
     internalTopics,
     image,
-    aclDefault: access.isEnforced ? enforcedDefault : 'unenforced',
+    accessSettings: {
+      superUsers: parseSuperUsers(live.values['super.users']),
+      allowsIfNoAclFound: live.values['allow.everyone.if.no.acl.found'],
+      mappingRules: live.values['ssl.principal.mapping.rules'],
+      acceptsCertificates: live.values['tls.mode'] !== 'off'
+    },
     protectsSecrets: live.values['tls.mode'] === 'required',
     openSource: (config) => openKafkaSource(ports, config),
     callRegistry: (method, request) => schemas.router.call(method, request, asNode)

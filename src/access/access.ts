@@ -11,18 +11,22 @@ export interface AccessConfig {
   readonly 'allow.everyone.if.no.acl.found': boolean
 }
 
+export function parseSuperUsers(setting: string): ReadonlySet<string> {
+  return new Set(
+    setting
+      .split(';')
+      .map((name) => name.trim())
+      .filter((name) => name !== '')
+  )
+}
+
 /** Returns undefined if `super.users` is empty, which disables authorization. */
 export function createAuthorizer(
   config: AccessConfig,
   image: () => MetadataImage,
   audit: AuditLog
 ): Authorizer | undefined {
-  const superUsers = new Set(
-    config['super.users']
-      .split(';')
-      .map((name) => name.trim())
-      .filter((name) => name !== '')
-  )
+  const superUsers = parseSuperUsers(config['super.users'])
   return superUsers.size === 0
     ? undefined
     : new Authorizer({

@@ -44,7 +44,7 @@ const NOUNS: Readonly<Record<ProtectedResource, string>> = {
 }
 
 /** The operations that can appear in the `authorized operations` field of a Kafka response, by resource type. */
-const REPORTED_OPERATIONS: Readonly<Record<ProtectedResource, readonly Operation[]>> = {
+export const REPORTED_OPERATIONS: Readonly<Record<ProtectedResource, readonly Operation[]>> = {
   TOPIC: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   GROUP: ['READ', 'DELETE', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   CLUSTER: ['CREATE', 'ALTER', 'DESCRIBE', 'CLUSTER_ACTION', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'IDEMPOTENT_WRITE'],
@@ -209,13 +209,8 @@ export class Authorizer implements Access {
     if (type === 'TOPIC' && !isOrdinary && SUPER_USER_OPERATIONS.get(name)?.includes(operation) === true)
       return { isAllowed: false, by: 'only super users' }
     const acls = this.#index.matching(type, nameOf(type, name))
-    const matching = acls.filter((acl) => matchesPrincipal(acl, principal, principalName))
-    const denied = matching.find((acl) => acl.permission === 'DENY' && covers(acl, operation, []))
-    if (denied !== undefined) return { isAllowed: false, by: denied }
-    const allowed = matching.find(
-      (acl) => acl.permission === 'ALLOW' && covers(acl, operation, IMPLIED_BY[operation] ?? [])
-    )
-    if (allowed !== undefined) return { isAllowed: true, by: allowed }
+    const by = findDecidingAcl(acls, principal, operation)
+    if (by !== undefined) return { isAllowed: by.permission === 'ALLOW', by }
     return acls.length === 0
       ? { isAllowed: this.#deps.allowsIfNoAclFound, by: 'no ACL names the resource' }
       : { isAllowed: false, by: 'no ACL allows it' }
@@ -260,6 +255,16 @@ export const OPEN_ACCESS: Access = {
   audit: () => {
     /* `createOpenAccess` overrides this method. */
   }
+}
+
+/** Returns the ACL that denies or else allows the operation, among the `acls` of one resource. */
+export function findDecidingAcl(acls: readonly Acl[], principal: Principal, operation: Operation): Acl | undefined {
+  const principalName = principalText(principal)
+  const matching = acls.filter((acl) => matchesPrincipal(acl, principal, principalName))
+  return (
+    matching.find((acl) => acl.permission === 'DENY' && covers(acl, operation, [])) ??
+    matching.find((acl) => acl.permission === 'ALLOW' && covers(acl, operation, IMPLIED_BY[operation] ?? []))
+  )
 }
 
 /** Returns one principal for each user and host that `acls` tell apart. A wildcard stands for all that they do not name. */

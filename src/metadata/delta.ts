@@ -492,7 +492,7 @@ export class MetadataDelta {
       }
       case 'removeAcl':
         this.#acls.set(aclKey(record), undefined)
-        return this.#mirrors.forgetAcl(aclKey(record))
+        return
       case 'quota': {
         const { entity, key, value } = record
         const limits = draftOf(this.#quotas, entity, this.base.quotas.get(entity))

@@ -54,8 +54,14 @@ export interface MirrorChanges {
   readonly remove: { readonly deleteTopics: boolean }
   /** Creates the copies that do not exist, and adds partitions and settings to those that do. Has per-topic errors. */
   readonly syncTopics: { readonly managerEpoch: number; readonly topics: readonly SourceTopic[] }
-  /** Removes only ACLs that are in `MirrorImage.copiedAcls`. Has an error for each element of `add`. */
-  readonly syncAcls: { readonly managerEpoch: number; readonly add: readonly Acl[]; readonly remove: readonly Acl[] }
+  /** Has an error for each element of `add`. */
+  readonly syncAcls: {
+    readonly managerEpoch: number
+    /** The size of `promotedNames` that the change assumes. It fails if a promotion has overtaken it. */
+    readonly promotedCount?: number | undefined
+    readonly add: readonly Acl[]
+    readonly remove: readonly Acl[]
+  }
   /** `managerEpoch` is -1 in a request from a partition leader. Has per-topic errors. */
   readonly stopTopics: { readonly managerEpoch: number; readonly topics: readonly TopicStop[] }
   /** Raises an element of `TopicMirror.purgeMarks`. The sender must lead the partition. */

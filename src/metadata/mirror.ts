@@ -103,8 +103,6 @@ export interface MirrorImage extends MirrorDefinition {
   readonly manager: MirrorManager
   /** The topics that this mirror has promoted. It never copies them again, even after they are deleted. */
   readonly promotedNames: ReadonlySet<string>
-  /** The `aclKey` of each ACL that this mirror has created. It removes no other ACL. */
-  readonly copiedAcls: ReadonlySet<string>
 }
 
 export interface MirrorStop {

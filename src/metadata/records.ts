@@ -383,6 +383,7 @@ export type MirrorChangeRecord =
   | MirrorRecord
   | ({ readonly kind: 'mirrorManager'; readonly name: string } & MirrorManager)
   | { readonly kind: 'promotedName'; readonly name: string; readonly topic: string }
+  /** Only release 0.4 uses this. It removes no ACL that lacks such a record. */
   | { readonly kind: 'copiedAcl'; readonly name: string; readonly aclKey: string }
   | { readonly kind: 'removeMirror'; readonly name: string }
 

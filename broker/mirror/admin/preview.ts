@@ -8,11 +8,14 @@ import type { MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { CreateMirrorResponse } from '../../../src/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { compare, listDifferences } from '../compare/comparison.ts'
+import type { Sides } from '../compare/difference.ts'
 import { listSourceGroups } from '../groups/source-groups.ts'
-import { aclTargetOf, NO_AUTHORIZER, planAcls, readAcls, type AclPlan, type AclScope } from '../manager/acl-plan.ts'
+import { aclChangesOf, removalNotices } from '../manager/acl-changes.ts'
+import { NO_AUTHORIZER, type AclPlan, type CopiedNames } from '../manager/acl-plan.ts'
 import { findHidden, readReplicaSizes, type ReplicaSizes } from '../manager/hidden-names.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
 import { problem, problemOf } from '../manager/problems.ts'
+import { readAcls } from '../manager/source-acls.ts'
 import { readCatalog } from '../manager/source-catalog.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
 import { expectedNames, selectTopics, unusedPatterns } from '../manager/topic-selection.ts'
@@ -33,8 +36,7 @@ export async function preview(
     settings,
     registry,
     state: 'active',
-    promotedNames: new Set<string>(),
-    copiedAcls: new Set<string>()
+    promotedNames: new Set<string>()
   } as const
   const catalog = await readCatalog(deps, source, expectedNames(image, mirror))
   if (isThisCluster(image, catalog)) {
@@ -55,13 +57,8 @@ export async function preview(
     listSourceGroups(source, settings.groups)
   ])
   const groups = listed.groups.map(({ group }) => group).sort()
-  const scope = {
-    ...aclTargetOf(image, mirror),
-    topics: new Set(allSettings.keys()),
-    groups: new Set(groups),
-    aclDefault: deps.aclDefault
-  }
-  const acls = settings.copyAcls ? await previewAcls(deps, source, scope) : undefined
+  const names = { topics: new Set(allSettings.keys()), groups: new Set(groups) }
+  const acls = settings.copyAcls ? await previewAcls(deps, source, mirror, names) : undefined
   const problems = [...(acls?.problems ?? []), ...(listed.fault ? [problemOf('groups', listed.fault)] : [])]
   const hidden = await findHidden(source, mirror, catalog, sizes)
   const sides = { deps, source, mirror, topics: selected, groups: listed.groups, deadlineMs }
@@ -105,10 +102,17 @@ function sum(values: readonly number[]): number {
   return values.some((value) => value < 0) ? -1 : values.reduce((total, value) => total + value, 0)
 }
 
-async function previewAcls(deps: MirrorDependencies, source: KafkaSource, scope: AclScope): Promise<AclPlan> {
+async function previewAcls(
+  deps: MirrorDependencies,
+  source: KafkaSource,
+  mirror: Sides['mirror'],
+  names: CopiedNames
+): Promise<Omit<AclPlan, 'shared'>> {
   const read = await resultOf(readAcls(deps, source))
   if (!read.ok) return { acls: new Map(), problems: [problemOf('acls', read.fault)], warnings: [] }
-  return read.value ? planAcls(read.value, scope) : { acls: new Map(), problems: [], warnings: [NO_AUTHORIZER] }
+  if (read.value === undefined) return { acls: new Map(), problems: [], warnings: [NO_AUTHORIZER] }
+  const { notable, plan } = aclChangesOf(deps, mirror, read.value, names)
+  return { ...plan, warnings: [...removalNotices(notable, 'removes'), ...plan.warnings] }
 }
 
 /** Returns the fraction of each partition's offsets that is on the source's disks rather than only in its remote tier. */

@@ -3,11 +3,13 @@
 import { withTimeout } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
+import { compareAccess } from './access.ts'
 import { difference, type CompareArea, type Difference, type Sides } from './difference.ts'
 import { compareGroups } from './groups.ts'
 
 /** Keyed by the prefix of their differences' names. */
 const AREAS: Readonly<Record<string, CompareArea>> = {
+  access: compareAccess,
   group: compareGroups
 }
 

@@ -1,146 +1,98 @@
 // Derives this cluster's ACLs from those of a source. If the mirror fills an empty cluster, they are copied unchanged.
 // Otherwise each copy is literal and names a copied topic or group, so that none applies to this cluster's own resources.
 
-import { ErrorCode, errorName, weirError } from '../../../src/base/error-code.ts'
-import { getOrCreate, groupByKey } from '../../../src/base/maps.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { describeAcls } from '../../../src/kafka/messages/access-messages.ts'
-import {
-  aclKey,
-  aclOf,
-  OPERATIONS,
-  PATTERN_TYPES,
-  PERMISSIONS,
-  KAFKA_RESOURCE_TYPES,
-  WILDCARD,
-  type Acl
-} from '../../../src/metadata/acl.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
+import { aclKey, aclOf, WILDCARD, type Acl } from '../../../src/metadata/acl.ts'
 import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isMirrored, type MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { aclCommands } from './acl-advice.ts'
+import { localPrincipalsOf, type LocalPrincipals } from './certificate-names.ts'
+import type { MirrorDependencies } from './managed-mirror.ts'
 import { distinct, problem, type Findings } from './problems.ts'
-import { askSeveral, type SamplingPorts } from './several-brokers.ts'
+import { isSupported, type SourceAcl, type SourceAcls } from './source-acls.ts'
 
-const ANY = 1
 const COPIED_ACLS_MAX = 100_000
 const WARNINGS_MAX = 100
-/** ACLs on the cluster are left to the operator, because they would let the source's administrators control this one. */
-const COPIED_TYPES = ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID']
+const CLIENT_TYPES = ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID']
+const ALL_TYPES = [...CLIENT_TYPES, 'CLUSTER', 'SUBJECT']
 
-/** An ACL of the source. It may have values that this cluster does not know. */
-export type SourceAcl = { readonly [Field in keyof Acl]: string }
+/** The names that get literal ACLs. */
+export interface CopiedNames {
+  readonly topics: ReadonlySet<string>
+  readonly groups: ReadonlySet<string>
+}
 
-/** How this cluster treats a resource without ACLs: `denied` to all, `open` to all, or `unenforced` like any other. */
-export type AclDefault = 'denied' | 'open' | 'unenforced'
-
-export interface AclTarget {
-  /** True if this cluster takes the place of the whole source. */
-  readonly isWhole: boolean
+export interface AclScope extends CopiedNames {
+  /** The types of resources for which this cluster takes the place of the source. Their ACLs are copied unchanged. */
+  readonly wholeTypes: readonly string[]
   /** The topics that the source does not govern: local and promoted ones, and those of other mirrors. */
   readonly ownTopics: ReadonlySet<string>
   readonly existing: MetadataImage['acls']
-}
-
-export interface AclScope extends AclTarget {
-  readonly topics: ReadonlySet<string>
-  readonly groups: ReadonlySet<string>
-  readonly aclDefault: AclDefault
+  readonly localPrincipals: LocalPrincipals
 }
 
 export interface AclPlan extends Findings {
   /** By `aclKey`. */
   readonly acls: ReadonlyMap<string, Acl>
-}
-
-/**
- * Resolves with the ALLOWs that several brokers all have, and the DENYs that any of them has, so that a stale broker
- * cannot undo a revocation. Resolves with undefined if the source has no authorizer. Rejects with a WeirError.
- */
-export async function readAcls(ports: SamplingPorts, source: KafkaSource): Promise<readonly SourceAcl[] | undefined> {
-  const { brokers } = await source.metadata([])
-  const views = (await askSeveral(ports, brokers, (id) => readAclsAt(source, id))).filter((acls) => acls !== undefined)
-  if (views.length === 0) return undefined
-  return [...groupByKey(views.flat(), (acl) => JSON.stringify(acl)).values()]
-    .filter((same) => same.length >= views.length || same[0]!.permission !== 'ALLOW')
-    .map((same) => same[0]!)
-}
-
-async function readAclsAt(source: KafkaSource, brokerId: number): Promise<readonly SourceAcl[] | undefined> {
-  const { errorCode, resources } = await source.send(brokerId, describeAcls, {
-    resourceTypeFilter: ANY,
-    resourceNameFilter: null,
-    patternTypeFilter: ANY,
-    principalFilter: null,
-    hostFilter: null,
-    operation: ANY,
-    permissionType: ANY
-  })
-  if (errorCode === ErrorCode.SECURITY_DISABLED) return undefined
-  if (errorCode !== 0) {
-    const name = errorName(errorCode)
-    throw weirError(name, `cannot read the source's ACLs: ${name}`, 'the mirror needs DESCRIBE on that cluster')
-  }
-  return resources.flatMap(({ acls, patternType, resourceName, resourceType }) =>
-    acls.map(({ host, operation, permissionType, principal }) => ({
-      resourceType: nameOf(KAFKA_RESOURCE_TYPES, resourceType),
-      resourceName,
-      patternType: nameOf(PATTERN_TYPES, patternType),
-      principal,
-      host,
-      operation: nameOf(OPERATIONS, operation),
-      permission: nameOf(PERMISSIONS, permissionType)
-    }))
-  )
-}
-
-function nameOf(codes: Readonly<Record<string, number>>, code: number): string {
-  return Object.keys(codes).find((name) => codes[name] === code) ?? `UNKNOWN_${code}`
+  /** The keys of further ACLs that both clusters have. The mirror would not add them, but does not remove them. */
+  readonly shared: ReadonlySet<string>
 }
 
 export const NO_AUTHORIZER = problem('acls', 'the source has no authorizer, so there are no ACLs to copy')
 
-/** Once a mirror has copied more than literal names, a new local topic or an exclusion does not revoke those ACLs. */
-export function aclTargetOf(
-  image: MetadataImage,
-  { copiedAcls, name, settings: { groups, topics } }: Pick<MirrorImage, 'copiedAcls' | 'name' | 'settings'>
-): AclTarget {
-  const own = [...image.topics.values()].filter(
-    (topic) => !isInternalTopic(image, topic.name) && !(topic.mirror?.name === name && isMirrored(topic))
-  )
-  const isAlone = own.length === 0 && [...image.mirrors.keys()].every((other) => other === name)
-  const wasWhole = [...copiedAcls]
-    .flatMap((key) => image.acls.get(key) ?? [])
-    .some((acl) => !isLiteral(acl) || acl.resourceType === 'TRANSACTIONAL_ID')
-  const hasNo = (kind: 'include' | 'exclude') => topics[kind].length + groups[kind].length === 0
+export function aclScopeOf(
+  { accessSettings, image: currentImage }: Pick<MirrorDependencies, 'accessSettings' | 'image'>,
+  mirror: Pick<MirrorImage, 'name' | 'promotedNames' | 'registry' | 'settings'>,
+  { isWeir }: SourceAcls,
+  names: CopiedNames
+): AclScope {
+  const [image, { name, promotedNames, registry }] = [currentImage(), mirror]
+  const own = [...image.topics.values()]
+    .filter((topic) => !isInternalTopic(image, topic.name) && !(topic.mirror?.name === name && isMirrored(topic)))
+    .map((topic) => topic.name)
+  const isAlone =
+    own.every((topic) => promotedNames.has(topic)) && [...image.mirrors.keys()].every((other) => other === name)
+  // Kafka's ACLs on the cluster are left to the operator, because they would let its administrators control this one.
+  const types = isAlone && !hasFilters(mirror) ? (isWeir ? ALL_TYPES : CLIENT_TYPES) : registry ? ['SUBJECT'] : []
   return {
-    isWhole: hasNo('include') && (wasWhole || (isAlone && hasNo('exclude'))),
-    ownTopics: new Set(own.map((topic) => topic.name)),
-    existing: image.acls
+    ...names,
+    // The clients of a promoted topic also depend on groups, transactional ids, subjects and the cluster.
+    wholeTypes: promotedNames.size === 0 ? types : types.filter((type) => type === 'TOPIC'),
+    ownTopics: new Set([...own, ...promotedNames]),
+    existing: image.acls,
+    localPrincipals: localPrincipalsOf(accessSettings.mappingRules)
   }
+}
+
+export function hasFilters({ settings: { groups, topics } }: Pick<MirrorImage, 'settings'>): boolean {
+  return [topics, groups].some(({ exclude, include }) => include.length + exclude.length > 0)
 }
 
 export function planAcls(source: readonly SourceAcl[], scope: AclScope): AclPlan {
   const acls = new Map<string, Acl>()
+  const shared = new Set<string>()
   const problems: MirrorProblem[] = []
   const left: SourceAcl[] = []
   /** The resources that lack one of their DENYs, and therefore get no ALLOW. */
   const withheld = new Set<string>()
   const covered = new Map<string, readonly string[]>()
-  const denials = source.filter((acl) => !isGrant(acl))
-  const wholeTypes = new Set(
-    COPIED_TYPES.filter(
-      (type) => scope.isWhole && denials.every((acl) => acl.resourceType !== type || isSupported(acl))
-    )
-  )
+  const denials = source.filter((acl) => !isGrant(acl)).flatMap((acl) => withLocalPrincipals(acl, scope))
+  const incompleteTypes = new Set(denials.filter((acl) => !isSupported(acl)).map((acl) => acl.resourceType))
   for (const acl of [...denials, ...source.filter(isGrant)]) {
     const canEnforce = isSupported(acl)
-    if (canEnforce && wholeTypes.has(acl.resourceType) && sparesOwnTopics(acl, scope) && acls.size < COPIED_ACLS_MAX) {
-      acls.set(aclKey(acl), acl)
-      continue
-    }
     const copied = acl.resourceType === 'TOPIC' ? scope.topics : acl.resourceType === 'GROUP' ? scope.groups : undefined
+    if (canEnforce && !incompleteTypes.has(acl.resourceType)) {
+      if (scope.wholeTypes.includes(acl.resourceType) && sparesOwnTopics(acl, scope) && acls.size < COPIED_ACLS_MAX) {
+        acls.set(aclKey(acl), acl)
+        continue
+      }
+      if ((copied === undefined || !isLiteral(acl)) && scope.existing.has(aclKey(acl))) {
+        shared.add(aclKey(acl))
+        continue
+      }
+    }
     const names = copied ? getOrCreate(covered, resourceText(acl), () => coveredNames(acl, copied)) : []
     if (names.length === 0 || (canEnforce && !isLiteral(acl))) left.push(acl)
     let failure: string | undefined
@@ -160,9 +112,16 @@ export function planAcls(source: readonly SourceAcl[], scope: AclScope): AclPlan
   }
   return {
     acls,
+    shared,
     problems: distinct(problems).slice(0, WARNINGS_MAX),
-    warnings: [...DEFAULT_WARNINGS[scope.aclDefault], ...adviceOn(left, scope)].map((text) => problem('acls', text))
+    warnings: adviceOn(left, scope).map((text) => problem('acls', text))
   }
+}
+
+/** A DENY also gets the name that its certificate has here. An ALLOW cannot, because others may have that name too. */
+function withLocalPrincipals(denial: SourceAcl, { localPrincipals }: AclScope): SourceAcl[] {
+  const principals = new Set([denial.principal, ...localPrincipals(denial.principal)])
+  return [...principals].map((principal) => ({ ...denial, principal }))
 }
 
 /** A pattern that is already here stays when a topic that it covers is created or promoted. */
@@ -173,8 +132,7 @@ function sparesOwnTopics(acl: Acl, { existing, ownTopics }: AclScope): boolean {
 
 /** Grants on single topics and groups that are not copied come last, since they rarely matter here. */
 function adviceOn(left: readonly SourceAcl[], { existing }: AclScope): string[] {
-  const isUsable = (acl: SourceAcl): acl is Acl =>
-    isSupported(acl) && [...COPIED_TYPES, 'CLUSTER'].includes(acl.resourceType)
+  const isUsable = (acl: SourceAcl): acl is Acl => isSupported(acl) && ALL_TYPES.includes(acl.resourceType)
   const rankOf = (acl: Acl) => Number(isGrant(acl) && isLiteral(acl) && ['TOPIC', 'GROUP'].includes(acl.resourceType))
   const missing = left.filter(isUsable).filter((acl) => !existing.has(aclKey(acl)))
   const texts = [
@@ -187,26 +145,16 @@ function adviceOn(left: readonly SourceAcl[], { existing }: AclScope): string[] 
   return omitted === 0 ? texts : [...texts, `${omitted} more ACLs differ here`]
 }
 
-const DEFAULT_WARNINGS: Readonly<Record<AclDefault, readonly string[]>> = {
-  denied: [],
-  open: ['allow.everyone.if.no.acl.found is true here, so a copy without ACLs is open to every user'],
-  unenforced: ['this cluster does not enforce ACLs, because super.users is empty']
-}
-
 function resourceText({ patternType, resourceName, resourceType }: SourceAcl): string {
   return `${patternType} ${resourceType} "${resourceName}"`
 }
 
-function aclText(acl: SourceAcl): string {
+export function aclText(acl: SourceAcl): string {
   return `${acl.permission} ${acl.operation} for ${acl.principal} from ${acl.host} on ${resourceText(acl)}`
 }
 
-function isGrant({ permission }: SourceAcl): boolean {
+export function isGrant({ permission }: SourceAcl): boolean {
   return permission === 'ALLOW'
-}
-
-function isSupported(acl: SourceAcl): acl is Acl {
-  return aclOf(acl).ok && acl.principal.startsWith('User:') && !acl.host.includes('/')
 }
 
 export function isLiteral({ patternType, resourceName }: SourceAcl): boolean {

@@ -9,9 +9,17 @@ import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
 import type { MirrorCalls } from '../../cluster/mirror-calls.ts'
 import type { BrokerCall } from '../schemas/registry-client.ts'
-import type { AclDefault } from './acl-plan.ts'
 
 export const CONTROLLER_CALL = { timeoutMs: 15_000 }
+
+/** The settings of this broker that decide access together with the ACLs. */
+export interface AccessSettings {
+  /** Empty if ACLs are not enforced. */
+  readonly superUsers: ReadonlySet<string>
+  readonly allowsIfNoAclFound: boolean
+  readonly mappingRules: string
+  readonly acceptsCertificates: boolean
+}
 
 export interface MirrorDependencies extends Pick<Ports, 'clock' | 'timers' | 'random' | 'logger' | 'onInternalError'> {
   readonly brokerId: number
@@ -19,7 +27,7 @@ export interface MirrorDependencies extends Pick<Ports, 'clock' | 'timers' | 'ra
   readonly adminCalls: AdminCalls
   readonly calls: MirrorCalls
   readonly internalTopics: InternalTopics
-  readonly aclDefault: AclDefault
+  readonly accessSettings: AccessSettings
   /** True if only a node with a certificate can read the metadata. */
   readonly protectsSecrets: boolean
   readonly image: () => MetadataImage

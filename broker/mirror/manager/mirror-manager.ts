@@ -9,6 +9,7 @@ import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { GroupCopier } from '../groups/group-copier.ts'
 import type { GroupReport } from '../groups/group-report.ts'
 import { SchemaFollower } from '../schemas/schema-follower.ts'
+import type { AclSync } from './acl-sync.ts'
 import { findHidden, readReplicaSizes } from './hidden-names.ts'
 import type { ManagedMirror, MirrorDependencies } from './managed-mirror.ts'
 import { QuietWatch } from './quiet-watch.ts'
@@ -39,15 +40,15 @@ export class MirrorManager implements ManagedMirror {
   readonly #quietRounds: Rounds<void>
   readonly #closing = new AbortController()
   /** The groups that have offsets in the copies. */
-  #groupNames = new Set<string>()
+  #groupTopics = new Map<string, readonly string[]>()
   #hidden: { readonly atMs: number; readonly warnings: Promise<MirrorProblem[]> } | undefined
   #loggedProblem: string | undefined
 
-  constructor(deps: MirrorDependencies, mirror: MirrorImage) {
+  constructor(deps: MirrorDependencies, mirror: MirrorImage, acls: AclSync) {
     this.deps = deps
     this.#initial = mirror
     this.source = deps.openSource(mirror)
-    this.topics = new TopicSync(this)
+    this.topics = new TopicSync(this, acls)
     this.#copier = new GroupCopier(deps, mirror.name, mirror.manager.epoch)
     const boundary = new ErrorBoundary(deps, { task: 'mirror manager', mirror: mirror.name })
     this.#topicRounds = new Rounds(deps.clock, boundary, TOPIC_PAUSE_MS, () => this.#syncTopics())
@@ -112,7 +113,7 @@ export class MirrorManager implements ManagedMirror {
   }
 
   async #syncTopics(): Promise<TopicRound> {
-    const round = await this.topics.run(this.#groupNames)
+    const round = await this.topics.run(this.#groupTopics)
     if (!this.isCurrent || this.#initial.state === 'paused') return round
     const uncopied = selectTopics(this.deps.image(), this.mirror(), round.catalog).filter(({ copy }) => !copy)
     const problems = [...round.problems, ...uncopied.flatMap(({ obstacle }) => obstacle ?? [])]
@@ -132,9 +133,12 @@ export class MirrorManager implements ManagedMirror {
     this.problemCounts.groups = report.groups.filter(({ state }) => state === 'failed').length + (report.fault ? 1 : 0)
     if (topics === undefined && report.fault === undefined) {
       this.lastGroups = { report, atMs }
-      this.#groupNames = new Set()
+      this.#groupTopics = new Map()
     }
-    for (const progress of report.groups) if (progress.topics.length > 0) this.#groupNames.add(progress.group)
+    for (const { group, topics: used } of report.groups) {
+      if (used.length > 0)
+        this.#groupTopics.set(group, [...new Set([...used, ...(this.#groupTopics.get(group) ?? [])])])
+    }
     return report
   }
 }

@@ -2,12 +2,15 @@
 
 import { weirError } from '../../../src/base/error-code.ts'
 import type { MetricSamples } from '../../../src/ports.ts'
+import { AclSync } from './acl-sync.ts'
 import type { MirrorDependencies } from './managed-mirror.ts'
 import { MirrorManager } from './mirror-manager.ts'
 
 export class MirrorManagers {
   readonly #deps: MirrorDependencies
   readonly #managers = new Map<string, MirrorManager>()
+  /** By mirror id. They outlast a manager, so that a revocation during a pause or an update is followed. */
+  #aclSyncs = new Map<number, AclSync>()
   #isClosed = false
 
   constructor(deps: MirrorDependencies) {
@@ -22,9 +25,13 @@ export class MirrorManagers {
       manager.close()
       this.#managers.delete(name)
     }
+    const earlier = this.#aclSyncs
+    this.#aclSyncs = new Map()
     for (const [name, mirror] of this.#deps.image().mirrors) {
       if (mirror.manager.brokerId !== this.#deps.brokerId || mirror.state === 'promoted') continue
-      if (!this.#managers.has(name)) this.#managers.set(name, new MirrorManager(this.#deps, mirror))
+      const acls = earlier.get(mirror.id) ?? new AclSync()
+      this.#aclSyncs.set(mirror.id, acls)
+      if (!this.#managers.has(name)) this.#managers.set(name, new MirrorManager(this.#deps, mirror, acls))
     }
   }
 

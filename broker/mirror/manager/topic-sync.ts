@@ -4,7 +4,7 @@ import type { SourceMetadata, SourceTopic } from '../../../src/kafka-client/kafk
 import type { MirrorChanges, TopicStop } from '../../../src/metadata/mirror-changes.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
-import { syncAcls } from './acl-sync.ts'
+import type { AclSync, GroupTopics } from './acl-sync.ts'
 import { CONTROLLER_CALL, type ManagedMirror } from './managed-mirror.ts'
 import { mergeFindings, NO_FINDINGS, problemOf, type Findings } from './problems.ts'
 import { readCatalog } from './source-catalog.ts'
@@ -29,14 +29,16 @@ export class TopicSync {
   /** The latest catalog that could be read. */
   catalog: SourceMetadata | undefined
   readonly #managed: ManagedMirror
+  readonly #acls: AclSync
   /** The topics whose settings are up to date, with the time at which they were read. */
   readonly #settings = new Map<string, { readonly atMs: number; readonly warnings: readonly MirrorProblem[] }>()
   #areSettingsStale = false
   /** By topic id and generation. */
   #lostSinceMs = new Map<string, number>()
 
-  constructor(managed: ManagedMirror) {
+  constructor(managed: ManagedMirror, acls: AclSync) {
     this.#managed = managed
+    this.#acls = acls
   }
 
   /** Makes the next round read the settings of all topics. */
@@ -45,7 +47,7 @@ export class TopicSync {
   }
 
   /** `groups` names the groups whose ACLs are copied. The round of a paused mirror only reads the catalog. */
-  async run(groups: ReadonlySet<string>): Promise<TopicRound> {
+  async run(groups: GroupTopics): Promise<TopicRound> {
     if (this.#areSettingsStale) this.#settings.clear()
     this.#areSettingsStale = false
     const catalog = await resultOf(this.#readCatalog())
@@ -62,7 +64,7 @@ export class TopicSync {
     return await readCatalog(deps, source, expectedNames(deps.image(), this.#managed.mirror()))
   }
 
-  async #follow(catalog: SourceMetadata, groups: ReadonlySet<string>): Promise<Findings> {
+  async #follow(catalog: SourceMetadata, groups: GroupTopics): Promise<Findings> {
     const managed = this.#managed
     if (managed.mirror().state !== 'active') return NO_FINDINGS
     const selected = selectTopics(managed.deps.image(), managed.mirror(), catalog)
@@ -77,10 +79,10 @@ export class TopicSync {
     const upcoming = () =>
       new Set(changes.map(({ name }) => name).filter((name) => !managed.deps.image().topicIdByName.has(name)))
     const missing = upcoming()
-    let acls = await syncAcls(managed, groups, missing)
+    let acls = await this.#acls.run(managed, groups, missing)
     const allowed = acls.problems.length === 0 ? changes : changes.filter(({ name }) => !missing.has(name))
     problems.push(...(await this.#submit(allowed)))
-    if (upcoming().size < missing.size) acls = await syncAcls(managed, groups, upcoming())
+    if (upcoming().size < missing.size) acls = await this.#acls.run(managed, groups, upcoming())
     for (const { topic } of problems) this.#settings.delete(topic)
     return mergeFindings([acls, { problems, warnings: [...this.#settings.values()].flatMap((one) => one.warnings) }])
   }

@@ -26,6 +26,8 @@ import { markPartition, promote, resumeTopics, stopTopics } from './topic-states
 
 const MIRRORS_MAX = 32
 const CLUSTER_ID_CHARS_MAX = 255
+/** Below this feature level, the cluster may have nodes of release 0.4, which need `copiedAcl` records. */
+const UNOWNED_ACL_LEVEL = 4
 
 export function alterMirror(image: MetadataImage, command: AlterMirror): MirrorResult {
   const invalid =
@@ -147,17 +149,20 @@ function remove(context: MirrorContext, change: MirrorChanges['remove']): Mirror
 }
 
 function syncAcls({ image, mirror }: MirrorContext, change: MirrorChanges['syncAcls']): MirrorResult {
-  const { copiedAcls, name, settings } = mirror
+  const { name, promotedNames, settings } = mirror
   if (!settings.copyAcls) return err('INVALID_REQUEST', `mirror ${name} does not copy ACLs`)
+  if ((change.promotedCount ?? promotedNames.size) !== promotedNames.size) {
+    return err('INVALID_UPDATE_VERSION', 'a topic was promoted while the ACLs were being copied', 'retry')
+  }
   const parsed = change.add.map(aclOf)
   const acls = parsed.flatMap((acl) => (acl.ok ? [acl.value] : []))
   const created = valueOf(createAcls(image, { kind: 'createAcls', acls }))
-  const records: MetadataRecord[] = []
-  for (const record of created.records) {
-    if (record.kind === 'acl') records.push(record, { kind: 'copiedAcl', name, aclKey: aclKey(record) })
+  const records: MetadataRecord[] = [...created.records]
+  for (const record of image.featureLevel < UNOWNED_ACL_LEVEL ? created.records : []) {
+    if (record.kind === 'acl') records.push({ kind: 'copiedAcl', name, aclKey: aclKey(record) })
   }
   for (const key of new Set(change.remove.map(aclKey))) {
-    if (copiedAcls.has(key)) records.push({ kind: 'removeAcl', ...image.acls.get(key)! })
+    if (image.acls.has(key)) records.push({ kind: 'removeAcl', ...image.acls.get(key)! })
   }
   let next = 0
   return accept(

@@ -121,9 +121,9 @@ describe('simulated mirrors: following the source', () => {
     return mirrorScenario({ source: SECURED, target: SECURED }, async (scenario) => {
       const read = { resourceType: 'TOPIC', resourceName: 't', operation: 'READ' }
       await scenario.target.weir.admin.createTopic({ name: 't-local' })
-      await scenario.target.weir.admin.addAcls([{ ...read, principal: 'User:own' }])
+      await scenario.target.weir.admin.addAcls([{ ...read, principal: 'User:own', resourceName: 't-local' }])
       await scenario.source.weir.admin.addAcls([
-        { ...read, principal: 'User:own' },
+        { ...read, principal: 'User:own', resourceName: 't-local' },
         { ...read, principal: 'User:a', patternType: 'PREFIXED' },
         { ...read, principal: 'User:a', resourceType: 'GROUP', resourceName: '*' },
         { ...read, principal: 'User:b', resourceName: '*', permission: 'DENY' }
@@ -135,7 +135,7 @@ describe('simulated mirrors: following the source', () => {
           (acl) => `${acl.permission} ${acl.principal} ${acl.patternType} ${acl.resourceName}`
         )
       }
-      const kept = ['ALLOW User:own LITERAL t', 'DENY User:b LITERAL t']
+      const kept = ['ALLOW User:own LITERAL t-local', 'DENY User:b LITERAL t']
       await original.resetGroup('g', 'end', { partitions: [T0], execute: true })
       expect(await acls()).to.have.members([...kept, 'ALLOW User:a LITERAL t', 'ALLOW User:a LITERAL g'])
       await original.removeAcls({ permission: 'ALLOW' })
@@ -147,30 +147,26 @@ describe('simulated mirrors: following the source', () => {
     })
   })
 
-  it('copies the ACLs of a whole cluster unchanged, except for those on the cluster', () =>
+  it('copies the ACLs of a whole cluster unchanged, and spares the topics that it no longer governs', () =>
     mirrorScenario({ source: SECURED, target: SECURED }, async ({ from, source, target }) => {
       const [{ admin }, original] = [target.weir, source.weir.admin]
       const prefix = { principal: 'User:a', operation: 'ALL', patternType: 'PREFIXED', resourceName: 'a' }
       const types = ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID']
       for (const name of ['a1', 'a2']) await original.createTopic({ name, partitions: 1 })
-      await original.addAcls([
-        ...types.map((resourceType) => ({ ...prefix, resourceType })),
-        { principal: 'User:a', operation: 'ALTER', resourceType: 'CLUSTER', resourceName: 'kafka-cluster' }
-      ])
-      const { warnings } = await admin.createMirror({ name: 'm', source: { bootstrap: from }, copyAcls: true })
+      await original.addAcls(types.map((resourceType) => ({ ...prefix, resourceType })))
+      await admin.createMirror({ name: 'm', source: { bootstrap: from }, copyAcls: true })
       const acls = async () => {
         await admin.waitForMirror('m', WAIT)
         return (await admin.listAcls()).map((acl) => `${acl.principal} ${acl.resourceType} ${acl.resourceName}`)
       }
       const whole = types.map((type) => `User:a ${type} a`)
       expect(await acls()).to.have.members(whole)
-      expect(warnings.map(({ message }) => message.split('`')[1])).to.deep.equal(['weir acl add User:a alter cluster'])
       await admin.createTopic({ name: 'a-local' })
       await admin.promoteMirror('m', { topics: ['a1'] })
       await original.addAcls([{ ...prefix, resourceType: 'TOPIC', principal: 'User:late' }])
       expect(await acls()).to.have.members([...whole, 'User:late TOPIC a2'])
       await original.removeAcls({ resourceType: 'TOPIC' })
-      expect(await acls()).to.have.members(whole.with(0, 'User:a TOPIC a1'))
+      expect(await acls()).to.have.members([...whole.with(0, 'User:a TOPIC a1'), 'User:a TOPIC a-local'])
     }))
 })
 

@@ -274,6 +274,7 @@ export const STORAGE_REMEDIES: readonly SimulatedRemedy[] = [
       await sim.admin.createMirror({
         name: 'm',
         source: { bootstrap: [source.broker(1).kafkaAddress] },
+        topics: { exclude: ['local'] },
         copyAcls: true
       })
     },

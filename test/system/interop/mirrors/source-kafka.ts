@@ -20,8 +20,9 @@ export interface SourceKind {
   readonly brokers: number
   /** Without ZooKeeper, the first broker is also the controller. */
   readonly hasZooKeeper?: boolean
-  /** Adds a SASL_SSL listener and an authorizer. Requires a single broker. */
+  /** Adds SASL_SSL and SSL listeners and an authorizer. Requires a single broker. */
   readonly isSecure?: boolean
+  readonly settings?: Readonly<Record<string, string>>
 }
 
 export function writeProperties(file: string, settings: Readonly<Record<string, string | number>>): string {
@@ -34,7 +35,7 @@ export class SourceKafka {
   readonly kind: SourceKind
   readonly dir: string
   readonly #classpath: string
-  /** The port of each broker, and then that of the secure listener. */
+  /** The port of each broker, and then those of the secure listeners. */
   readonly #ports: number[] = []
   readonly #processes = new Map<number | 'zookeeper', Application>()
 
@@ -52,8 +53,12 @@ export class SourceKafka {
     return this.#addressOf(this.kind.brokers)
   }
 
+  get certificateAddress(): string {
+    return this.#addressOf(this.kind.brokers + 1)
+  }
+
   async start(): Promise<void> {
-    while (this.#ports.length <= this.kind.brokers) {
+    while (this.#ports.length < this.kind.brokers + 2) {
       const port = await freePort()
       if (this.#ports.every((taken) => Math.abs(taken - port) > CONTROLLER_DISTANCE)) this.#ports.push(port)
     }
@@ -105,14 +110,15 @@ export class SourceKafka {
   async #configure(id: number): Promise<void> {
     const { brokers, hasZooKeeper, isSecure } = this.kind
     const controller = `${HOST}:${this.#controllerPort}`
-    const listeners = `PLAINTEXT://${this.#addressOf(id)}${isSecure ? `,SASL_SSL://${this.secureAddress}` : ''}`
+    const secure = isSecure ? `,SASL_SSL://${this.secureAddress},SSL://${this.certificateAddress}` : ''
+    const listeners = `PLAINTEXT://${this.#addressOf(id)}${secure}`
     const zooKeeper = { 'broker.id': id, 'zookeeper.connect': controller, 'zookeeper.session.timeout.ms': 6_000 }
     const kraft = {
       'node.id': id,
       'process.roles': id === 0 ? 'broker,controller' : 'broker',
       'controller.listener.names': 'CONTROLLER',
       'controller.quorum.voters': `0@${controller}`,
-      'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL',
+      'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,SSL:SSL',
       'share.coordinator.state.topic.num.partitions': 2,
       'share.coordinator.state.topic.replication.factor': brokers,
       'share.coordinator.state.topic.min.isr': 1,
@@ -136,7 +142,8 @@ export class SourceKafka {
       'transaction.state.log.replication.factor': brokers,
       'transaction.state.log.min.isr': 1,
       ...(hasZooKeeper ? zooKeeper : kraft),
-      ...(isSecure && (await secureListener(this.dir)))
+      ...(isSecure && (await secureListener(this.dir))),
+      ...this.kind.settings
     })
     if (hasZooKeeper) return
     const java = ['-XX:TieredStopAtLevel=1', '-cp', this.#classpath, 'kafka.tools.StorageTool']

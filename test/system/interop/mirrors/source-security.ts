@@ -38,6 +38,7 @@ export async function secureListener(dir: string): Promise<Settings> {
     'ssl.keystore.location': await customCertificate(dir, 'CN=kafka', { type: 'ip', value: '127.0.0.1' }),
     'ssl.truststore.type': 'PEM',
     'ssl.truststore.location': ca,
+    'ssl.client.auth': 'required',
     'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
     [`${LISTENER}.ssl.client.auth`]: 'required',
     [`${LISTENER}.plain.sasl.jaas.config`]: jaas('Plain', `user_${USER}="${PASSWORD}"`),

@@ -3,9 +3,10 @@
 import { expect } from 'chai'
 
 import { statusOf } from '../../../../broker/mirror/admin/status.ts'
-import { planAcls, readAcls, type AclScope, type SourceAcl } from '../../../../broker/mirror/manager/acl-plan.ts'
+import { planAcls, type AclScope } from '../../../../broker/mirror/manager/acl-plan.ts'
 import { findHidden } from '../../../../broker/mirror/manager/hidden-names.ts'
 import { problem } from '../../../../broker/mirror/manager/problems.ts'
+import { readAcls, type SourceAcl } from '../../../../broker/mirror/manager/source-acls.ts'
 import { readCatalog } from '../../../../broker/mirror/manager/source-catalog.ts'
 import { readOffsets } from '../../../../broker/mirror/manager/source-offsets.ts'
 import { selectTopics } from '../../../../broker/mirror/manager/topic-selection.ts'
@@ -76,7 +77,7 @@ describe('mirror manager: reading the source', () => {
         return { errorCode: 0, errorMessage: null, resources: [{ resourceType: 2, resourceName: 'a', acls }] }
       })
       const acls = await time.result(readAcls(ports, source))
-      expect(acls!.map(({ principal }) => principal)).to.have.members(['User:kept', 'User:denied'])
+      expect(acls!.acls.map(({ principal }) => principal)).to.have.members(['User:kept', 'User:denied'])
     })
   }
 
@@ -210,8 +211,8 @@ describe('mirror manager: ACLs', () => {
   const SCOPE: AclScope = {
     topics: new Set(['app-1', 'pay']),
     groups: new Set(['g', '*']),
-    aclDefault: 'denied',
-    isWhole: false,
+    wholeTypes: [],
+    localPrincipals: (principal) => [principal],
     ownTopics: new Set(),
     existing: new Map()
   }
@@ -255,7 +256,7 @@ describe('mirror manager: ACLs', () => {
 
   it('copies no wildcard of a whole cluster beside a DENY that cannot be enforced', () => {
     const denial = { ...READ_ALL, resourceName: 'pay', permission: 'DENY', principal: 'Group:ops' }
-    const { acls } = planAcls([READ_ALL, denial], { ...SCOPE, isWhole: true })
+    const { acls } = planAcls([READ_ALL, denial], { ...SCOPE, wholeTypes: ['TOPIC'] })
     expect([...acls.values()].map(({ resourceName }) => resourceName)).to.deep.equal(['app-1'])
   })
 

@@ -251,19 +251,25 @@ describe('the manager of a mirror', () => {
     expect(cluster.promote([], { managerEpoch, finish: true })).to.equal('NOT_COORDINATOR')
   })
 
-  it('removes only the ACLs that it has created', () => {
-    const cluster = MirrorCluster.with()
-    const grant = (name: string) => ({ ...READS, principal: `User:${name}` })
-    const all = ['local', 'adopted', 'copied'].map(grant)
-    const change = { action: 'syncAcls', managerEpoch: cluster.managerEpoch, add: [], remove: [] } as const
-    cluster.run({ kind: 'createAcls', acls: [grant('local')] })
-    expect(cluster.alter({ ...change, add: [grant(''), ...all] })).to.equal('INVALID_REQUEST,,,')
-    const before = cluster.mirror
-    cluster.run({ kind: 'deleteAcls', filters: [grant('adopted')] })
-    cluster.run({ kind: 'createAcls', acls: [grant('adopted')] })
-    cluster.alter({ ...change, remove: all })
-    expect([...cluster.image.acls.values()]).to.deep.equal(all.slice(0, 2))
-    expect([before.copiedAcls.size, cluster.mirror.copiedAcls.size]).to.deep.equal([2, 0])
+  it('changes ACLs, unless a promotion has overtaken the change', () => {
+    const cluster = MirrorCluster.with(sourceTopic('t'))
+    const [old, added] = ['old', 'added'].map((name) => ({ ...READS, principal: `User:${name}` }))
+    const change = { action: 'syncAcls', managerEpoch: cluster.managerEpoch, promotedCount: 0 } as const
+    cluster.run({ kind: 'createAcls', acls: [old!] })
+    expect(cluster.alter({ ...change, add: [{ ...READS, principal: '' }, added!], remove: [old!] })).to.equal(
+      'INVALID_REQUEST,'
+    )
+    expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['acl', 'removeAcl'])
+    cluster.promote(['t'])
+    expect(cluster.alter({ ...change, add: [], remove: [added!] })).to.equal('INVALID_UPDATE_VERSION')
+    expect([...cluster.image.acls.values()]).to.deep.equal([added])
+  })
+
+  it('marks its ACLs for the nodes of release 0.4', () => {
+    const cluster = new MirrorCluster(3).brokers(1, 2, 3)
+    cluster.alter(CREATE)
+    cluster.alter({ action: 'syncAcls', managerEpoch: cluster.managerEpoch, add: [READS], remove: [] })
+    expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['acl', 'copiedAcl'])
   })
 })
 

@@ -7,10 +7,14 @@ export interface SyncAclsChange {
   'managerEpoch'?: (number | string | Long);
   'add'?: (_weir_v1_Acl)[];
   'remove'?: (_weir_v1_Acl)[];
+  'promotedCount'?: (number);
+  '_promotedCount'?: "promotedCount";
 }
 
 export interface SyncAclsChange__Output {
   'managerEpoch': (number);
   'add': (_weir_v1_Acl__Output)[];
   'remove': (_weir_v1_Acl__Output)[];
+  'promotedCount'?: (number);
+  '_promotedCount'?: "promotedCount";
 }
