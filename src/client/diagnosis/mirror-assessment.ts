@@ -16,8 +16,10 @@ export function assessMirror(name: string, status: MirrorStatus | WeirError): Di
   const findings = mirrorFindings(status)
   if (!caughtUp && findings.length === 0)
     findings.push({ code: 'mirror-behind', severity: 'info', message: sentence(reason) })
-  for (const same of byCause(status.warnings))
-    findings.push({ code: 'mirror-difference', severity: 'info', ...merge(same) })
+  for (const same of byCause(status.warnings)) {
+    const severity = same[0]!.name !== undefined && same[0]!.needsAction ? 'warning' : 'info'
+    findings.push({ code: 'mirror-difference', severity, ...merge(same) })
+  }
   const summary =
     `Mirror ${name} of ${list(source.bootstrap)} is ${state}${caughtUp && state === 'active' ? ' and has caught up' : ''}. ` +
     `It has ${count(copyingTopics + stoppedTopics, 'read-only topic')} and ${count(promotedTopics, 'promoted topic')}.`

@@ -52,6 +52,18 @@ describe('records of consumer groups', () => {
     }
   })
 
+  it("append a commit's last copied offset to Kafka's value", () => {
+    const value = { offset: 7, leaderEpoch: 1, metadata: '', commitTimestamp: 5, expireTimestamp: -1, topicId: '' }
+    const record = { kind: 'offset', group: 'g', topic: 't', partition: 0, value } as const
+    const plain = Buffer.from(recordCodec.encode(record).value!)
+    for (const lastCopiedOffset of [-1, 0, 2 ** 40]) {
+      const extended = { ...record, value: { ...value, lastCopiedOffset } }
+      const encoded = recordCodec.encode(extended)
+      expect(Buffer.from(encoded.value!).subarray(0, -8)).to.deep.equal(plain)
+      expect(decoded(encoded.key, encoded.value)).to.deep.equal(extended)
+    }
+  })
+
   it('keep a client-specified retention time by using the only version that has the field', () => {
     const record: GroupRecord = {
       kind: 'offset',

@@ -110,8 +110,8 @@ function Progress({ mirror }: { readonly mirror: MirrorOverview }) {
           <Stat label="Schemas" value={formatNumber(mirror.schemaVersions)} detail="versions copied" />
         )}
       </Stats>
-      {[...problems, ...warnings].map(({ message }, index) => (
-        <Notice key={message} tone={index < problems.length ? 'warn' : 'info'}>
+      {[...problems, ...warnings].map(({ message, needsAction }, index) => (
+        <Notice key={message} tone={index < problems.length || needsAction ? 'warn' : 'info'}>
           <Prose text={formatSentence(message)} />
         </Notice>
       ))}
