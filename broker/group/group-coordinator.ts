@@ -16,7 +16,7 @@ import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordin
 import { joinErrorResponse } from './classic/classic-join.ts'
 import { unknownGroup, type GroupShard } from './group-shard.ts'
 import type { GroupRecord } from './group-records.ts'
-import type { CopiedGroup, CopyOutcome, CopyRound, MirroredUse } from './offsets/copy-requests.ts'
+import type { CopiedGroup, CopiedStates, CopyOutcome, CopyRound, MirroredUse } from './offsets/copy-requests.ts'
 import { mayBeTrimmed, raiseTrimmed, type FetchLogStarts } from './offsets/trimmed-offsets.ts'
 import type {
   PartitionCommitResult,
@@ -38,6 +38,7 @@ import type {
 import type { PermitRequest, Permits } from './share/rate-window.ts'
 import type { RedrivePosition } from './share/redrive-position.ts'
 import { checkMemberId, checkShareHeartbeat, notConsumerGroup } from './share/share-checks.ts'
+import type { StateReader } from './share/share-groups.ts'
 import type {
   OpenedState,
   ShareHeartbeat,
@@ -270,9 +271,8 @@ export class GroupCoordinator {
     groupId: string,
     updates: readonly ShareStateUpdate[]
   ): Promise<Result<readonly Result<OpenedState>[]>> {
-    if (updates.length > SHARE_UPDATES_MAX) {
-      return err('INVALID_REQUEST', `the request has ${updates.length} updates, the limit is ${SHARE_UPDATES_MAX}`)
-    }
+    const error = checkUpdateCount(updates)
+    if (error !== undefined) return errFrom(error)
     return callShardAsync(this.#findShard(groupId), ({ shares }) => shares.sync(groupId, updates), errFrom)
   }
 
@@ -321,6 +321,13 @@ export class GroupCoordinator {
         decodePartition,
         ({ record }) => 1 + (record?.state.length ?? 0) / STATE_BYTES_PER_ITEM
       )
+    )
+  }
+
+  /** See `ShareGroups.inspect`. The caller authorizes the topics. */
+  exportShareStates<T>(groupId: string, principal: Principal, read: StateReader<T>): Promise<Result<T>> {
+    return this.#whenLoaded(principal, 'exportQueue', groupId, (found) =>
+      callShardAsync(found, ({ shares }) => shares.inspect(groupId, read), errFrom)
     )
   }
 
@@ -528,6 +535,13 @@ export class GroupCoordinator {
     )
   }
 
+  /** Opens or writes the states of a copied queue. The caller must be a broker. */
+  async copyShareStates(round: CopyRound, copied: CopiedStates): Promise<Result<readonly Result<OpenedState>[]>> {
+    const error = checkUpdateCount(copied.partitions)
+    if (error !== undefined) return errFrom(error)
+    return callShardAsync(this.#findShard(copied.group), ({ mirrored }) => mirrored.copyStates(round, copied), errFrom)
+  }
+
   completeCopyRound(round: CopyRound): void {
     this.#runtime.listAll(({ mirrored }) => {
       mirrored.complete(round)
@@ -629,4 +643,9 @@ export class GroupCoordinator {
 
 function partitionError({ partition, topic }: TopicPartition, error: Fault): PartitionCommitResult {
   return { topic, partition, fault: error }
+}
+
+function checkUpdateCount({ length }: readonly ShareStateUpdate[]): Fault | undefined {
+  if (length <= SHARE_UPDATES_MAX) return undefined
+  return fault('INVALID_REQUEST', `the request has ${length} updates, the limit is ${SHARE_UPDATES_MAX}`)
 }

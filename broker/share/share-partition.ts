@@ -201,12 +201,13 @@ export class SharePartition {
     return new LossReporter({
       boundary: this.#boundary,
       states: () => this.#loaded,
-      // The position of a copied queue lags behind the source, which has finished the jobs that it deletes.
-      recordsLosses: () =>
-        this.#states!.isWorkerQueue ||
-        this.#writer.isForWorkers ||
-        ((this.#settings.isHoldEnabled || this.#settings.isDelayEnabled) &&
-          this.#partition.leader?.copies?.isMirrored !== true),
+      recordsLosses: () => {
+        const isMirrored = this.#partition.leader?.copies?.isMirrored === true
+        // The state of a copied queue lags behind the source, which has finished the jobs that it deletes.
+        if (isMirrored && this.#writer.isCopy) return false
+        if (this.#states!.isWorkerQueue || this.#writer.isForWorkers) return true
+        return (this.#settings.isHoldEnabled || this.#settings.isDelayEnabled) && !isMirrored
+      },
       // A copy that a reset has replaced would report jobs that the queue no longer has.
       record: async (loss) =>
         !(await this.#writer.confirm()) && this.#deps.recordJobLoss({ ...loss, ...this.id, group: this.#groupId }),
@@ -367,6 +368,7 @@ export class SharePartition {
 
   attach(holder: Holder): void {
     this.#holders.add(holder)
+    this.#writer.isCopy = false
     if (holder.protocol !== 'grpc') this.#writer.isForWorkers = false
     if (holder.protocol !== 'grpc' || this.#states?.isWorkerQueue !== false) return
     this.#states.isWorkerQueue = true

@@ -102,8 +102,13 @@ function store(kind: Kind, number: number, content: Uint8Array): void {
   kind.checksum ^= kind.stored.get(number) ?? 0
   kind.stored.delete(number)
   if (content.length === 0) return
-  // CRCs are linear, so without the multiplication, the same change in two pages would cancel out.
-  const checksum = Math.imul(crc32c(content), 2 * number + 1)
+  const checksum = pageChecksum(number, content)
   kind.stored.set(number, checksum)
   kind.checksum ^= checksum
+}
+
+/** `PageTotals.checksum` is the exclusive or of these. */
+export function pageChecksum(number: number, content: Uint8Array): number {
+  // CRCs are linear, so without the multiplication, the same change in two pages would cancel out.
+  return Math.imul(crc32c(content), 2 * number + 1)
 }

@@ -53,6 +53,8 @@ export class StateWriter {
   )
   /** True if the state was meant for workers or unclaimed when it was opened, and no Kafka consumer has used it since. */
   isForWorkers = false
+  /** True if the state was a mirror's copy when it was opened, and no consumer has used it since. */
+  isCopy = false
   readonly #deps: StateWriterDependencies
   readonly #owner: number
   #sequence = 0
@@ -69,7 +71,7 @@ export class StateWriter {
 
   constructor(deps: StateWriterDependencies) {
     this.#deps = deps
-    this.#owner = deps.random.uint32() * 2 ** 20 + deps.random.below(2 ** 20) + 1
+    this.#owner = newOwner(deps.random)
   }
 
   get isIdle(): boolean {
@@ -91,6 +93,7 @@ export class StateWriter {
         return undefined
       }
       this.isForWorkers = opened.isForWorkers === true
+      this.isCopy = opened.isCopy === true
       if (!opened.hasMorePages) return opened.state
       loadedPages += opened.pages.length
     }
@@ -206,8 +209,13 @@ export class StateWriter {
   }
 }
 
+/** Returns a value for `ShareStateUpdate.owner`. */
+export function newOwner(random: Random): number {
+  return random.uint32() * 2 ** 20 + random.below(2 ** 20) + 1
+}
+
 /** Splits the pages into parts that each fit in a batch, together with a state. */
-function splitPages(pages: readonly SharePage[], groupId: string): readonly (readonly SharePage[])[] {
+export function splitPages(pages: readonly SharePage[], groupId: string): readonly (readonly SharePage[])[] {
   const parts: SharePage[][] = []
   let room = 0
   for (const page of pages) {

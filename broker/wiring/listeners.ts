@@ -15,11 +15,12 @@ import { groupService } from '../listener/grpc/group-service.ts'
 import { logService } from '../listener/grpc/log-service.ts'
 import { nodeService } from '../listener/grpc/node-service.ts'
 import { queueAdminService } from '../listener/grpc/queue-admin-service.ts'
+import { queueExport } from '../share/queue/queue-export.ts'
 import { shareLinks } from '../share/queue/share-links.ts'
 import { hasOpenLossOf } from '../share/state-losses.ts'
 import { listQueues } from '../share/hold/queue-listing.ts'
 import { replicaService } from '../listener/grpc/replica-service.ts'
-import { copyGroups } from '../listener/grpc/group-copy.ts'
+import { copyGroups, copyShareStates } from '../listener/grpc/group-copy.ts'
 import { listMirroredOffsets } from '../listener/grpc/mirrored-offset-list.ts'
 import { syncShareStates } from '../listener/grpc/share-state-sync.ts'
 import { transactionLinks } from '../listener/grpc/transaction-links.ts'
@@ -276,6 +277,7 @@ function createClientHandlers(
       image,
       settingsOf: createShareSettings(config, image)
     }),
+    ...queueExport({ access, clock, groups, image, timers, letters: backends.coordinators.shares.letters }),
     ...adminService(adminCalls),
     ...nodeService({
       access,
@@ -374,6 +376,7 @@ function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends:
       unary(methods.replica.listMirroredOffsets, (request) =>
         listMirroredOffsets({ groups, image, replicas, timers: ports.timers }, request)
       ),
+      unary(methods.replica.copyShareStates, (request) => copyShareStates(groups, request)),
       unary(methods.replica.requestPermits, async (request) =>
         valueOf(await groups.requestPermits(request.group, request))
       ),

@@ -34,7 +34,7 @@ interface MirrorBackends {
 export function createMirrors(
   ports: Ports,
   { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link, live, metadata }: ClusterMembership,
-  { access, coordinators: { internalTopics, schemas }, memory, replicas }: MirrorBackends
+  { access, coordinators: { internalTopics, schemas, shares }, memory, replicas }: MirrorBackends
 ): Mirrors {
   const { clock, logger, metrics, onInternalError, random, timers } = ports
   const calls = mirrorCalls({ link, brokerId, brokerEpoch, random, clock, timers, image })
@@ -51,6 +51,7 @@ export function createMirrors(
     adminCalls,
     calls,
     internalTopics,
+    letters: shares.letters,
     image,
     accessSettings: {
       superUsers: parseSuperUsers(live.values['super.users']),

@@ -72,6 +72,7 @@ export const ACTIONS = {
   alterJob: { also: ['fetch'], ...on('GROUP', 'READ', 'Queues/RetryJob', 'Queues/CancelJob') },
   /** The content and the last error of a job also require `fetch` on its topic. */
   describeJobs: { also: ['describeTopic'], ...on('GROUP', 'DESCRIBE', 'Queues/ListJobs', 'Queues/DescribeJob') },
+  exportQueue: { also: ['fetch'], ...on('GROUP', 'DESCRIBE', 'Queues/ExportQueueStates', 'Queues/ExportDeadLetters') },
   commitOffsets: {
     also: ['fetch'],
     ...on(
@@ -234,6 +235,7 @@ export const ACTIONS = {
     'Replica/WorkerHeartbeat',
     'Replica/RequestPermits',
     'Replica/CopyGroups',
+    'Replica/CopyShareStates',
     'Replica/ReadCopy',
     'Replica/ReadProducers',
     'Replica/ReadMissedMarkers',

@@ -1,5 +1,7 @@
 // The requests with which a mirror's manager stores and compares offsets. replica.proto describes the fields.
 
+import type { ShareStateUpdate } from '../share/share-requests.ts'
+
 export interface CopyRound {
   readonly mirror: string
   readonly managerEpoch: number
@@ -17,8 +19,13 @@ export interface CopiedGroup {
   readonly isQueue: boolean
   /** True if the queue is known to have no workers at the source. */
   readonly isKafkaGroup?: boolean | null | undefined
+  readonly keepsStates?: boolean | null | undefined
   readonly coordinatorEpoch: number
   readonly topics: readonly CopiedTopic[]
+}
+
+export interface CopiedStates extends Pick<CopiedGroup, 'group' | 'coordinatorEpoch'> {
+  readonly partitions: readonly ShareStateUpdate[]
 }
 
 export interface CopyOutcome {

@@ -3,7 +3,7 @@
 // A group has moved here, as to one topic, if a member subscribes to the topic or if one of its offsets there is not a
 // copy. Its offsets in that topic are then left alone. Deleting the group or those offsets resumes the copying.
 
-import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { topicByName, type TopicImage } from '../../../src/metadata/image.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
@@ -11,8 +11,9 @@ import type { CommittedOffset, GroupRecord } from '../group-records.ts'
 import type { GroupRegistry } from '../group-registry.ts'
 import { notConsumerGroup } from '../share/share-checks.ts'
 import type { ShareGroups } from '../share/share-groups.ts'
+import type { OpenedState } from '../share/share-requests.ts'
 import type { CommittedOffsets, StoredOffset } from './committed-offsets.ts'
-import type { CopiedGroup, CopiedTopic, CopyOutcome, CopyRound, MirroredUse } from './copy-requests.ts'
+import type { CopiedGroup, CopiedStates, CopiedTopic, CopyOutcome, CopyRound, MirroredUse } from './copy-requests.ts'
 import type { DisplacedOffsets } from './displaced-offsets.ts'
 import type { OffsetRecord, PendingOffsets } from './pending-offsets.ts'
 
@@ -43,16 +44,22 @@ export class MirroredOffsets {
 
   /** Checks and appends synchronously, so that neither a commit nor a later round can come in between. */
   async copy(round: CopyRound, request: CopiedGroup): Promise<Result<CopyOutcome>> {
-    const { context, shares } = this.#deps
-    if (request.coordinatorEpoch !== context.leaderEpoch) {
-      return err('NOT_COORDINATOR', `the coordinator epoch is ${context.leaderEpoch}, not ${request.coordinatorEpoch}`)
-    }
     const error =
+      this.#checkEpoch(request) ??
       this.#enter(round) ??
       this.#deps.displaced.settle() ??
       request.topics.map((one) => this.#checkTopic(round, one, request.isQueue)).find(Boolean)
     if (error !== undefined) return errFrom(error)
-    return request.isQueue ? shares.copy(request) : this.#copyOffsets(round, request)
+    return request.isQueue ? this.#deps.shares.copy(request) : this.#copyOffsets(round, request)
+  }
+
+  /** Like `copy`, for the complete states of a queue. */
+  async copyStates(round: CopyRound, request: CopiedStates): Promise<Result<readonly Result<OpenedState>[]>> {
+    const error =
+      this.#checkEpoch(request) ??
+      this.#enter(round) ??
+      request.partitions.map(({ topicId }) => this.#checkTopic(round, { topicId, offsets: [] }, true)).find(Boolean)
+    return error === undefined ? this.#deps.shares.syncCopies(request.group, request.partitions) : errFrom(error)
   }
 
   /** Records that `round` has delivered every group that the source has. */
@@ -118,6 +125,12 @@ export class MirroredOffsets {
 
   #topicOf({ topicId }: { readonly topicId: string }): TopicImage | undefined {
     return this.#deps.context.image().topics.get(topicId)
+  }
+
+  #checkEpoch({ coordinatorEpoch }: Pick<CopiedGroup, 'coordinatorEpoch'>): Fault | undefined {
+    const { leaderEpoch } = this.#deps.context
+    if (coordinatorEpoch === leaderEpoch) return undefined
+    return fault('NOT_COORDINATOR', `the coordinator epoch is ${leaderEpoch}, not ${coordinatorEpoch}`)
   }
 
   #enter(round: CopyRound): Fault | undefined {

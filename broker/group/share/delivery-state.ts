@@ -113,6 +113,11 @@ export function lagOf({ endOffset, pages = [], unfinished }: DeliveryState, logE
   return unfinished.reduce((sum, { first, last }) => sum + last - first + 1, unlisted)
 }
 
+/** Returns the number of offsets whose jobs are finished, or dead with a letter. */
+export function finishedCountOf(state: DeliveryState): number {
+  return state.endOffset - lagOf(state, 0)
+}
+
 export function encodeDeliveryState(state: DeliveryState, format: 0 | 1 = 0): Uint8Array {
   const to = new ByteWriter()
   to.int8(format)

@@ -29,7 +29,14 @@ import {
   type ShareStateUpdate,
   type ShareTopicResult
 } from './share-requests.ts'
-import { afterUpdate, StoredStates, stateOf, type StoredPartition, type StoredTopic } from './stored-states.ts'
+import {
+  afterUpdate,
+  movedFrom,
+  StoredStates,
+  stateOf,
+  type StoredPartition,
+  type StoredTopic
+} from './stored-states.ts'
 
 /** Every record contains the group id, so a small request with a long id could write hundreds of MiB. */
 const RESET_ID_BYTES_MAX = 8 * 1024 * 1024
@@ -39,6 +46,8 @@ export interface OtherGroups {
   has(groupId: string): boolean
   checkLimit(): Fault | undefined
 }
+
+export type StateReader<T> = (states: StoredStates, isCopy: (topicId: string) => boolean) => T
 
 export class ShareGroups {
   readonly #context: ShardContext<GroupRecord>
@@ -236,7 +245,7 @@ export class ShareGroups {
       // A leader also opens states to describe a queue or to clean its log, which does not move the queue.
       const topic = topics.get(topicId)!
       const hasMoved = isMirrored(topic) && !isUnread
-      let value = hasMoved ? { ...after.value, hasMoved } : after.value
+      let value = hasMoved ? { ...after.value, ...movedFrom(before) } : after.value
       const { hasWorkers, isEmpty } = found.value
       if (!isEmpty && hasWorkers !== (value.isForWorkers ?? false)) value = { ...value, isForWorkers: hasWorkers }
       // A leader that opens a state without a member rewrites it in format 1, as if it were a Kafka group's.
@@ -300,13 +309,14 @@ export class ShareGroups {
       const partitions = topic?.partitions ?? []
       const firstAdded =
         partitions.length - (states.has(topicId) ? states.missing(topicId, partitions.length).length : 0)
-      const isUnclaimed = states.isUnclaimed(topicId)
+      const [isUnclaimed, isCopy] = [states.isUnclaimed(topicId), this.#isCopy(found.value, topicId)]
       return partitions.map((_partition, partition) => ({
         topic: topic!.name,
         topicId,
         partition,
         record: states.get(topicId, partition),
         ...(isUnclaimed && { isUnclaimed }),
+        ...(isCopy && { isCopy }),
         ...(partition >= firstAdded && { isAdded: true })
       }))
     })
@@ -351,7 +361,7 @@ export class ShareGroups {
   }
 
   /** Sets the positions that a mirror has copied, except in the topics that the group has used here. */
-  async copy({ group: groupId, isKafkaGroup, topics }: CopiedGroup): Promise<Result<CopyOutcome>> {
+  async copy({ group: groupId, isKafkaGroup, keepsStates, topics }: CopiedGroup): Promise<Result<CopyOutcome>> {
     const found = this.#findOrPrepare(groupId)
     if (!found.ok) return found
     const { isEmpty, states, subscribedTopics } = found.value
@@ -359,24 +369,55 @@ export class ShareGroups {
     const isUnclaimed = isKafkaGroup !== true
     const movedTopicIds: string[] = []
     const positions: SharePosition[] = []
+    const relabeled: ShareRecord[] = []
     for (const { offsets, topicId } of topics) {
       const topic = image.topics.get(topicId)!.name
-      const changed = offsets.filter(
-        ({ offset, partition }) =>
-          (states.positionOf(topicId, partition) ?? -1) !== offset ||
-          states.get(topicId, partition)?.isUnclaimed !== isUnclaimed
-      )
-      if (states.hasMoved(topicId) || subscribedTopics.includes(topic)) movedTopicIds.push(topicId)
-      else for (const { offset, partition } of changed) positions.push({ topic, partition, offset })
+      const hasMoved = states.hasMoved(topicId) || subscribedTopics.includes(topic)
+      if (hasMoved) movedTopicIds.push(topicId)
+      for (const { offset, partition } of hasMoved ? [] : offsets) {
+        const [stored, position] = [states.get(topicId, partition), states.positionOf(topicId, partition) ?? -1]
+        const isKept = position === offset || (keepsStates === true && position >= 0 && offset >= 0)
+        if (stored === undefined || !isKept) positions.push({ topic, partition, offset })
+        else if (stored.isUnclaimed !== isUnclaimed)
+          relabeled.push(states.record(topicId, partition, { ...stored, isUnclaimed }))
+      }
     }
-    // The copied state of a deleted copy stays until its purge, and must not stop the copying of settings.
-    const isLocal = (id: string) =>
-      !isPurged(image, id) && !isMirrored(image.topics.get(id) ?? image.deletedTopics.get(id)!.topic)
-    const isInUse = !isEmpty || states.topicIds.some((id) => states.hasMoved(id) || isLocal(id))
+    // The states of a deleted topic stay until its purge, and must not stop the copying of settings after a failback.
+    const isInUse = !isEmpty || states.topicIds.some((id) => image.topics.has(id) && !this.#isCopy(found.value, id))
     const creation = this.has(groupId) || positions.length === 0 ? [] : [found.value.nextEpoch()]
     // The pages of the replaced states have no effect, and are deleted when their state is opened.
-    const written = await this.#write(separately([...creation, ...states.resets(positions, image, { isUnclaimed })]))
+    const resets = states.resets(positions, image, { isUnclaimed })
+    const written = await this.#write(separately([...creation, ...relabeled, ...resets]))
     return written.ok ? ok({ movedTopicIds, isInUse }) : written
+  }
+
+  /** Like `sync`, for a mirror's manager, which owns a copied state in the place of the partition's leader. */
+  async syncCopies(
+    groupId: string,
+    updates: readonly ShareStateUpdate[]
+  ): Promise<Result<readonly Result<OpenedState>[]>> {
+    const found = this.find(groupId)
+    if (!found.ok) return found
+    if (![...new Set(updates.map(({ topicId }) => topicId))].every((id) => this.#isCopy(found.value, id)))
+      return err('FENCED_STATE_EPOCH', `queue ${groupId} has been used in this cluster`)
+    const epochOf = (one: ShareStateUpdate) => found.value.states.get(one.topicId, one.partition)?.leaderEpoch ?? 0
+    return this.sync(
+      groupId,
+      updates.map((update) => ({ ...update, leaderEpoch: epochOf(update) }))
+    )
+  }
+
+  /** Calls `read` at once, and resolves with its result once the states that it has seen are replicated. */
+  async inspect<T>(groupId: string, read: StateReader<T>): Promise<Result<T>> {
+    const found = this.find(groupId)
+    const result = found.ok ? ok(read(found.value.states, (id) => this.#isCopy(found.value, id))) : found
+    const replicated = await this.#context.readBarrier()
+    return replicated.ok ? result : replicated
+  }
+
+  #isCopy(group: ShareGroup, topicId: string): boolean {
+    const isUsed = () => group.states.hasMoved(topicId) || group.isSubscribedTo(topicId)
+    return isMirrored(this.#context.image().topics.get(topicId)) && !isUsed()
   }
 
   async deleteStates(groupId: string, topics: readonly string[]): Promise<Result<readonly ShareTopicResult[]>> {

@@ -30,6 +30,8 @@ export interface ShareStateRecord {
   readonly generation?: number
   /** True if the state was used or reset here while the topic was mirrored, so the mirror no longer overwrites it. */
   readonly hasMoved?: boolean
+  /** With `hasMoved`, the `finishedCountOf` the last copied state. It shows whether the queue has run on at the source. */
+  readonly finishedAtMove?: number
   /** True if the queue is meant for workers. `state` cannot say so while it is empty or in format 0. */
   readonly isForWorkers?: boolean
   /** See `areUnclaimed`. It is absent if an earlier release wrote the record. */
@@ -124,7 +126,8 @@ export const SHARE_RECORD_FORMATS = [
       generation: int64.tagged(0),
       hasMoved: bool.tagged(1),
       isForWorkers: bool.tagged(2),
-      isUnclaimed: bool.tagged(3)
+      isUnclaimed: bool.tagged(3),
+      finishedAtMove: int64.tagged(4)
     }
   },
   {

@@ -48,6 +48,8 @@ export interface SharePartitionState extends TopicPartition {
   readonly isForWorkers?: true
   /** See `areUnclaimed`. */
   readonly isUnclaimed?: true
+  /** True if the topic is mirrored, and the queue has not been used or reset in it here. */
+  readonly isCopy?: true
 }
 
 /** A partition leader's request to open, write or confirm a state. replica.proto describes the fields. */
@@ -76,6 +78,8 @@ export interface OpenedState {
   readonly pages: readonly SharePage[]
   readonly hasMorePages: boolean
   readonly isForWorkers?: boolean | undefined
+  /** See `SharePartitionState.isCopy`. */
+  readonly isCopy?: boolean | undefined
 }
 
 export const NO_STATE = new Uint8Array(0)

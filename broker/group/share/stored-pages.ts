@@ -61,6 +61,16 @@ export class StoredPages {
     })).toSorted((a, b) => a.kind - b.kind || a.number - b.number)
   }
 
+  /** Returns the pages that `record` uses, even while other copies exist. */
+  usedBy(topicId: string, partition: number, record: ShareStateRecord | undefined): readonly SharePage[] {
+    const kinds = kindsOf(record)
+    return [...(this.#of(topicId, partition)?.values() ?? [])].flatMap((copies) => {
+      const copy = inEffect(copies, record?.generation ?? 0)
+      if (copy === undefined || copy.value!.content.length === 0 || !kinds.includes(copy.pageKind)) return []
+      return { kind: copy.pageKind, number: copy.page, content: copy.value!.content }
+    })
+  }
+
   /**
    * Yields the tombstones of the copies that the state does not use, now or in a later generation. Each copy is judged at
    * the time that it is taken. A staged deletion follows the copies that it hides, so the write may stop anywhere.

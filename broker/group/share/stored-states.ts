@@ -6,6 +6,7 @@ import { isMirrored } from '../../../src/metadata/mirror.ts'
 import {
   decodeDeliveryState,
   encodeDeliveryState,
+  finishedCountOf,
   PAGE_BYTES_MAX,
   PageKind,
   startOffsetOf,
@@ -41,7 +42,7 @@ const AT_START: ShareStateRecord = { ...UNOPENED, state: encodeDeliveryState(sta
 const WORKERS_AT_START = { ...UNOPENED, state: encodeDeliveryState({ ...stateStartingAt(0), isWorkerQueue: true }, 1) }
 
 export interface StoredPartition
-  extends Pick<SharePartitionState, 'topic' | 'topicId' | 'partition' | 'isAdded' | 'isUnclaimed'> {
+  extends Pick<SharePartitionState, 'topic' | 'topicId' | 'partition' | 'isAdded' | 'isUnclaimed' | 'isCopy'> {
   readonly record: ShareStateRecord | undefined
 }
 
@@ -150,7 +151,7 @@ export class StoredStates {
         ...(isForWorkers && { isForWorkers })
       }
       const hasMoved = copy === undefined && isMirrored(image.topics.get(topicId))
-      yield this.record(topicId, partition, hasMoved ? { ...value, hasMoved } : value)
+      yield this.record(topicId, partition, hasMoved ? { ...value, ...movedFrom(this.get(topicId, partition)) } : value)
     }
   }
 
@@ -187,6 +188,7 @@ export class StoredStates {
       state: record.state,
       pages: all.slice(loadedPages, end),
       hasMorePages: end < all.length,
+      ...(isCopy && record.hasMoved !== true && { isCopy }),
       // A copied position lags behind the source, so the records that are deleted before it are not lost jobs.
       ...((record.isForWorkers === true || (record.isUnclaimed === true && !isCopy)) && { isForWorkers: true })
     })
@@ -223,6 +225,12 @@ export function afterUpdate(stored: ShareStateRecord | undefined, update: ShareS
   // The bytes are copied, because a view would keep the whole request in memory.
   const updated = { ...current, sequence, state: new Uint8Array(state) }
   return ok(isStaged ? { ...updated, generation: (current.generation ?? 0) + 1 } : updated)
+}
+
+/** Returns the fields of a state that is used or reset here while its topic is mirrored. */
+export function movedFrom(before: ShareStateRecord | undefined): Pick<ShareStateRecord, 'hasMoved' | 'finishedAtMove'> {
+  if (before?.hasMoved === true) return {}
+  return { hasMoved: true, finishedAtMove: finishedCountOf(stateOf(before) ?? stateStartingAt(0)) }
 }
 
 function isValidPage({ content, kind, number }: SharePage): boolean {

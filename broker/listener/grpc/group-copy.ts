@@ -1,9 +1,15 @@
-// Serves Replica.CopyGroups, with which a mirror's manager stores the source's offsets on a group coordinator.
+// Serves the calls with which a mirror's manager stores the source's offsets and job states on a group coordinator.
 
-import { weirError } from '../../../src/base/error-code.ts'
-import type { CopyGroupsRequest, CopyGroupsResponse } from '../../../src/rpc/messages.ts'
+import { valueOf, weirError } from '../../../src/base/error-code.ts'
+import type {
+  CopyGroupsRequest,
+  CopyGroupsResponse,
+  CopyShareStatesRequest,
+  SyncShareStatesResponse
+} from '../../../src/rpc/messages.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
+import { wireStateResult } from './share-state-sync.ts'
 
 const GROUPS_MAX = 1_000
 
@@ -21,4 +27,12 @@ export async function copyGroups(
       one.ok ? { status: null, ...one.value } : { status: statusOf(one.fault), movedTopicIds: [], isInUse: false }
     )
   }
+}
+
+export async function copyShareStates(
+  coordinator: GroupCoordinator,
+  { coordinatorEpoch, group, partitions, ...round }: CopyShareStatesRequest
+): Promise<SyncShareStatesResponse> {
+  const results = valueOf(await coordinator.copyShareStates(round, { group, coordinatorEpoch, partitions }))
+  return { partitions: results.map(wireStateResult) }
 }

@@ -1,10 +1,10 @@
 // Serves Replica.SyncShareStates, with which a partition leader stores delivery states on a share group's coordinator.
 
 import { ok, type Result } from '../../../src/base/error-code.ts'
-import type { SyncShareStatesRequest, SyncShareStatesResponse } from '../../../src/rpc/messages.ts'
+import type { ShareStateResult, SyncShareStatesRequest, SyncShareStatesResponse } from '../../../src/rpc/messages.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
-import { NOT_OPENED } from '../../group/share/share-requests.ts'
+import { NOT_OPENED, type OpenedState } from '../../group/share/share-requests.ts'
 
 export async function syncShareStates(
   groups: GroupCoordinator,
@@ -15,8 +15,10 @@ export async function syncShareStates(
   if (!synced.ok) return synced
   return ok({
     hasOpenLoss: partitions.some(({ sequence }) => sequence === 0) && hasOpenLoss(group),
-    partitions: synced.value.map((one) =>
-      one.ok ? { status: null, ...one.value } : { status: statusOf(one.fault), ...NOT_OPENED }
-    )
+    partitions: synced.value.map(wireStateResult)
   })
+}
+
+export function wireStateResult(one: Result<OpenedState>): ShareStateResult {
+  return one.ok ? { status: null, ...one.value } : { status: statusOf(one.fault), ...NOT_OPENED }
 }

@@ -19,6 +19,8 @@ import { handler, type ApiHandler, type RequestContext } from './dispatch.ts'
 export const TUNNELED_METHODS: readonly { readonly path: string }[] = [
   methods.admin.describeAcls,
   methods.admin.describeConfigs,
+  methods.queues.exportDeadLetters,
+  methods.queues.exportQueueStates,
   methods.schemas.getSchema,
   methods.schemas.getSchemaConfig,
   methods.schemas.getSchemaMode,

@@ -6,11 +6,13 @@ import { resultOf } from '../../cluster/admin-calls.ts'
 import { compareAccess } from './access.ts'
 import { difference, type CompareArea, type Difference, type Sides } from './difference.ts'
 import { compareGroups } from './groups.ts'
+import { compareQueues } from './queues.ts'
 
 /** Keyed by the prefix of their differences' names. */
 const AREAS: Readonly<Record<string, CompareArea>> = {
   access: compareAccess,
-  group: compareGroups
+  group: compareGroups,
+  queue: compareQueues
 }
 
 const LISTED_MAX = 1_000

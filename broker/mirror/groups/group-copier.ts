@@ -9,9 +9,10 @@ import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { TopicImage } from '../../../src/metadata/image.ts'
 import { matchesFilter } from '../../../src/metadata/mirror-filter.ts'
 import { mirroredTopics, type NameFilter } from '../../../src/metadata/mirror.ts'
-import type { Clock, Logger } from '../../../src/ports.ts'
+import type { Logger } from '../../../src/ports.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { CopyRound } from '../../group/offsets/copy-requests.ts'
+import { canCopyJobs, JobCopier, withoutEstimates, type JobCopierDependencies } from '../queues/job-copier.ts'
 import { CommitWatch } from './commit-watch.ts'
 import { readCopiedEnds } from './copied-ends.ts'
 import { advanceDrained } from './drained-queues.ts'
@@ -23,8 +24,10 @@ import { findSourceCoordinator, GROUPS_PER_REQUEST, listSourceGroups, type Sourc
 import { mayHaveOffset, readSourceOffsets } from './source-offsets.ts'
 import { mayRead } from './source-subscriptions.ts'
 
-export interface GroupCopierDependencies extends GroupStoreDependencies, QueueSettingsDependencies {
-  readonly clock: Clock
+export interface GroupCopierDependencies
+  extends GroupStoreDependencies,
+    QueueSettingsDependencies,
+    JobCopierDependencies {
   readonly logger: Logger
 }
 
@@ -55,6 +58,7 @@ export class GroupCopier {
   readonly #managerEpoch: number
   readonly #rounds = new SerialQueue()
   readonly #commits = new CommitWatch()
+  readonly #jobs: JobCopier
   /** The latest report on each group. */
   #known = new StringMap<GroupProgress>()
 
@@ -62,6 +66,7 @@ export class GroupCopier {
     this.#deps = deps
     this.#name = mirrorName
     this.#managerEpoch = managerEpoch
+    this.#jobs = new JobCopier(deps)
   }
 
   /** Reads the source after the call. The errors of both clusters are in the report. */
@@ -96,6 +101,7 @@ export class GroupCopier {
     if (topics === undefined) {
       this.#remember(groups)
       this.#commits.retain(groups)
+      this.#jobs.retain(groups, round.topics)
       const isComplete = !listed.fault && !round.hasOmitted && groups.every(({ state }) => state !== 'failed')
       if (isComplete) await completeRound(this.#deps, round.id)
     }
@@ -153,7 +159,10 @@ export class GroupCopier {
       topics,
       found.flatMap(({ read }) => read)
     )
-    const advanced = await advanceDrained(source, found, ends)
+    const keepsStates = found[0]?.isQueue === true && (await canCopyJobs(this.#deps.image(), source))
+    const advanced = keepsStates
+      ? found.map((one) => ({ ...one, read: one.read.map(withoutEstimates) }))
+      : await advanceDrained(source, found, ends)
     // The groups are all of one kind, so either each has settings or none has.
     const settings = await readQueueSettings(
       source,
@@ -170,6 +179,7 @@ export class GroupCopier {
         read,
         settings: settings[at],
         isKafkaGroup: isKafkaGroup(settings[at]),
+        keepsStates,
         offsets: offsetsToStore(read, ends)
       }
     })
@@ -182,12 +192,21 @@ export class GroupCopier {
         return isUnused ? await copyQueueSettings(this.#deps, group, plans[at]!.settings!) : undefined
       })
     )
+    const withJobs = plans.flatMap(({ group, read }, at) => {
+      const outcome = outcomes[at]!
+      if (!keepsStates || !outcome.ok) return []
+      return read
+        .filter((one) => one.offset >= 0 && ends(one) && !outcome.value.movedTopicIds.includes(ends(one)!.topicId))
+        .map(({ partition, topic }) => ({ group, topic, partition }))
+    })
+    const jobProblems = await this.#jobs.copy(round, groups[0]!.brokerId, withJobs)
     const reports = plans.map((plan, at) => {
       const [outcome, error] = [outcomes[at]!, settingErrors[at]]
       if (!outcome.ok) return failureOf(plan, outcome.fault, plan.read)
       if (error !== undefined) return failureOf(plan, error, plan.read)
       const moved = new Set(outcome.value.movedTopicIds)
-      return progressOf(plan, plan.read, ends, (topic) => moved.has(topics.get(topic)!.id))
+      const progress = progressOf(plan, plan.read, ends, (topic) => moved.has(topics.get(topic)!.id))
+      return progress.state === 'failed' ? progress : { ...progress, ...jobProblems.get(plan.group) }
     })
     return [...unread, ...reports]
   }

@@ -28,6 +28,7 @@ export interface GroupToStore {
   readonly group: string
   readonly isQueue: boolean
   readonly isKafkaGroup: boolean
+  readonly keepsStates: boolean
   readonly offsets: readonly PlannedOffset[]
 }
 
@@ -51,9 +52,9 @@ export async function storeGroups(
   round: CopyRound,
   groups: readonly GroupToStore[]
 ): Promise<readonly Result<CopyOutcome>[]> {
-  const parts = groups.map(({ group, isKafkaGroup, isQueue, offsets: all }) =>
+  const parts = groups.map(({ group, isKafkaGroup, isQueue, keepsStates, offsets: all }) =>
     split(all, (one) => bytesOf(group, [one]), PART_BYTES).map(
-      (offsets): GroupPart => ({ group, isKafkaGroup, isQueue, offsets, result: NO_COORDINATOR })
+      (offsets): GroupPart => ({ group, isKafkaGroup, isQueue, keepsStates, offsets, result: NO_COORDINATOR })
     )
   )
   for (const delayMs of RETRY_DELAYS_MS) {
@@ -83,10 +84,11 @@ async function send(deps: GroupStoreDependencies, round: CopyRound, parts: reado
   const shards = coordinatorTopic(deps.image(), OFFSETS_TOPIC)?.partitions
   if (shards === undefined) return
   const shardOf = (group: string) => shards[partitionOfId(group, shards.length)]!
-  const toWire = ({ group, isKafkaGroup, isQueue, offsets: all }: GroupPart) => ({
+  const toWire = ({ group, isKafkaGroup, isQueue, keepsStates, offsets: all }: GroupPart) => ({
     group,
     isKafkaGroup,
     isQueue,
+    keepsStates,
     coordinatorEpoch: shardOf(group).leaderEpoch,
     topics: Array.from(
       groupByKey(all, ({ topicId }) => topicId),

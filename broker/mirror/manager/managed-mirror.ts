@@ -8,6 +8,7 @@ import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
 import type { MirrorCalls } from '../../cluster/mirror-calls.ts'
+import type { LetterTopics } from '../../share/dead/letter-topics.ts'
 import type { BrokerCall } from '../schemas/registry-client.ts'
 
 export const CONTROLLER_CALL = { timeoutMs: 15_000 }
@@ -27,6 +28,7 @@ export interface MirrorDependencies extends Pick<Ports, 'clock' | 'timers' | 'ra
   readonly adminCalls: AdminCalls
   readonly calls: MirrorCalls
   readonly internalTopics: InternalTopics
+  readonly letters: LetterTopics
   readonly accessSettings: AccessSettings
   /** True if only a node with a certificate can read the metadata. */
   readonly protectsSecrets: boolean

@@ -1,8 +1,9 @@
 // Maps the offsets of jobs to the positions of their dead letters, in the order in which they were added. It is stored as
 // pages of the delivery state.
 
+import { noop } from '../../../src/base/async.ts'
 import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { fault, throwIf, type Fault } from '../../../src/base/error-code.ts'
 import type { IndexEntry, LetterPosition, PartitionId } from '../share-types.ts'
 import type { PageSource } from '../state-pages.ts'
 
@@ -186,6 +187,20 @@ export class LetterIndex implements Omit<PageSource, 'totals'> {
     if (kept === 0) this.#pages.delete(number)
     this.#onChanged(number)
   }
+}
+
+/** Throws a WeirError if the page is invalid. */
+export function decodeLetterPage(bytes: Uint8Array): readonly IndexEntry[] {
+  const index = new LetterIndex(noop)
+  throwIf(index.loadPage(0, bytes))
+  return index.oldest(Infinity)
+}
+
+/** The entries must fit in one page, and have the same partition of letters and the same `hasCopy`. */
+export function encodeLetterPage(entries: readonly IndexEntry[]): Uint8Array {
+  const index = new LetterIndex(noop)
+  for (const entry of entries) index.add(entry)
+  return index.encodePage(0)!
 }
 
 function contains({ high, low, offsets }: Page, offset: number): boolean {

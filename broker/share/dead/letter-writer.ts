@@ -13,15 +13,8 @@ import type { FetchOutcome } from '../../replica/fetch/partition-read.ts'
 import { isKnownJob } from '../record-runs.ts'
 import type { DeadRange } from '../record-states.ts'
 import type { IndexEntry } from '../share-types.ts'
-import {
-  batchOf,
-  contentBytes,
-  contentOf,
-  NO_CONTENT,
-  toLetter,
-  type Content,
-  type ContentState
-} from './letter-format.ts'
+import { contentBytes, contentOf, NO_CONTENT, type ContentState } from './letter-format.ts'
+import { LetterSender, type DeadOffset, type Letter } from './letter-sender.ts'
 import type { LetterSource, LetterTarget, LetterTopics } from './letter-topics.ts'
 
 export interface DeadLetterDependencies {
@@ -52,17 +45,6 @@ export interface DeadLetterTask {
   onRestricted(): void
 }
 
-interface DeadOffset extends Omit<DeadRange, 'first' | 'last'> {
-  readonly offset: number
-}
-
-interface Letter extends DeadOffset {
-  readonly content: Content
-  readonly state: ContentState
-  /** The timestamp of the original record. */
-  readonly timestamp: number
-}
-
 /** At the end of an upgrade, any number of records can be waiting. */
 const PASS_RECORDS = 20_000
 const BATCH_BYTES = 256 * 1024
@@ -72,26 +54,14 @@ const HEADERS_BYTES = 400
 const SOURCE_BYTES_MAX = 4 * 1024 * 1024
 /** A compressed batch can have millions of records. */
 const RECORDS_PER_TICK = 20_000
-/** INVALID_RECORD is the error for max.decompressed.message.bytes. */
-const TOO_LARGE: ReadonlySet<number> = new Set([
-  ErrorCode.MESSAGE_TOO_LARGE,
-  ErrorCode.RECORD_LIST_TOO_LARGE,
-  ErrorCode.INVALID_RECORD
-])
 const DELETED = { content: NO_CONTENT, state: 'deleted', timestamp: -1 } as const
-/** The error of a job can quote its record, so it is withheld too. */
-const RESTRICTED = {
-  topic: '',
-  worker: '',
-  timestamp: '',
-  message: 'The record is withheld, because a reader of this topic may not read the source topic.'
-}
 
 /** One pass over the dead records. */
 export class DeadLetterWriter {
   readonly #deps: DeadLetterDependencies
   readonly #source: DeadLetterSource
   readonly #task: DeadLetterTask
+  readonly #sender: LetterSender
   #letters: Letter[] = []
   #bytes = 0
   #sourceBytes = 0
@@ -103,6 +73,7 @@ export class DeadLetterWriter {
     this.#source = source
     this.#deps = deps
     this.#task = task
+    this.#sender = new LetterSender(deps, source, task.isIndexed)
   }
 
   /** Resolves with an error if any of the first `PASS_RECORDS` records is not done. */
@@ -187,7 +158,7 @@ export class DeadLetterWriter {
       this.#task.onRestricted()
       return this.#divert(named, letters, 'restricted')
     }
-    return this.#send(named, letters, (letter, error) => {
+    return this.#sender.send(named, letters, (letter, error) => {
       if (this.#task.isIndexed) return this.#divert(named, [letter], 'too-large')
       this.#oversized = error.fault()
       return Promise.resolve([])
@@ -198,7 +169,7 @@ export class DeadLetterWriter {
     // If the internal topic is known to be unavailable, fail before any letter is written.
     if (this.#task.isIndexed) await this.#deps.letters.internalTarget(this.#source)
     // These come first, so that retries repeat small letters instead of filling the internal topic with copies.
-    const bare = await this.#send(
+    const bare = await this.#sender.send(
       named,
       letters.map((letter) => withoutCopy(letter, why))
     )
@@ -206,57 +177,8 @@ export class DeadLetterWriter {
   }
 
   async #sendInternally(letters: readonly Letter[]): Promise<readonly IndexEntry[]> {
-    const { clock, letters: topics } = this.#deps
-    const target = { ...(await topics.internalTarget(this.#source)), canWait: this.#task.canWait }
-    return this.#send(target, letters, async (letter) => {
-      const content = await topics.appendParts(target, this.#source, letter.content, clock.wallMs())
-      return this.#send(target, [{ ...letter, content, state: 'split' }])
-    })
-  }
-
-  /** Splits a batch that is too large for the topic, and compresses a single letter that still is. */
-  async #send(
-    target: LetterTarget,
-    letters: readonly Letter[],
-    onTooLarge?: (letter: Letter, error: WeirError) => Promise<readonly IndexEntry[]>
-  ): Promise<readonly IndexEntry[]> {
-    const { clock, letters: topics } = this.#deps
-    const { bytesMax, partition, topicId } = target
-    const batch = batchOf(
-      letters.map((letter) => this.#encode(letter)),
-      clock.wallMs()
-    )
-    const [fits, half] = [batch.length <= bytesMax, letters.length >> 1]
-    try {
-      if (fits || half === 0) {
-        const first = await topics.append(target, fits ? batch : await topics.recompress(batch, 'gzip'))
-        return letters.map(({ offset, state }, index) => ({
-          offset,
-          letter: { topicId, partition, offset: first + index },
-          hasCopy: state === 'copied' || state === 'split'
-        }))
-      }
-    } catch (error) {
-      if (!(error instanceof WeirError) || !TOO_LARGE.has(error.code) || onTooLarge === undefined) throw error
-      if (half === 0) return onTooLarge(letters[0]!, error)
-    }
-    const entries = await this.#send(target, letters.slice(0, half), onTooLarge)
-    return entries.concat(await this.#send(target, letters.slice(half), onTooLarge))
-  }
-
-  #encode({ content, deliveryCount, offset, reason, state, timestamp, worker }: Letter): Content {
-    const { groupId, partition, topic, topicId } = this.#source
-    return toLetter(content, {
-      topic,
-      partition: String(partition),
-      offset: String(offset),
-      group: groupId,
-      'delivery.count': String(deliveryCount),
-      message: reason,
-      'topic.id': topicId,
-      ...(this.#task.isIndexed && { worker, timestamp: String(timestamp), content: state }),
-      ...(state === 'restricted' && RESTRICTED)
-    })
+    const target = await this.#deps.letters.internalTarget(this.#source)
+    return this.#sender.sendInternally({ ...target, canWait: this.#task.canWait }, letters)
   }
 }
 

@@ -104,13 +104,12 @@ export async function inspectQueues(
   timeoutMs: number
 ): Promise<readonly InspectedQueue[]> {
   const shares = queues.flatMap(({ groupId: group, members, partitions }) =>
-    partitions.map(
-      ({ isForWorkers, isUnclaimed, partition, state, topic, topicId }): InspectedShare => ({
-        topic,
-        topicId,
-        partition,
-        group,
-        startOffset: state === undefined ? -1 : startOffsetOf(state),
+    partitions.map((one): InspectedShare => {
+      const { isForWorkers, isUnclaimed, partition, state, topic, topicId } = one
+      const share = { topic, topicId, partition, group, startOffset: state === undefined ? -1 : startOffsetOf(state) }
+      if (isCompleteCopy(one)) return { ...share, resume: false }
+      return {
+        ...share,
         resume:
           state !== undefined &&
           (countDeadJobs(state) > 0 ||
@@ -120,8 +119,8 @@ export async function inspectQueues(
         recordsLosses:
           (isForWorkers ?? isUnclaimed ?? state?.isWorkerQueue) === true || deps.settingsOf(group).isHoldEnabled,
         refresh: members.length === 0 && needsLeader(deps, group, state)
-      })
-    )
+      }
+    })
   )
   const reports = await askLeaders(deps, shares, timeoutMs)
   const inspected: InspectedQueue[] = []
@@ -139,6 +138,11 @@ export async function inspectQueues(
     inspected.push({ summary: summarize(deps, queue, partitions), partitions, finished })
   }
   return inspected
+}
+
+/** A mirror keeps such a state current. A leader that loaded it would only make changes that the mirror then undoes. */
+function isCompleteCopy({ isCopy, state }: SharePartitionState): boolean {
+  return isCopy === true && state?.pages !== undefined
 }
 
 /** True if the counts can change without a member, because jobs become due, are scanned, or lose stored locks. */
@@ -166,14 +170,15 @@ export async function askLeaders(
 function describePartition(
   deps: QueueDescriptionDependencies,
   { groupId, members }: StoredQueue,
-  { partition, state, topic }: SharePartitionState,
+  stored: SharePartitionState,
   report: ShareInspection | Fault,
   isHoldEnabled: boolean
 ): QueuePartition {
+  const { partition, state, topic } = stored
   const [inspection, error] = 'status' in report ? [report, undefined] : [undefined, report]
   // Without members or a refresh, the leader may still hold the state from before a reset.
   const current =
-    inspection && members.length === 0 && !needsLeader(deps, groupId, state)
+    inspection && (isCompleteCopy(stored) || (members.length === 0 && !needsLeader(deps, groupId, state)))
       ? { ...inspection, loaded: null }
       : inspection
   const heldBytes = isHoldEnabled ? (inspection?.heldBytes ?? undefined) : undefined

@@ -12,6 +12,7 @@ import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_
 import type { CountUnfinishedJobsRequest as _weir_v1_CountUnfinishedJobsRequest, CountUnfinishedJobsRequest__Output as _weir_v1_CountUnfinishedJobsRequest__Output } from './weir/v1/CountUnfinishedJobsRequest.ts';
 import type { CountUnfinishedJobsResponse as _weir_v1_CountUnfinishedJobsResponse, CountUnfinishedJobsResponse__Output as _weir_v1_CountUnfinishedJobsResponse__Output } from './weir/v1/CountUnfinishedJobsResponse.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
+import type { DeadLetterPosition as _weir_v1_DeadLetterPosition, DeadLetterPosition__Output as _weir_v1_DeadLetterPosition__Output } from './weir/v1/DeadLetterPosition.ts';
 import type { DeleteGroupsRequest as _weir_v1_DeleteGroupsRequest, DeleteGroupsRequest__Output as _weir_v1_DeleteGroupsRequest__Output } from './weir/v1/DeleteGroupsRequest.ts';
 import type { DeleteGroupsResponse as _weir_v1_DeleteGroupsResponse, DeleteGroupsResponse__Output as _weir_v1_DeleteGroupsResponse__Output } from './weir/v1/DeleteGroupsResponse.ts';
 import type { DeleteQueueRequest as _weir_v1_DeleteQueueRequest, DeleteQueueRequest__Output as _weir_v1_DeleteQueueRequest__Output } from './weir/v1/DeleteQueueRequest.ts';
@@ -21,6 +22,12 @@ import type { DescribeGroupsRequest as _weir_v1_DescribeGroupsRequest, DescribeG
 import type { DescribeGroupsResponse as _weir_v1_DescribeGroupsResponse, DescribeGroupsResponse__Output as _weir_v1_DescribeGroupsResponse__Output } from './weir/v1/DescribeGroupsResponse.ts';
 import type { DescribeQueueRequest as _weir_v1_DescribeQueueRequest, DescribeQueueRequest__Output as _weir_v1_DescribeQueueRequest__Output } from './weir/v1/DescribeQueueRequest.ts';
 import type { DescribeQueueResponse as _weir_v1_DescribeQueueResponse, DescribeQueueResponse__Output as _weir_v1_DescribeQueueResponse__Output } from './weir/v1/DescribeQueueResponse.ts';
+import type { ExportDeadLettersRequest as _weir_v1_ExportDeadLettersRequest, ExportDeadLettersRequest__Output as _weir_v1_ExportDeadLettersRequest__Output } from './weir/v1/ExportDeadLettersRequest.ts';
+import type { ExportDeadLettersResponse as _weir_v1_ExportDeadLettersResponse, ExportDeadLettersResponse__Output as _weir_v1_ExportDeadLettersResponse__Output } from './weir/v1/ExportDeadLettersResponse.ts';
+import type { ExportQueueStatesRequest as _weir_v1_ExportQueueStatesRequest, ExportQueueStatesRequest__Output as _weir_v1_ExportQueueStatesRequest__Output } from './weir/v1/ExportQueueStatesRequest.ts';
+import type { ExportQueueStatesResponse as _weir_v1_ExportQueueStatesResponse, ExportQueueStatesResponse__Output as _weir_v1_ExportQueueStatesResponse__Output } from './weir/v1/ExportQueueStatesResponse.ts';
+import type { ExportedDeadLetter as _weir_v1_ExportedDeadLetter, ExportedDeadLetter__Output as _weir_v1_ExportedDeadLetter__Output } from './weir/v1/ExportedDeadLetter.ts';
+import type { ExportedQueueState as _weir_v1_ExportedQueueState, ExportedQueueState__Output as _weir_v1_ExportedQueueState__Output } from './weir/v1/ExportedQueueState.ts';
 import type { FailedSettlement as _weir_v1_FailedSettlement, FailedSettlement__Output as _weir_v1_FailedSettlement__Output } from './weir/v1/FailedSettlement.ts';
 import type { FetchOffsetsRequest as _weir_v1_FetchOffsetsRequest, FetchOffsetsRequest__Output as _weir_v1_FetchOffsetsRequest__Output } from './weir/v1/FetchOffsetsRequest.ts';
 import type { FetchOffsetsResponse as _weir_v1_FetchOffsetsResponse, FetchOffsetsResponse__Output as _weir_v1_FetchOffsetsResponse__Output } from './weir/v1/FetchOffsetsResponse.ts';
@@ -42,6 +49,7 @@ import type { JobRequest as _weir_v1_JobRequest, JobRequest__Output as _weir_v1_
 import type { JoinGroup as _weir_v1_JoinGroup, JoinGroup__Output as _weir_v1_JoinGroup__Output } from './weir/v1/JoinGroup.ts';
 import type { JoinRequest as _weir_v1_JoinRequest, JoinRequest__Output as _weir_v1_JoinRequest__Output } from './weir/v1/JoinRequest.ts';
 import type { JoinResponse as _weir_v1_JoinResponse, JoinResponse__Output as _weir_v1_JoinResponse__Output } from './weir/v1/JoinResponse.ts';
+import type { KnownQueueState as _weir_v1_KnownQueueState, KnownQueueState__Output as _weir_v1_KnownQueueState__Output } from './weir/v1/KnownQueueState.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
 import type { ListGroupsRequest as _weir_v1_ListGroupsRequest, ListGroupsRequest__Output as _weir_v1_ListGroupsRequest__Output } from './weir/v1/ListGroupsRequest.ts';
 import type { ListGroupsResponse as _weir_v1_ListGroupsResponse, ListGroupsResponse__Output as _weir_v1_ListGroupsResponse__Output } from './weir/v1/ListGroupsResponse.ts';
@@ -55,6 +63,7 @@ import type { QueueJob as _weir_v1_QueueJob, QueueJob__Output as _weir_v1_QueueJ
 import type { QueueJobCount as _weir_v1_QueueJobCount, QueueJobCount__Output as _weir_v1_QueueJobCount__Output } from './weir/v1/QueueJobCount.ts';
 import type { QueuePartition as _weir_v1_QueuePartition, QueuePartition__Output as _weir_v1_QueuePartition__Output } from './weir/v1/QueuePartition.ts';
 import type { QueueSettings as _weir_v1_QueueSettings, QueueSettings__Output as _weir_v1_QueueSettings__Output } from './weir/v1/QueueSettings.ts';
+import type { QueueStatePage as _weir_v1_QueueStatePage, QueueStatePage__Output as _weir_v1_QueueStatePage__Output } from './weir/v1/QueueStatePage.ts';
 import type { QueueSummary as _weir_v1_QueueSummary, QueueSummary__Output as _weir_v1_QueueSummary__Output } from './weir/v1/QueueSummary.ts';
 import type { QueuesClient as _weir_v1_QueuesClient, QueuesDefinition as _weir_v1_QueuesDefinition } from './weir/v1/Queues.ts';
 import type { Rebalance as _weir_v1_Rebalance, Rebalance__Output as _weir_v1_Rebalance__Output } from './weir/v1/Rebalance.ts';
@@ -94,6 +103,7 @@ export interface ProtoGrpcType {
       CountUnfinishedJobsRequest: MessageTypeDefinition<_weir_v1_CountUnfinishedJobsRequest, _weir_v1_CountUnfinishedJobsRequest__Output>
       CountUnfinishedJobsResponse: MessageTypeDefinition<_weir_v1_CountUnfinishedJobsResponse, _weir_v1_CountUnfinishedJobsResponse__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
+      DeadLetterPosition: MessageTypeDefinition<_weir_v1_DeadLetterPosition, _weir_v1_DeadLetterPosition__Output>
       DeleteGroupsRequest: MessageTypeDefinition<_weir_v1_DeleteGroupsRequest, _weir_v1_DeleteGroupsRequest__Output>
       DeleteGroupsResponse: MessageTypeDefinition<_weir_v1_DeleteGroupsResponse, _weir_v1_DeleteGroupsResponse__Output>
       DeleteQueueRequest: MessageTypeDefinition<_weir_v1_DeleteQueueRequest, _weir_v1_DeleteQueueRequest__Output>
@@ -103,6 +113,12 @@ export interface ProtoGrpcType {
       DescribeGroupsResponse: MessageTypeDefinition<_weir_v1_DescribeGroupsResponse, _weir_v1_DescribeGroupsResponse__Output>
       DescribeQueueRequest: MessageTypeDefinition<_weir_v1_DescribeQueueRequest, _weir_v1_DescribeQueueRequest__Output>
       DescribeQueueResponse: MessageTypeDefinition<_weir_v1_DescribeQueueResponse, _weir_v1_DescribeQueueResponse__Output>
+      ExportDeadLettersRequest: MessageTypeDefinition<_weir_v1_ExportDeadLettersRequest, _weir_v1_ExportDeadLettersRequest__Output>
+      ExportDeadLettersResponse: MessageTypeDefinition<_weir_v1_ExportDeadLettersResponse, _weir_v1_ExportDeadLettersResponse__Output>
+      ExportQueueStatesRequest: MessageTypeDefinition<_weir_v1_ExportQueueStatesRequest, _weir_v1_ExportQueueStatesRequest__Output>
+      ExportQueueStatesResponse: MessageTypeDefinition<_weir_v1_ExportQueueStatesResponse, _weir_v1_ExportQueueStatesResponse__Output>
+      ExportedDeadLetter: MessageTypeDefinition<_weir_v1_ExportedDeadLetter, _weir_v1_ExportedDeadLetter__Output>
+      ExportedQueueState: MessageTypeDefinition<_weir_v1_ExportedQueueState, _weir_v1_ExportedQueueState__Output>
       FailedSettlement: MessageTypeDefinition<_weir_v1_FailedSettlement, _weir_v1_FailedSettlement__Output>
       FetchOffsetsRequest: MessageTypeDefinition<_weir_v1_FetchOffsetsRequest, _weir_v1_FetchOffsetsRequest__Output>
       FetchOffsetsResponse: MessageTypeDefinition<_weir_v1_FetchOffsetsResponse, _weir_v1_FetchOffsetsResponse__Output>
@@ -126,6 +142,7 @@ export interface ProtoGrpcType {
       JoinGroup: MessageTypeDefinition<_weir_v1_JoinGroup, _weir_v1_JoinGroup__Output>
       JoinRequest: MessageTypeDefinition<_weir_v1_JoinRequest, _weir_v1_JoinRequest__Output>
       JoinResponse: MessageTypeDefinition<_weir_v1_JoinResponse, _weir_v1_JoinResponse__Output>
+      KnownQueueState: MessageTypeDefinition<_weir_v1_KnownQueueState, _weir_v1_KnownQueueState__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
       ListGroupsRequest: MessageTypeDefinition<_weir_v1_ListGroupsRequest, _weir_v1_ListGroupsRequest__Output>
       ListGroupsResponse: MessageTypeDefinition<_weir_v1_ListGroupsResponse, _weir_v1_ListGroupsResponse__Output>
@@ -139,6 +156,7 @@ export interface ProtoGrpcType {
       QueueJobCount: MessageTypeDefinition<_weir_v1_QueueJobCount, _weir_v1_QueueJobCount__Output>
       QueuePartition: MessageTypeDefinition<_weir_v1_QueuePartition, _weir_v1_QueuePartition__Output>
       QueueSettings: MessageTypeDefinition<_weir_v1_QueueSettings, _weir_v1_QueueSettings__Output>
+      QueueStatePage: MessageTypeDefinition<_weir_v1_QueueStatePage, _weir_v1_QueueStatePage__Output>
       QueueSummary: MessageTypeDefinition<_weir_v1_QueueSummary, _weir_v1_QueueSummary__Output>
       Queues: SubtypeConstructor<typeof grpc.Client, _weir_v1_QueuesClient> & { service: _weir_v1_QueuesDefinition }
       Rebalance: MessageTypeDefinition<_weir_v1_Rebalance, _weir_v1_Rebalance__Output>

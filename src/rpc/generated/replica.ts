@@ -29,11 +29,13 @@ import type { CopyCut as _weir_v1_CopyCut, CopyCut__Output as _weir_v1_CopyCut__
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from './weir/v1/CopyGroupsRequest.ts';
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from './weir/v1/CopyGroupsResponse.ts';
 import type { CopyReport as _weir_v1_CopyReport, CopyReport__Output as _weir_v1_CopyReport__Output } from './weir/v1/CopyReport.ts';
+import type { CopyShareStatesRequest as _weir_v1_CopyShareStatesRequest, CopyShareStatesRequest__Output as _weir_v1_CopyShareStatesRequest__Output } from './weir/v1/CopyShareStatesRequest.ts';
 import type { CountUnfinishedJobsRequest as _weir_v1_CountUnfinishedJobsRequest, CountUnfinishedJobsRequest__Output as _weir_v1_CountUnfinishedJobsRequest__Output } from './weir/v1/CountUnfinishedJobsRequest.ts';
 import type { CountUnfinishedJobsResponse as _weir_v1_CountUnfinishedJobsResponse, CountUnfinishedJobsResponse__Output as _weir_v1_CountUnfinishedJobsResponse__Output } from './weir/v1/CountUnfinishedJobsResponse.ts';
 import type { CutBackupRequest as _weir_v1_CutBackupRequest, CutBackupRequest__Output as _weir_v1_CutBackupRequest__Output } from './weir/v1/CutBackupRequest.ts';
 import type { CutBackupResponse as _weir_v1_CutBackupResponse, CutBackupResponse__Output as _weir_v1_CutBackupResponse__Output } from './weir/v1/CutBackupResponse.ts';
 import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
+import type { DeadLetterPosition as _weir_v1_DeadLetterPosition, DeadLetterPosition__Output as _weir_v1_DeadLetterPosition__Output } from './weir/v1/DeadLetterPosition.ts';
 import type { DelayingQueue as _weir_v1_DelayingQueue, DelayingQueue__Output as _weir_v1_DelayingQueue__Output } from './weir/v1/DelayingQueue.ts';
 import type { DeleteGroupsRequest as _weir_v1_DeleteGroupsRequest, DeleteGroupsRequest__Output as _weir_v1_DeleteGroupsRequest__Output } from './weir/v1/DeleteGroupsRequest.ts';
 import type { DeleteGroupsResponse as _weir_v1_DeleteGroupsResponse, DeleteGroupsResponse__Output as _weir_v1_DeleteGroupsResponse__Output } from './weir/v1/DeleteGroupsResponse.ts';
@@ -52,6 +54,12 @@ import type { DescribeRestoreRequest as _weir_v1_DescribeRestoreRequest, Describ
 import type { DescribeRestoreResponse as _weir_v1_DescribeRestoreResponse, DescribeRestoreResponse__Output as _weir_v1_DescribeRestoreResponse__Output } from './weir/v1/DescribeRestoreResponse.ts';
 import type { Divergence as _weir_v1_Divergence, Divergence__Output as _weir_v1_Divergence__Output } from './weir/v1/Divergence.ts';
 import type { EarlierArchive as _weir_v1_EarlierArchive, EarlierArchive__Output as _weir_v1_EarlierArchive__Output } from './weir/v1/EarlierArchive.ts';
+import type { ExportDeadLettersRequest as _weir_v1_ExportDeadLettersRequest, ExportDeadLettersRequest__Output as _weir_v1_ExportDeadLettersRequest__Output } from './weir/v1/ExportDeadLettersRequest.ts';
+import type { ExportDeadLettersResponse as _weir_v1_ExportDeadLettersResponse, ExportDeadLettersResponse__Output as _weir_v1_ExportDeadLettersResponse__Output } from './weir/v1/ExportDeadLettersResponse.ts';
+import type { ExportQueueStatesRequest as _weir_v1_ExportQueueStatesRequest, ExportQueueStatesRequest__Output as _weir_v1_ExportQueueStatesRequest__Output } from './weir/v1/ExportQueueStatesRequest.ts';
+import type { ExportQueueStatesResponse as _weir_v1_ExportQueueStatesResponse, ExportQueueStatesResponse__Output as _weir_v1_ExportQueueStatesResponse__Output } from './weir/v1/ExportQueueStatesResponse.ts';
+import type { ExportedDeadLetter as _weir_v1_ExportedDeadLetter, ExportedDeadLetter__Output as _weir_v1_ExportedDeadLetter__Output } from './weir/v1/ExportedDeadLetter.ts';
+import type { ExportedQueueState as _weir_v1_ExportedQueueState, ExportedQueueState__Output as _weir_v1_ExportedQueueState__Output } from './weir/v1/ExportedQueueState.ts';
 import type { FailedSettlement as _weir_v1_FailedSettlement, FailedSettlement__Output as _weir_v1_FailedSettlement__Output } from './weir/v1/FailedSettlement.ts';
 import type { FetchOffsetsRequest as _weir_v1_FetchOffsetsRequest, FetchOffsetsRequest__Output as _weir_v1_FetchOffsetsRequest__Output } from './weir/v1/FetchOffsetsRequest.ts';
 import type { FetchOffsetsResponse as _weir_v1_FetchOffsetsResponse, FetchOffsetsResponse__Output as _weir_v1_FetchOffsetsResponse__Output } from './weir/v1/FetchOffsetsResponse.ts';
@@ -95,6 +103,7 @@ import type { JoinTransactionRequest as _weir_v1_JoinTransactionRequest, JoinTra
 import type { JoinTransactionResponse as _weir_v1_JoinTransactionResponse, JoinTransactionResponse__Output as _weir_v1_JoinTransactionResponse__Output } from './weir/v1/JoinTransactionResponse.ts';
 import type { KnownEpochRequest as _weir_v1_KnownEpochRequest, KnownEpochRequest__Output as _weir_v1_KnownEpochRequest__Output } from './weir/v1/KnownEpochRequest.ts';
 import type { KnownEpochResponse as _weir_v1_KnownEpochResponse, KnownEpochResponse__Output as _weir_v1_KnownEpochResponse__Output } from './weir/v1/KnownEpochResponse.ts';
+import type { KnownQueueState as _weir_v1_KnownQueueState, KnownQueueState__Output as _weir_v1_KnownQueueState__Output } from './weir/v1/KnownQueueState.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
 import type { LetterReference as _weir_v1_LetterReference, LetterReference__Output as _weir_v1_LetterReference__Output } from './weir/v1/LetterReference.ts';
 import type { LinkedPartitions as _weir_v1_LinkedPartitions, LinkedPartitions__Output as _weir_v1_LinkedPartitions__Output } from './weir/v1/LinkedPartitions.ts';
@@ -129,6 +138,7 @@ import type { QueueJob as _weir_v1_QueueJob, QueueJob__Output as _weir_v1_QueueJ
 import type { QueueJobCount as _weir_v1_QueueJobCount, QueueJobCount__Output as _weir_v1_QueueJobCount__Output } from './weir/v1/QueueJobCount.ts';
 import type { QueuePartition as _weir_v1_QueuePartition, QueuePartition__Output as _weir_v1_QueuePartition__Output } from './weir/v1/QueuePartition.ts';
 import type { QueueSettings as _weir_v1_QueueSettings, QueueSettings__Output as _weir_v1_QueueSettings__Output } from './weir/v1/QueueSettings.ts';
+import type { QueueStatePage as _weir_v1_QueueStatePage, QueueStatePage__Output as _weir_v1_QueueStatePage__Output } from './weir/v1/QueueStatePage.ts';
 import type { QueueSummary as _weir_v1_QueueSummary, QueueSummary__Output as _weir_v1_QueueSummary__Output } from './weir/v1/QueueSummary.ts';
 import type { QueuesClient as _weir_v1_QueuesClient, QueuesDefinition as _weir_v1_QueuesDefinition } from './weir/v1/Queues.ts';
 import type { QuorumHint as _weir_v1_QuorumHint, QuorumHint__Output as _weir_v1_QuorumHint__Output } from './weir/v1/QuorumHint.ts';
@@ -239,11 +249,13 @@ export interface ProtoGrpcType {
       CopyGroupsRequest: MessageTypeDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsRequest__Output>
       CopyGroupsResponse: MessageTypeDefinition<_weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsResponse__Output>
       CopyReport: MessageTypeDefinition<_weir_v1_CopyReport, _weir_v1_CopyReport__Output>
+      CopyShareStatesRequest: MessageTypeDefinition<_weir_v1_CopyShareStatesRequest, _weir_v1_CopyShareStatesRequest__Output>
       CountUnfinishedJobsRequest: MessageTypeDefinition<_weir_v1_CountUnfinishedJobsRequest, _weir_v1_CountUnfinishedJobsRequest__Output>
       CountUnfinishedJobsResponse: MessageTypeDefinition<_weir_v1_CountUnfinishedJobsResponse, _weir_v1_CountUnfinishedJobsResponse__Output>
       CutBackupRequest: MessageTypeDefinition<_weir_v1_CutBackupRequest, _weir_v1_CutBackupRequest__Output>
       CutBackupResponse: MessageTypeDefinition<_weir_v1_CutBackupResponse, _weir_v1_CutBackupResponse__Output>
       DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
+      DeadLetterPosition: MessageTypeDefinition<_weir_v1_DeadLetterPosition, _weir_v1_DeadLetterPosition__Output>
       DelayingQueue: MessageTypeDefinition<_weir_v1_DelayingQueue, _weir_v1_DelayingQueue__Output>
       DeleteGroupsRequest: MessageTypeDefinition<_weir_v1_DeleteGroupsRequest, _weir_v1_DeleteGroupsRequest__Output>
       DeleteGroupsResponse: MessageTypeDefinition<_weir_v1_DeleteGroupsResponse, _weir_v1_DeleteGroupsResponse__Output>
@@ -262,6 +274,12 @@ export interface ProtoGrpcType {
       DescribeRestoreResponse: MessageTypeDefinition<_weir_v1_DescribeRestoreResponse, _weir_v1_DescribeRestoreResponse__Output>
       Divergence: MessageTypeDefinition<_weir_v1_Divergence, _weir_v1_Divergence__Output>
       EarlierArchive: MessageTypeDefinition<_weir_v1_EarlierArchive, _weir_v1_EarlierArchive__Output>
+      ExportDeadLettersRequest: MessageTypeDefinition<_weir_v1_ExportDeadLettersRequest, _weir_v1_ExportDeadLettersRequest__Output>
+      ExportDeadLettersResponse: MessageTypeDefinition<_weir_v1_ExportDeadLettersResponse, _weir_v1_ExportDeadLettersResponse__Output>
+      ExportQueueStatesRequest: MessageTypeDefinition<_weir_v1_ExportQueueStatesRequest, _weir_v1_ExportQueueStatesRequest__Output>
+      ExportQueueStatesResponse: MessageTypeDefinition<_weir_v1_ExportQueueStatesResponse, _weir_v1_ExportQueueStatesResponse__Output>
+      ExportedDeadLetter: MessageTypeDefinition<_weir_v1_ExportedDeadLetter, _weir_v1_ExportedDeadLetter__Output>
+      ExportedQueueState: MessageTypeDefinition<_weir_v1_ExportedQueueState, _weir_v1_ExportedQueueState__Output>
       FailedSettlement: MessageTypeDefinition<_weir_v1_FailedSettlement, _weir_v1_FailedSettlement__Output>
       FetchOffsetsRequest: MessageTypeDefinition<_weir_v1_FetchOffsetsRequest, _weir_v1_FetchOffsetsRequest__Output>
       FetchOffsetsResponse: MessageTypeDefinition<_weir_v1_FetchOffsetsResponse, _weir_v1_FetchOffsetsResponse__Output>
@@ -307,6 +325,7 @@ export interface ProtoGrpcType {
       JoinTransactionResponse: MessageTypeDefinition<_weir_v1_JoinTransactionResponse, _weir_v1_JoinTransactionResponse__Output>
       KnownEpochRequest: MessageTypeDefinition<_weir_v1_KnownEpochRequest, _weir_v1_KnownEpochRequest__Output>
       KnownEpochResponse: MessageTypeDefinition<_weir_v1_KnownEpochResponse, _weir_v1_KnownEpochResponse__Output>
+      KnownQueueState: MessageTypeDefinition<_weir_v1_KnownQueueState, _weir_v1_KnownQueueState__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
       LetterReference: MessageTypeDefinition<_weir_v1_LetterReference, _weir_v1_LetterReference__Output>
       LinkedPartitions: MessageTypeDefinition<_weir_v1_LinkedPartitions, _weir_v1_LinkedPartitions__Output>
@@ -341,6 +360,7 @@ export interface ProtoGrpcType {
       QueueJobCount: MessageTypeDefinition<_weir_v1_QueueJobCount, _weir_v1_QueueJobCount__Output>
       QueuePartition: MessageTypeDefinition<_weir_v1_QueuePartition, _weir_v1_QueuePartition__Output>
       QueueSettings: MessageTypeDefinition<_weir_v1_QueueSettings, _weir_v1_QueueSettings__Output>
+      QueueStatePage: MessageTypeDefinition<_weir_v1_QueueStatePage, _weir_v1_QueueStatePage__Output>
       QueueSummary: MessageTypeDefinition<_weir_v1_QueueSummary, _weir_v1_QueueSummary__Output>
       Queues: SubtypeConstructor<typeof grpc.Client, _weir_v1_QueuesClient> & { service: _weir_v1_QueuesDefinition }
       QuorumHint: MessageTypeDefinition<_weir_v1_QuorumHint, _weir_v1_QuorumHint__Output>

@@ -23,7 +23,7 @@ async function mirrorJobs({ from, source, target }: MirrorScenario): Promise<voi
 }
 
 describe('simulated mirrors: queues', () => {
-  it('continue at the first unfinished job, with their settings and due times', () =>
+  it('continue with the unfinished jobs, with their settings and due times', () =>
     mirrorScenario({}, async (scenario) => {
       const { separate, source, target, until } = scenario
       const { admin } = target.weir
@@ -40,7 +40,7 @@ describe('simulated mirrors: queues', () => {
       await until(() => settings()['share.paused'] === 'true')
       await source.weir.admin.alterConfigs(QUEUE, { unset: ['share.paused'] })
       const { warnings } = await admin.waitForMirror('m', WAIT)
-      expect(warnings.map(({ message }) => message).join()).to.include('will be delivered again')
+      expect(warnings).to.deep.equal([])
       expect(settings()).to.deep.equal({
         'share.delivery.count.limit': '20',
         'share.hold.enable': 'true',
@@ -53,7 +53,7 @@ describe('simulated mirrors: queues', () => {
       const standby = target.weir.worker(WORKER, (job) => void done.push(job.text()))
       await until(() => done.includes('delayed'))
       await standby.close()
-      expect(done).to.deep.equal(['first', 'last', 'last', 'delayed'])
+      expect(done).to.deep.equal(['first', 'last', 'delayed'])
     }))
 
   it('still get new settings after a copy was deleted and copied again', () =>
@@ -178,8 +178,8 @@ describe('simulated mirrors: queues', () => {
       }))
   }
 
-  it('warn of the dead jobs that stay at the source', () =>
-    mirrorScenario({}, async (scenario) => {
+  it('warn of the dead jobs that stay at the source below feature level 4', () =>
+    mirrorScenario({ source: { controllerConfig: { 'initial.feature.level': '3' } } }, async (scenario) => {
       const { source, target, until } = scenario
       await mirrorJobs(scenario)
       const worker = source.weir.worker({ ...WORKER, attempts: 1 }, (job) => {
@@ -189,6 +189,9 @@ describe('simulated mirrors: queues', () => {
         JSON.stringify((await target.weir.admin.describeMirror('m')).warnings).includes('dead jobs')
       )
       await worker.close()
-      expect(JSON.stringify((await target.weir.admin.promoteMirror('m')).warnings)).to.include('dead jobs (1)')
+      const { warnings } = await target.weir.admin.promoteMirror('m')
+      expect(JSON.stringify(warnings)).to.include('dead jobs (1)').and.include('will be delivered again')
+      const differences = warnings.filter(({ name }) => name === 'queue:q')
+      expect(differences.map(({ effect }) => effect)).to.deep.equal(['lose', 'repeat'])
     }))
 })

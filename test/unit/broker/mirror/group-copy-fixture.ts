@@ -3,6 +3,7 @@
 import type { BrokerCalls } from '../../../../broker/cluster/broker-calls.ts'
 import { copyGroups } from '../../../../broker/listener/grpc/group-copy.ts'
 import { GroupCopier } from '../../../../broker/mirror/groups/group-copier.ts'
+import type { LetterTopics } from '../../../../broker/share/dead/letter-topics.ts'
 import { valueOf } from '../../../../src/base/error-code.ts'
 import { seededRandom } from '../../../../src/base/seeded-random.ts'
 import { describeConfigs } from '../../../../src/kafka/messages/config-messages.ts'
@@ -45,6 +46,8 @@ export class GroupCopyFixture extends CoordinatorFixture {
       clock: this.time,
       timers: this.time,
       logger: this.logger,
+      random: seededRandom(1),
+      letters: {} as LetterTopics,
       image: () => this.image,
       internalTopics: { ensure: () => Promise.resolve() },
       adminCalls: { alterConfigs: () => Promise.reject(new Error('no setting has changed')) },

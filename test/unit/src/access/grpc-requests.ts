@@ -111,6 +111,10 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Queues/RedriveQueue': of({ group: 'hidden-gone', limit: 0 }),
   'Queues/ListJobs': of({ group: 'hidden-gone', state: 'ready', limit: 0 }),
   'Queues/DescribeJob': of({ group: 'hidden-gone', ...partition, offset: 0 }),
+  'Queues/ExportQueueStates': of({
+    partitions: [{ group: 'hidden-gone', ...partition, digest: 0, pageDigests: [], isProbe: false }]
+  }),
+  'Queues/ExportDeadLetters': of({ group: 'hidden-gone', ...partition, letters: [] }),
   'Queues/RetryJob': of({ group: 'hidden-gone', ...partition, offset: 0 }),
   'Queues/CancelJob': of({ group: 'hidden-gone', ...partition, offset: 0 }),
   'Queues/DeleteQueue': of({ group: 'hidden-gone' }),
@@ -311,6 +315,15 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
     startedMs: 0,
     groups: [],
     isComplete: false
+  }),
+  'Replica/CopyShareStates': of({
+    mirror: 'm',
+    managerEpoch: 0,
+    metadataOffset: 0,
+    startedMs: 0,
+    group: 'g',
+    coordinatorEpoch: 0,
+    partitions: []
   }),
   'Replica/SyncShareStates': of({ group: 'g', partitions: [] }),
   'Replica/SuggestVoters': of({ clusterId: '', voters: [] }),

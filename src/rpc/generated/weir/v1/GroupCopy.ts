@@ -8,7 +8,9 @@ export interface GroupCopy {
   'coordinatorEpoch'?: (number);
   'topics'?: (_weir_v1_GroupCopyTopic)[];
   'isKafkaGroup'?: (boolean);
+  'keepsStates'?: (boolean);
   '_isKafkaGroup'?: "isKafkaGroup";
+  '_keepsStates'?: "keepsStates";
 }
 
 export interface GroupCopy__Output {
@@ -17,5 +19,7 @@ export interface GroupCopy__Output {
   'coordinatorEpoch': (number);
   'topics': (_weir_v1_GroupCopyTopic__Output)[];
   'isKafkaGroup'?: (boolean);
+  'keepsStates'?: (boolean);
   '_isKafkaGroup'?: "isKafkaGroup";
+  '_keepsStates'?: "keepsStates";
 }

@@ -9,6 +9,10 @@ import type { DeleteQueueRequest as _weir_v1_DeleteQueueRequest, DeleteQueueRequ
 import type { DeleteQueueResponse as _weir_v1_DeleteQueueResponse, DeleteQueueResponse__Output as _weir_v1_DeleteQueueResponse__Output } from '../../weir/v1/DeleteQueueResponse.ts';
 import type { DescribeQueueRequest as _weir_v1_DescribeQueueRequest, DescribeQueueRequest__Output as _weir_v1_DescribeQueueRequest__Output } from '../../weir/v1/DescribeQueueRequest.ts';
 import type { DescribeQueueResponse as _weir_v1_DescribeQueueResponse, DescribeQueueResponse__Output as _weir_v1_DescribeQueueResponse__Output } from '../../weir/v1/DescribeQueueResponse.ts';
+import type { ExportDeadLettersRequest as _weir_v1_ExportDeadLettersRequest, ExportDeadLettersRequest__Output as _weir_v1_ExportDeadLettersRequest__Output } from '../../weir/v1/ExportDeadLettersRequest.ts';
+import type { ExportDeadLettersResponse as _weir_v1_ExportDeadLettersResponse, ExportDeadLettersResponse__Output as _weir_v1_ExportDeadLettersResponse__Output } from '../../weir/v1/ExportDeadLettersResponse.ts';
+import type { ExportQueueStatesRequest as _weir_v1_ExportQueueStatesRequest, ExportQueueStatesRequest__Output as _weir_v1_ExportQueueStatesRequest__Output } from '../../weir/v1/ExportQueueStatesRequest.ts';
+import type { ExportQueueStatesResponse as _weir_v1_ExportQueueStatesResponse, ExportQueueStatesResponse__Output as _weir_v1_ExportQueueStatesResponse__Output } from '../../weir/v1/ExportQueueStatesResponse.ts';
 import type { JobRequest as _weir_v1_JobRequest, JobRequest__Output as _weir_v1_JobRequest__Output } from '../../weir/v1/JobRequest.ts';
 import type { ListJobsRequest as _weir_v1_ListJobsRequest, ListJobsRequest__Output as _weir_v1_ListJobsRequest__Output } from '../../weir/v1/ListJobsRequest.ts';
 import type { ListJobsResponse as _weir_v1_ListJobsResponse, ListJobsResponse__Output as _weir_v1_ListJobsResponse__Output } from '../../weir/v1/ListJobsResponse.ts';
@@ -67,6 +71,24 @@ export interface QueuesClient extends grpc.Client {
   describeQueue(argument: _weir_v1_DescribeQueueRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DescribeQueueResponse__Output>): grpc.ClientUnaryCall;
   describeQueue(argument: _weir_v1_DescribeQueueRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DescribeQueueResponse__Output>): grpc.ClientUnaryCall;
   describeQueue(argument: _weir_v1_DescribeQueueRequest, callback: grpc.requestCallback<_weir_v1_DescribeQueueResponse__Output>): grpc.ClientUnaryCall;
+  
+  ExportDeadLetters(argument: _weir_v1_ExportDeadLettersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ExportDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  ExportDeadLetters(argument: _weir_v1_ExportDeadLettersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ExportDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  ExportDeadLetters(argument: _weir_v1_ExportDeadLettersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ExportDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  ExportDeadLetters(argument: _weir_v1_ExportDeadLettersRequest, callback: grpc.requestCallback<_weir_v1_ExportDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  exportDeadLetters(argument: _weir_v1_ExportDeadLettersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ExportDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  exportDeadLetters(argument: _weir_v1_ExportDeadLettersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ExportDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  exportDeadLetters(argument: _weir_v1_ExportDeadLettersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ExportDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  exportDeadLetters(argument: _weir_v1_ExportDeadLettersRequest, callback: grpc.requestCallback<_weir_v1_ExportDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  
+  ExportQueueStates(argument: _weir_v1_ExportQueueStatesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ExportQueueStatesResponse__Output>): grpc.ClientUnaryCall;
+  ExportQueueStates(argument: _weir_v1_ExportQueueStatesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ExportQueueStatesResponse__Output>): grpc.ClientUnaryCall;
+  ExportQueueStates(argument: _weir_v1_ExportQueueStatesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ExportQueueStatesResponse__Output>): grpc.ClientUnaryCall;
+  ExportQueueStates(argument: _weir_v1_ExportQueueStatesRequest, callback: grpc.requestCallback<_weir_v1_ExportQueueStatesResponse__Output>): grpc.ClientUnaryCall;
+  exportQueueStates(argument: _weir_v1_ExportQueueStatesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ExportQueueStatesResponse__Output>): grpc.ClientUnaryCall;
+  exportQueueStates(argument: _weir_v1_ExportQueueStatesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ExportQueueStatesResponse__Output>): grpc.ClientUnaryCall;
+  exportQueueStates(argument: _weir_v1_ExportQueueStatesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ExportQueueStatesResponse__Output>): grpc.ClientUnaryCall;
+  exportQueueStates(argument: _weir_v1_ExportQueueStatesRequest, callback: grpc.requestCallback<_weir_v1_ExportQueueStatesResponse__Output>): grpc.ClientUnaryCall;
   
   ListJobs(argument: _weir_v1_ListJobsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ListJobsResponse__Output>): grpc.ClientUnaryCall;
   ListJobs(argument: _weir_v1_ListJobsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ListJobsResponse__Output>): grpc.ClientUnaryCall;
@@ -131,6 +153,10 @@ export interface QueuesHandlers extends grpc.UntypedServiceImplementation {
   
   DescribeQueue: grpc.handleUnaryCall<_weir_v1_DescribeQueueRequest__Output, _weir_v1_DescribeQueueResponse>;
   
+  ExportDeadLetters: grpc.handleUnaryCall<_weir_v1_ExportDeadLettersRequest__Output, _weir_v1_ExportDeadLettersResponse>;
+  
+  ExportQueueStates: grpc.handleUnaryCall<_weir_v1_ExportQueueStatesRequest__Output, _weir_v1_ExportQueueStatesResponse>;
+  
   ListJobs: grpc.handleUnaryCall<_weir_v1_ListJobsRequest__Output, _weir_v1_ListJobsResponse>;
   
   ListQueues: grpc.handleUnaryCall<_weir_v1_ListQueuesRequest__Output, _weir_v1_ListQueuesResponse>;
@@ -151,6 +177,8 @@ export interface QueuesDefinition extends grpc.ServiceDefinition {
   DeleteQueue: MethodDefinition<_weir_v1_DeleteQueueRequest, _weir_v1_DeleteQueueResponse, _weir_v1_DeleteQueueRequest__Output, _weir_v1_DeleteQueueResponse__Output>
   DescribeJob: MethodDefinition<_weir_v1_JobRequest, _weir_v1_QueueJob, _weir_v1_JobRequest__Output, _weir_v1_QueueJob__Output>
   DescribeQueue: MethodDefinition<_weir_v1_DescribeQueueRequest, _weir_v1_DescribeQueueResponse, _weir_v1_DescribeQueueRequest__Output, _weir_v1_DescribeQueueResponse__Output>
+  ExportDeadLetters: MethodDefinition<_weir_v1_ExportDeadLettersRequest, _weir_v1_ExportDeadLettersResponse, _weir_v1_ExportDeadLettersRequest__Output, _weir_v1_ExportDeadLettersResponse__Output>
+  ExportQueueStates: MethodDefinition<_weir_v1_ExportQueueStatesRequest, _weir_v1_ExportQueueStatesResponse, _weir_v1_ExportQueueStatesRequest__Output, _weir_v1_ExportQueueStatesResponse__Output>
   ListJobs: MethodDefinition<_weir_v1_ListJobsRequest, _weir_v1_ListJobsResponse, _weir_v1_ListJobsRequest__Output, _weir_v1_ListJobsResponse__Output>
   ListQueues: MethodDefinition<_weir_v1_ListQueuesRequest, _weir_v1_ListQueuesResponse, _weir_v1_ListQueuesRequest__Output, _weir_v1_ListQueuesResponse__Output>
   RedriveQueue: MethodDefinition<_weir_v1_RedriveQueueRequest, _weir_v1_RedriveQueueResponse, _weir_v1_RedriveQueueRequest__Output, _weir_v1_RedriveQueueResponse__Output>

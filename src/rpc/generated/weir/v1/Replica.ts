@@ -12,6 +12,7 @@ import type { AppendPublishedRequest as _weir_v1_AppendPublishedRequest, AppendP
 import type { AppendPublishedResponse as _weir_v1_AppendPublishedResponse, AppendPublishedResponse__Output as _weir_v1_AppendPublishedResponse__Output } from '../../weir/v1/AppendPublishedResponse.ts';
 import type { CopyGroupsRequest as _weir_v1_CopyGroupsRequest, CopyGroupsRequest__Output as _weir_v1_CopyGroupsRequest__Output } from '../../weir/v1/CopyGroupsRequest.ts';
 import type { CopyGroupsResponse as _weir_v1_CopyGroupsResponse, CopyGroupsResponse__Output as _weir_v1_CopyGroupsResponse__Output } from '../../weir/v1/CopyGroupsResponse.ts';
+import type { CopyShareStatesRequest as _weir_v1_CopyShareStatesRequest, CopyShareStatesRequest__Output as _weir_v1_CopyShareStatesRequest__Output } from '../../weir/v1/CopyShareStatesRequest.ts';
 import type { CutBackupRequest as _weir_v1_CutBackupRequest, CutBackupRequest__Output as _weir_v1_CutBackupRequest__Output } from '../../weir/v1/CutBackupRequest.ts';
 import type { CutBackupResponse as _weir_v1_CutBackupResponse, CutBackupResponse__Output as _weir_v1_CutBackupResponse__Output } from '../../weir/v1/CutBackupResponse.ts';
 import type { InspectBackupRequest as _weir_v1_InspectBackupRequest, InspectBackupRequest__Output as _weir_v1_InspectBackupRequest__Output } from '../../weir/v1/InspectBackupRequest.ts';
@@ -104,6 +105,15 @@ export interface ReplicaClient extends grpc.Client {
   copyGroups(argument: _weir_v1_CopyGroupsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
   copyGroups(argument: _weir_v1_CopyGroupsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
   copyGroups(argument: _weir_v1_CopyGroupsRequest, callback: grpc.requestCallback<_weir_v1_CopyGroupsResponse__Output>): grpc.ClientUnaryCall;
+  
+  CopyShareStates(argument: _weir_v1_CopyShareStatesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  CopyShareStates(argument: _weir_v1_CopyShareStatesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  CopyShareStates(argument: _weir_v1_CopyShareStatesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  CopyShareStates(argument: _weir_v1_CopyShareStatesRequest, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  copyShareStates(argument: _weir_v1_CopyShareStatesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  copyShareStates(argument: _weir_v1_CopyShareStatesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  copyShareStates(argument: _weir_v1_CopyShareStatesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
+  copyShareStates(argument: _weir_v1_CopyShareStatesRequest, callback: grpc.requestCallback<_weir_v1_SyncShareStatesResponse__Output>): grpc.ClientUnaryCall;
   
   CutBackup(argument: _weir_v1_CutBackupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CutBackupResponse__Output>): grpc.ClientUnaryCall;
   CutBackup(argument: _weir_v1_CutBackupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CutBackupResponse__Output>): grpc.ClientUnaryCall;
@@ -331,6 +341,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   CopyGroups: grpc.handleUnaryCall<_weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse>;
   
+  CopyShareStates: grpc.handleUnaryCall<_weir_v1_CopyShareStatesRequest__Output, _weir_v1_SyncShareStatesResponse>;
+  
   CutBackup: grpc.handleUnaryCall<_weir_v1_CutBackupRequest__Output, _weir_v1_CutBackupResponse>;
   
   FetchStream: grpc.handleBidiStreamingCall<_weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse>;
@@ -389,6 +401,7 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   AnnounceJobs: MethodDefinition<_weir_v1_AnnounceJobsRequest, _weir_v1_AnnounceJobsResponse, _weir_v1_AnnounceJobsRequest__Output, _weir_v1_AnnounceJobsResponse__Output>
   AppendPublished: MethodDefinition<_weir_v1_AppendPublishedRequest, _weir_v1_AppendPublishedResponse, _weir_v1_AppendPublishedRequest__Output, _weir_v1_AppendPublishedResponse__Output>
   CopyGroups: MethodDefinition<_weir_v1_CopyGroupsRequest, _weir_v1_CopyGroupsResponse, _weir_v1_CopyGroupsRequest__Output, _weir_v1_CopyGroupsResponse__Output>
+  CopyShareStates: MethodDefinition<_weir_v1_CopyShareStatesRequest, _weir_v1_SyncShareStatesResponse, _weir_v1_CopyShareStatesRequest__Output, _weir_v1_SyncShareStatesResponse__Output>
   CutBackup: MethodDefinition<_weir_v1_CutBackupRequest, _weir_v1_CutBackupResponse, _weir_v1_CutBackupRequest__Output, _weir_v1_CutBackupResponse__Output>
   FetchStream: MethodDefinition<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse, _weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse__Output>
   InspectBackup: MethodDefinition<_weir_v1_InspectBackupRequest, _weir_v1_InspectBackupResponse, _weir_v1_InspectBackupRequest__Output, _weir_v1_InspectBackupResponse__Output>

@@ -9,7 +9,9 @@ export interface ShareStateResult {
   'pages'?: (_weir_v1_SharePage)[];
   'hasMorePages'?: (boolean);
   'isForWorkers'?: (boolean);
+  'isCopy'?: (boolean);
   '_isForWorkers'?: "isForWorkers";
+  '_isCopy'?: "isCopy";
 }
 
 export interface ShareStateResult__Output {
@@ -18,5 +20,7 @@ export interface ShareStateResult__Output {
   'pages': (_weir_v1_SharePage__Output)[];
   'hasMorePages': (boolean);
   'isForWorkers'?: (boolean);
+  'isCopy'?: (boolean);
   '_isForWorkers'?: "isForWorkers";
+  '_isCopy'?: "isCopy";
 }
