@@ -1,6 +1,8 @@
 // Creates the components that keep unfinished jobs in their logs.
 
 import type { BrokerConfig } from '../../src/config/keys.ts'
+import { topicByName } from '../../src/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { Ports } from '../../src/ports.ts'
 import type { GroupCoordinator } from '../group/group-coordinator.ts'
 import type { LogManager } from '../log/log-manager.ts'
@@ -26,7 +28,11 @@ export function createQueueHolds(
   parts.groups.beforeShareDiscard = (topics) => recordStoredLosses(deps, topics)
   parts.groups.onShareReset = (topics) => queueMarks.onReset(topics)
   metadata.subscribe((_delta, previous, next) => {
-    if (previous.featureLevel !== next.featureLevel || previous.configs.groups !== next.configs.groups)
+    if (
+      previous.featureLevel !== next.featureLevel ||
+      previous.configs.groups !== next.configs.groups ||
+      topicByName(previous, OFFSETS_TOPIC) !== topicByName(next, OFFSETS_TOPIC)
+    )
       queueMarks.checkSoon()
     return Promise.resolve()
   })

@@ -3,10 +3,11 @@
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/keys.ts'
 import { topicSetting } from '../../../src/config/resolver.ts'
-import { isDeadJobsTopic, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
+import { coordinatorTopic, isDeadJobsTopic, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { JOB_TOPIC_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { firstLocalEpoch } from '../../../src/metadata/mirror.ts'
+import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type { HostedLog } from '../../log/hosted-log.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 
@@ -18,7 +19,7 @@ export interface JobLogDependencies {
 }
 
 const namedTopics = new WeakMap<object, ReadonlySet<string | undefined>>()
-/** The end of each log when it was last checked below the level of marks. Idle queues get theirs only a little later. */
+/** The end of each log when it was last checked while `awaitsMarks`. Idle queues get theirs only a little later. */
 const unmarkedEnds = new WeakMap<HostedLog['log'], number>()
 
 export function mayHaveJobs(deps: JobLogDependencies, hosted: HostedLog): boolean {
@@ -40,9 +41,16 @@ export function jobsEnd(deps: JobLogDependencies, hosted: HostedLog): number {
   const topic = image.topics.get(topicId)
   if (topic === undefined) return Infinity
   if (isInternalTopic(image, topic.name) || !topicSetting(image, topicId, 'queue.hold.enable')) return 0
-  if (image.featureLevel < JOB_TOPIC_LEVEL) unmarkedEnds.set(log, log.logEndOffset)
-  const isMarkKnown = image.featureLevel >= JOB_TOPIC_LEVEL && deps.isMetadataCurrent()
-  return isMarkKnown ? markedEnd(deps, hosted) : Infinity
+  if (!awaitsMarks(image)) return deps.isMetadataCurrent() ? markedEnd(deps, hosted) : Infinity
+  unmarkedEnds.set(log, log.logEndOffset)
+  return Infinity
+}
+
+/** True below the level of marks, and until every coordinator has had a leader since the metadata was recovered. */
+function awaitsMarks(image: MetadataImage): boolean {
+  if (image.featureLevel < JOB_TOPIC_LEVEL) return true
+  const { firstCheckedEpochs = [], partitions = [] } = coordinatorTopic(image, OFFSETS_TOPIC) ?? {}
+  return partitions.some(({ leader, leaderEpoch }, at) => leader < 0 && leaderEpoch <= (firstCheckedEpochs[at] ?? -1))
 }
 
 /** Like `jobsEnd`, but with or without holds, and from the marks that this broker has. Infinity means marked. */

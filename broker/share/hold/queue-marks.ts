@@ -14,6 +14,8 @@ export interface QueueMarksDependencies extends BoundaryDependencies, ListingDep
 }
 
 const CHECK_MS = 10_000
+/** Applies while a coordinator is loading. */
+const RETRY_MS = 250
 
 export class QueueMarks {
   readonly #deps: QueueMarksDependencies
@@ -28,7 +30,7 @@ export class QueueMarks {
     this.#boundary = new ErrorBoundary(deps, { task: 'marking the topics of queues' })
   }
 
-  /** Call this when a group may have become a queue, as by a setting or a mirror. The first call starts the checks. */
+  /** Call this when this broker may have a new queue, as by a setting, a mirror or an election. It starts the checks. */
   checkSoon(): void {
     this.#nextDelayMs = 0
     if (!this.#isChecking) this.#schedule()
@@ -61,6 +63,7 @@ export class QueueMarks {
     const jobTopics = this.#deps.replicas.jobTopics!
     const unmarked = this.#deps.groups.listShareTopics((topicId) => jobTopics.needsMark(topicId))
     if (unmarked.ok) for (const topicId of await this.#jobTopics(unmarked.value)) jobTopics.markEventually(topicId)
+    else this.#nextDelayMs = RETRY_MS
   }
 
   async #jobTopics(topics: readonly StoredTopic[]): Promise<readonly string[]> {

@@ -107,6 +107,7 @@ function fixtureOf(base: BucketScenario) {
 
 type Fixture = ReturnType<typeof fixtureOf>
 
+/** The scenarios destroy every copy of flushed records, which the replication checker would report. */
 function scenario(act: (fixture: Fixture) => Promise<void>, options: BucketClusterOptions = {}) {
   return () =>
     bucketScenario({ isChecked: false, brokerConfig: BROKER_CONFIG, ...options }, (base) => act(fixtureOf(base)))
