@@ -5,11 +5,13 @@ import { ErrorCode, valueOf } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
 import { pacer } from '../../../src/base/pacer.ts'
 import { aclKey, CLUSTER_NAME, WILDCARD, type Acl } from '../../../src/metadata/acl.ts'
+import { matchesFilter } from '../../../src/metadata/mirror-filter.ts'
+import type { NameFilter } from '../../../src/metadata/mirror.ts'
+import { isReservedName } from '../../../src/metadata/topic-name.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { aclChangesOf } from '../manager/acl-changes.ts'
-import { aclText, hasFilters } from '../manager/acl-plan.ts'
-import { readAcls, type SourceAcl, type SourceAcls } from '../manager/source-acls.ts'
-import { isWanted } from '../manager/topic-selection.ts'
+import { aclText } from '../manager/acl-plan.ts'
+import { readAcls, type SourceAcls } from '../manager/source-acls.ts'
 import { difference, type Difference, type Sides } from './difference.ts'
 import { readSourceAccess, type SourceAccess } from './source-access.ts'
 import { hasSameNames, OTHERS, Verdicts, type Mismatch } from './verdicts.ts'
@@ -95,27 +97,26 @@ function localAcls(sides: Sides, source: SourceAcls): readonly Acl[] {
  */
 function resourcesOf(sides: Sides, source: SourceAcls, here: readonly Acl[]): Resource[] {
   const { deps, groups, isWhole, mirror } = sides
-  const isEverything = isWhole && !hasFilters(mirror)
-  const namesIn = (type: string, acls: readonly SourceAcl[] = [...source.acls, ...here]) => [
-    ...acls
+  const namesIn = (type: string) => [
+    ...[...source.acls, ...here]
       .filter(({ resourceType }) => resourceType === type)
       .map(({ patternType, resourceName }) => resourceName + (patternType === 'PREFIXED' ? WILDCARD : '')),
     WILDCARD
   ]
-  const of = (type: ProtectedResource, names: readonly string[], isCopied = false) =>
+  const selectedIn = (type: string, filter: NameFilter) =>
+    isWhole ? [...new Set([...namesIn(type), ...filter.include])].filter((name) => matchesFilter(filter, name)) : []
+  const of = (type: ProtectedResource, names: Iterable<string>, isCopied = false) =>
     [...new Set(names)].map((name) => ({ type, name, isCopied }))
-  const groupNames = new Set(groups.map(({ group }) => group))
-  const isFuture = (name: string) => !deps.image().topicIdByName.has(name) && isWanted(mirror, name)
-  const topics = new Set(copiedTopics(sides))
-  const hasSubjects = source.isWeir && (isEverything || mirror.registry !== undefined)
+  const [topics, groupNames] = [new Set(copiedTopics(sides)), new Set(groups.map(({ group }) => group))]
+  const isUnused = (name: string) => !topics.has(name) && !deps.image().topicIdByName.has(name) && !isReservedName(name)
   return [
-    ...of('TOPIC', [...topics], true),
-    ...of('SUBJECT', hasSubjects ? namesIn('SUBJECT') : [], mirror.registry !== undefined),
-    ...of('GROUP', [...groupNames], true),
-    ...of('TRANSACTIONAL_ID', isEverything ? namesIn('TRANSACTIONAL_ID') : namesIn('TRANSACTIONAL_ID', source.acls)),
-    ...of('CLUSTER', isEverything ? [CLUSTER_NAME] : []),
-    ...of('TOPIC', isEverything ? namesIn('TOPIC').filter((name) => !topics.has(name) && isFuture(name)) : []),
-    ...of('GROUP', isEverything ? namesIn('GROUP').filter((name) => !groupNames.has(name)) : [])
+    ...of('TOPIC', topics, true),
+    ...of('SUBJECT', source.isWeir ? namesIn('SUBJECT') : [], mirror.registry !== undefined),
+    ...of('GROUP', groupNames, true),
+    ...of('TRANSACTIONAL_ID', namesIn('TRANSACTIONAL_ID')),
+    ...of('CLUSTER', [CLUSTER_NAME]),
+    ...of('TOPIC', selectedIn('TOPIC', mirror.settings.topics).filter(isUnused)),
+    ...of('GROUP', selectedIn('GROUP', mirror.settings.groups).filter((name) => !groupNames.has(name)))
   ]
 }
 

@@ -66,7 +66,7 @@ export function aclScopeOf(
   }
 }
 
-export function hasFilters({ settings: { groups, topics } }: Pick<MirrorImage, 'settings'>): boolean {
+function hasFilters({ settings: { groups, topics } }: Pick<MirrorImage, 'settings'>): boolean {
   return [topics, groups].some(({ exclude, include }) => include.length + exclude.length > 0)
 }
 

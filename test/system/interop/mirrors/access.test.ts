@@ -3,7 +3,6 @@
 
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { isDeepStrictEqual } from 'node:util'
 
 import { expect } from 'chai'
 
@@ -156,12 +155,15 @@ async function runCases(source: Source, admin: Weir['admin'], clients: AccessCli
     const accept = blockers.flatMap(({ name }) => name ?? [])
     const objections = objectionsIn((await admin.promoteMirror('m', { accept, waitMs: WAIT_MS })).warnings)
     const [expected, actual] = await Promise.all([source.clients.verdicts(), clients.verdicts()])
+    const changes = Object.keys(expected)
+      .filter((request) => actual[request] !== expected[request])
+      .map((request) => `${request}: ${expected[request]} at Kafka, ${actual[request]} here`)
     const context = `SEED=${seed}, ${objections.join()}`
     if (accept.length === 0) expect(exposedReads(expected, actual), context).to.deep.equal([])
     if (objections.length === 0) {
-      expect(actual, context).to.deep.equal(expected)
+      expect(changes, context).to.deep.equal([])
       counts.allowed += Object.values(actual).filter(Boolean).length
-    } else if (isDeepStrictEqual(actual, expected)) counts['objections with equal verdicts']++
+    } else if (changes.length === 0) counts['objections with equal verdicts']++
     counts[accept.length > 0 ? 'refused' : objections.length > 0 ? 'reported' : 'unobjected']++
     await admin.deleteMirror('m')
     for (const name of NAMES) await admin.deleteTopic(name)

@@ -106,7 +106,7 @@ class Migration {
       const name = side === 'here' && mappingRules === '' ? user.name : kafkaPrincipal(user).slice('User:'.length)
       for (const host of HOSTS) {
         for (const type of ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'] as const) {
-          for (const resource of NAMES) {
+          for (const resource of [...NAMES, 'app-future']) {
             for (const operation of REPORTED_OPERATIONS[type]) {
               if (!authorizer.decide({ type: 'User', name, host }, operation, type, resource).isAllowed) continue
               allowed.add(`${type} ${resource} ${operation} ${kafkaPrincipal(user)} ${host}`)
@@ -146,7 +146,7 @@ describe('mirror access: random ACLs', () => {
         if (!isUnknown && !effects.has('deny')) expect(onlyIn(source, here), `seed ${seed}`).to.deep.equal([])
         if (!isUnknown && !effects.has('expose')) expect(onlyIn(here, source), `seed ${seed}`).to.deep.equal([])
         if (!isUnknown && !differences.some(({ needsAction }) => needsAction)) {
-          expect(onlyIn(here, source).join(), `seed ${seed}`).not.to.include('TOPIC')
+          expect(onlyIn(here, source).join(), `seed ${seed}`).not.to.match(/TOPIC (?!app-future)/)
         }
         if (differences.length === 0) unobjected++
       }
