@@ -90,7 +90,7 @@ const EXEMPTIONS = [
 export type Exemption = (typeof EXEMPTIONS)[number]
 
 /** The states that only a swarm seed with a mirror or a bucket can reach. */
-type SwarmState = `${'mirror' | 'bucket'}: ${string}`
+type SwarmState = `${'mirror' | 'bucket' | 'failback'}: ${string}`
 
 const RARE_STATES = [...LOGGED, ...OBSERVED, ...EXEMPTIONS] as const
 export type RareState = (typeof RARE_STATES)[number]

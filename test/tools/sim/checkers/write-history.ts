@@ -42,6 +42,11 @@ export class WriteHistory {
     return id
   }
 
+  /** A forced promotion can split transactions, and their records return when this cluster mirrors the promoted one. */
+  forgetTransactions(): void {
+    for (const [id, origin] of this.#writes) this.#writes.set(id, { ...origin, attempt: undefined })
+  }
+
   originOf(id: string): RecordOrigin | undefined {
     return this.#writes.get(id)
   }

@@ -224,7 +224,7 @@ function addAcls(operator: Operator): Promise<void> {
 }
 
 /** Returns an Avro record with one optional field, in the form in which the registry prints it. */
-function recordWith(field: string, type: string, name = 'Whole'): SchemaDefinition {
+export function recordWith(field: string, type: string, name = 'Whole'): SchemaDefinition {
   const fields = [{ name: field.replaceAll(/\W/g, '_'), type: ['null', type], default: null }]
   return { schema: JSON.stringify({ type: 'record', name, fields }) }
 }

@@ -15,6 +15,8 @@ import { RestoreRun } from './bucket/restore-run.ts'
 import { CheckedCluster } from './checked-cluster.ts'
 import { injectDirectedLoss } from './directed-loss.ts'
 import { checkSpared, expectQueueDrained } from './exemptions.ts'
+import { drawFirstPlan, isFailbackSeed } from './failback/failback-plan.ts'
+import { FailbackRun } from './failback/failback-run.ts'
 import { parseFeatures, type Feature } from './features.ts'
 import { rereadPartitions, runKafkaGroup, runDeniedClient } from './kafka-readers.ts'
 import { KafkaTransactions } from './kafka-writers.ts'
@@ -67,15 +69,18 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
       world.note(client, what)
     })
   const script = new Script(seed, options.only, note)
-  const plan = drawSwarmPlan(seed, script, options.totalMs ?? 30_000, parseFeatures(options.features ?? ''))
+  const forced = parseFeatures(options.features ?? '')
+  const isFailback = isFailbackSeed(script, forced)
+  const plan = (isFailback ? drawFirstPlan : drawSwarmPlan)(seed, script, options.totalMs ?? 30_000, forced)
   const swarm = createSwarm(world, plan)
   const { cluster } = swarm
   cluster.network.highWaterBytes = plan.highWaterBytes
   cluster.network.links.baseMs = plan.latencyMs
   const nemesis = new Nemesis(cluster, plan)
+  const failback = isFailback ? new FailbackRun(swarm) : undefined
   let violation: Violation | undefined
   try {
-    await world.run(() => runChecked(swarm, nemesis))
+    await world.run(() => failback?.run() ?? runChecked(swarm, nemesis))
   } catch (error) {
     violation = error instanceof Violation ? error : new Violation('crashed', String(error), world.nowMs, error)
   }
@@ -84,7 +89,7 @@ export async function simulateSwarm(seed: number, options: SwarmOptions = {}): P
     hash: world.trace.hash,
     events: world.events,
     virtualMs: world.nowMs,
-    faults: nemesis.faults,
+    faults: (failback ?? nemesis).faults,
     acknowledged: swarm.writes.acknowledgements,
     sent: swarm.writes.size,
     reads: swarm.reads,

@@ -180,7 +180,7 @@ export function drawRestoredPlan(source: SwarmPlan, topics: ReadonlySet<string>)
 }
 
 /** Returns the controller settings that allow the whole range of every setting of a share group. */
-function widestShareLimits(): Record<string, string> {
+export function widestShareLimits(): Record<string, string> {
   return Object.fromEntries(
     [...GROUP_RANGES].flatMap(([name, [minName, maxName]]) => {
       const key: Key = GROUP_KEYS[name as GroupKeyName]

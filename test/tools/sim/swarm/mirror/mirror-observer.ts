@@ -15,6 +15,8 @@ export class MirrorObserver {
   readonly #states = new Map<string, TopicMirror>()
   /** The ids of the copies for which an operator has tried to accept a gap. */
   readonly acceptedGaps = new Set<string>()
+  /** The names of the differences that clients of the target may have caused. A promotion accepts no others. */
+  readonly causedDifferences = new Set<string>()
   /** The source's partitions whose topic has at some time not had its own cleanup.policy with `compact`. */
   readonly uncompacted = new Set<CommittedLog>()
   /** The time at which each copy was promoted, keyed by topic id. */
@@ -23,8 +25,10 @@ export class MirrorObserver {
   constructor(source: Swarm, target: Swarm) {
     this.#source = source
     this.#target = target
+    // In a failback seed, the target has had topics before this mirror.
+    const earlier = new Set(target.recorder.topics.keys())
     target.recorder.onTopicsChanged = () => {
-      for (const topic of target.recorder.topics.values()) this.#follow(topic)
+      for (const topic of target.recorder.topics.values()) if (!earlier.has(topic.id)) this.#follow(topic)
     }
   }
 

@@ -132,7 +132,7 @@ export class MirrorOperator {
     world.note('admin', `${kind} promotion`, options.topics?.join())
     const findMissing = this.#rememberEnds()
     const isPending = this.pendingLogs.length > 0
-    await this.#admin.promoteMirror(NAME, { ...options, waitMs: 0 })
+    await this.#admin.promoteMirror(NAME, { ...options, accept: [...this.#observer.causedDifferences], waitMs: 0 })
     if (isPending) world.coverage.reached(`mirror: a ${kind} promotion succeeds`)
     const isSelected = ({ identity: { topic } }: CommittedLog) => options.topics?.includes(topic) ?? true
     const left = this.#observer.pairs.find(({ copy }) => isSelected(copy) && this.#observer.isMirrored(copy))

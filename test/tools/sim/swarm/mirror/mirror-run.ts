@@ -15,6 +15,7 @@ import { Operations } from '../operations.ts'
 import { Operator } from '../operator.ts'
 import { drawTargetPlan, LIMITING_SETTINGS, pick } from '../swarm-plan.ts'
 import { createSwarm, type Swarm } from '../swarm.ts'
+import { cutLinks } from './cut-links.ts'
 import { IdempotentWriters } from './idempotent-writers.ts'
 import { MirrorObserver } from './mirror-observer.ts'
 import { MirrorOperator } from './mirror-operator.ts'
@@ -67,7 +68,9 @@ export class MirrorRun {
     this.#operator = new MirrorOperator(source, target, this.#observer, this.#admin)
     source.start('idempotent', () => new IdempotentWriters(source).run())
     source.start('committer', () => this.#groups.commitInSource())
-    source.start('mirror-links', () => source.repeat('mirror-links', 7_000, (random) => this.#cutLinks(random)))
+    source.start('mirror-links', () =>
+      source.repeat('mirror-links', 7_000, (random) => cutLinks(source.cluster, target.cluster, random))
+    )
     target.start('idempotent', () => this.#writers.run())
     target.start('transactions', () => new KafkaTransactions(target, pick(this.#random, ['old', 'new'])).run())
     target.start('rereader', () => rereadPartitions(target))
@@ -164,16 +167,6 @@ export class MirrorRun {
     const isTrimmed = copied.log.logStartOffset >= original.log.logStartOffset
     const other = setting ?? (isTrimmed ? undefined : 'log start')
     return pair.findDifference() ?? (other && `the copy of ${pair.copy.name} has a different ${other}`)
-  }
-
-  async #cutLinks(random: Random): Promise<void> {
-    const { cluster, world } = this.#source
-    const [some, others] = [cluster, this.#target.cluster].map(({ brokers }) =>
-      pick(random, [brokers, [pick(random, brokers)]]).map(({ name }) => name)
-    ) as [string[], string[]]
-    const [way, ms] = [pick(random, ['both', 'in', 'out'] as const), random.below(pick(random, [500, 5_000]))]
-    world.note('nemesis', 'cut', `${some.join()} | ${others.join()} ${way} for ${ms} ms`)
-    await world.sleep(ms).finally(cluster.split(some, others, way))
   }
 
   async #runFaults(nemesis: Nemesis): Promise<void> {

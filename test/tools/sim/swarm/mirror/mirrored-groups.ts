@@ -44,6 +44,7 @@ export class MirroredGroups {
       const pair = pick(random, pairs)
       await this.#check(pair)
       if (random.below(12) > 0) return
+      this.#observer.causedDifferences.add(`group:${MOVING}`)
       await this.#target.commit(MOVING, pair.copy, COMMITTED_IN_TARGET)
       this.#moved.add(pair.copy)
     })
