@@ -64,6 +64,7 @@ export function mirrorCalls(deps: MirrorCallsDependencies): MirrorCalls {
     create: (name, create, options) => once(name, { create }, options),
     update: (name, { connection = null, patch, registry, settings = null }, options) =>
       once(name, { update: { connection, settings, registry, patch } }, options),
+    followSchemas: (name, followSchemas, options) => inParts(name, [{ followSchemas }], options),
     setPaused: (name, setPaused, options) => once(name, { setPaused }, options),
     remove: (name, remove, options) => once(name, { remove }, options),
     resumeTopics: (name, resumeTopics, options) => once(name, { resumeTopics }, options),

@@ -4,6 +4,7 @@
 import { yieldToEventLoop } from '../../src/base/async.ts'
 import { byNumber } from '../../src/base/compare.ts'
 import { throwIf, weirError } from '../../src/base/error-code.ts'
+import { schemaMirrorOf } from '../../src/metadata/schema-registry.ts'
 import type {
   ListSchemaReferrersRequest,
   ListSchemaReferrersResponse,
@@ -11,6 +12,7 @@ import type {
   ListSchemaVersionsResponse,
   ListSubjectsRequest,
   ListSubjectsResponse,
+  RegistrySummary,
   SchemaVersion
 } from '../../src/rpc/messages.ts'
 import { quote } from '../../src/schema/errors.ts'
@@ -18,6 +20,7 @@ import { hasContracts } from './contracts.ts'
 import { describeVersion, requireSubject, requireUses, requireVersion, storedDefinition } from './lookups.ts'
 import { isLive, storedBytes } from './registry-state.ts'
 import type { RequestScope } from './request-scope.ts'
+import { GLOBAL } from './schema-records.ts'
 
 const PAGE_ITEMS = 1_000
 /** A page ends once its schemas have this size. */
@@ -28,7 +31,9 @@ const SLICE_SUBJECTS = 1_000
 export async function listSubjects(scope: RequestScope, request: ListSubjectsRequest): Promise<ListSubjectsResponse> {
   const { access, principal, state } = scope
   const subjects: string[] = []
-  const page = { error: null, subjects, hasContracts: hasContracts(scope) }
+  const { revision } = state
+  const summary = request.withSummary === true && { summary: await summarize(scope) }
+  const page = { error: null, subjects, hasContracts: hasContracts(scope), revision, ...summary }
   for await (const subject of scanSubjects(scope, request.prefix, request.pageToken)) {
     const versions = state.versionsOf(subject)
     if (versions.length === 0 || !isSelected(request, !versions.some(isLive))) continue
@@ -37,6 +42,25 @@ export async function listSubjects(scope: RequestScope, request: ListSubjectsReq
     subjects.push(subject)
   }
   return { ...page, nextPageToken: '' }
+}
+
+/** That something is hidden is no secret, because a lookup by id also tells a denied schema from a missing one. */
+async function summarize(scope: RequestScope): Promise<RegistrySummary> {
+  const { access, image, principal, state, timers } = scope
+  const configuredSubjects: string[] = []
+  let hasHidden = false
+  for (const [index, subject] of [...state.configs.keys()].entries()) {
+    if (index % SLICE_SUBJECTS === SLICE_SUBJECTS - 1) await yieldToEventLoop(timers)
+    if (subject === GLOBAL) continue
+    if (access.isAuthorized(principal, 'describeSubjectConfigs', subject)) configuredSubjects.push(subject)
+    else hasHidden = true
+  }
+  for await (const subject of access.isEnforced ? scanSubjects(scope, '', '') : []) {
+    hasHidden ||= !access.isAuthorized(principal, 'readSubject', subject)
+    if (hasHidden) break
+  }
+  const followedClusterId = schemaMirrorOf(image())?.sourceClusterId ?? ''
+  return { hasHidden, configuredSubjects, followedClusterId, replacedClusterId: image().schemaPredecessor ?? '' }
 }
 
 export async function listVersions(

@@ -32,6 +32,8 @@ export class RegistryState {
   gaps: GapsRecord = { kind: 'gaps', skips: 0, lossEpoch: -1 }
   highestId = 0
   versionCount = 0
+  /** The number of records that have been applied. */
+  revision = 0
   /** The approximate memory of all ids, schemas, versions, configurations and modes. */
   bytes = 0
   nextReceiptSlot = 0
@@ -102,6 +104,7 @@ export class RegistryState {
   }
 
   apply(record: Exclude<RegistryRecord, { kind: 'unreadable' }>): void {
+    this.revision++
     switch (record.kind) {
       case 'schema':
         this.#putSchema(record)

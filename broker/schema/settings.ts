@@ -2,6 +2,7 @@
 
 import { throwIf, weirError } from '../../src/base/error-code.ts'
 import { NODE, principalText } from '../../src/base/principal.ts'
+import { SOURCE_REGISTRY } from '../../src/metadata/mirror.ts'
 import { schemaMirrorOf } from '../../src/metadata/schema-registry.ts'
 import type {
   DeleteSchemaSettingRequest,
@@ -57,19 +58,21 @@ export function isFromMirror({ principal }: Pick<RequestScope, 'principal'>): bo
 }
 
 export function checkWritable(scope: RequestScope, subject: string): void {
-  checkNotMirrored(scope)
+  checkNotMirrored(scope, effectiveMode(scope.state, subject) === 'IMPORT')
   if (isFromMirror(scope) || effectiveMode(scope.state, subject) !== 'READONLY') return
   const owner = ownerText(scope.state.modes.has(subject) ? subject : GLOBAL)
   throw new Rejection('notPermitted', `${owner} is in READONLY mode; set its mode to READWRITE first`)
 }
 
-function checkNotMirrored(scope: RequestScope): void {
+/** Programs that run `weir schema import` beside a mirror predate following by default, so that does not stop them. */
+function checkNotMirrored(scope: RequestScope, isForImport: boolean): void {
   const mirror = schemaMirrorOf(scope.image())
   if (mirror === undefined && isFromMirror(scope)) {
     // The metadata of one of the two brokers is behind. After a promotion, the mirror must not change anything.
     throw weirError('COORDINATOR_NOT_AVAILABLE', 'no mirror copies a schema registry', 'retry')
   }
   if (mirror === undefined || isFromMirror(scope)) return
+  if (isForImport && mirror.registry?.url === SOURCE_REGISTRY.url) return
   throw new Rejection(
     'notPermitted',
     `the registry is read-only while mirror ${mirror.name} copies another registry; make the change at the source`
@@ -148,7 +151,7 @@ export function setMode(scope: RequestScope, request: SetSchemaModeRequest): Sch
   const { force, subject = GLOBAL } = request
   const mode = parseChoice('invalidMode', 'mode', REGISTRY_MODES, request.mode)
   if (mode === 'IMPORT') throwIf(access.authorize(principal, 'alterRegistry'))
-  checkNotMirrored(scope)
+  checkNotMirrored(scope, true)
   const mustBeEmpty = mode === 'IMPORT' && !force && effectiveMode(state, subject) !== 'IMPORT'
   if (mustBeEmpty && (subject === GLOBAL ? state.hasLiveVersions() : state.versionsOf(subject).some(isLive))) {
     throw new Rejection(
@@ -162,7 +165,7 @@ export function setMode(scope: RequestScope, request: SetSchemaModeRequest): Sch
 
 export function deleteMode(scope: RequestScope, { subject = GLOBAL }: DeleteSchemaSettingRequest): SchemaModeResponse {
   const mode = ownMode(scope.state, subject, 'subjectNotFound')
-  checkNotMirrored(scope)
+  checkNotMirrored(scope, true)
   return scope.write(modeRemoval(scope.state, subject), { error: null, mode })
 }
 

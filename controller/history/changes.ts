@@ -160,6 +160,7 @@ class ChangeList {
       case 'restoreGap':
       case 'producerIds':
       case 'schemaIdSkips':
+      case 'schemaPredecessor':
       case 'jobTopic':
       case 'missedMarker':
       case 'deletedPartition':

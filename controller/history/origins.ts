@@ -60,7 +60,7 @@ function detailsOf(image: MetadataImage, command: Command, observed: Observation
   }
   if (command.kind === 'beginRestore' || command.kind === 'importRestored' || command.kind === 'restoreTopic') return {}
   if (command.kind === 'alterMirror') {
-    const isAutomatic = ['syncTopics', 'syncAcls', 'stopTopics'].includes(command.change.action)
+    const isAutomatic = ['syncTopics', 'syncAcls', 'stopTopics', 'followSchemas'].includes(command.change.action)
     return isAutomatic ? { cause: 'mirror', detail: command.name } : {}
   }
   if (command.kind === 'reconcileLeaders') return handicapOrigin(image, command.cause, observed)

@@ -51,13 +51,14 @@ function changeOf(request: AlterMirrorRequest): CommandOf<'alterMirror'>['change
   for (const items of [syncTopics?.topics, stopTopics?.topics, syncAcls?.add, syncAcls?.remove])
     checkItemCount(items ?? [])
   if (create) {
-    const { registry, settings, sourceClusterId } = create
+    const { awaitsSchemas, registry, settings, sourceClusterId } = create
     return {
       action: 'create',
       sourceClusterId,
       ...connectionOf(create),
       settings: settingsOf(required(settings)),
-      ...(registry && { registry: registryOf(registry) })
+      ...(registry && { registry: registryOf(registry) }),
+      ...(awaitsSchemas === true && { awaitsSchemas })
     }
   }
   if (update) {
@@ -71,6 +72,7 @@ function changeOf(request: AlterMirrorRequest): CommandOf<'alterMirror'>['change
   }
   // The command validates each ACL.
   if (syncAcls) return { action: 'syncAcls', ...(syncAcls as MirrorChanges['syncAcls']) }
+  if (request.followSchemas) return { action: 'followSchemas', ...request.followSchemas }
   if (setPaused) return { action: 'setPaused', ...setPaused }
   if (remove) return { action: 'remove', ...remove }
   if (syncTopics) return { action: 'syncTopics', ...syncTopics }

@@ -36,6 +36,7 @@ const IMPORTED_KINDS: ReadonlySet<RecordKind> = new Set([
   'jobTopic',
   'internalTopic',
   'schemaIdSkips',
+  'schemaPredecessor',
   'tierHead'
 ])
 

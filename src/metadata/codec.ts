@@ -11,7 +11,15 @@ import type { BackupState, BackupUpkeep, RoundRef } from './backup.ts'
 import { RELEASE_VERSION } from '../base/release.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from './acl.ts'
 import { NEWEST_FEATURE_LEVEL } from './feature-level.ts'
-import type { MirrorRegistry, MirrorSecrets, MirrorSettings, MirrorSource, MirrorStop, NameFilter } from './mirror.ts'
+import {
+  SOURCE_REGISTRY,
+  type MirrorRegistry,
+  type MirrorSecrets,
+  type MirrorSettings,
+  type MirrorSource,
+  type MirrorStop,
+  type NameFilter
+} from './mirror.ts'
 import type {
   BrokerIntent,
   ConfigScope,
@@ -433,7 +441,8 @@ const SCHEMAS: Schemas = {
   mirror: {
     number: 27,
     version: 0,
-    level: ({ saslExtensions }) => (saslExtensions === undefined ? 3 : 4),
+    level: ({ awaitsSchemas, registry, saslExtensions }) =>
+      (awaitsSchemas ?? saslExtensions) === undefined && registry?.url !== SOURCE_REGISTRY.url ? 3 : 4,
     fields: {
       name: text,
       id: offset,
@@ -468,7 +477,8 @@ const SCHEMAS: Schemas = {
           secrets: mirrorSecrets
         })
       ),
-      saslExtensions: extended(longText, 2)
+      saslExtensions: extended(longText, 2),
+      awaitsSchemas: extended(flag, 3)
     }
   },
   mirrorManager: { number: 28, version: 0, level: 3, fields: { name: text, brokerId: int, epoch: offset } },
@@ -558,6 +568,7 @@ const SCHEMAS: Schemas = {
     fields: { topicId, partition: int, fromOffset: offset, toOffset: offset }
   },
   schemaIdSkips: { number: 48, version: 0, level: 3, fields: { count: int } },
+  schemaPredecessor: { number: 54, version: 0, level: 4, fields: { clusterId: text } },
   history: {
     number: 24,
     version: 0,

@@ -97,6 +97,7 @@ export class MetadataDelta {
   #featureLevel: number
   #nextProducerId: number
   #schemaIdSkips: number | undefined
+  #schemaPredecessor: string | undefined
   #restore: RestoreImage | undefined
   #requests: Map<string, CompletedRequest> | undefined
 
@@ -110,6 +111,7 @@ export class MetadataDelta {
     this.#featureLevel = base.featureLevel
     this.#nextProducerId = base.nextProducerId
     this.#schemaIdSkips = base.schemaIdSkips
+    this.#schemaPredecessor = base.schemaPredecessor
     this.#restore = base.restore
   }
 
@@ -203,8 +205,8 @@ export class MetadataDelta {
         this.#moves.removeTarget(record.brokerId)
         return
       case 'schemaIdSkips':
-        this.#schemaIdSkips = record.count
-        return
+      case 'schemaPredecessor':
+        return this.#changeSchemas(record)
       case 'producerIds':
         assert(record.nextProducerId >= this.#nextProducerId, 'the next producer id must not decrease')
         this.#nextProducerId = record.nextProducerId
@@ -266,6 +268,7 @@ export class MetadataDelta {
       deletedTopicNames: withDeletedNames(this.base.deletedTopicNames, this.#deletedNames),
       nextProducerId: this.#nextProducerId,
       ...(this.#schemaIdSkips !== undefined && { schemaIdSkips: this.#schemaIdSkips }),
+      ...(this.#schemaPredecessor !== undefined && { schemaPredecessor: this.#schemaPredecessor }),
       ...(this.#restore && { restore: this.#restore }),
       requests: evictOldRequests(this.#requests) ?? this.base.requests
     }
@@ -474,6 +477,11 @@ export class MetadataDelta {
 
   // ---- users --------------------------------------------------------------------------------------------
 
+  #changeSchemas(record: Extract<MetadataRecord, { kind: 'schemaIdSkips' | 'schemaPredecessor' }>): void {
+    if (record.kind === 'schemaIdSkips') this.#schemaIdSkips = record.count
+    else this.#schemaPredecessor = record.clusterId
+  }
+
   #changeAccess(
     record: Extract<MetadataRecord, { kind: 'credential' | 'removeCredential' | 'acl' | 'removeAcl' | 'quota' }>
   ): void {
@@ -598,6 +606,8 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
     yield { kind: 'producerIds', nextProducerId: next.nextProducerId }
   }
   if (next.schemaIdSkips !== base.schemaIdSkips) yield { kind: 'schemaIdSkips', count: next.schemaIdSkips ?? 0 }
+  if (next.schemaPredecessor !== base.schemaPredecessor)
+    yield { kind: 'schemaPredecessor', clusterId: next.schemaPredecessor ?? '' }
   if (next.restore) yield { kind: 'restore', ...next.restore }
   for (const { id, epoch } of base.brokers.values()) {
     if (!next.brokers.has(id)) yield { kind: 'unregisterBroker', brokerId: id, brokerEpoch: epoch }

@@ -142,6 +142,8 @@ export interface MetadataImage {
   readonly restore?: RestoreImage
   /** How often the schema registry has taken over from one that may have issued more ids. See `SCHEMA_ID_GAP`. */
   readonly schemaIdSkips?: number
+  /** The id of the cluster whose registry this one has replaced as a promoted standby. Empty once it follows again. */
+  readonly schemaPredecessor?: string
   /** Recently completed requests, used to deduplicate retries. They are keyed by request id, in order of completion. */
   readonly requests: ReadonlyMap<string, CompletedRequest>
 }
@@ -270,6 +272,8 @@ function liveRecords(image: MetadataImage): MetadataRecord[] {
   if (image.featureLevel > OLDEST_FEATURE_LEVEL) records.push({ kind: 'featureLevel', level: image.featureLevel })
   if (image.nextProducerId > 0) records.push({ kind: 'producerIds', nextProducerId: image.nextProducerId })
   if (image.schemaIdSkips !== undefined) records.push({ kind: 'schemaIdSkips', count: image.schemaIdSkips })
+  if (image.schemaPredecessor !== undefined)
+    records.push({ kind: 'schemaPredecessor', clusterId: image.schemaPredecessor })
   if (image.restore) records.push({ kind: 'restore', ...image.restore })
   for (const [, broker] of sorted(image.brokers, byNumber)) records.push(...brokerRecords(broker))
   for (const [, topic] of sorted(image.topics, byText)) records.push(...topicRecords(topic))

@@ -41,6 +41,8 @@ export interface MirrorChanges {
     readonly sourceClusterId: string
     readonly settings: MirrorSettings
     readonly registry?: MirrorRegistry | undefined
+    /** If `registry` is set too, it is only followed if no other mirror has started to follow one. */
+    readonly awaitsSchemas?: boolean | undefined
   }
   /** Absent fields are left unchanged. A registry with an empty URL stops following. */
   readonly update: {
@@ -50,6 +52,8 @@ export interface MirrorChanges {
     readonly patch?: MirrorPatch
     readonly registry?: MirrorRegistry
   }
+  /** Replaces `awaitsSchemas` with `SOURCE_REGISTRY`. The manager is not restarted. */
+  readonly followSchemas: { readonly managerEpoch: number }
   readonly setPaused: { readonly paused: boolean }
   readonly remove: { readonly deleteTopics: boolean }
   /** Creates the copies that do not exist, and adds partitions and settings to those that do. Has per-topic errors. */

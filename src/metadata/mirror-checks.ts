@@ -4,7 +4,13 @@ import { parseAddress } from '../base/address.ts'
 import { fault, type Fault } from '../base/error-code.ts'
 import { checkFeatureLevel, SASL_EXTENSIONS_LEVEL } from './feature-level.ts'
 import type { MirrorConnection } from './mirror-changes.ts'
-import { SOURCE_MECHANISMS, type MirrorRegistry, type MirrorSettings, type MirrorSource } from './mirror.ts'
+import {
+  SOURCE_MECHANISMS,
+  SOURCE_REGISTRY,
+  type MirrorRegistry,
+  type MirrorSettings,
+  type MirrorSource
+} from './mirror.ts'
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/
 /** RFC 7628 reserves `auth` for the token. */
@@ -46,6 +52,10 @@ export function checkMirrorRegistry({ secrets, ...registry }: MirrorRegistry): F
   const error = checkFields('the schema registry', { ...registry, ...secrets })
   if (error !== undefined) return error
   if (secrets.extensions) return invalid('a schema registry has no SASL extensions')
+  if (url === SOURCE_REGISTRY.url) {
+    if (ca + cert + username === '' && !Object.values(secrets).some(Boolean)) return undefined
+    return invalid("the source's built-in schema registry is read with the source's credentials, and accepts no others")
+  }
   if (!url.split(',').every((one) => /^https?:\/\/[!-~]+$/i.test(one) && !/[@?#]/.test(one))) {
     return invalid('invalid URL of the schema registry: expected http(s)://HOST[:PORT][/PATH] without credentials')
   }

@@ -11,7 +11,7 @@ type Mirrors = ReadonlyMap<string, MirrorImage>
 const NO_MANAGER = { brokerId: -1, epoch: 0 }
 
 export function mirrorRecord(mirror: MirrorDefinition): MirrorRecord {
-  const { id, name, registry, settings, source, sourceClusterId, sourceVersion, state } = mirror
+  const { awaitsSchemas, id, name, registry, settings, source, sourceClusterId, sourceVersion, state } = mirror
   const { extensions, ...secrets } = mirror.secrets
   return {
     kind: 'mirror',
@@ -24,6 +24,7 @@ export function mirrorRecord(mirror: MirrorDefinition): MirrorRecord {
     sourceVersion,
     settings,
     ...(registry && { registry }),
+    ...(awaitsSchemas === true && { awaitsSchemas }),
     ...(extensions && { saslExtensions: extensions })
   }
 }

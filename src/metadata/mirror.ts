@@ -43,7 +43,7 @@ export const NO_SECRETS: MirrorSecrets = { password: '', token: '', key: '' }
 
 /** How to connect to the source's schema registry. An empty string means that a field is not set. */
 export interface MirrorRegistry {
-  /** One or more URLs, separated by commas. */
+  /** One or more URLs, separated by commas, or `SOURCE_REGISTRY.url`. */
   readonly url: string
   readonly username: string
   /** The trusted CA certificates and the client's certificate chain, in PEM format. */
@@ -51,6 +51,9 @@ export interface MirrorRegistry {
   readonly cert: string
   readonly secrets: MirrorSecrets
 }
+
+/** The built-in registry of a Weir source, which is read through the Kafka connection. Needs feature level 4. */
+export const SOURCE_REGISTRY: MirrorRegistry = { url: 'source', username: '', ca: '', cert: '', secrets: NO_SECRETS }
 
 /** Patterns in which `*` matches any text and `?` one character. An empty `include` selects every name. */
 export interface NameFilter {
@@ -67,6 +70,11 @@ export interface MirrorSettings {
   readonly bytesPerSecond: number
   /** The replication factor of new copies, or 0 for this cluster's default. */
   readonly replicationFactor: number
+}
+
+/** True if the mirror is meant to copy a whole cluster, even if it excludes some topics. */
+export function selectsAllTopics({ topics: { include } }: MirrorSettings): boolean {
+  return include.length === 0 || include.includes('*')
 }
 
 /** The broker that follows the source's topics and groups. The controller replaces it when it is fenced or drained. */
@@ -93,6 +101,11 @@ export interface MirrorDefinition {
   readonly settings: MirrorSettings
   /** Set while the mirror follows a schema registry, which ends with its promotion. */
   readonly registry?: MirrorRegistry | undefined
+  /**
+   * Set instead of `registry` while a standby waits until it can follow `SOURCE_REGISTRY`, as when that is still empty.
+   * Meanwhile this cluster's registry is writable. Needs feature level 4.
+   */
+  readonly awaitsSchemas?: boolean | undefined
 }
 
 export function hasSecrets({ registry, secrets }: Pick<MirrorDefinition, 'registry' | 'secrets'>): boolean {

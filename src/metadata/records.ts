@@ -387,6 +387,12 @@ export type MirrorChangeRecord =
   | { readonly kind: 'copiedAcl'; readonly name: string; readonly aclKey: string }
   | { readonly kind: 'removeMirror'; readonly name: string }
 
+/** Sets `MetadataImage.schemaPredecessor`. Needs feature level 4. */
+export interface SchemaPredecessorRecord {
+  readonly kind: 'schemaPredecessor'
+  readonly clusterId: string
+}
+
 /** Sets `MetadataImage.schemaIdSkips`. Needs feature level 3. */
 export interface SchemaIdSkipsRecord {
   readonly kind: 'schemaIdSkips'
@@ -434,6 +440,7 @@ export type MetadataRecord =
   | RemoteRecord
   | BackupRecord
   | SchemaIdSkipsRecord
+  | SchemaPredecessorRecord
   | OriginRecord
   | HistoryRecord
 

@@ -111,7 +111,8 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
     serve('alterCluster', mirrors.promoteMirror, atManager(deps, mirrors.promoteMirror, promoteHere)),
     change(mirrors.createMirror, async (request, caller) => {
       authorizeFollowing(access, request, caller)
-      return await createMirror(deps, request, caller)
+      const skipSchemas = request.skipSchemas === true || !canFollow(access, caller)
+      return await createMirror(deps, { ...request, skipSchemas }, caller)
     }),
     change(mirrors.resumeMirror, async (request, caller) => {
       for (const topic of request.acceptGap ? request.topics : [])
@@ -141,6 +142,13 @@ function authorizeFollowing(access: Access, { registry }: Change, { principal }:
   if (!registry) return
   throwIf(access.authorize(principal, 'alterRegistry'))
   for (const action of SUBJECT_ACTIONS) throwIf(access.authorize(principal, action, WILDCARD))
+}
+
+function canFollow(access: Access, { principal }: RoutedCaller): boolean {
+  return (
+    access.isAuthorized(principal, 'alterRegistry') &&
+    SUBJECT_ACTIONS.every((action) => access.isAuthorized(principal, action, WILDCARD))
+  )
 }
 
 async function describeMirror(

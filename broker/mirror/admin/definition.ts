@@ -30,7 +30,8 @@ import type { MirrorDependencies } from '../manager/managed-mirror.ts'
 import { mergeFindings, NO_FINDINGS, problem } from '../manager/problems.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
 import { selectTopics, type Copy } from '../manager/topic-selection.ts'
-import { previewSchemas } from '../schemas/preview-schemas.ts'
+import { planSchemas, previewSchemas } from '../schemas/preview-schemas.ts'
+import type { SchemaFindings } from '../schemas/schema-findings.ts'
 import { preview } from './preview.ts'
 import { unknownCopy } from './promotion.ts'
 
@@ -67,16 +68,31 @@ export async function createMirror(
   const registry = registryOf(request)
   // A slow comparison must end before the whole preview times out.
   const deadlineMs = deps.clock.monotonicMs() + sourceWaitMs(caller) * 0.8
-  const [plan, schemas] = await Promise.all([
-    withSource(deps, { name, ...connection }, caller, (source) =>
-      preview(deps, source, { name, registry, settings }, deadlineMs)
-    ),
-    registry ? previewSchemas(deps, name, registry, sourceWaitMs(caller)) : Promise.resolve(NO_FINDINGS)
-  ])
-  const change = { ...connection, settings, sourceClusterId: plan.sourceClusterId, ...(registry && { registry }) }
+  const config = { name, ...connection }
+  const named = registry && previewSchemas(deps, config, registry, sourceWaitMs(caller))
+  const planning = withSource(deps, config, caller, async (source) => {
+    const isDefault = registry === undefined && request.skipSchemas !== true
+    const schemas = isDefault
+      ? await planSchemas(deps, source, settings, sourceWaitMs(caller) * 0.4)
+      : { registry, findings: NO_FINDINGS }
+    const findings = named ?? Promise.resolve(schemas.findings)
+    return {
+      schemas,
+      plan: await preview(deps, source, { name, registry: schemas.registry, settings }, findings, deadlineMs)
+    }
+  })
+  const [{ plan, schemas }, previewed] = await Promise.all([planning, named])
+  const { findings: planned, ...following } = schemas
+  const findings: SchemaFindings = previewed ?? planned
+  const change = { ...connection, settings, sourceClusterId: plan.sourceClusterId, ...following }
   await deps.calls.create(name, change, { ...caller, requestId, validateOnly: dryRun })
-  const { problems, warnings } = mergeFindings([plan, schemas])
-  return { ...plan, ...schemas, problems, warnings: [...secretWarnings(deps, change), ...warnings] }
+  const { problems, warnings } = mergeFindings([plan, findings])
+  return {
+    ...plan,
+    schemaVersions: findings.schemaVersions,
+    problems,
+    warnings: [...secretWarnings(deps, change), ...warnings]
+  }
 }
 
 export function secretWarnings(
@@ -94,12 +110,14 @@ export async function updateMirror(
   request: UpdateMirrorRequest,
   caller: BrokerCaller
 ): Promise<void> {
-  const { name, sourceClusterId } = mirrorOf(deps.image(), request.name)
+  const mirror = mirrorOf(deps.image(), request.name)
+  const { name, sourceClusterId } = mirror
   const connection = (request.source ?? request.secrets) ? connectionOf(deps.image(), request) : undefined
   if (connection)
     await withSource(deps, { name, sourceClusterId, ...connection }, caller, (source) => source.metadata([]))
   const registry = registryOf(request)
-  if (registry && registry.url !== '') await previewSchemas(deps, name, registry, sourceWaitMs(caller))
+  if (registry && registry.url !== '')
+    await previewSchemas(deps, { ...mirror, ...connection }, registry, sourceWaitMs(caller))
   const { addGroups, addTopics, bytesPerSecond, copyAcls, groups, replicationFactor, topics } = request
   const patch = { addGroups, addTopics, bytesPerSecond, copyAcls, groups, replicationFactor, topics }
   const settings = settingsOf(mirrorOf(deps.image(), name).settings, patch)

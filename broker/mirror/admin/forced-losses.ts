@@ -4,7 +4,7 @@ import { durationText } from '../../../src/base/quantities.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { HALTED } from '../compare/comparison.ts'
 import { mergeFindings, problem, tombstoneWarnings } from '../manager/problems.ts'
-import { schemaProblem } from '../schemas/source-registry.ts'
+import { schemaProblem, type SchemaFindings } from '../schemas/schema-findings.ts'
 import {
   compareMeasured,
   groupProblems,
@@ -21,7 +21,8 @@ import { checkGroups, checkLag, copyFinalGroups, hasOpenTransaction, type Readin
 
 /** Takes what the source still provides. The problems of the result describe what may be missing. */
 export async function assessLoss(inquiry: Inquiry): Promise<Readiness> {
-  const [copies, schemas] = await Promise.all([assessCopies(inquiry), syncSchemas(inquiry)])
+  const syncing = syncSchemas(inquiry)
+  const [copies, schemas] = await Promise.all([assessCopies(inquiry, syncing), syncing])
   const { problems, warnings } = mergeFindings([copies, schemas])
   const text = 'some may be missing, so that their records cannot be decoded; `weir schema import` can add them later'
   // Even after a complete comparison, a running source can add a schema, and its records are still being copied.
@@ -32,13 +33,13 @@ export async function assessLoss(inquiry: Inquiry): Promise<Readiness> {
   }
 }
 
-async function assessCopies(inquiry: Inquiry): Promise<Readiness> {
+async function assessCopies(inquiry: Inquiry, schemas: Promise<SchemaFindings>): Promise<Readiness> {
   const { manager } = inquiry
   const measured = await measure(inquiry)
   const problems = [...measured.problems, ...measured.topics.flatMap(lossesOf), ...splitTransactions(measured)]
   const groups = isHalted(measured) ? undefined : await copyFinalGroups(inquiry, measured)
   if (groups !== undefined && groups.fault === undefined) {
-    const comparison = await compareMeasured(inquiry, measured, groups)
+    const comparison = await compareMeasured(inquiry, measured, groups, schemas)
     return {
       ...measured,
       comparison,

@@ -17,7 +17,7 @@ import { readOffsets } from '../manager/source-offsets.ts'
 import { mayBePurged } from '../manager/streams-purges.ts'
 import { selectTopics, unusedPatterns, type SelectedTopic } from '../manager/topic-selection.ts'
 import type { TopicRound } from '../manager/topic-sync.ts'
-import { schemaProblem, type SchemaFindings } from '../schemas/source-registry.ts'
+import { schemaProblem, type SchemaFindings } from '../schemas/schema-findings.ts'
 
 const LEADER_TIMEOUT_MS = 2_000
 const HIDDEN_WAIT_MS = 2_000
@@ -121,11 +121,14 @@ export async function copyGroups(inquiry: Inquiry): Promise<GroupReport> {
 
 export async function syncSchemas(inquiry: Inquiry, { isFinal = false } = {}): Promise<SchemaFindings> {
   const { manager } = inquiry
-  if (manager.mirror().registry === undefined) return NO_FINDINGS
+  const isFollowing = () => manager.mirror().registry !== undefined
   if (manager.schemas === undefined)
-    return { problems: [schemaProblem('not copied while the mirror is paused')], warnings: [] }
+    return isFollowing()
+      ? { problems: [schemaProblem('not copied while the mirror is paused')], warnings: [] }
+      : NO_FINDINGS
   const round = await inTime(inquiry, isFinal ? manager.schemas.syncAll(inquiry.deadlineMs) : manager.schemas.sync())
   if (round.ok) return round.value
+  if (!isFollowing()) return NO_FINDINGS
   const late = schemaProblem(
     "the comparison has not finished; the source's registry is unreachable, or needs a longer --timeout"
   )
@@ -133,11 +136,26 @@ export async function syncSchemas(inquiry: Inquiry, { isFinal = false } = {}): P
 }
 
 /** Compares what surrounds the measured records. `report` is from a round of groups that began after the measurement. */
-export function compareMeasured(inquiry: Inquiry, { topics }: Measurement, report: GroupReport): Promise<Comparison> {
+export function compareMeasured(
+  inquiry: Inquiry,
+  { topics }: Measurement,
+  report: GroupReport,
+  schemas: Promise<SchemaFindings>
+): Promise<Comparison> {
   const { deadlineMs, manager, names } = inquiry
   const { deps, source } = manager
   const [mirror, isWhole] = [manager.mirror(), names === undefined]
-  return compare({ deps, source, mirror, isPlanned: false, topics, groups: report.groups, isWhole, deadlineMs })
+  return compare({
+    deps,
+    source,
+    mirror,
+    isPlanned: false,
+    topics,
+    groups: report.groups,
+    schemas,
+    isWhole,
+    deadlineMs
+  })
 }
 
 /** A broker of the source that hangs delays this only briefly. */

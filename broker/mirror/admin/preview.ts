@@ -20,6 +20,7 @@ import { readCatalog } from '../manager/source-catalog.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
 import { expectedNames, selectTopics, unusedPatterns } from '../manager/topic-selection.ts'
 import { readSettings } from '../manager/topic-settings.ts'
+import type { SchemaFindings } from '../schemas/schema-findings.ts'
 
 const TIERED = "some records are only in the source's remote tier, so its size is an estimate; they are all copied"
 
@@ -28,6 +29,7 @@ export async function preview(
   deps: MirrorDependencies,
   source: KafkaSource,
   { name, registry, settings }: Pick<MirrorImage, 'name' | 'registry' | 'settings'>,
+  schemas: Promise<SchemaFindings>,
   deadlineMs: number
 ): Promise<CreateMirrorResponse> {
   const image = deps.image()
@@ -61,7 +63,7 @@ export async function preview(
   const acls = settings.copyAcls ? await previewAcls(deps, source, mirror, names) : undefined
   const problems = [...(acls?.problems ?? []), ...(listed.fault ? [problemOf('groups', listed.fault)] : [])]
   const hidden = await findHidden(source, mirror, catalog, sizes)
-  const sides = { deps, source, mirror, topics: selected, groups: listed.groups, deadlineMs }
+  const sides = { deps, source, mirror, topics: selected, groups: listed.groups, schemas, deadlineMs }
   const differences = listDifferences(await compare({ ...sides, isPlanned: true, isWhole: true }))
   const warnings = [...differences, ...unusedPatterns(mirror, selected), ...hidden, ...(acls?.warnings ?? [])]
   if (settings.replicationFactor > image.brokers.size) {

@@ -56,9 +56,10 @@ export async function checkReady(inquiry: Inquiry): Promise<Readiness> {
     sleep(timers, Math.max(quietMs - clock.monotonicMs(), 0))
   ])
   if (!starts.ok) return blocked([problemOf('source', starts.fault)])
-  if (schemas.problems.length > 0) return blocked(schemas.problems)
+  // The problems of a pass that has finished are differences, which the operator can accept.
+  if (schemas.problems.length > 0 && schemas.schemaDifferences === undefined) return blocked(schemas.problems)
   const groups = await copyFinalGroups(inquiry, first)
-  const comparison = await compareMeasured(inquiry, first, groups)
+  const comparison = await compareMeasured(inquiry, first, groups, Promise.resolve(schemas))
   const last = await measure(inquiry)
   const earlier = new Map(first.topics.map((topic) => [topic.copy?.id, topic]))
   const unsettledOf = (topics: readonly MeasuredTopic[]) =>

@@ -18,7 +18,7 @@ import { areaOf } from '../compare/difference.ts'
 import type { GroupProgress } from '../groups/group-report.ts'
 import { distinct, mergeFindings, problem } from '../manager/problems.ts'
 import { selectTopics } from '../manager/topic-selection.ts'
-import type { SchemaFindings } from '../schemas/source-registry.ts'
+import type { SchemaFindings } from '../schemas/schema-findings.ts'
 import {
   compareMeasured,
   copyGroups,
@@ -72,11 +72,12 @@ export function listingOf(image: MetadataImage, mirror: MirrorImage): MirrorList
 }
 
 export async function observe(inquiry: Inquiry): Promise<Observation> {
-  const [copies, schemas] = await Promise.all([observeCopies(inquiry), syncSchemas(inquiry)])
+  const syncing = syncSchemas(inquiry)
+  const [copies, schemas] = await Promise.all([observeCopies(inquiry, syncing), syncing])
   return { ...copies, ...schemas, ...mergeFindings([copies, schemas]) }
 }
 
-async function observeCopies(inquiry: Inquiry): Promise<Observation> {
+async function observeCopies(inquiry: Inquiry, schemas: Promise<SchemaFindings>): Promise<Observation> {
   const { manager } = inquiry
   const measured = await measure(inquiry)
   if (isHalted(measured)) {
@@ -90,7 +91,7 @@ async function observeCopies(inquiry: Inquiry): Promise<Observation> {
   const problems = [...measured.problems, ...groupProblems({ fault, groups: relevant })]
   // The groups that were just found need their ACLs.
   if (manager.mirror().settings.copyAcls && !isLagging) problems.push(...(await syncTopics(inquiry)).problems)
-  const differences = listDifferences(await compareMeasured(inquiry, measured, { fault, groups }))
+  const differences = listDifferences(await compareMeasured(inquiry, measured, { fault, groups }, schemas))
   // A copy may have been stopped or deleted, or a topic found, while the groups were copied.
   const measuredIds = new Map(measured.topics.map(({ copy, name }) => [name, copy?.id ?? '']))
   for (const { copy, name, obstacle } of selectTopics(manager.deps.image(), manager.mirror(), manager.topics.catalog)) {

@@ -7,12 +7,14 @@ import { compareAccess } from './access.ts'
 import { difference, type CompareArea, type Difference, type Sides } from './difference.ts'
 import { compareGroups } from './groups.ts'
 import { compareQueues } from './queues.ts'
+import { compareSchemas } from './schemas.ts'
 
 /** Keyed by the prefix of their differences' names. */
 const AREAS: Readonly<Record<string, CompareArea>> = {
   access: compareAccess,
   group: compareGroups,
-  queue: compareQueues
+  queue: compareQueues,
+  schemas: compareSchemas
 }
 
 const LISTED_MAX = 1_000

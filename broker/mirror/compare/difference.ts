@@ -7,6 +7,7 @@ import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
 import { problem } from '../manager/problems.ts'
 import type { SelectedTopic, Selector } from '../manager/topic-selection.ts'
+import type { SchemaFindings } from '../schemas/schema-findings.ts'
 
 /** `deny` locks clients out. `unknown` means that the two sides could not be compared. */
 export type Effect = 'lose' | 'repeat' | 'expose' | 'deny' | 'unknown'
@@ -28,6 +29,8 @@ export interface Sides {
   readonly topics: readonly (SelectedTopic & { readonly ends?: readonly number[] | undefined })[]
   /** The selected groups and queues of the source that use these topics. For a planned mirror, all selected ones. */
   readonly groups: readonly { readonly group: string; readonly isQueue: boolean; readonly isActive: boolean }[]
+  /** The pass over a followed registry that began with the request. For a planned mirror, its dry run. */
+  readonly schemas: Promise<SchemaFindings>
   /** False if the request names topics, so that the mirror continues afterwards. */
   readonly isWhole: boolean
   /** On the monotonic clock. */

@@ -26,7 +26,7 @@ export class MirrorManager implements ManagedMirror {
   readonly deps: MirrorDependencies
   readonly source: KafkaSource
   readonly topics: TopicSync
-  /** Undefined if the mirror is paused, or follows no registry. */
+  /** Undefined if the mirror is paused, or neither follows nor awaits a registry. */
   readonly schemas: SchemaFollower | undefined
   /** The latest round that found all groups, and its start on the monotonic clock. */
   lastGroups: { readonly report: GroupReport; readonly atMs: number } | undefined
@@ -60,7 +60,8 @@ export class MirrorManager implements ManagedMirror {
     this.#quietRounds.start()
     this.#topicRounds.start()
     this.#groupRounds.start()
-    this.schemas = mirror.registry && new SchemaFollower(this, boundary)
+    if (mirror.registry !== undefined || mirror.awaitsSchemas === true)
+      this.schemas = new SchemaFollower(this, boundary)
   }
 
   get isCurrent(): boolean {

@@ -1,43 +1,108 @@
-// Checks that a mirror can follow a schema registry, without changing anything.
+// Decides whether a mirror can follow a schema registry, without changing anything.
 
-import { withTimeout, yieldToEventLoop } from '../../../src/base/async.ts'
+import { withTimeout } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { printable } from '../../../src/base/printable.ts'
-import type { MirrorRegistry } from '../../../src/metadata/mirror.ts'
+import { TUNNEL_LEVEL } from '../../../src/metadata/feature-level.ts'
+import type { KafkaSource, SourceConfig } from '../../../src/kafka-client/kafka-source.ts'
+import {
+  selectsAllTopics,
+  SOURCE_REGISTRY,
+  type MirrorDefinition,
+  type MirrorRegistry
+} from '../../../src/metadata/mirror.ts'
+import { schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
-import { findingsOf, openSourceRegistry, type SchemaFindings } from './source-registry.ts'
+import { NO_FINDINGS } from '../manager/problems.ts'
+import { passConfigs, passVersions, type RegistryPass } from './registry-pass.ts'
+import { findingsOf, hiddenDifferences, schemaProblem, withFindings, type SchemaFindings } from './schema-findings.ts'
+import { callerOf, openSourceRegistry, readRevision, readSummary } from './source-registry.ts'
+
+export interface SchemaPlan extends Pick<MirrorDefinition, 'awaitsSchemas' | 'registry'> {
+  readonly findings: SchemaFindings
+}
+
+const NOT_FOLLOWED: SchemaPlan = { findings: NO_FINDINGS }
+const AWAITED: SchemaPlan = { findings: NO_FINDINGS, awaitsSchemas: true }
 
 /** Rejects if the registry cannot be read, or if following it would delete or replace this cluster's own schemas. */
 export async function previewSchemas(
   deps: MirrorDependencies,
-  name: string,
+  config: SourceConfig,
   registry: MirrorRegistry,
   waitMs: number
 ): Promise<SchemaFindings> {
-  const { builtinRegistry, CopyRun, copyVersions } = await import('./registry-client.ts')
-  const source = await openSourceRegistry(registry)
-  const pause = () => yieldToEventLoop(deps.timers)
-  const run = new CopyRun({ source, target: builtinRegistry(deps.callRegistry), isReplica: false, dryRun: true, pause })
-  const late = () => weirError('REQUEST_TIMED_OUT', `the comparison did not finish within ${waitMs} ms`)
-  const read = await resultOf(withTimeout(deps.timers, copyVersions(run), waitMs, late)).finally(() => source.close())
+  // It connects on first use, so an external registry leaves it idle.
+  const source = deps.openSource(config)
+  const opened = await openSourceRegistry(source, registry)
+  const pass = passVersions(deps, opened, { isReplica: opened.call !== undefined, dryRun: true })
+  const read = await resultOf(inTime(deps, pass, waitMs)).finally(() => {
+    opened.close()
+    source.close()
+  })
+  const refusal = `cannot follow the schema registry at ${opened.schemas.url ?? 'the source'}`
   // A client would take the original code for a failure of this cluster.
   if (!read.ok) {
     throw weirError(
       'INVALID_CONFIG',
-      `cannot follow the schema registry at ${source.url}: ${printable(read.fault.message)}`,
+      `${refusal}: ${printable(read.fault.message)}`,
       'check its credentials, and that the brokers of this cluster can reach it'
     )
   }
-  const [local] = read.value.local
-  const clash =
-    run.result.problems.find(({ code }) => code === 'conflict')?.message ??
-    (local && `the source lacks version ${local.version} of subject ${JSON.stringify(local.subject)}`)
-  if (clash === undefined || deps.image().mirrors.get(name)?.registry?.url === registry.url)
-    return findingsOf(run.result)
+  const clash = clashOf(deps, read.value)
+  if (clash === undefined || deps.image().mirrors.get(config.name)?.registry?.url === registry.url)
+    return forecastOf(read.value)
   throw weirError(
     'POLICY_VIOLATION',
-    `cannot follow the schema registry at ${source.url}, because this cluster has other schemas: ${printable(clash)}`,
+    `${refusal}, because this cluster has other schemas: ${printable(clash)}`,
     'use a cluster with an empty registry, or copy what does not conflict with `weir schema import`'
   )
+}
+
+/** Decides what a new mirror that names no registry does. Only a standby follows one: a mirror of a whole Weir cluster. */
+export async function planSchemas(
+  deps: MirrorDependencies,
+  source: KafkaSource,
+  settings: MirrorDefinition['settings'],
+  waitMs: number
+): Promise<SchemaPlan> {
+  if (!selectsAllTopics(settings) || deps.image().featureLevel < TUNNEL_LEVEL || !(await source.isWeir()))
+    return NOT_FOLLOWED
+  const planned = await resultOf(inTime(deps, planStandby(deps, source), waitMs))
+  return planned.ok ? planned.value : AWAITED
+}
+
+/** Following makes this cluster's registry read-only, so a standby starts only if there is something that it can copy. */
+export async function planStandby(deps: MirrorDependencies, source: KafkaSource): Promise<SchemaPlan> {
+  if (schemaMirrorOf(deps.image()) !== undefined) return NOT_FOLLOWED
+  if ((await readRevision(callerOf(source))) === 0) return AWAITED
+  const summary = await readSummary(callerOf(source))
+  if (summary?.hasHidden !== false || summary.followedClusterId === deps.image().clusterId) return AWAITED
+  const pass = await passVersions(deps, await openSourceRegistry(source, SOURCE_REGISTRY), {
+    isReplica: true,
+    dryRun: true
+  })
+  if (clashOf(deps, pass) !== undefined) return NOT_FOLLOWED
+  // The global configuration has a permission of its own.
+  if ((await passConfigs(deps, pass, () => false)).result.problems.length > 0) return AWAITED
+  return { findings: forecastOf(pass), awaitsSchemas: true, registry: SOURCE_REGISTRY }
+}
+
+function inTime<T>({ timers }: MirrorDependencies, pass: Promise<T>, waitMs: number): Promise<T> {
+  const late = () => weirError('REQUEST_TIMED_OUT', `the comparison did not finish within ${Math.round(waitMs)} ms`)
+  return withTimeout(timers, pass, waitMs, late)
+}
+
+/** In a failback, the versions that only this cluster has are those that never reached its standby, or were deleted there. */
+function clashOf({ image }: MirrorDependencies, { local: [local], run, summary }: RegistryPass): string | undefined {
+  const conflict = run.result.problems.find(({ code }) => code === 'conflict')?.message
+  if (conflict !== undefined || local === undefined || summary?.replacedClusterId === image().clusterId) return conflict
+  return `the source lacks version ${local.version} of subject ${JSON.stringify(local.subject)}`
+}
+
+function forecastOf({ local, run, summary }: RegistryPass): SchemaFindings {
+  const text = `following soft-deletes the versions that the source lacks (${local.length}); their ids stay readable`
+  const warnings = local.length > 0 ? [schemaProblem(text)] : []
+  return withFindings(findingsOf(run), { warnings, schemaDifferences: hiddenDifferences(summary) })
 }

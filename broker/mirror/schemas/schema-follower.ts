@@ -1,16 +1,32 @@
 // Keeps this cluster's schema registry equal to the source's. The REST API has no change feed, so a probe asks for the
 // id after the highest one, and copies it. Comparisons find all other changes. They list both registries, which can take
-// long, so they run beside the probes: at intervals, on request, and when a probe fails.
+// long, so they run beside the probes: at intervals, on request, and when a probe fails. A built-in registry also has a
+// revision, which tells a probe that anything has changed.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { isRetriable, weirError, WeirError } from '../../../src/base/error-code.ts'
 import { durationText } from '../../../src/base/quantities.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { ManagedMirror } from '../manager/managed-mirror.ts'
-import { mergeFindings, NO_FINDINGS } from '../manager/problems.ts'
+import { SOURCE_REGISTRY } from '../../../src/metadata/mirror.ts'
+import { CONTROLLER_CALL, type ManagedMirror } from '../manager/managed-mirror.ts'
+import { NO_FINDINGS } from '../manager/problems.ts'
 import { Rounds } from '../manager/rounds.ts'
-import type { ExternalRegistry } from './registry-client.ts'
-import { findingsOf, openSourceRegistry, schemaProblem, type SchemaFindings } from './source-registry.ts'
+import { planStandby } from './preview-schemas.ts'
+import { passConfigs, passVersions } from './registry-pass.ts'
+import {
+  findingsOf,
+  hiddenDifferences,
+  schemaDifference,
+  schemaProblem,
+  withFindings,
+  type SchemaFindings
+} from './schema-findings.ts'
+import {
+  callerOf,
+  loadRegistryClient,
+  openSourceRegistry,
+  readRevision,
+  type SourceRegistry
+} from './source-registry.ts'
 
 const ROUND_PAUSE_MS = 1_000
 const COMPARISON_PAUSE_MS = 30_000
@@ -19,6 +35,8 @@ const COMPARISON_PAUSE_MS_MAX = 600_000
 const PAUSE_FACTOR = 10
 /** If the configurations take longer than this, only periodic comparisons and promotions include them. */
 const QUICK_CONFIGS_MS = 3_000
+/** A new revision starts a comparison only if the registry has at most this many versions. */
+const SMALL_REGISTRY_VERSIONS = 10_000
 /** A promotion that begins this soon after another has run out of time counts as its retry. */
 const RETRY_MS = 10_000
 const ID_MAX = 2 ** 31 - 1
@@ -26,12 +44,16 @@ const ID_MAX = 2 ** 31 - 1
 export class SchemaFollower {
   /** The result of the latest round. */
   findings: SchemaFindings = NO_FINDINGS
-  readonly #managed: Pick<ManagedMirror, 'deps' | 'mirror'>
+  readonly #managed: ManagedMirror
   readonly #rounds: Rounds<SchemaFindings>
   readonly #probes: Rounds<void>
   readonly #equivalents = new Map<string, string>()
   readonly #closing = new AbortController()
-  #source: ExternalRegistry | undefined
+  /** Undefined while the mirror only awaits the source's schemas. */
+  #source: SourceRegistry | undefined
+  /** The revision of a built-in registry at the latest probe. */
+  #revision = 0
+  #isFollowing = false
   #isRequested = false
   /** True if the next round must compare the versions. */
   #isStale = false
@@ -40,11 +62,15 @@ export class SchemaFollower {
   /** The id to ask for. Undefined until the versions have been compared. */
   #nextId: number | undefined
   #dueMs = -Infinity
-  #configs = { ...NO_FINDINGS, startMs: -Infinity, durationMs: 0 }
+  #configs: SchemaFindings & { readonly startMs: number; readonly durationMs: number } = {
+    ...NO_FINDINGS,
+    startMs: -Infinity,
+    durationMs: 0
+  }
   #promotionStartMs = -Infinity
   #retryUntilMs = -Infinity
 
-  constructor(managed: Pick<ManagedMirror, 'deps' | 'mirror'>, boundary: ErrorBoundary) {
+  constructor(managed: ManagedMirror, boundary: ErrorBoundary) {
     this.#managed = managed
     this.#rounds = new Rounds(managed.deps.clock, boundary, ROUND_PAUSE_MS, () => this.#round())
     this.#probes = new Rounds(managed.deps.clock, boundary, ROUND_PAUSE_MS, () => this.#probe())
@@ -58,10 +84,13 @@ export class SchemaFollower {
     const startMs = clock.monotonicMs()
     this.#isRequested = true
     const found = await this.#rounds.run()
-    if (found.problems.length > 0 || this.#configs.startMs >= startMs) return found
+    if (found.schemaDifferences === undefined || this.#configs.startMs >= startMs) return found
     const age = durationText(Math.ceil(clock.monotonicMs() - this.#configs.startMs))
-    const warning = schemaProblem(`configuration changes of the last ${age} may be missing`)
-    return { ...found, warnings: [...found.warnings, warning] }
+    const text = `configuration changes of the last ${age} may be missing`
+    return withFindings(found, {
+      warnings: [schemaProblem(text)],
+      schemaDifferences: [schemaDifference('unknown', '', text)]
+    })
   }
 
   /** Also copies slow configurations. A retry does not start again, because they can take longer than any request. */
@@ -91,7 +120,8 @@ export class SchemaFollower {
       const isTransient = isRetriable(error.code) || error.name === 'UNKNOWN_SERVER_ERROR'
       const { hint = 'retry', message } = error.fault()
       const text = hint === 'retry' ? message : `${message}; ${hint}`
-      this.findings = { problems: [schemaProblem(text, !isTransient)], warnings: [] }
+      // The comparison of the clusters reports what a mirror that does not follow cannot read.
+      this.findings = this.#isFollowing ? { problems: [schemaProblem(text, !isTransient)], warnings: [] } : NO_FINDINGS
       this.#isStale = true
     }
     const reason = this.findings.problems[0]?.message
@@ -102,51 +132,85 @@ export class SchemaFollower {
   }
 
   async #compare(): Promise<void> {
-    const { builtinRegistry, copyConfigs, CopyRun, copyVersions } = await import('./registry-client.ts')
-    const { callRegistry, clock, timers } = this.#managed.deps
-    const { registry } = this.#managed.mirror()
-    const source = (this.#source ??= await openSourceRegistry(registry!, this.#closing.signal))
+    const { deps } = this.#managed
+    const { clock } = deps
     const startMs = clock.monotonicMs()
     const isRequested = this.#isRequested
     const isDue = startMs >= this.#dueMs || this.#configs.startMs < this.#promotionStartMs
     if (!isRequested && !isDue && !this.#isStale) return
     this.#isRequested = this.#isStale = false
-    const target = builtinRegistry(callRegistry)
-    const options = { source, target, isReplica: true, equivalents: this.#equivalents, signal: this.#closing.signal }
-    const versions = new CopyRun({ ...options, pause: () => yieldToEventLoop(timers) })
-    const copied = await copyVersions(versions)
-    this.#hasConflict = versions.result.problems.some(({ code }) => code === 'conflict')
-    this.#nextId = Math.max(this.#nextId ?? 0, copied.lastId + 1)
-    if (isDue || (isRequested && this.#configs.durationMs <= QUICK_CONFIGS_MS)) {
-      const [configs, configsStartMs] = [new CopyRun(options), clock.monotonicMs()]
-      await copyConfigs(configs, copied)
-      const endMs = clock.monotonicMs()
-      this.#configs = { ...findingsOf(configs.result), startMs: configsStartMs, durationMs: endMs - configsStartMs }
-      this.#dueMs = endMs + Math.min(COMPARISON_PAUSE_MS + PAUSE_FACTOR * (endMs - startMs), COMPARISON_PAUSE_MS_MAX)
+    const source = (this.#source ??= await this.#open())
+    if (source === undefined) {
+      this.#promotionStartMs = -Infinity
+      return this.#scheduleAfter(startMs)
     }
-    const found = findingsOf(versions.result)
-    this.findings = { ...found, ...mergeFindings([found, this.#configs]) }
+    const pass = await passVersions(deps, source, {
+      isReplica: true,
+      equivalents: this.#equivalents,
+      signal: this.#closing.signal
+    })
+    this.#hasConflict = pass.run.result.problems.some(({ code }) => code === 'conflict')
+    this.#nextId = Math.max(this.#nextId ?? 0, pass.lastId + 1)
+    if (isDue || ((isRequested || source.call !== undefined) && this.#configs.durationMs <= QUICK_CONFIGS_MS)) {
+      const configsStartMs = clock.monotonicMs()
+      const found = findingsOf(await passConfigs(deps, pass))
+      this.#configs = { ...found, startMs: configsStartMs, durationMs: clock.monotonicMs() - configsStartMs }
+      this.#scheduleAfter(startMs)
+    }
+    const found = withFindings(findingsOf(pass.run), this.#configs)
+    this.findings = withFindings(found, { schemaDifferences: hiddenDifferences(pass.summary) })
+  }
+
+  #scheduleAfter(startMs: number): void {
+    const endMs = this.#managed.deps.clock.monotonicMs()
+    this.#dueMs = endMs + Math.min(COMPARISON_PAUSE_MS + PAUSE_FACTOR * (endMs - startMs), COMPARISON_PAUSE_MS_MAX)
+  }
+
+  /** Resolves with undefined if a standby cannot start to follow yet. */
+  async #open(): Promise<SourceRegistry | undefined> {
+    const { deps, source } = this.#managed
+    const { manager, name, registry: followed } = this.#managed.mirror()
+    const registry = followed ?? (await planStandby(deps, source)).registry
+    if (registry === undefined) return undefined
+    if (followed === undefined) await deps.calls.followSchemas(name, { managerEpoch: manager.epoch }, CONTROLLER_CALL)
+    this.#isFollowing = true
+    return openSourceRegistry(source, registry, this.#closing.signal)
   }
 
   async #probe(): Promise<void> {
-    const { builtinRegistry, copyId, unlessMissing } = await import('./registry-client.ts')
-    const [source, target] = [this.#source, builtinRegistry(this.#managed.deps.callRegistry)]
-    if (source === undefined || this.#nextId === undefined) return
     try {
-      for (let id = this.#nextId; id <= ID_MAX; id = this.#nextId) {
-        // A registry with ACLs may deny an id that does not exist.
-        if ((await unlessMissing(source.getSchema(id), [403, 404])) === undefined) return
-        // An id that cannot be copied must not cause a comparison in every round.
-        this.#nextId = Math.max(this.#nextId, id + 1)
-        if (this.#hasConflict || !(await copyId(source, target, id))) {
-          this.#isStale = true
-          return
-        }
-      }
+      if (await this.#mayHaveChanged()) await this.#copyNewIds()
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
       // The comparison reports the failure if it lasts.
       this.#isStale = true
+    }
+  }
+
+  async #mayHaveChanged(): Promise<boolean> {
+    const { registry = SOURCE_REGISTRY } = this.#managed.mirror()
+    if (registry.url !== SOURCE_REGISTRY.url) return true
+    const previous = this.#revision
+    this.#revision = await readRevision(callerOf(this.#managed.source))
+    if (this.#revision === previous) return false
+    this.#isStale ||= (this.findings.schemaVersions ?? 0) <= SMALL_REGISTRY_VERSIONS
+    return true
+  }
+
+  async #copyNewIds(): Promise<void> {
+    const source = this.#source?.schemas
+    if (source === undefined || this.#nextId === undefined) return
+    const { builtinRegistry, copyId, unlessMissing } = await loadRegistryClient()
+    const target = builtinRegistry(this.#managed.deps.callRegistry)
+    for (let id = this.#nextId; id <= ID_MAX; id = this.#nextId) {
+      // A registry with ACLs may deny an id that does not exist.
+      if ((await unlessMissing(source.getSchema(id), [403, 404])) === undefined) return
+      // An id that cannot be copied must not cause a comparison in every round.
+      this.#nextId = Math.max(this.#nextId, id + 1)
+      if (this.#hasConflict || !(await copyId(source, target, id))) {
+        this.#isStale = true
+        return
+      }
     }
   }
 }

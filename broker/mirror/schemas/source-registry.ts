@@ -1,28 +1,50 @@
-// Connects to a source's schema registry, and words what an import from it has found.
+// Connects to a source's schema registry: an external one by its URL, or a Weir cluster's own through its Kafka listener.
 
-import { throwIf } from '../../../src/base/error-code.ts'
+import { noop } from '../../../src/base/async.ts'
+import { throwIf, weirError } from '../../../src/base/error-code.ts'
+import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
 import { checkMirrorRegistry } from '../../../src/metadata/mirror-checks.ts'
-import type { MirrorRegistry } from '../../../src/metadata/mirror.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
-import { problem, type Findings } from '../manager/problems.ts'
-import type { ExternalRegistry, ImportProblem, ImportResult } from './registry-client.ts'
+import { SOURCE_REGISTRY, type MirrorRegistry } from '../../../src/metadata/mirror.ts'
+import type { RegistrySummary } from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import type * as client from './registry-client.ts'
 
 export const REGISTRY_TIMEOUT_MS = 10_000
-const PROBLEMS_MAX = 100
+/** No subject contains a control character. */
+const NO_SUBJECTS = { prefix: '\n', deleted: false, deletedOnly: false, pageToken: '' }
 
-export interface SchemaFindings extends Findings {
-  /** The number of versions that are the same on both sides, if they were compared. */
-  readonly schemaVersions?: number | undefined
+export interface SourceRegistry {
+  readonly schemas: client.SchemaRegistry
+  /** Set if it is the built-in registry of a Weir source. */
+  readonly call?: client.BrokerCall
+  close(): void
 }
 
-/** The caller closes the client, or aborts `signal`. Rejects with a WeirError if the settings are unusable. */
-export async function openSourceRegistry(registry: MirrorRegistry, signal?: AbortSignal): Promise<ExternalRegistry> {
+let loaded: typeof client | undefined
+
+/** Loading takes real time, so a simulation calls this before it starts. */
+export async function loadRegistryClient(): Promise<typeof client> {
+  return (loaded ??= await import('./registry-client.ts'))
+}
+
+export function callerOf(source: KafkaSource): client.BrokerCall {
+  return (method, request) => source.call('any', method, request, REGISTRY_TIMEOUT_MS)
+}
+
+/** The caller closes the result, or aborts `signal`. Rejects with a WeirError if the settings are unusable. */
+export async function openSourceRegistry(
+  source: KafkaSource,
+  registry: MirrorRegistry,
+  signal?: AbortSignal
+): Promise<SourceRegistry> {
   // A restored mirror has no secrets.
   throwIf(checkMirrorRegistry(registry))
   const { ca, cert, secrets, url, username } = registry
-  const { externalRegistry } = await import('./registry-client.ts')
+  const { builtinRegistry, externalRegistry } = await loadRegistryClient()
   signal?.throwIfAborted()
-  return externalRegistry({
+  if (url === SOURCE_REGISTRY.url)
+    return { schemas: builtinRegistry(callerOf(source)), call: callerOf(source), close: noop }
+  const schemas = externalRegistry({
     signal,
     url,
     ...(username !== '' && { user: username, password: secrets.password }),
@@ -30,18 +52,19 @@ export async function openSourceRegistry(registry: MirrorRegistry, signal?: Abor
     ...(ca + cert !== '' && { tls: { ...(ca !== '' && { ca }), ...(cert !== '' && { cert, key: secrets.key }) } }),
     timeoutMs: REGISTRY_TIMEOUT_MS
   })
+  return { schemas, close: () => schemas.close() }
 }
 
-export function schemaProblem(text: string, needsAction = false): MirrorProblem {
-  return problem('schemas', `schemas: ${text}`, { needsAction })
+/** Resolves with 0 if a built-in registry has never been written to. It is cheap enough to poll. */
+export async function readRevision(call: client.BrokerCall): Promise<number> {
+  const { error, revision = 0 } = await call(methods.schemas.listSubjects, NO_SUBJECTS)
+  if (error !== null) throw weirError('INVALID_CONFIG', error.message)
+  return revision
 }
 
-export function findingsOf({ imported, problems, unchanged, warnings }: ImportResult): SchemaFindings {
-  return { schemaVersions: imported + unchanged, problems: listed(problems, true), warnings: listed(warnings, false) }
-}
-
-function listed(all: readonly ImportProblem[], needsAction: boolean): MirrorProblem[] {
-  const texts = all.slice(0, PROBLEMS_MAX).map(({ message }) => message)
-  if (all.length > PROBLEMS_MAX) texts.push(`${all.length - PROBLEMS_MAX} more are not listed`)
-  return texts.map((text) => schemaProblem(text, needsAction))
+/** Resolves with undefined if the registry's coordinator runs release 0.4, which only this cluster's may. */
+export async function readSummary(call: client.BrokerCall): Promise<RegistrySummary | undefined> {
+  const { error, summary } = await call(methods.schemas.listSubjects, { ...NO_SUBJECTS, withSummary: true })
+  if (error !== null) throw weirError('INVALID_CONFIG', error.message)
+  return summary ?? undefined
 }

@@ -19,7 +19,14 @@ import { createAcls } from '../acl-commands.ts'
 import { checkBrokerEpoch } from '../broker-epoch.ts'
 import { accept } from '../command-result.ts'
 import { deleteTopics } from '../deleted-topic-commands.ts'
-import { checkCanFollow, skipAtCreation, stopFollowing } from './followed-registry.ts'
+import {
+  checkCanFollow,
+  followSchemas,
+  initialFollowing,
+  skipAtCreation,
+  startFollowing,
+  stopFollowing
+} from './followed-registry.ts'
 import type { AlterMirror, MirrorContext, MirrorResult } from './mirror-request.ts'
 import { syncTopics } from './sync-topics.ts'
 import { markPartition, promote, resumeTopics, stopTopics } from './topic-states.ts'
@@ -53,6 +60,8 @@ function dispatch(image: MetadataImage, command: AlterMirror): MirrorResult {
   switch (change.action) {
     case 'update':
       return update(context, change)
+    case 'followSchemas':
+      return followSchemas(context)
     case 'setPaused':
       return setPaused(context, change)
     case 'syncTopics':
@@ -84,11 +93,12 @@ function checkManager({ command: { brokerId, change }, mirror: { manager, name }
 }
 
 function create(image: MetadataImage, name: string, change: MirrorChanges['create']): MirrorResult {
+  const { awaitsSchemas, registry } = initialFollowing(image, change)
   const invalid =
     checkMirrorName(name) ??
     checkMirrorConnection(image, change) ??
     checkMirrorSettings(change.settings) ??
-    (change.registry && checkCanFollow(image, name, change.registry))
+    (registry && checkCanFollow(image, name, registry))
   if (invalid !== undefined) return errFrom(invalid)
   const { length } = change.sourceClusterId
   if (length > CLUSTER_ID_CHARS_MAX) {
@@ -103,10 +113,21 @@ function create(image: MetadataImage, name: string, change: MirrorChanges['creat
   if (image.mirrors.size >= MIRRORS_MAX) {
     return err('POLICY_VIOLATION', `the cluster has reached the limit of ${MIRRORS_MAX} mirrors`, 'delete a mirror')
   }
-  const skips = change.registry ? [] : skipAtCreation(image)
+  const others = registry ? startFollowing(image) : skipAtCreation(image)
   return accept(
     [],
-    [mirrorRecord({ ...change, name, id: image.offset + 1, state: 'active', sourceVersion: 0 }), ...skips]
+    [
+      mirrorRecord({
+        ...change,
+        awaitsSchemas,
+        registry,
+        name,
+        id: image.offset + 1,
+        state: 'active',
+        sourceVersion: 0
+      }),
+      ...others
+    ]
   )
 }
 
@@ -122,8 +143,12 @@ function update(context: MirrorContext, change: MirrorChanges['update']): Mirror
   if (invalid !== undefined) return errFrom(invalid)
   const { secrets, source } = connection ?? mirror
   const sourceVersion = mirror.sourceVersion + Number((connection ?? change.registry) !== undefined)
-  const skips = registry === undefined ? stopFollowing(context) : []
-  return accept([], [...skips, mirrorRecord({ ...mirror, source, secrets, sourceVersion, settings, registry })])
+  const others = registry === undefined ? stopFollowing(context) : startFollowing(image)
+  const awaitsSchemas = change.registry === undefined && mirror.awaitsSchemas
+  return accept(
+    [],
+    [...others, mirrorRecord({ ...mirror, source, secrets, sourceVersion, settings, registry, awaitsSchemas })]
+  )
 }
 
 function setPaused({ mirror }: MirrorContext, { paused }: MirrorChanges['setPaused']): MirrorResult {

@@ -1,20 +1,64 @@
 // The rules for starting and ceasing to follow a source's schema registry.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { err, errFrom, fault, type Fault } from '../../../src/base/error-code.ts'
+import { checkFeatureLevel, TUNNEL_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { checkMirrorRegistry } from '../../../src/metadata/mirror-checks.ts'
-import type { MirrorRegistry } from '../../../src/metadata/mirror.ts'
+import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
+import { SOURCE_REGISTRY, type MirrorDefinition, type MirrorRegistry } from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { PROMOTION_SKIPS_MAX, schemaMirrorOf, skipSchemaIds } from '../../../src/metadata/schema-registry.ts'
-import type { MirrorContext } from './mirror-request.ts'
+import { accept } from '../command-result.ts'
+import type { MirrorContext, MirrorResult } from './mirror-request.ts'
 
 export function checkCanFollow(image: MetadataImage, name: string, registry: MirrorRegistry): Fault | undefined {
   const follower = schemaMirrorOf(image)?.name ?? name
-  if (follower === name) return checkMirrorRegistry(registry)
+  if (follower === name) {
+    const isBuiltIn = registry.url === SOURCE_REGISTRY.url
+    return (
+      checkMirrorRegistry(registry) ??
+      (isBuiltIn
+        ? checkFeatureLevel(image, TUNNEL_LEVEL, "following the source's built-in schema registry")
+        : undefined)
+    )
+  }
   return fault(
     'POLICY_VIOLATION',
     `mirror ${follower} already follows a schema registry, and ids can have only one source`
   )
+}
+
+type Following = Pick<MirrorDefinition, 'awaitsSchemas' | 'registry'>
+
+/** Following by default never makes a creation fail, even if another mirror has just started to follow. */
+export function initialFollowing(image: MetadataImage, { awaitsSchemas, registry }: Following): Following {
+  if (awaitsSchemas !== true) return { registry }
+  return schemaMirrorOf(image) === undefined && image.featureLevel >= TUNNEL_LEVEL
+    ? { registry, awaitsSchemas: registry === undefined }
+    : {}
+}
+
+export function followSchemas({ image, mirror }: MirrorContext): MirrorResult {
+  if (mirror.registry?.url === SOURCE_REGISTRY.url) return accept([], [])
+  if (mirror.awaitsSchemas !== true) return err('NOT_COORDINATOR', `mirror ${mirror.name} has changed`, 'retry')
+  const invalid = checkCanFollow(image, mirror.name, SOURCE_REGISTRY)
+  if (invalid !== undefined) return errFrom(invalid)
+  return accept(
+    [],
+    [...startFollowing(image), mirrorRecord({ ...mirror, awaitsSchemas: false, registry: SOURCE_REGISTRY })]
+  )
+}
+
+export function startFollowing({ schemaPredecessor = '' }: MetadataImage): MetadataRecord[] {
+  return schemaPredecessor === '' ? [] : [{ kind: 'schemaPredecessor', clusterId: '' }]
+}
+
+/** Lets the source of a promoted standby follow this registry later, although it has schemas that are missing here. */
+export function succeedSource({ image, mirror }: MirrorContext): MetadataRecord[] {
+  const isStandby = mirror.registry !== undefined || mirror.awaitsSchemas === true
+  return isStandby && image.featureLevel >= TUNNEL_LEVEL
+    ? [{ kind: 'schemaPredecessor', clusterId: mirror.sourceClusterId }]
+    : []
 }
 
 /** Even after an orderly promotion, nothing keeps the source's registry from issuing more ids. */

@@ -10,7 +10,7 @@ import { mirroredTopics, PURGE_MARK_LEVEL, type TopicMirror } from '../../../src
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { accept } from '../command-result.ts'
 import { renewLeaderEpoch } from '../leaders/elector.ts'
-import { skipAtPromotion, stopFollowing } from './followed-registry.ts'
+import { skipAtPromotion, stopFollowing, succeedSource } from './followed-registry.ts'
 import type { MirrorContext, MirrorResult } from './mirror-request.ts'
 
 const CODE_CHARS_MAX = 40
@@ -144,7 +144,8 @@ export function promote(
   }
   if (records.length > 0) records.push(...skipAtPromotion(context))
   if (finish) {
-    records.push(...stopFollowing(context), mirrorRecord({ ...mirror, state: 'promoted', registry: undefined }))
+    const promoted = mirrorRecord({ ...mirror, state: 'promoted', registry: undefined, awaitsSchemas: false })
+    records.push(...stopFollowing(context), ...succeedSource(context), promoted)
   }
   return accept([], records)
 }

@@ -39,6 +39,7 @@ export function addMirror(program: Command, cli: CommandLine): void {
     .description('copy topics and groups from another cluster at the same offsets')
   addMirrorOptions(mirror.command('create <name>'))
     .description('start copying from a Kafka-compatible cluster, which is only read')
+    .option('--no-schema-registry', 'do not follow the schema registry of a Weir source')
     .option('--dry-run', 'only report sizes, missing permissions, unsupported settings and name clashes')
     .action(cli.action(create))
   addMirrorOptions(mirror.command('update <name>'))

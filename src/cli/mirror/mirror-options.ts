@@ -4,6 +4,7 @@ import type { Command } from 'commander'
 
 import type { MirrorChange, MirrorListing, MirrorSource, MirrorUpdate } from '../../client/types.ts'
 import { parseSize } from '../../config/units.ts'
+import { SOURCE_REGISTRY } from '../../metadata/mirror.ts'
 import { option, type CommandRun } from '../command-run.ts'
 import { collectText, integer, quoted, UsageError } from '../parse.ts'
 import { parseSourceAddresses, readClientProperties, readRegistryProperties } from './client-properties.ts'
@@ -34,7 +35,7 @@ export function addMirrorOptions(command: Command): Command {
     .option('--group <pattern>', 'copy only these groups and queues (repeatable)', option(collectText))
     .option('--exclude-group <pattern>', 'do not copy these groups and queues (repeatable)', option(collectText))
     .option('--acls', 'also copy ACLs')
-    .option('--schema-registry <url>', "also follow the source's schema registry, keeping its ids")
+    .option('--schema-registry <url>', "follow this schema registry, keeping its ids; `source` is a Weir source's own")
     .option('--schema-registry-config <file>', 'properties file with its credentials (default: --source-config)')
     .option('--rate <bytes>', 'throttle in bytes per second, such as 50MB, or 0 for none', option(parseRate))
     .option('--replication-factor <n>', 'replicas of each new copy', option(integer(1, 32_767)))
@@ -94,7 +95,7 @@ function registryOf({
   schemaRegistryConfig,
   sourceConfig
 }: MirrorOptions): MirrorChange['schemaRegistry'] {
-  const path = schemaRegistryConfig ?? sourceConfig
+  const path = schemaRegistryConfig ?? (url === SOURCE_REGISTRY.url ? undefined : sourceConfig)
   if (typeof url === 'string') return { url, ...(path !== undefined && readRegistryProperties(path)) }
   if (schemaRegistryConfig !== undefined) throw new UsageError('--schema-registry-config requires --schema-registry')
   return url

@@ -34,6 +34,7 @@ export function mirrorAdmin(cluster: ClusterClient): MirrorAdmin {
         name: mirror.name,
         ...toConnection(mirror.source),
         ...(mirror.schemaRegistry && { registry: toRegistry(mirror.schemaRegistry) }),
+        ...(mirror.schemaRegistry === false && { skipSchemas: true }),
         settings: {
           topics: toFilter(mirror.topics),
           groups: toFilter(mirror.groups),

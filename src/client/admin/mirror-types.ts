@@ -67,7 +67,7 @@ export interface MirrorSasl {
 
 /** How the brokers connect to the source's schema registry. Results only contain its URL. */
 export interface MirrorSchemaRegistry {
-  /** One or more URLs without credentials, separated by commas. */
+  /** One or more URLs without credentials, separated by commas, or `source` for a Weir source's built-in registry. */
   readonly url: string
   /** The user for Basic authentication. */
   readonly user?: string | undefined
@@ -91,7 +91,10 @@ export interface MirrorChange {
   readonly topics?: MirrorFilter | undefined
   readonly groups?: MirrorFilter | undefined
   readonly copyAcls?: boolean | undefined
-  /** The registry to follow, or false for none. This cluster's registry is read-only while a mirror follows one. */
+  /**
+   * The registry to follow, or false for none. This cluster's registry is read-only while a mirror follows one. By
+   * default, a new mirror of all topics of a Weir cluster follows that cluster's registry if it can.
+   */
   readonly schemaRegistry?: MirrorSchemaRegistry | false | undefined
   /** The throttle for the whole mirror, or 0 for none. */
   readonly bytesPerSecond?: number | undefined

@@ -135,6 +135,7 @@ import type { FetchStreamResponse as _weir_v1_FetchStreamResponse, FetchStreamRe
 import type { FetchStreamSubscribe as _weir_v1_FetchStreamSubscribe, FetchStreamSubscribe__Output as _weir_v1_FetchStreamSubscribe__Output } from './weir/v1/FetchStreamSubscribe.ts';
 import type { FinalizeUpgradeRequest as _weir_v1_FinalizeUpgradeRequest, FinalizeUpgradeRequest__Output as _weir_v1_FinalizeUpgradeRequest__Output } from './weir/v1/FinalizeUpgradeRequest.ts';
 import type { FinalizeUpgradeResponse as _weir_v1_FinalizeUpgradeResponse, FinalizeUpgradeResponse__Output as _weir_v1_FinalizeUpgradeResponse__Output } from './weir/v1/FinalizeUpgradeResponse.ts';
+import type { FollowSchemasChange as _weir_v1_FollowSchemasChange, FollowSchemasChange__Output as _weir_v1_FollowSchemasChange__Output } from './weir/v1/FollowSchemasChange.ts';
 import type { FollowerProgress as _weir_v1_FollowerProgress, FollowerProgress__Output as _weir_v1_FollowerProgress__Output } from './weir/v1/FollowerProgress.ts';
 import type { GetMetadataRequest as _weir_v1_GetMetadataRequest, GetMetadataRequest__Output as _weir_v1_GetMetadataRequest__Output } from './weir/v1/GetMetadataRequest.ts';
 import type { GetMetadataResponse as _weir_v1_GetMetadataResponse, GetMetadataResponse__Output as _weir_v1_GetMetadataResponse__Output } from './weir/v1/GetMetadataResponse.ts';
@@ -439,6 +440,7 @@ export interface ProtoGrpcType {
       FetchStreamSubscribe: MessageTypeDefinition<_weir_v1_FetchStreamSubscribe, _weir_v1_FetchStreamSubscribe__Output>
       FinalizeUpgradeRequest: MessageTypeDefinition<_weir_v1_FinalizeUpgradeRequest, _weir_v1_FinalizeUpgradeRequest__Output>
       FinalizeUpgradeResponse: MessageTypeDefinition<_weir_v1_FinalizeUpgradeResponse, _weir_v1_FinalizeUpgradeResponse__Output>
+      FollowSchemasChange: MessageTypeDefinition<_weir_v1_FollowSchemasChange, _weir_v1_FollowSchemasChange__Output>
       FollowerProgress: MessageTypeDefinition<_weir_v1_FollowerProgress, _weir_v1_FollowerProgress__Output>
       GetMetadataRequest: MessageTypeDefinition<_weir_v1_GetMetadataRequest, _weir_v1_GetMetadataRequest__Output>
       GetMetadataResponse: MessageTypeDefinition<_weir_v1_GetMetadataResponse, _weir_v1_GetMetadataResponse__Output>

@@ -19,6 +19,7 @@ import type { ListSubjectsRequest as _weir_v1_ListSubjectsRequest, ListSubjectsR
 import type { ListSubjectsResponse as _weir_v1_ListSubjectsResponse, ListSubjectsResponse__Output as _weir_v1_ListSubjectsResponse__Output } from './weir/v1/ListSubjectsResponse.ts';
 import type { LookupSchemaRequest as _weir_v1_LookupSchemaRequest, LookupSchemaRequest__Output as _weir_v1_LookupSchemaRequest__Output } from './weir/v1/LookupSchemaRequest.ts';
 import type { RegisterSchemaRequest as _weir_v1_RegisterSchemaRequest, RegisterSchemaRequest__Output as _weir_v1_RegisterSchemaRequest__Output } from './weir/v1/RegisterSchemaRequest.ts';
+import type { RegistrySummary as _weir_v1_RegistrySummary, RegistrySummary__Output as _weir_v1_RegistrySummary__Output } from './weir/v1/RegistrySummary.ts';
 import type { SchemaConfig as _weir_v1_SchemaConfig, SchemaConfig__Output as _weir_v1_SchemaConfig__Output } from './weir/v1/SchemaConfig.ts';
 import type { SchemaConfigResponse as _weir_v1_SchemaConfigResponse, SchemaConfigResponse__Output as _weir_v1_SchemaConfigResponse__Output } from './weir/v1/SchemaConfigResponse.ts';
 import type { SchemaDefinition as _weir_v1_SchemaDefinition, SchemaDefinition__Output as _weir_v1_SchemaDefinition__Output } from './weir/v1/SchemaDefinition.ts';
@@ -56,6 +57,7 @@ export interface ProtoGrpcType {
       ListSubjectsResponse: MessageTypeDefinition<_weir_v1_ListSubjectsResponse, _weir_v1_ListSubjectsResponse__Output>
       LookupSchemaRequest: MessageTypeDefinition<_weir_v1_LookupSchemaRequest, _weir_v1_LookupSchemaRequest__Output>
       RegisterSchemaRequest: MessageTypeDefinition<_weir_v1_RegisterSchemaRequest, _weir_v1_RegisterSchemaRequest__Output>
+      RegistrySummary: MessageTypeDefinition<_weir_v1_RegistrySummary, _weir_v1_RegistrySummary__Output>
       SchemaConfig: MessageTypeDefinition<_weir_v1_SchemaConfig, _weir_v1_SchemaConfig__Output>
       SchemaConfigResponse: MessageTypeDefinition<_weir_v1_SchemaConfigResponse, _weir_v1_SchemaConfigResponse__Output>
       SchemaDefinition: MessageTypeDefinition<_weir_v1_SchemaDefinition, _weir_v1_SchemaDefinition__Output>

@@ -103,6 +103,38 @@ describe('schemas in secured clusters @slow', function () {
     for (const attempt of attempts) expect(await attempt().catch(String), String(attempt)).to.include('not authorized')
   })
 
+  it('follows a Weir source by default only with the permissions on both sides, and never takes hidden for absent', async () => {
+    const [source, target] = [await start(true), await start(false)]
+    await source.schemas.register('classified', avro('Classified'))
+    await source.admin.setUser('mirror', PASSWORD)
+    await source.admin.addAcls([allow('mirror', 'DESCRIBE_CONFIGS')])
+    const operator = await connect({
+      bootstrap: target.cluster.bootstrap,
+      tls: { ca: target.ca },
+      user: 'operator',
+      password: PASSWORD
+    })
+    opened.push(operator)
+    const sasl = { mechanism: 'PLAIN', username: 'mirror', password: PASSWORD } as const
+    const from = { bootstrap: source.cluster.kafkaBootstrap, tls: { ca: readFileSync(source.ca, 'utf8') }, sasl }
+    await operator.admin.createMirror({ name: 'limited', source: from })
+    await target.admin.createMirror({ name: 'standby', source: from })
+    const statusOf = (name: string) => target.admin.waitForMirror(name, { timeoutMs: 60_000 })
+    expect(JSON.stringify((await statusOf('standby')).warnings))
+      .to.include('the source hides')
+      .and.not.include('classified')
+
+    await target.admin.pauseMirror('standby')
+    await source.admin.addAcls(['READ', 'DESCRIBE_CONFIGS'].map((one) => allow('mirror', one, 'SUBJECT', '*')))
+    const limited = await statusOf('limited')
+    expect(limited.schemaRegistryUrl).to.equal(undefined)
+    expect(limited.warnings.find(({ message }) => message.includes('classified'))).to.include({ effect: 'lose' })
+    await target.admin.resumeMirror('standby')
+    expect(await statusOf('standby')).to.include({ schemaRegistryUrl: 'source', schemaVersions: 1 })
+    // Neither cluster's HTTP API is involved, and this one has none.
+    expect(await target.schemas.listSchemas()).to.deep.equal(await source.schemas.listSchemas())
+  })
+
   it('follows a registry with the permissions of an import, and reveals no secret or subject', async () => {
     const [source, target] = [await start(true), await start(false)]
     for (const subject of ['public', 'classified']) await source.schemas.register(subject, avro(subject))

@@ -1,5 +1,6 @@
 // The schema parser of a simulated broker. The formats are imported statically, because `import()` takes real time.
 
+import { loadRegistryClient } from '../../../broker/mirror/schemas/source-registry.ts'
 import { avroFormat } from '../../../src/schema/avro/avro-format.ts'
 import type { SchemaFormat } from '../../../src/schema/format.ts'
 import { jsonFormat } from '../../../src/schema/json/json-format.ts'
@@ -8,6 +9,9 @@ import type { SchemaParser } from '../../../src/schema/parser/port.ts'
 import { protobufFormat } from '../../../src/schema/protobuf/protobuf-format.ts'
 import type { SchemaType } from '../../../src/schema/types.ts'
 import type { Timers } from '../../../src/ports.ts'
+
+// A mirror loads its registry client on first use, which would take real time too.
+await loadRegistryClient()
 
 const FORMATS: Record<SchemaType, SchemaFormat> = { AVRO: avroFormat, JSON: jsonFormat, PROTOBUF: protobufFormat }
 /** Other requests and faults can occur while a schema is being parsed, as with a real process. */

@@ -14,7 +14,7 @@ const GLOBAL_DEFAULTS: RegistryConfig = {
 }
 
 /** Takes one request to each registry per subject, because the REST API cannot list configurations. */
-export async function copyConfigs(run: CopyRun, { local, subjects }: CopiedVersions): Promise<void> {
+export async function copyConfigs(run: CopyRun, { local, subjects }: Omit<CopiedVersions, 'lastId'>): Promise<void> {
   const keepsGlobal = !run.options.isReplica && local.length > 0
   await visitAll(['', ...subjects], (subject) =>
     run.attempt('rejected', { subject }, () => copyConfig(run, subject, keepsGlobal && subject === ''))
@@ -31,10 +31,11 @@ async function copyConfig(run: CopyRun, subject: string, isKept: boolean): Promi
   )
   // Without its rules, a producer would write what the source forbids.
   const report = (code: 'local' | 'unsupported', lost: readonly string[], text: string) => {
-    if (lost.length > 0) run[ruleSets.some((field) => lost.includes(field)) ? 'fail' : 'warn'](code, { subject }, text)
+    if (lost.length > 0)
+      run[ruleSets.some((field) => lost.includes(field)) ? 'failRules' : 'warn'](code, { subject }, text)
   }
   report('unsupported', unsupported, `the copied configuration has no ${unsupported.join(' or ')}`)
-  if (ruleSets.some((field) => needsKeys(original[field])))
+  if (source.url !== undefined && ruleSets.some((field) => needsKeys(original[field])))
     run.fail('unsupported', { subject }, `configuration: ${NO_KEYS}`)
   const isChanged = (field: (typeof CONFIG_FIELDS)[number]) =>
     (isReplica || original[field] !== undefined) &&
@@ -56,6 +57,13 @@ async function copyConfig(run: CopyRun, subject: string, isKept: boolean): Promi
       `the global ${values.join(', ')} is not copied, because the target has schemas of its own`
     )
   }
+  const lacked = dryRun ? ruleSets.filter((field) => changed.includes(field)) : []
+  if (lacked.length > 0)
+    run.postpone(
+      'rules',
+      { subject },
+      `the ${subject === '' ? 'global ' : ''}configuration here lacks the source's ${lacked.join(' and ')}`
+    )
   const wanted = pickFields(original, fields)
   // One request makes the whole change, so that an interruption cannot leave a subject without its rules.
   const change = { ...Object.fromEntries(changed.map((field) => [field, null])), ...wanted }

@@ -28,6 +28,10 @@ interface Scope {
   readonly version?: number
 }
 
+export interface PendingChange extends Pick<ImportProblem, 'message' | 'subject'> {
+  readonly kind: 'version' | 'deletion' | 'rules'
+}
+
 export class CopyRun {
   readonly options: CopyOptions
   readonly result = {
@@ -40,12 +44,27 @@ export class CopyRun {
     warnings: new Array<ImportProblem>()
   }
 
+  /** The problems because of which the target's producers run fewer rules than the source's. */
+  readonly droppedRules = new Set<ImportProblem>()
+  /** What a dry run would have changed. It keeps the first change of each kind to each subject. */
+  readonly pending = new Map<string, PendingChange>()
+
   constructor(options: CopyOptions) {
     this.options = options
   }
 
   fail(code: ImportProblem['code'], scope: Scope, text: string): void {
     this.result.problems.push(problemOf(code, scope, text))
+  }
+
+  failRules(code: ImportProblem['code'], scope: Scope, text: string): void {
+    this.fail(code, scope, text)
+    this.droppedRules.add(this.result.problems.at(-1)!)
+  }
+
+  postpone(kind: PendingChange['kind'], scope: Scope, text: string): void {
+    const key = `${kind} ${scope.subject}`
+    if (!this.pending.has(key)) this.pending.set(key, { ...problemOf('local', scope, text), kind })
   }
 
   warn(code: ImportProblem['code'], scope: Scope, text: string): void {

@@ -10,7 +10,9 @@ import {
   contractDigest,
   digestOf,
   inReferenceOrder,
+  keyOf,
   readInventory,
+  SUBJECT_CHARS_MAX,
   subjectsOf,
   type Inventory,
   type ListedVersion
@@ -19,6 +21,7 @@ import {
 const INVALID_SCHEMA = 42201
 const STILL_REFERENCED = 42206
 const VERSIONS_PER_PAUSE = 1_000
+const REPLACED_SUFFIX = '~replaced'
 
 export interface CopiedVersions {
   /** The source's subjects that have no problem. */
@@ -53,9 +56,10 @@ export async function copyVersions(run: CopyRun): Promise<CopiedVersions> {
   for (const { subject } of run.result.problems) subjects.delete(subject)
   // These subjects are copied, and need their configurations too.
   const encrypted = new Set(byId.filter(({ needsKeys }) => needsKeys).map(({ subject }) => subject))
-  for (const subject of encrypted) run.fail('unsupported', { subject }, NO_KEYS)
+  // A built-in source has no key registry either.
+  for (const subject of source.url === undefined ? [] : encrypted) run.fail('unsupported', { subject }, NO_KEYS)
   for (const latest of isReplica ? [] : findUnruled(originals, copies)) {
-    run.fail('local', latest, "only the target has it, and it lacks the source's rules; register them there")
+    run.failRules('local', latest, "only the target has it, and it lacks the source's rules; register them there")
   }
   return { subjects, lastId: byId.at(-1)?.id ?? 0, local }
 }
@@ -118,9 +122,9 @@ class VersionCopier {
     }
     const conflict = await this.#findConflict(original, existing)
     if (conflict !== undefined) return run.fail('conflict', original, conflict)
-    if (unsupported.includes('ruleSet')) return run.fail('unsupported', original, 'its rules have an unknown form')
+    if (unsupported.includes('ruleSet')) return run.failRules('unsupported', original, 'its rules have an unknown form')
     if (original.hasRules && !this.#hasContracts)
-      return run.fail('unsupported', original, `its rules cannot be copied ${UNTIL_FINALIZED}`)
+      return run.failRules('unsupported', original, `its rules cannot be copied ${UNTIL_FINALIZED}`)
     const isHidden = existing?.isDeleted === true && !isDeleted
     const staysHidden = isHidden && !run.options.isReplica
     if (staysHidden) run.warn('local', original, 'it stays soft-deleted in the target')
@@ -130,7 +134,8 @@ class VersionCopier {
       this.#warnOfLack(original, lacking)
       run.result.unchanged++
     } else {
-      if (run.options.dryRun !== true) {
+      if (run.options.dryRun === true) this.#postpone(original, existing?.id === id ? existing : undefined)
+      else {
         const failure = await this.#register(original, existing)
         if (failure !== undefined) return run.fail('conflict', original, failure)
         if (staysHidden) await run.options.target.deleteVersion(original.subject, original.version)
@@ -140,6 +145,14 @@ class VersionCopier {
     }
     this.copied.add(key)
     if (unsupported.length > 0) run.warn('unsupported', original, `the copy has no ${unsupported.join(' or ')}`)
+  }
+
+  #postpone(original: ListedVersion, copy: ListedVersion | undefined): void {
+    const run = this.#run
+    if (copy === undefined)
+      run.postpone('version', original, `it is missing here, and records may have its id, ${original.id}`)
+    else if (original.hasRules && !copy.hasRules) run.postpone('rules', original, 'it lacks its rules here')
+    else run.postpone('version', original, `it lacks its ${lackedBy(copy, original) ?? 'live copy'} here`)
   }
 
   #warnOfLack(original: ListedVersion, lacking: string | undefined): void {
@@ -160,7 +173,8 @@ class VersionCopier {
       await this.#run.attempt('rejected', listed, async () => {
         if ((await unlessMissing(source.getVersion(subject, version)))?.id === id) return
         try {
-          if (!dryRun) await target.deleteVersion(subject, version)
+          if (dryRun) this.#run.postpone('deletion', listed, 'it is live here, but not at the source')
+          else await target.deleteVersion(subject, version)
         } catch (error) {
           if (!(error instanceof SchemaRegistryError && error.errorCode === STILL_REFERENCED)) throw error
           // In other registries, a live version can reference a soft-deleted one.
@@ -213,7 +227,7 @@ class VersionCopier {
     const { guid, id: currentId, references, schema, type, ...rest } = await this.#read(original)
     if (currentId !== id) return 'it was replaced at the source during the import'
     await prepareTarget?.()
-    // The source has deleted the version permanently, and used its number again.
+    // The source has used the number again, after it has deleted the version permanently or never received it.
     if (existing !== undefined && existing.id !== id) await this.#purge(existing)
     const definition = { type, schema, references, ...(this.#hasContracts && contractOf(rest)) }
     const copy = await target.register(subject, definition, { guid, id, version }).catch(async (error: unknown) => {
@@ -238,6 +252,7 @@ class VersionCopier {
 
   /** Permanently deletes a soft-deleted version of the target, after those that depend on it. */
   async #purge(replaced: ListedVersion): Promise<void> {
+    if (this.#run.options.source.url === undefined) await this.#preserve(replaced)
     const purged = new Map([[replaced.key, replaced]])
     const referrers = [...this.#copies.values()].filter(
       ({ isDeleted, references }) => isDeleted && references.length > 0
@@ -250,6 +265,24 @@ class VersionCopier {
       this.copied.delete(key)
       if (this.#holders.get(id)?.key === key) this.#holders.delete(id)
     }
+  }
+
+  /** Keeps an id readable under another subject. After a failover, the target may have the only copy of its schema. */
+  async #preserve(replaced: ListedVersion): Promise<void> {
+    const { target } = this.#run.options
+    const { id } = replaced
+    if ((await target.listUsages(id, { deleted: true })).length > 1) return
+    const subject = replaced.subject.slice(0, SUBJECT_CHARS_MAX - REPLACED_SUFFIX.length) + REPLACED_SUFFIX
+    const found = await target.getVersion(replaced.subject, replaced.version, { deleted: true })
+    const options = { id, version: Math.max(id, 1), guid: found.guid }
+    const { version } = await target.register(subject, found, options).catch((error: unknown) => {
+      if (!(error instanceof SchemaRegistryError && error.errorCode === INVALID_SCHEMA)) throw error
+      return target.register(subject, found, { ...options, verbatim: true })
+    })
+    await target.deleteVersion(subject, version)
+    const key = keyOf({ subject, version })
+    this.#copies.set(key, { ...replaced, key, subject, version, isDeleted: true })
+    this.#holders.set(id, this.#copies.get(key)!)
   }
 
   #read({ subject, version }: ListedVersion): Promise<SchemaVersion> {

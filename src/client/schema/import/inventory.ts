@@ -10,7 +10,7 @@ import { unlessMissing, visitAll, type CopyRun } from './copy-run.ts'
 const VERSIONS_MAX = 500_000
 /** Limits the memory for names and references. */
 const KEY_CHARS_MAX = 64 * 1024 * 1024
-const SUBJECT_CHARS_MAX = 1_024
+export const SUBJECT_CHARS_MAX = 1_024
 /** Some registries have no route that lists all schemas, or reserve it for administrators. */
 const NO_LISTING = [403, 404, 405]
 

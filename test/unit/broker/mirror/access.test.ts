@@ -82,7 +82,9 @@ class Migration {
     const topics = selectTopics(image, mirror, undefined)
     const groups = NAMES.map((group) => ({ group, isQueue: false, isActive: false }))
     const sides = { deps: this.#deps, source: this.#source, mirror, topics, groups, deadlineMs: Infinity }
-    return this.#time.result(compareAccess({ ...sides, isPlanned, isWhole: true }))
+    return this.#time.result(
+      compareAccess({ ...sides, isPlanned, isWhole: true, schemas: Promise.resolve({ problems: [], warnings: [] }) })
+    )
   }
 
   async names(): Promise<string[]> {

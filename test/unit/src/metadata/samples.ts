@@ -275,6 +275,7 @@ export function samplesFor(random: () => number) {
     ...recoverySamples(random),
     checkedEpochs: () => ({ topicId: text(), epochs: [int(), int()] }),
     schemaIdSkips: () => ({ count: int() }),
+    schemaPredecessor: () => ({ clusterId: text() }),
     internalTopic: () => ({ topicId: text() }),
     brokerLineage: () => ({
       brokerId: int(),
@@ -402,6 +403,7 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'jobTopic', topicId: 't1' },
   { kind: 'internalTopic', topicId: 't1' },
   { kind: 'schemaIdSkips', count: 2 },
+  { kind: 'schemaPredecessor', clusterId: 'old' },
   { kind: 'archive', id: 'a', url: 's3://bucket', state: 'current', generation: 0 },
   { kind: 'tierHead', topicId: 't1', partition: 1, head: { ...NO_TIER, sequence: 1 } },
   { kind: 'tierHead', topicId: 't0', partition: 0, head: { ...NO_TIER, sequence: 2 } },

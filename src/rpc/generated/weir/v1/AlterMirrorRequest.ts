@@ -10,6 +10,7 @@ import type { StopTopicsChange as _weir_v1_StopTopicsChange, StopTopicsChange__O
 import type { ResumeTopicsChange as _weir_v1_ResumeTopicsChange, ResumeTopicsChange__Output as _weir_v1_ResumeTopicsChange__Output } from '../../weir/v1/ResumeTopicsChange.ts';
 import type { PromoteTopicsChange as _weir_v1_PromoteTopicsChange, PromoteTopicsChange__Output as _weir_v1_PromoteTopicsChange__Output } from '../../weir/v1/PromoteTopicsChange.ts';
 import type { MarkPartitionChange as _weir_v1_MarkPartitionChange, MarkPartitionChange__Output as _weir_v1_MarkPartitionChange__Output } from '../../weir/v1/MarkPartitionChange.ts';
+import type { FollowSchemasChange as _weir_v1_FollowSchemasChange, FollowSchemasChange__Output as _weir_v1_FollowSchemasChange__Output } from '../../weir/v1/FollowSchemasChange.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface AlterMirrorRequest {
@@ -30,9 +31,10 @@ export interface AlterMirrorRequest {
   'resumeTopics'?: (_weir_v1_ResumeTopicsChange | null);
   'promote'?: (_weir_v1_PromoteTopicsChange | null);
   'markPartition'?: (_weir_v1_MarkPartitionChange | null);
+  'followSchemas'?: (_weir_v1_FollowSchemasChange | null);
   '_principal'?: "principal";
   '_host'?: "host";
-  'change'?: "create"|"update"|"setPaused"|"remove"|"syncTopics"|"syncAcls"|"stopTopics"|"resumeTopics"|"promote"|"markPartition";
+  'change'?: "create"|"update"|"setPaused"|"remove"|"syncTopics"|"syncAcls"|"stopTopics"|"resumeTopics"|"promote"|"markPartition"|"followSchemas";
 }
 
 export interface AlterMirrorRequest__Output {
@@ -53,7 +55,8 @@ export interface AlterMirrorRequest__Output {
   'resumeTopics'?: (_weir_v1_ResumeTopicsChange__Output | null);
   'promote'?: (_weir_v1_PromoteTopicsChange__Output | null);
   'markPartition'?: (_weir_v1_MarkPartitionChange__Output | null);
+  'followSchemas'?: (_weir_v1_FollowSchemasChange__Output | null);
   '_principal'?: "principal";
   '_host'?: "host";
-  'change'?: "create"|"update"|"setPaused"|"remove"|"syncTopics"|"syncAcls"|"stopTopics"|"resumeTopics"|"promote"|"markPartition";
+  'change'?: "create"|"update"|"setPaused"|"remove"|"syncTopics"|"syncAcls"|"stopTopics"|"resumeTopics"|"promote"|"markPartition"|"followSchemas";
 }

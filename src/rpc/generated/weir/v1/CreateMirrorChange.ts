@@ -11,7 +11,9 @@ export interface CreateMirrorChange {
   'sourceClusterId'?: (string);
   'settings'?: (_weir_v1_StoredMirrorSettings | null);
   'registry'?: (_weir_v1_StoredMirrorRegistry | null);
+  'awaitsSchemas'?: (boolean);
   '_registry'?: "registry";
+  '_awaitsSchemas'?: "awaitsSchemas";
 }
 
 export interface CreateMirrorChange__Output {
@@ -20,5 +22,7 @@ export interface CreateMirrorChange__Output {
   'sourceClusterId': (string);
   'settings': (_weir_v1_StoredMirrorSettings__Output | null);
   'registry'?: (_weir_v1_StoredMirrorRegistry__Output | null);
+  'awaitsSchemas'?: (boolean);
   '_registry'?: "registry";
+  '_awaitsSchemas'?: "awaitsSchemas";
 }

@@ -13,7 +13,9 @@ export interface CreateMirrorRequest {
   'dryRun'?: (boolean);
   'requestId'?: (string);
   'registry'?: (_weir_v1_MirrorRegistry | null);
+  'skipSchemas'?: (boolean);
   '_registry'?: "registry";
+  '_skipSchemas'?: "skipSchemas";
 }
 
 export interface CreateMirrorRequest__Output {
@@ -24,5 +26,7 @@ export interface CreateMirrorRequest__Output {
   'dryRun': (boolean);
   'requestId': (string);
   'registry'?: (_weir_v1_MirrorRegistry__Output | null);
+  'skipSchemas'?: (boolean);
   '_registry'?: "registry";
+  '_skipSchemas'?: "skipSchemas";
 }

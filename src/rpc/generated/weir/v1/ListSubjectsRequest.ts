@@ -6,6 +6,8 @@ export interface ListSubjectsRequest {
   'deleted'?: (boolean);
   'deletedOnly'?: (boolean);
   'pageToken'?: (string);
+  'withSummary'?: (boolean);
+  '_withSummary'?: "withSummary";
 }
 
 export interface ListSubjectsRequest__Output {
@@ -13,4 +15,6 @@ export interface ListSubjectsRequest__Output {
   'deleted': (boolean);
   'deletedOnly': (boolean);
   'pageToken': (string);
+  'withSummary'?: (boolean);
+  '_withSummary'?: "withSummary";
 }

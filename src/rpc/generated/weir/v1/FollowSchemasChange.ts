@@ -1,0 +1,11 @@
+// Original file: src/proto/weir/v1/internal/link.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface FollowSchemasChange {
+  'managerEpoch'?: (number | string | Long);
+}
+
+export interface FollowSchemasChange__Output {
+  'managerEpoch': (number);
+}
