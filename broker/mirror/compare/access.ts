@@ -158,7 +158,10 @@ function describeFindings(sides: Sides, findings: readonly Finding[], verdicts: 
     const others = resources.length > 1 ? ` (access also differs for ${listResources(resources.slice(1))})` : ''
     const remedy = remedyFor(causeOf(example), example, verdicts.explain(resource.type, resource.name, example))
     const text = `${requestText(example)}${others}; ${remedy}`
-    return difference(isAllowedHere ? 'expose' : 'deny', nameOf(example), text, { isAdvisory: refused.length === 0 })
+    // With copied ACLs, release 0.4 warned that this cluster is open, and promoted.
+    const wasWarning = sides.mirror.settings.copyAcls && ['default', 'enforcement'].includes(causeOf(example))
+    const isAdvisory = refused.length === 0 || wasWarning
+    return difference(isAllowedHere ? 'expose' : 'deny', nameOf(example), text, { isAdvisory })
   })
 }
 

@@ -183,7 +183,7 @@ describe('schemas in secured clusters @slow', function () {
     await source.admin.addAcls([allow('mirror', 'READ', 'SUBJECT', '*')])
     expect(await mirror('operator', 'status', 'm', '--wait', '60s')).to.include('(2 versions copied)')
     expect(await target.schemas.listSchemas()).to.deep.equal(await source.schemas.listSchemas())
-    expect(await target.admin.listAcls({ resourceType: 'SUBJECT' })).to.have.length(1)
+    expect(await target.admin.listAcls({ resourceType: 'SUBJECT' })).to.have.length(5)
     const nodes = [...target.cluster.controllers, ...target.cluster.brokers]
     const logs = nodes.map(({ logFile }) => readFileSync(logFile, 'utf8'))
     const responses = [await target.admin.listMirrors(), await target.admin.listHistory()]

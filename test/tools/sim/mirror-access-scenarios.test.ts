@@ -108,11 +108,13 @@ describe('simulated mirrors: access', () => {
     ['access:default', secured(OPEN)],
     ['access:enforcement', {}]
   ] as const) {
-    it(`refuses to expose a restricted topic without --acls: ${name}`, () =>
+    it(`refuses to expose a restricted topic without --acls, and warns with it: ${name}`, () =>
       mirrorScenario({ source: secured(), target }, async (scenario) => {
-        const { create, objections } = await migration(scenario, false)
+        const { admin, create, differences, objections } = await migration(scenario, false)
         await create()
         expect(await objections()).to.deep.equal([`expose ${name}!`])
+        await admin.updateMirror('m', { copyAcls: true })
+        expect([await differences(), await objections()]).to.deep.equal([[`expose ${name}`], []])
       }))
   }
 

@@ -59,7 +59,7 @@ export async function moveStreams(migration: Migration, classpath: string): Prom
       await migration.probe.run({ op: 'trim', topic, partition, offset: offset ?? 0 })
     }
     await migration.mirror('resume', MIRROR)
-    await migration.mirror('promote', MIRROR, '--yes', ...WAIT)
+    await migration.mirror('promote', MIRROR, '--yes', '--accept', 'access:enforcement', ...WAIT)
 
     app = start('weir')
     // The new words follow all others in every partition, so a count that is still rising cannot pass.

@@ -126,7 +126,7 @@ describe('mirror access: random ACLs', () => {
   const onlyIn = (one: Set<string>, other: Set<string>) => [...one].filter((request) => !other.has(request))
 
   for (const mappingRules of ['DEFAULT', '']) {
-    it(`reports every changed verdict, and refuses every exposure, with the mapping rules "${mappingRules}"`, async () => {
+    it(`reports every changed verdict, and refuses exposure by ACLs, with the mapping rules "${mappingRules}"`, async () => {
       let unobjected = 0
       for (let seed = 1; seed <= RUNS; seed++) {
         const random = seededRandom(seed)
@@ -147,7 +147,8 @@ describe('mirror access: random ACLs', () => {
         const isUnknown = effects.has('unknown')
         if (!isUnknown && !effects.has('deny')) expect(onlyIn(source, here), `seed ${seed}`).to.deep.equal([])
         if (!isUnknown && !effects.has('expose')) expect(onlyIn(here, source), `seed ${seed}`).to.deep.equal([])
-        if (!isUnknown && !differences.some(({ needsAction }) => needsAction)) {
+        const isOpen = differences.some(({ effect, name }) => effect === 'expose' && name === 'access:default')
+        if (!isUnknown && !isOpen && !differences.some(({ needsAction }) => needsAction)) {
           expect(onlyIn(here, source).join(), `seed ${seed}`).not.to.match(/TOPIC (?!app-future)/)
         }
         if (differences.length === 0) unobjected++
