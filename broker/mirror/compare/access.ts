@@ -116,7 +116,10 @@ function resourcesOf(sides: Sides, source: SourceAcls, here: readonly Acl[]): Re
     ...of('TRANSACTIONAL_ID', namesIn('TRANSACTIONAL_ID')),
     ...of('CLUSTER', [CLUSTER_NAME]),
     ...of('TOPIC', selectedIn('TOPIC', mirror.settings.topics).filter(isUnused)),
-    ...of('GROUP', selectedIn('GROUP', mirror.settings.groups).filter((name) => !groupNames.has(name)))
+    ...of(
+      'GROUP',
+      selectedIn('GROUP', mirror.settings.groups).filter((name) => !groupNames.has(name))
+    )
   ]
 }
 

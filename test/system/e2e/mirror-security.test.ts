@@ -85,14 +85,18 @@ describe('a mirror between secured clusters', function () {
       ...narrow,
       validateOnly: true
     })
-    expect(exposed.warnings.map(({ code }) => code)).to.deep.equal(['secrets'])
+    expect(exposed.warnings.map(({ code, name }) => name ?? code)).to.deep.equal(['secrets', 'access:acls'])
     const plan = await admin.createMirror({ name: 'm', source: login(SECRET), topics: { include: ['*', 'invisible'] } })
     expect(plan.problems.map(({ code, topic }) => `${code} ${topic}`)).to.deep.equal([
       'denied invisible',
       'denied unconfigurable',
       'denied unreadable'
     ])
-    expect(plan.warnings.map(({ message }) => /every (\w+)/.exec(message)?.[1])).to.deep.equal(['topic', 'group'])
+    expect(plan.warnings.map(({ message, name }) => name ?? /every (\w+)/.exec(message)?.[1])).to.deep.equal([
+      'access:acls',
+      'topic',
+      'group'
+    ])
     expect(await admin.describeMirror('m')).to.include({ caughtUp: false })
     await admin.updateMirror('m', { source: login(SECRET), topics: { exclude: ['un*'] } })
     await admin.pauseMirror('m')
