@@ -53,9 +53,11 @@ interface CopiedPartition extends QueuePartition, PartitionId {
   local: Snapshot
   /** The size of the source's pages. */
   bytes: number
+  /** Orders the partitions by when their state was last complete, or had failed. */
+  turn: number
 }
 
-interface Step extends JobRound, Pick<LetterRound, 'logStartOffset' | 'hasTime'> {
+interface Step extends JobRound, Pick<LetterRound, 'logStartOffset' | 'hasTime' | 'pause'> {
   readonly brokerId: number
 }
 
@@ -80,6 +82,7 @@ export class JobCopier {
   /** By group, and then by topic id and partition. */
   readonly #queues = new StringMap<Map<string, CopiedPartition>>()
   #bytes = 0
+  #turns = 0
 
   constructor(deps: JobCopierDependencies) {
     this.#deps = deps
@@ -92,6 +95,8 @@ export class JobCopier {
   async copy(round: JobRound, brokerId: number, wanted: readonly QueuePartition[]): Promise<StringMap<JobProblem>> {
     const { brokerCalls, letters, timers } = this.#deps
     const partitions = wanted.map((one) => this.#find(one, round.topics.get(one.topic)!.id))
+    // Those that have waited longest go first, in case the time runs out again.
+    partitions.sort((a, b) => a.turn - b.turn)
     const hasReadTime = this.#startPhase()
     const queries = (side: 'source' | 'local') => partitions.map((one) => ({ ...one, known: one[side] }))
     const [sources, locals] = await Promise.all([
@@ -101,15 +106,16 @@ export class JobCopier {
     const ends = await fetchHighWatermarks(brokerCalls, partitions)
     const starts = new Map<string, Promise<number>>()
     const logStartOffset = (id: PartitionId) => getOrCreate(starts, keyOf(id), () => letters.logStartOffset(id))
-    const step = { ...round, brokerId, logStartOffset, hasTime: this.#startPhase() }
+    const step = { ...round, brokerId, logStartOffset, hasTime: this.#startPhase(), pause: () => yieldToEventLoop(timers) }
     const problems = new StringMap<JobProblem>()
     const report = (group: string, problem: JobProblem) => {
       if (problems.get(group)?.state !== 'failed') problems.set(group, problem)
     }
     const changes: (StateChange & { readonly group: string })[] = []
     for (const [at, one] of partitions.entries()) {
-      if (at > 0 && at % PARTITIONS_PER_TURN === 0) await yieldToEventLoop(timers)
+      if (at > 0 && at % PARTITIONS_PER_TURN === 0) await step.pause()
       const change = await resultOf(this.#prepare(step, one, sources[at]!, locals[at]!, ends.get(one)))
+      if (!change.ok || change.value !== 'behind') one.turn = ++this.#turns
       const name = `the jobs of ${one.topic}-${one.partition}`
       if (!change.ok) report(one.group, problemOf(name, change.fault))
       else if (change.value === 'behind')
@@ -151,7 +157,7 @@ export class JobCopier {
     const partitions = getOrCreate(this.#queues, group, () => new Map<string, CopiedPartition>())
     return getOrCreate(partitions, keyOf({ topicId, partition }), () => {
       const letters = new LetterCopies(this.#deps, { groupId: group, topic, topicId, partition })
-      return { group, topic, topicId, partition, letters, source: NO_SNAPSHOT, local: NO_SNAPSHOT, bytes: 0 }
+      return { group, topic, topicId, partition, letters, source: NO_SNAPSHOT, local: NO_SNAPSHOT, bytes: 0, turn: 0 }
     })
   }
 

@@ -29,6 +29,8 @@ export interface LetterRound {
   fetch(entries: readonly IndexEntry[]): Promise<readonly ExportedDeadLetter[]>
   logStartOffset(id: PartitionId): Promise<number>
   hasTime(): boolean
+  /** Yields to the event loop. */
+  pause(): Promise<void>
 }
 
 interface Translation extends LetterPage {
@@ -62,20 +64,20 @@ export class LetterCopies {
     if (this.#spare.size > SPARE_MAX) this.#spare.clear()
     for (const [digest, one] of this.#translated) {
       if (source.pages.has(digest) && one.end <= end && (await exists(round, one.lowestLetter))) continue
+      await round.pause()
       const originals = new Map(decodeLetterPage(one.original.content).map((entry) => [entry.offset, entry]))
       for (const { letter, offset } of decodeLetterPage(one.page.content))
         this.#spare.set(keyOf(originals.get(offset)!), letter)
       this.#translated.delete(digest)
     }
     const inherited = new Map((this.#hasCompleted ? [] : [...local.pages.values()]).map((page) => [idOf(page), page]))
-    let hasWorked = false
     for (const [digest, original] of source.pages) {
       if (!isLetterPage(original) || this.#translated.has(digest)) continue
+      await round.pause()
       const all = decodeLetterPage(original.content)
       const entries = all.filter(({ offset }) => offset < end)
       if (entries.length === 0) continue
-      if (hasWorked && !round.hasTime()) return undefined
-      hasWorked = true
+      if (!round.hasTime()) return undefined
       this.#inherit(entries, inherited.get(idOf(original)))
       const copies = await this.#copy(round, entries)
       if (copies === undefined) return undefined

@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import type { JobState } from '../../../src/base/job-state.ts'
+import { seededRandom } from '../../../src/base/seeded-random.ts'
 import type { ActiveJob, MirrorProblem, Weir, WorkerOptions } from '../../../src/client/types.ts'
 import { mirrorScenario, type MirrorScenario, type MirrorSide } from './mirror-scenario.ts'
 
@@ -154,6 +155,27 @@ describe('simulated mirrors: job states', () => {
       expect(await work(scenario, target)).to.deep.equal([])
       await target.weir.admin.resumeQueue('q')
       expect(await work(scenario, target)).to.deep.equal(['bad1'])
+    }))
+
+  it('copy a dead job that is larger than a batch, and copy it again if its letter is deleted here', () =>
+    mirrorScenario({ target: { brokerConfig: { 'log.retention.check.interval.ms': '1000' } } }, async (scenario) => {
+      const { from, source, target } = scenario
+      const random = seededRandom(1)
+      const value = `bad${Array.from({ length: 400_000 }, () => random.uint32().toString(36)).join('')}`
+      await source.weir.admin.createTopic({ name: 't', partitions: 1, configs: { 'max.message.bytes': '4000000' } })
+      await add(source.weir, [{ value }])
+      await work(scenario, source, (job) => job.reject('too large'))
+      await source.weir.admin.trimPartition(PARTITION, 'end')
+      await target.weir.admin.createMirror({ name: 'm', source: { bootstrap: from } })
+      await target.weir.admin.waitForMirror('m', WAIT)
+      const copied = await lettersIn(target)
+      const letters = { scope: 'topic', name: '__weir_dead_jobs' } as const
+      await target.weir.admin.alterConfigs(letters, { set: { 'retention.ms': '1' } })
+      await scenario.until(async () => (await lettersIn(target)) > copied)
+      await target.weir.admin.alterConfigs(letters, { set: { 'retention.ms': String(DAY_MS) } })
+      await failOver(scenario)
+      await target.weir.admin.redriveQueue('q')
+      expect((await work(scenario, target)).map((text) => text === value)).to.deep.equal([true])
     }))
 
   it('show the latest error of a job that has died again', () =>
