@@ -43,7 +43,11 @@ const BUILTIN_IMPORTERS = {
   ],
   'net|tls': ['src/rpc/dial[.]ts$'],
   'https?': ['src/observe/(endpoint|console-connections)[.]ts$', 'src/registry/server/', 'src/console/gateway/'],
-  crypto: ['broker/schema/(fingerprint|guids)[.]ts$', 'src/client/schema/import/inventory[.]ts$'],
+  crypto: [
+    'broker/schema/(fingerprint|guids)[.]ts$',
+    'broker/share/queue/digest[.]ts$',
+    'src/client/schema/import/inventory[.]ts$'
+  ],
   zlib: ['src/records/(compression|scratch/gzip)[.]ts$'],
   // Used to load large, rarely needed packages lazily.
   module: [

@@ -106,7 +106,13 @@ export class JobCopier {
     const ends = await fetchHighWatermarks(brokerCalls, partitions)
     const starts = new Map<string, Promise<number>>()
     const logStartOffset = (id: PartitionId) => getOrCreate(starts, keyOf(id), () => letters.logStartOffset(id))
-    const step = { ...round, brokerId, logStartOffset, hasTime: this.#startPhase(), pause: () => yieldToEventLoop(timers) }
+    const step = {
+      ...round,
+      brokerId,
+      logStartOffset,
+      hasTime: this.#startPhase(),
+      pause: () => yieldToEventLoop(timers)
+    }
     const problems = new StringMap<JobProblem>()
     const report = (group: string, problem: JobProblem) => {
       if (problems.get(group)?.state !== 'failed') problems.set(group, problem)

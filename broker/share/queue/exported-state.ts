@@ -2,10 +2,10 @@
 
 import { ok, type Result } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
-import { shortDigest } from '../../../src/os/digest.ts'
 import { decodeDeliveryState, encodeDeliveryState, PageKind } from '../../group/share/delivery-state.ts'
 import type { SharePage } from '../../group/share/share-requests.ts'
 import { FIRST_CHUNK_PAGE } from '../dead/spilled-index.ts'
+import { shortDigest } from './digest.ts'
 
 export interface ExportedState {
   /** Empty if the queue has no position. */
