@@ -2,16 +2,16 @@
 
 import { durationText } from '../../../src/base/quantities.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
-import { HALTED } from '../compare/comparison.ts'
+import { compare, HALTED } from '../compare/comparison.ts'
 import { mergeFindings, problem, tombstoneWarnings } from '../manager/problems.ts'
 import { schemaProblem, type SchemaFindings } from '../schemas/schema-findings.ts'
 import {
-  compareMeasured,
   groupProblems,
   groupWarnings,
   isHalted,
   lagOf,
   measure,
+  sidesOf,
   syncSchemas,
   type Inquiry,
   type MeasuredTopic,
@@ -39,7 +39,7 @@ async function assessCopies(inquiry: Inquiry, schemas: Promise<SchemaFindings>):
   const problems = [...measured.problems, ...measured.topics.flatMap(lossesOf), ...splitTransactions(measured)]
   const groups = isHalted(measured) ? undefined : await copyFinalGroups(inquiry, measured)
   if (groups !== undefined && groups.fault === undefined) {
-    const comparison = await compareMeasured(inquiry, measured, groups, schemas)
+    const comparison = await compare(sidesOf(inquiry, measured, groups, schemas))
     return {
       ...measured,
       comparison,

@@ -8,7 +8,7 @@ import { isUnchecked, mirroredTopics } from '../../../src/metadata/mirror.ts'
 import type { InspectedCopy, MirrorProblem } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
-import { compare, type Comparison } from '../compare/comparison.ts'
+import type { Sides } from '../compare/difference.ts'
 import type { GroupReport } from '../groups/group-report.ts'
 import type { ManagedMirror } from '../manager/managed-mirror.ts'
 import type { MirrorManager } from '../manager/mirror-manager.ts'
@@ -135,27 +135,17 @@ export async function syncSchemas(inquiry: Inquiry, { isFinal = false } = {}): P
   return { problems: [late, ...manager.schemas.findings.problems], warnings: [] }
 }
 
-/** Compares what surrounds the measured records. `report` is from a round of groups that began after the measurement. */
-export function compareMeasured(
+/** Returns what to compare. `report` is from a round of groups that began after the measurement. */
+export function sidesOf(
   inquiry: Inquiry,
   { topics }: Measurement,
   report: GroupReport,
   schemas: Promise<SchemaFindings>
-): Promise<Comparison> {
+): Sides {
   const { deadlineMs, manager, names } = inquiry
   const { deps, source } = manager
   const [mirror, isWhole] = [manager.mirror(), names === undefined]
-  return compare({
-    deps,
-    source,
-    mirror,
-    isPlanned: false,
-    topics,
-    groups: report.groups,
-    schemas,
-    isWhole,
-    deadlineMs
-  })
+  return { deps, source, mirror, isPlanned: false, topics, groups: report.groups, schemas, isWhole, deadlineMs }
 }
 
 /** A broker of the source that hangs delays this only briefly. */

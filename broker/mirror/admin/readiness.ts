@@ -3,13 +3,12 @@
 import { sleep } from '../../../src/base/async.ts'
 import { durationText } from '../../../src/base/quantities.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
-import { NOT_COMPARED, type Comparison } from '../compare/comparison.ts'
+import { compare, NOT_COMPARED, type Comparison } from '../compare/comparison.ts'
 import type { GroupReport } from '../groups/group-report.ts'
 import { problem, problemOf } from '../manager/problems.ts'
 import { readOffsets, type TopicOffsets } from '../manager/source-offsets.ts'
 import { isProviderTopic } from '../manager/topic-selection.ts'
 import {
-  compareMeasured,
   copyGroups,
   groupProblems,
   groupWarnings,
@@ -17,6 +16,7 @@ import {
   inTime,
   lagOf,
   measure,
+  sidesOf,
   syncSchemas,
   type Inquiry,
   type MeasuredTopic,
@@ -41,7 +41,7 @@ export async function checkReady(inquiry: Inquiry): Promise<Readiness> {
   const blocked = (problems: readonly MirrorProblem[]) => ({ ...first, problems, comparison: NOT_COMPARED })
   const mustBeQuiet = ({ name }: MeasuredTopic) => !isProviderTopic(manager.mirror(), name)
   const watched = first.topics.filter(mustBeQuiet)
-  const early = [...first.problems, ...watched.flatMap(checkLag)]
+  const early = [...first.problems, ...first.topics.flatMap(checkLag)]
   if (early.length > 0) return blocked(early)
   const quietMs = watched.reduce((latest, { quietSinceMs }) => Math.max(latest, quietSinceMs + QUIET_MS), -Infinity)
   if (quietMs + CHECKS_MS > inquiry.deadlineMs) {
@@ -59,7 +59,7 @@ export async function checkReady(inquiry: Inquiry): Promise<Readiness> {
   // The problems of a pass that has finished are differences, which the operator can accept.
   if (schemas.problems.length > 0 && schemas.schemaDifferences === undefined) return blocked(schemas.problems)
   const groups = await copyFinalGroups(inquiry, first)
-  const comparison = await compareMeasured(inquiry, first, groups, Promise.resolve(schemas))
+  const comparison = await compare(sidesOf(inquiry, first, groups, Promise.resolve(schemas)))
   const last = await measure(inquiry)
   const earlier = new Map(first.topics.map((topic) => [topic.copy?.id, topic]))
   const unsettledOf = (topics: readonly MeasuredTopic[]) =>

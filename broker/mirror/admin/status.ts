@@ -20,14 +20,15 @@ import { distinct, mergeFindings, problem } from '../manager/problems.ts'
 import { selectTopics } from '../manager/topic-selection.ts'
 import type { SchemaFindings } from '../schemas/schema-findings.ts'
 import {
-  compareMeasured,
   copyGroups,
   groupProblems,
   groupWarnings,
   hiddenWarnings,
+  inTime,
   isHalted,
   lagOf,
   measure,
+  sidesOf,
   syncSchemas,
   syncTopics,
   type Inquiry,
@@ -41,6 +42,8 @@ export interface Observation extends Measurement, SchemaFindings {
 
 export const NOTHING_TO_COPY: Observation = { topics: [], groups: [], problems: [], warnings: [] }
 
+/** A comparison that reaches its deadline still has the results of the areas that have finished. */
+const COMPARISON_GRACE_MS = 100
 const RESTRICTED: ReadonlySet<string> = new Set(['acls', 'access', 'schemas'])
 
 export interface Viewer {
@@ -91,7 +94,9 @@ async function observeCopies(inquiry: Inquiry, schemas: Promise<SchemaFindings>)
   const problems = [...measured.problems, ...groupProblems({ fault, groups: relevant })]
   // The groups that were just found need their ACLs.
   if (manager.mirror().settings.copyAcls && !isLagging) problems.push(...(await syncTopics(inquiry)).problems)
-  const differences = listDifferences(await compareMeasured(inquiry, measured, { fault, groups }, schemas))
+  const comparing = manager.compareShared(sidesOf(inquiry, measured, { fault, groups }, schemas))
+  const compared = await inTime({ ...inquiry, deadlineMs: inquiry.deadlineMs + COMPARISON_GRACE_MS }, comparing)
+  const differences = listDifferences(compared.ok ? compared.value : HALTED)
   // A copy may have been stopped or deleted, or a topic found, while the groups were copied.
   const measuredIds = new Map(measured.topics.map(({ copy, name }) => [name, copy?.id ?? '']))
   for (const { copy, name, obstacle } of selectTopics(manager.deps.image(), manager.mirror(), manager.topics.catalog)) {

@@ -5,6 +5,7 @@ import { ErrorCode, throwIf, valueOf, weirError } from '../../../src/base/error-
 import { groupByKey } from '../../../src/base/maps.ts'
 import { NODE } from '../../../src/base/principal.ts'
 import { StringMap, StringSet } from '../../../src/base/string-map.ts'
+import { describeGroups } from '../../../src/kafka/messages/group-messages.ts'
 import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { matchesFilter } from '../../../src/metadata/mirror-filter.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
@@ -31,9 +32,17 @@ export async function compareGroups(sides: Sides): Promise<readonly Difference[]
   )
   if (local.length === 0) return []
   const atSource = await readSource(sides, new StringSet(local.map(({ group }) => group)))
+  const hidden = await findHidden(
+    sides,
+    [...new StringSet(local.map(({ group }) => group))].filter((group) => !atSource.has(group))
+  )
   const active = new StringSet(sides.groups.flatMap(({ group, isActive }) => (isActive ? group : [])))
   return local.flatMap((here) => {
     const { ends, name } = copies.get(here.topicId)!
+    if (hidden.has(here.group)) {
+      const text = `the mirror may not describe group ${here.group} at the source; grant DESCRIBE, or exclude the group`
+      return difference('unknown', `group:${here.group}`, text, { topic: name, group: here.group })
+    }
     const there = (atSource.get(here.group)?.get(name) ?? []).map((one) => ({
       ...one,
       // No record will ever be read for an offset beyond the end.
@@ -112,4 +121,16 @@ async function readSource({ mirror, source }: Sides, names: StringSet) {
     })
   )
   return offsets
+}
+
+/** The source omits the groups that the mirror may not describe from its lists. Any of its brokers denies them by name. */
+async function findHidden({ source }: Sides, unlisted: readonly string[]): Promise<StringSet> {
+  const hidden = new StringSet()
+  for (let at = 0; at < unlisted.length; at += GROUPS_PER_REQUEST) {
+    const request = { groups: unlisted.slice(at, at + GROUPS_PER_REQUEST), includeAuthorizedOperations: false }
+    for (const { errorCode, groupId } of (await source.send('any', describeGroups, request)).groups) {
+      if (errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED) hidden.add(groupId)
+    }
+  }
+  return hidden
 }

@@ -6,6 +6,8 @@ import { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
 import type { MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { compare, type Comparison } from '../compare/comparison.ts'
+import type { Sides } from '../compare/difference.ts'
 import { GroupCopier } from '../groups/group-copier.ts'
 import type { GroupReport } from '../groups/group-report.ts'
 import { SchemaFollower } from '../schemas/schema-follower.ts'
@@ -38,10 +40,13 @@ export class MirrorManager implements ManagedMirror {
   readonly #topicRounds: Rounds<TopicRound>
   readonly #groupRounds: Rounds<GroupReport>
   readonly #quietRounds: Rounds<void>
+  readonly #comparisons: Rounds<Comparison>
   readonly #closing = new AbortController()
   /** The groups that have offsets in the copies. */
   #groupTopics = new Map<string, readonly string[]>()
   #hidden: { readonly atMs: number; readonly warnings: Promise<MirrorProblem[]> } | undefined
+  /** What the next comparison for a status covers. */
+  #sides: Sides | undefined
   #loggedProblem: string | undefined
 
   constructor(deps: MirrorDependencies, mirror: MirrorImage, acls: AclSync) {
@@ -56,6 +61,7 @@ export class MirrorManager implements ManagedMirror {
     this.#quietRounds = new Rounds(deps.clock, boundary, TOPIC_PAUSE_MS, async () => {
       if (this.isCurrent) await this.quiet.sample(this, this.topics.catalog)
     })
+    this.#comparisons = new Rounds(deps.clock, boundary, 0, () => compare(this.#sides!))
     if (mirror.state !== 'active') return
     this.#quietRounds.start()
     this.#topicRounds.start()
@@ -91,6 +97,12 @@ export class MirrorManager implements ManagedMirror {
   /** Copies the offsets that groups have after this call, in the given topics or in all. */
   copyGroups(topics?: ReadonlySet<string>): Promise<GroupReport> {
     return topics === undefined ? this.#groupRounds.run() : this.#copyGroups(topics)
+  }
+
+  /** Compares the whole mirror after this call. Concurrent status requests share a comparison, which bounds the load. */
+  compareShared(sides: Sides): Promise<Comparison> {
+    this.#sides = sides
+    return this.#comparisons.run()
   }
 
   /** Resolves with warnings about the topics and groups that the source hides. */

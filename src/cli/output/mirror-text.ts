@@ -146,6 +146,7 @@ export function waitText({ problems, progress, reason }: MirrorStatus): string {
 
 export function verificationText(result: MirrorVerification): string {
   const { compacted, differences, identical, lagOffsets, missingTopics, partitions, records, schemas } = result
+  const caveat = identical && result.clusterDifferences ? ', but not everything else is known to be equal' : ''
   const lines = [
     ...differences.map((one) => `${one.topic}:${one.partition} differs at offset ${one.offset}: ${one.reason}`),
     ...(result.holes ?? []).map(
@@ -162,7 +163,7 @@ export function verificationText(result: MirrorVerification): string {
     ...(lagOffsets === 0
       ? []
       : [`not compared: ${lagOffsets < 0 ? 'any offsets' : `up to ${count(lagOffsets, 'offset')}`} not yet copied`]),
-    `${identical ? 'identical' : 'not identical'}: ${count(records, 'equal record')} in ${count(partitions, 'partition')}`
+    `${identical ? 'identical' : 'not identical'}: ${count(records, 'equal record')} in ${count(partitions, 'partition')}${caveat}`
   ]
   return lines.map((line) => `${printable(line)}\n`).join('')
 }

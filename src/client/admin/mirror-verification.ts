@@ -51,10 +51,14 @@ export async function verifyMirror(
   const missingTopics = topics.filter((topic) => !hasCopy(topic)).map(({ name }) => name)
   const lags = topics.map(({ progress }) => progress.lagOffsets)
   const problems = status.problems.filter(({ code }) => code === 'schemas')
-  const clusterDifferences = status.warnings.filter(
+  const uncopied = status.problems.filter(
+    ({ code, topic }) => topic === '' && ['acls', 'denied', 'failed', 'groups'].includes(code)
+  )
+  const differing = status.warnings.filter(
     ({ code, topic }) => code === 'difference' && (topic === '' || topics.some(({ name }) => name === topic))
   )
-  const isRefused = clusterDifferences.some(({ needsAction }) => needsAction)
+  const clusterDifferences = [...uncopied, ...differing]
+  const isRefused = uncopied.length > 0 || differing.some(({ needsAction }) => needsAction)
   return {
     identical: found.size === 0 && missingTopics.length === 0 && problems.length === 0 && !isRefused,
     ...totals,

@@ -8,6 +8,8 @@ import { mirrorScenario, type MirrorScenario } from './mirror-scenario.ts'
 
 const WAIT = { timeoutMs: 60_000 }
 
+const OPEN_UNLESS_DENIED = { 'super.users': 'User:admin', 'allow.everyone.if.no.acl.found': 'true' }
+
 const errorOf = (call: Promise<unknown>) => call.then(() => 'no error', String)
 const differencesOf = (problems: readonly MirrorProblem[] = []) =>
   problems.flatMap(({ code, effect, name }) => (code === 'difference' ? `${effect} ${name}` : []))
@@ -99,6 +101,29 @@ describe('simulated mirrors: comparing groups', () => {
       expect(await refusals()).to.deep.equal([])
     }))
 
+  it('does not take a group that the source hides for equal', () =>
+    mirrorScenario(
+      { source: { brokerConfig: OPEN_UNLESS_DENIED, controllerConfig: OPEN_UNLESS_DENIED } },
+      async (scenario) => {
+        const { admin } = await startMirror(scenario)
+        await commit(scenario.target.weir, 11, 'hidden')
+        await scenario.source.weir.admin.addAcls([
+          { principal: 'User:other', resourceType: 'GROUP', resourceName: 'hidden', operation: 'READ' }
+        ])
+        expect(differencesOf((await admin.describeMirror('m')).warnings)).to.include('unknown group:hidden')
+      }
+    ))
+
+  it('is not identical while a group cannot be copied', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { admin } = await startMirror(scenario)
+      await admin.createTopic({ name: 'local', partitions: 1 })
+      await admin.resetQueue('taken', 'start', { partitions: [{ topic: 'local', partition: 0 }], execute: true })
+      await commit(scenario.source.weir, 5, 'taken')
+      const { clusterDifferences, identical } = await admin.verifyMirror('m')
+      expect([identical, clusterDifferences?.map(({ group }) => group)]).to.deep.equal([false, ['taken']])
+    }))
+
   it('lists the differences of a forced promotion, or says that they are unknown', () =>
     mirrorScenario({}, async (scenario) => {
       const { admin } = await startMirror(scenario)
@@ -175,6 +200,16 @@ describe('simulated mirrors: comparing records', () => {
       }
       await Promise.all([produce(), promote().finally(() => done.abort())])
       await consumer.close()
+    }))
+
+  it('waits until the backlog of such a topic is copied', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { admin } = await startMirror(scenario, ['__audit'])
+      await admin.updateMirror('m', { bytesPerSecond: 1_024 })
+      const producer = scenario.source.weir.producer()
+      for (let left = 10; left > 0; left--) await producer.send({ topic: '__audit', value: 'v'.repeat(100_000) })
+      const { blockers } = await admin.promoteMirror('m', { validateOnly: true })
+      expect(blockers.map(({ code }) => code)).to.deep.equal(['lag'])
     }))
 
   it('includes tiered records in the size that a dry run reports', () =>
