@@ -130,6 +130,12 @@ describe('data contracts and GUIDs @slow', () => {
     for (const version of [1, 2]) expect(await add('letters', card(version, { name: 'größe' }))).to.include({ version })
   })
 
+  it('accepts a hyphen in a namespace', async () => {
+    await configure('/config/hyphen', { validateNewSchemas: false })
+    const namespace = 'shop-db.public.items'
+    for (const version of [1, 2]) expect(await add('hyphen', card(version, { namespace }))).to.include({ version })
+  })
+
   it('accepts an invalid namespace with validateNewSchemas=false', async () => {
     const namespace = 'shop db.public.items'
     expect(await add('names', card(1, { namespace }))).to.include({ code: 42201 })

@@ -73,6 +73,16 @@ describe('a mirror that follows a schema registry @slow', function () {
     expect((await copy.register('own', avro('Own'))).id).to.be.above(SCHEMA_ID_GAP)
   })
 
+  it('copies an encryption rule, and is promoted only if its subject is accepted', async () => {
+    const { admin, copy, mirror, original } = await start(1)
+    const ruleSet = { domainRules: [{ name: 'card', type: 'ENCRYPT', tags: ['PII'] }] }
+    await original.register('cards-value', { ...avro('Card'), ruleSet })
+    await admin.createMirror(mirror)
+    expect(await admin.promoteMirror('m', { waitMs: 60_000 }).catch(String)).to.include('no key registry')
+    await admin.promoteMirror('m', { accept: ['schemas:cards-value'] })
+    expect(await copy.getVersion('cards-value')).to.deep.equal(await original.getVersion('cards-value'))
+  })
+
   it('skips the ids that it has not seen when the promotion is forced', async () => {
     const { admin, copy, mirror, original, source } = await start(1)
     await original.register('seen', avro('Seen'))
