@@ -24,6 +24,7 @@ export async function passVersions(
   const run = new CopyRun({
     ...options,
     source,
+    isPeer: call !== undefined,
     target: builtinRegistry(callRegistry),
     pause: () => yieldToEventLoop(timers)
   })

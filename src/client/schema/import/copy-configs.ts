@@ -35,7 +35,7 @@ async function copyConfig(run: CopyRun, subject: string, isKept: boolean): Promi
       run[ruleSets.some((field) => lost.includes(field)) ? 'failRules' : 'warn'](code, { subject }, text)
   }
   report('unsupported', unsupported, `the copied configuration has no ${unsupported.join(' or ')}`)
-  if (source.url !== undefined && ruleSets.some((field) => needsKeys(original[field])))
+  if (run.options.isPeer !== true && ruleSets.some((field) => needsKeys(original[field])))
     run.fail('unsupported', { subject }, `configuration: ${NO_KEYS}`)
   const isChanged = (field: (typeof CONFIG_FIELDS)[number]) =>
     (isReplica || original[field] !== undefined) &&

@@ -14,6 +14,11 @@ export interface CopyOptions extends ImportOptions {
   readonly target: SchemaRegistry
   /** If true, the target is a replica, and loses what the source does not have. Otherwise its own content stays. */
   readonly isReplica: boolean
+  /**
+   * True if a mirror reads a Weir cluster's built-in registry. That has no key registry either, and after a failover it
+   * may lack schemas that only the target has.
+   */
+  readonly isPeer?: boolean
   /** Called before each registration. */
   readonly prepareTarget?: () => Promise<void>
   /** Yields to the event loop. Versions that are the same need no request, so comparing many would block a broker. */

@@ -56,8 +56,7 @@ export async function copyVersions(run: CopyRun): Promise<CopiedVersions> {
   for (const { subject } of run.result.problems) subjects.delete(subject)
   // These subjects are copied, and need their configurations too.
   const encrypted = new Set(byId.filter(({ needsKeys }) => needsKeys).map(({ subject }) => subject))
-  // A built-in source has no key registry either.
-  for (const subject of source.url === undefined ? [] : encrypted) run.fail('unsupported', { subject }, NO_KEYS)
+  for (const subject of run.options.isPeer === true ? [] : encrypted) run.fail('unsupported', { subject }, NO_KEYS)
   for (const latest of isReplica ? [] : findUnruled(originals, copies)) {
     run.failRules('local', latest, "only the target has it, and it lacks the source's rules; register them there")
   }
@@ -252,7 +251,7 @@ class VersionCopier {
 
   /** Permanently deletes a soft-deleted version of the target, after those that depend on it. */
   async #purge(replaced: ListedVersion): Promise<void> {
-    if (this.#run.options.source.url === undefined) await this.#preserve(replaced)
+    if (this.#run.options.isPeer === true) await this.#preserve(replaced)
     const purged = new Map([[replaced.key, replaced]])
     const referrers = [...this.#copies.values()].filter(
       ({ isDeleted, references }) => isDeleted && references.length > 0
