@@ -46,6 +46,7 @@ import type { Security } from './security.ts'
 import { createShareSettings } from './share-settings.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import { compileTopicPattern } from './topic-pattern.ts'
+import { TUNNELED_METHODS } from './tunneled-methods.ts'
 
 const TLS_MODES: Readonly<Record<SecurityProtocol, TlsMode>> = {
   PLAINTEXT: 'plain',
@@ -90,7 +91,9 @@ export async function openListeners(
   backends: RequestBackends,
   { findLocalHost, httpAddress }: { readonly findLocalHost: FindLocalHost; readonly httpAddress: string }
 ): Promise<BrokerListeners> {
-  const kafka = createKafkaListener(config, ports, backends, () => clientHandlers)
+  const kafka = createKafkaListener(config, ports, backends, () =>
+    clientHandlers.filter(({ method }) => TUNNELED_METHODS.some(({ path }) => path === method.path))
+  )
   const { authenticator } = backends.security
   const work = createWorkService(ports, backends)
   const records = createRecordsService(config, ports, backends)

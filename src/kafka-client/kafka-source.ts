@@ -87,7 +87,7 @@ export interface KafkaSource {
   /** Asks whether the source serves `call`. That takes Weir 0.5 or later, with a finalized upgrade. */
   isWeir(): Promise<boolean>
   /**
-   * Calls a read-only gRPC method of a Weir source as the mirror's user. broker/listener/kafka/tunnel-api.ts lists the
+   * Calls a read-only gRPC method of a Weir source as the mirror's user. broker/wiring/tunneled-methods.ts lists the
    * methods. Rejects with the method's own error, or with UNSUPPORTED_VERSION if the source does not serve it. The source
    * may work on the call for `timeoutMs`, which is 10 s by default and at most 30 s.
    */

@@ -74,7 +74,7 @@ export interface HandlerDependencies {
   readonly brokerCalls: BrokerCalls
   readonly compilePattern: TransactionAdminDependencies['compilePattern']
   readonly image: () => MetadataImage
-  /** Returns the gRPC handlers that serve clients, without their authentication. */
+  /** Returns the gRPC handlers that the tunnel serves, without their authentication. */
   readonly clientHandlers: () => readonly Handler[]
   /** Undefined if no SASL mechanism is enabled. */
   readonly authenticator: Authenticator | undefined

@@ -11,29 +11,14 @@ import {
 } from '../../../src/kafka/messages/tunnel-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
 import type { Caller, Handler, Method, Timers } from '../../../src/ports.ts'
-import { methods } from '../../../src/rpc/protos.ts'
 import { adminTimeoutMs } from './admin-requests.ts'
 import { handler, type ApiHandler, type RequestContext } from './dispatch.ts'
-
-/** A method on this list must be unary, change nothing, be served to clients, and authorize `caller.principal`. */
-export const TUNNELED_METHODS: readonly { readonly path: string }[] = [
-  methods.admin.describeAcls,
-  methods.admin.describeConfigs,
-  methods.queues.exportDeadLetters,
-  methods.queues.exportQueueStates,
-  methods.schemas.getSchema,
-  methods.schemas.getSchemaConfig,
-  methods.schemas.getSchemaMode,
-  methods.schemas.getSchemaVersion,
-  methods.schemas.listSchemaVersions,
-  methods.schemas.listSubjects
-]
 
 const TIMEOUT_MS_MAX = 30_000
 const QUOTED_LENGTH_MAX = 100
 const NO_BYTES = new Uint8Array(0)
 
-/** `clientHandlers` returns the gRPC handlers that serve clients, without their authentication. */
+/** `clientHandlers` returns the gRPC handlers that the tunnel serves, without their authentication. */
 export function tunnelHandler(clientHandlers: () => readonly Handler[]): ApiHandler {
   return handler(tunnel, async (request, call) => {
     try {
@@ -56,8 +41,7 @@ async function serve(
   { message, method: path, timeoutMs: requestedMs }: Received<typeof tunnel.request>,
   { client: { dialled, memory, peer, principal, signal }, timers }: RequestContext
 ): Promise<Uint8Array> {
-  const isAllowed = TUNNELED_METHODS.some((method) => method.path === path)
-  const target = isAllowed ? handlers.find(({ method }) => method.path === path) : undefined
+  const target = handlers.find(({ method }) => method.path === path)
   if (target?.kind !== 'unary') {
     const quoted = printable(path.slice(0, QUOTED_LENGTH_MAX))
     throw weirError('UNSUPPORTED_VERSION', `the Kafka listener does not serve the method "${quoted}"`)

@@ -5,9 +5,8 @@ import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
 import type { MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
-import { problem } from '../manager/problems.ts'
+import { problem, type Findings } from '../manager/problems.ts'
 import type { SelectedTopic, Selector } from '../manager/topic-selection.ts'
-import type { SchemaFindings } from '../schemas/schema-findings.ts'
 
 /** `deny` locks clients out. `unknown` means that the two sides could not be compared. */
 export type Effect = 'lose' | 'repeat' | 'expose' | 'deny' | 'unknown'
@@ -30,7 +29,7 @@ export interface Sides {
   /** The selected groups and queues of the source that use these topics. For a planned mirror, all selected ones. */
   readonly groups: readonly { readonly group: string; readonly isQueue: boolean; readonly isActive: boolean }[]
   /** The pass over a followed registry that began with the request. For a planned mirror, its dry run. */
-  readonly schemas: Promise<SchemaFindings>
+  readonly schemas: Promise<Findings & { readonly schemaDifferences?: readonly Difference[] | undefined }>
   /** False if the request names topics, so that the mirror continues afterwards. */
   readonly isWhole: boolean
   /** On the monotonic clock. */

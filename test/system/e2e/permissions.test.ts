@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 
 import { expect } from 'chai'
 
-import { TUNNELED_METHODS } from '../../../broker/listener/kafka/tunnel-api.ts'
+import { TUNNELED_METHODS } from '../../../broker/wiring/tunneled-methods.ts'
 import { ACTIONS, type Action } from '../../../src/access/actions.ts'
 import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'

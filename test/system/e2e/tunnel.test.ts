@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 
 import { expect } from 'chai'
 
-import { TUNNELED_METHODS } from '../../../broker/listener/kafka/tunnel-api.ts'
+import { TUNNELED_METHODS } from '../../../broker/wiring/tunneled-methods.ts'
 import { errorName } from '../../../src/base/error-code.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../src/client/index.ts'
