@@ -109,5 +109,48 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
         replace: ''
       }
     ]
+  },
+  {
+    id: 708,
+    title: 'a standby does not copy the states of jobs',
+    breaks: 'F4',
+    tool: 'swarm',
+    budget: 10,
+    features: 'only failback',
+    edits: [
+      {
+        file: 'broker/mirror/queues/job-copier.ts',
+        find: 'return image.featureLevel >= QUEUE_HOLD_LEVEL && (await source.isWeir())',
+        replace: 'return false'
+      }
+    ]
+  },
+  {
+    id: 709,
+    title: "a standby neither follows nor compares its source's schemas",
+    breaks: 'F3',
+    tool: 'swarm',
+    budget: 10,
+    features: 'only failback',
+    edits: [
+      {
+        file: 'broker/mirror/schemas/preview-schemas.ts',
+        find: 'if (schemaMirrorOf(deps.image()) !== undefined) return NOT_FOLLOWED if ((await readRevision',
+        replace: 'return NOT_FOLLOWED; if ((await readRevision'
+      },
+      { file: 'broker/mirror/compare/comparison.ts', find: 'schemas: compareSchemas', replace: '' }
+    ],
+    note: 'With the comparison, the promotion is refused, which violates F6.'
+  },
+  {
+    id: 710,
+    title: 'a promotion ignores that a group has committed in both clusters',
+    breaks: 'F2',
+    tool: 'swarm',
+    budget: 10,
+    features: 'only failback',
+    edits: [
+      { file: 'broker/mirror/compare/groups.ts', find: 'if (!hasMoved) return undefined', replace: 'return undefined' }
+    ]
   }
 ]

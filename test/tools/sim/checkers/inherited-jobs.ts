@@ -39,13 +39,13 @@ export function inheritRestoredJobs(
 }
 
 /**
- * A mirror copies only the first unfinished offset, until `promotedMs`. If it `isCurrent`, the accepted jobs before
- * that offset must not run again.
+ * A mirror copies the queue until `promotedMs`. If it `isCurrent`, accepted jobs must not run again: all of them if it
+ * `hasStates`, and otherwise those before the first unfinished offset.
  */
 export function inheritMirroredJobs(
   source: QueuePartition,
   target: QueuePartition,
-  { isCurrent, promotedMs }: { readonly isCurrent: boolean; readonly promotedMs: number }
+  { hasStates, isCurrent, promotedMs }: Readonly<{ hasStates: boolean; isCurrent: boolean; promotedMs: number }>
 ): void {
   let isBeforeStart = isCurrent
   for (const record of source.log.records.values()) {
@@ -56,6 +56,7 @@ export function inheritMirroredJobs(
     job.mayBeCanceled =
       Math.min(old.firstFinishMs, old.firstLetterMs) < promotedMs || !source.jobs.isRequired(source.log, record)
     isBeforeStart &&= old.acceptedMs < promotedMs
-    if (isBeforeStart) job.acceptedMs = old.acceptedMs
+    const isKnown = isCurrent && hasStates && old.acceptedMs < promotedMs && old.lastRequeuedMs < 0
+    if (isBeforeStart || isKnown) job.acceptedMs = old.acceptedMs
   }
 }

@@ -315,11 +315,22 @@ describe('queue checkers', () => {
     it('let a mirrored queue repeat only the jobs after its first unfinished one', () => {
       finish(0)
       finish(2)
-      move((source, target) => inheritMirroredJobs(source, target, { isCurrent: true, promotedMs: ++nowMs }))
+      move((source, target) =>
+        inheritMirroredJobs(source, target, { hasStates: false, isCurrent: true, promotedMs: ++nowMs })
+      )
       expect(checkers.history.unfinished()).to.match(/^Q1: .* a1/)
       acquire(2)
       acquire(0)
       expectFailure(/^Q3: .*t-0@0/)
+    })
+
+    it('let a mirrored queue repeat no accepted job if its states were copied', () => {
+      finish(2)
+      move((source, target) =>
+        inheritMirroredJobs(source, target, { hasStates: true, isCurrent: true, promotedMs: ++nowMs })
+      )
+      acquire(2)
+      expectFailure(/^Q3: .*t-0@2/)
     })
   })
 })

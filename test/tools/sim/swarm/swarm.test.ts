@@ -34,6 +34,16 @@ describe('swarm seeds', function () {
     expect((await run()).hash).to.equal(hash)
   })
 
+  it('fails over and back twice, during faults, by force and after a trial commit', async () => {
+    const { coverage, violation } = await simulateSwarm(6, { features: 'only failback', totalMs: 16_000 })
+    expect(violation?.message, "make sim SWARM=1 SEED=6 MS=16000 FEATURES='only failback'").to.equal(undefined)
+    expect(coverage).to.include.keys(
+      'failback: a promotion has no objections',
+      'failback: a promotion is forced',
+      'failback: a seed completes four switches'
+    )
+  })
+
   it('tiers, undeletes and restores the topics, with the same run for the same seed', async () => {
     const features = 'only bucket restore,tiering,undelete,-retention,-trim'
     const run = () => simulateSwarm(1, { features, totalMs: 10_000 })

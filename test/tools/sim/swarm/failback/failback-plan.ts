@@ -4,6 +4,7 @@ import { prefixSteps, type Steps } from '../../script.ts'
 import { FEATURES, type Feature, type ForcedFeatures } from '../features.ts'
 import { drawSwarmPlan, pick, widestShareLimits, type SwarmPlan } from '../swarm-plan.ts'
 
+const ONE_IN = 16
 /** The features that a cluster may have besides its bucket. */
 const OPTIONAL: ReadonlySet<Feature> = new Set(['disk faults', 'recompression'])
 
@@ -23,8 +24,9 @@ export interface FailbackPlan {
   readonly deadLetterTopic: string | undefined
 }
 
-export function isFailbackSeed(_script: Steps, forced: ForcedFeatures): boolean {
-  return forced.failback === true
+/** A seed with other forced features is never a failback seed, because it would not have them. */
+export function isFailbackSeed(script: Steps, forced: ForcedFeatures): boolean {
+  return forced.failback ?? (Object.keys(forced).length === 0 && script.randomFor('failback').below(ONE_IN) === 0)
 }
 
 export function drawFailbackPlan(script: Steps): FailbackPlan {

@@ -2,6 +2,7 @@
 // checkers and clients. Its producers start long before the promotion, and are rejected until then.
 
 import type { Admin } from '../../../../../src/client/types.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../../../src/metadata/feature-level.ts'
 import type { Random } from '../../../../../src/ports.ts'
 import type { CopiedLog } from '../../checkers/copied-log.ts'
 import { DiskRecovery } from '../../disk-recovery.ts'
@@ -124,9 +125,10 @@ export class MirrorRun {
   async #moveQueue(current: readonly CopiedLog[]): Promise<void> {
     const { queue } = this.#checked
     if (queue === undefined || !this.#source.has('queues')) return
+    const hasStates = this.#source.cluster.image!.featureLevel >= QUEUE_HOLD_LEVEL
     for (const pair of this.#observer.pairs) {
       const promotedMs = this.#observer.promotedMs.get(pair.copy.identity.topicId)!
-      queue.inheritMirrored(pair, { promotedMs, isCurrent: current.includes(pair) })
+      queue.inheritMirrored(pair, { promotedMs, hasStates, isCurrent: current.includes(pair) })
     }
     // The settings are copied only until one of the queue's topics is promoted.
     const promoted = [...this.#observer.promotedMs.keys()]
