@@ -441,8 +441,10 @@ const SCHEMAS: Schemas = {
   mirror: {
     number: 27,
     version: 0,
-    level: ({ awaitsSchemas, registry, saslExtensions }) =>
-      (awaitsSchemas ?? saslExtensions) === undefined && registry?.url !== SOURCE_REGISTRY.url ? 3 : 4,
+    level: ({ awaitsSchemas, mayCopyAllAcls, registry, saslExtensions }) =>
+      (awaitsSchemas ?? mayCopyAllAcls ?? saslExtensions) === undefined && registry?.url !== SOURCE_REGISTRY.url
+        ? 3
+        : 4,
     fields: {
       name: text,
       id: offset,
@@ -478,7 +480,8 @@ const SCHEMAS: Schemas = {
         })
       ),
       saslExtensions: extended(longText, 2),
-      awaitsSchemas: extended(flag, 3)
+      awaitsSchemas: extended(flag, 3),
+      mayCopyAllAcls: extended(flag, 4)
     }
   },
   mirrorManager: { number: 28, version: 0, level: 3, fields: { name: text, brokerId: int, epoch: offset } },

@@ -500,7 +500,7 @@ export class MetadataDelta {
       }
       case 'removeAcl':
         this.#acls.set(aclKey(record), undefined)
-        return
+        return this.#mirrors.forgetAcl(aclKey(record))
       case 'quota': {
         const { entity, key, value } = record
         const limits = draftOf(this.#quotas, entity, this.base.quotas.get(entity))

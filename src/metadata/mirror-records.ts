@@ -25,6 +25,7 @@ export function mirrorRecord(mirror: MirrorDefinition): MirrorRecord {
     settings,
     ...(registry && { registry }),
     ...(awaitsSchemas === true && { awaitsSchemas }),
+    ...(mirror.mayCopyAllAcls === true && { mayCopyAllAcls: true }),
     ...(extensions && { saslExtensions: extensions })
   }
 }
@@ -36,6 +37,7 @@ export function* mirrorRecords(mirrors: Mirrors): Generator<MetadataRecord> {
     yield mirrorRecord(mirror)
     yield { kind: 'mirrorManager', name, ...mirror.manager }
     for (const topic of [...mirror.promotedNames].sort(byText)) yield { kind: 'promotedName', name, topic }
+    for (const aclKey of [...mirror.copiedAcls].sort(byText)) yield { kind: 'copiedAcl', name, aclKey }
   }
 }
 
@@ -67,15 +69,22 @@ export class MirrorsDraft {
     if (record.kind === 'mirror') {
       const { kind: _kind, saslExtensions: extensions, ...definition } = record
       const secrets = { ...definition.secrets, ...(extensions && { extensions }) }
-      const { manager = NO_MANAGER, promotedNames = new Set<string>() } = old ?? {}
-      this.#writable().set(name, { manager, promotedNames, ...definition, secrets })
+      const { copiedAcls = new Set<string>(), manager = NO_MANAGER, promotedNames = new Set<string>() } = old ?? {}
+      this.#writable().set(name, { manager, promotedNames, copiedAcls, ...definition, secrets })
       return
     }
     assert(old !== undefined, () => `mirror ${name} does not exist`)
     if (record.kind === 'removeMirror') this.#writable().delete(name)
-    else if (record.kind === 'promotedName') this.#writablePromotedNames(old).add(record.topic)
-    else if (record.kind === 'mirrorManager')
-      this.#writable().set(name, { ...old, manager: { brokerId: record.brokerId, epoch: record.epoch } })
+    else if (record.kind === 'promotedName') this.#writableSet(old, 'promotedNames').add(record.topic)
+    else if (record.kind === 'copiedAcl') this.#writableSet(old, 'copiedAcls').add(record.aclKey)
+    else this.#writable().set(name, { ...old, manager: { brokerId: record.brokerId, epoch: record.epoch } })
+  }
+
+  /** An ACL that is removed and later created by hand no longer belongs to a mirror. */
+  forgetAcl(key: string): void {
+    for (const mirror of this.mirrors.values()) {
+      if (mirror.copiedAcls.has(key)) this.#writableSet(mirror, 'copiedAcls').delete(key)
+    }
   }
 
   #writable(): Map<string, MirrorImage> {
@@ -83,11 +92,11 @@ export class MirrorsDraft {
     return this.#changed
   }
 
-  #writablePromotedNames(mirror: MirrorImage): Set<string> {
+  #writableSet(mirror: MirrorImage, field: 'promotedNames' | 'copiedAcls'): Set<string> {
     this.#copies ??= new Map()
-    const copy = getOrCreate(this.#copies, mirror.promotedNames, () => new Set(mirror.promotedNames))
+    const copy = getOrCreate(this.#copies, mirror[field], () => new Set(mirror[field]))
     this.#copies.set(copy, copy)
-    if (copy !== mirror.promotedNames) this.#writable().set(mirror.name, { ...mirror, promotedNames: copy })
+    if (copy !== mirror[field]) this.#writable().set(mirror.name, { ...mirror, [field]: copy })
     return copy
   }
 }

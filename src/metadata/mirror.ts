@@ -6,6 +6,8 @@ import { fault, type Fault } from '../base/error-code.ts'
 export const MIRROR_LEVEL = 3
 /** The feature level that adds `TopicMirror.purgeMarks`. */
 export const PURGE_MARK_LEVEL = 4
+/** The feature level that adds `MirrorDefinition.mayCopyAllAcls`. */
+export const ALL_ACLS_LEVEL = 4
 
 export const SOURCE_MECHANISMS = ['', 'PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const
 
@@ -106,6 +108,11 @@ export interface MirrorDefinition {
    * Meanwhile this cluster's registry is writable. Needs feature level 4.
    */
   readonly awaitsSchemas?: boolean | undefined
+  /**
+   * Set if the mirror was created at `ALL_ACLS_LEVEL` or later. An older mirror copies no ACLs on the cluster or on
+   * subjects, so that an upgrade gives nobody access.
+   */
+  readonly mayCopyAllAcls?: boolean | undefined
 }
 
 export function hasSecrets({ registry, secrets }: Pick<MirrorDefinition, 'registry' | 'secrets'>): boolean {
@@ -116,6 +123,8 @@ export interface MirrorImage extends MirrorDefinition {
   readonly manager: MirrorManager
   /** The topics that this mirror has promoted. It never copies them again, even after they are deleted. */
   readonly promotedNames: ReadonlySet<string>
+  /** The `aclKey` of each ACL that this mirror has created below feature level 4. It is kept only for release 0.4. */
+  readonly copiedAcls: ReadonlySet<string>
 }
 
 export interface MirrorStop {

@@ -78,7 +78,7 @@ export async function createMirror(
     const findings = named ?? Promise.resolve(schemas.findings)
     return {
       schemas,
-      plan: await preview(deps, source, { name, registry: schemas.registry, settings }, findings, deadlineMs)
+      plan: await preview(deps, source, { ...schemas, name, settings }, findings, deadlineMs)
     }
   })
   const [{ plan, schemas }, previewed] = await Promise.all([planning, named])

@@ -4,13 +4,13 @@ import { weirError } from '../../../src/base/error-code.ts'
 import { readListeners } from '../../../src/base/listeners.ts'
 import type { KafkaSource, SourceMetadata, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { MirrorImage } from '../../../src/metadata/mirror.ts'
+import { ALL_ACLS_LEVEL, type MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { CreateMirrorResponse } from '../../../src/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { compare, listDifferences } from '../compare/comparison.ts'
 import type { Sides } from '../compare/difference.ts'
 import { listSourceGroups } from '../groups/source-groups.ts'
-import { aclChangesOf, removalNotices } from '../manager/acl-changes.ts'
+import { aclChangesOf } from '../manager/acl-changes.ts'
 import { NO_AUTHORIZER, type AclPlan, type CopiedNames } from '../manager/acl-plan.ts'
 import { findHidden, readReplicaSizes, type ReplicaSizes } from '../manager/hidden-names.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
@@ -28,7 +28,7 @@ const TIERED = "some records are only in the source's remote tier, so its size i
 export async function preview(
   deps: MirrorDependencies,
   source: KafkaSource,
-  { name, registry, settings }: Pick<MirrorImage, 'name' | 'registry' | 'settings'>,
+  { awaitsSchemas, name, registry, settings }: Pick<MirrorImage, 'awaitsSchemas' | 'name' | 'registry' | 'settings'>,
   schemas: Promise<SchemaFindings>,
   deadlineMs: number
 ): Promise<CreateMirrorResponse> {
@@ -37,6 +37,8 @@ export async function preview(
     name,
     settings,
     registry,
+    awaitsSchemas,
+    mayCopyAllAcls: image.featureLevel >= ALL_ACLS_LEVEL,
     state: 'active',
     promotedNames: new Set<string>()
   } as const
@@ -113,8 +115,7 @@ async function previewAcls(
   const read = await resultOf(readAcls(deps, source))
   if (!read.ok) return { acls: new Map(), problems: [problemOf('acls', read.fault)], warnings: [] }
   if (read.value === undefined) return { acls: new Map(), problems: [], warnings: [NO_AUTHORIZER] }
-  const { notable, plan } = aclChangesOf(deps, mirror, read.value, names)
-  return { ...plan, warnings: [...removalNotices(notable, 'removes'), ...plan.warnings] }
+  return aclChangesOf(deps, mirror, read.value, names).plan
 }
 
 /** Returns the fraction of each partition's offsets that is on the source's disks rather than only in its remote tier. */

@@ -4,7 +4,7 @@ import type { ProtectedResource } from '../../../src/access/actions.ts'
 import { ErrorCode, valueOf } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
 import { pacer } from '../../../src/base/pacer.ts'
-import { aclKey, CLUSTER_NAME, WILDCARD, type Acl } from '../../../src/metadata/acl.ts'
+import { CLUSTER_NAME, WILDCARD, type Acl } from '../../../src/metadata/acl.ts'
 import { matchesFilter } from '../../../src/metadata/mirror-filter.ts'
 import type { NameFilter } from '../../../src/metadata/mirror.ts'
 import { isReservedName } from '../../../src/metadata/topic-name.ts'
@@ -86,9 +86,7 @@ function localAcls(sides: Sides, source: SourceAcls): readonly Acl[] {
   const { acls } = deps.image()
   if (!isPlanned || !mirror.settings.copyAcls) return [...acls.values()]
   const names = { topics: new Set(copiedTopics(sides)), groups: new Set(groups.map(({ group }) => group)) }
-  const { add, remove } = aclChangesOf(deps, mirror, source, names)
-  const removed = new Set(remove.map(aclKey))
-  return [...[...acls].filter(([key]) => !removed.has(key)).map(([, acl]) => acl), ...add]
+  return [...acls.values(), ...aclChangesOf(deps, mirror, source, names).add]
 }
 
 /**

@@ -21,7 +21,7 @@ export interface Difference extends MirrorProblem {
 export interface Sides {
   readonly deps: MirrorDependencies
   readonly source: KafkaSource
-  readonly mirror: Selector & Pick<MirrorImage, 'registry'>
+  readonly mirror: Selector & Pick<MirrorImage, 'awaitsSchemas' | 'mayCopyAllAcls' | 'registry'>
   /** True if the mirror does not exist yet. The comparison then predicts what would remain once it has caught up. */
   readonly isPlanned: boolean
   /** The unpromoted topics that the request covers, with the source's high watermarks if they were read. */

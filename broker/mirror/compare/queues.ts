@@ -4,7 +4,7 @@
 import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { ErrorCode, throwIf, valueOf, weirError, type Result } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
+import { StringMap, StringSet } from '../../../src/base/string-map.ts'
 import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { matchesFilter } from '../../../src/metadata/mirror-filter.ts'
@@ -40,6 +40,8 @@ interface Use {
   /** By partition. Empty if the queue does not use the topic at the source. */
   readonly offsets: ReadonlyMap<number, SourceOffset>
   readonly isHere: boolean
+  /** As the round of groups saw it. A promotion waits only for the workers that this round has seen. */
+  readonly isActive: boolean
   readonly atSource: SourceGroup | undefined
 }
 
@@ -54,6 +56,7 @@ export async function compareQueues(sides: Sides): Promise<readonly Difference[]
   const here = isPlanned ? new StringMap<readonly string[]>() : await listLocal(sides, names)
   const queues = [...new Set([...atSource, ...here.keys()])]
   if (queues.length === 0) return []
+  const active = new StringSet(sides.groups.filter(({ isActive }) => isActive).map(({ group }) => group))
   const unreadable: Difference[] = []
   const uses = (await readPositions(sides, queues)).flatMap(({ group, located, read }): readonly Use[] => {
     if (!read.ok && read.fault.code === ErrorCode.GROUP_AUTHORIZATION_FAILED) {
@@ -69,6 +72,7 @@ export async function compareQueues(sides: Sides): Promise<readonly Difference[]
       topic,
       offsets: new Map(byTopic.get(topic)?.map((one) => [one.partition, one])),
       isHere: here.get(group)?.includes(topic) === true,
+      isActive: active.has(group),
       atSource: located
     }))
   })
@@ -103,7 +107,7 @@ async function compareUses(
     await readSourceSnapshots(source, uses[0]!.atSource?.brokerId ?? -1, seeded, hasTime)
   )
   const differences: Difference[] = []
-  for (const [{ atSource, group, offsets, topic }, partitions] of groupByKey(all, ({ use }) => use)) {
+  for (const [{ group, isActive, offsets, topic }, partitions] of groupByKey(all, ({ use }) => use)) {
     const denied = partitions.map((one) => sources.get(one)).find(isDenied)
     if (denied?.ok === false) {
       differences.push(unknown(group, denied.fault.message, topic))
@@ -119,7 +123,7 @@ async function compareUses(
         source: isExact ? complete(sources.get(one)) : undefined
       }
     })
-    differences.push(...compareQueueTopic({ group, topic, isPlanned, isActive: atSource?.isActive === true }, pairs))
+    differences.push(...compareQueueTopic({ group, topic, isPlanned, isActive }, pairs))
     await yieldToEventLoop(deps.timers)
   }
   return differences

@@ -1,16 +1,10 @@
 // Decides which ACLs a mirror adds and removes. Nothing records who created an ACL, so one that the source lacks may be
-// the operator's. It is removed only if the source has just lost it, or if it grants access to nothing but a copy.
-// The comparison reports the others.
+// the operator's. It is removed only if the mirror has seen the source lose it. The comparison reports the others.
 
-import { aclKey, type Acl } from '../../../src/metadata/acl.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
-import { aclCommands } from './acl-advice.ts'
+import type { Acl } from '../../../src/metadata/acl.ts'
 import { aclScopeOf, coveredNames, isGrant, isLiteral, planAcls, type AclPlan, type CopiedNames } from './acl-plan.ts'
 import type { MirrorDependencies } from './managed-mirror.ts'
-import { problem } from './problems.ts'
 import type { SourceAcls } from './source-acls.ts'
-
-const NOTICES_MAX = 100
 
 export interface AclChanges {
   readonly plan: AclPlan
@@ -18,8 +12,6 @@ export interface AclChanges {
   readonly kept: readonly Acl[]
   readonly add: readonly Acl[]
   readonly remove: readonly Acl[]
-  /** The elements of `remove` that the operator may depend on. */
-  readonly notable: readonly Acl[]
 }
 
 /** `earlier` has the ACLs that previous rounds have planned, by `aclKey`. */
@@ -37,19 +29,14 @@ export function aclChangesOf(
   const scope = aclScopeOf(deps, mirror, source, { topics, groups: followed })
   const { existing, ownTopics } = scope
   const plan = planAcls(source.acls, scope)
-  const administrators = new Set([
-    ...deps.accessSettings.superUsers,
-    ...[...existing.values()].filter(isAdministration).map(({ principal }) => principal)
-  ])
   const isRevoked = (key: string, acl: Acl) =>
     earlier.has(key) &&
     !isOn('TOPIC', ownTopics, acl) &&
     (!hasPromoted || acl.resourceType === 'TOPIC' || isOn('GROUP', groups, acl)) &&
     // A DENY stays while the plan is incomplete, since its replacement may be what is missing.
     (isGrant(acl) || plan.problems.length === 0)
-  const isStaleGrant = (acl: Acl) => isGrant(acl) && isOn('TOPIC', topics, acl) && !administrators.has(acl.principal)
   const remove = [...existing]
-    .filter(([key, acl]) => !plan.acls.has(key) && !plan.shared.has(key) && (isRevoked(key, acl) || isStaleGrant(acl)))
+    .filter(([key, acl]) => !plan.acls.has(key) && !plan.shared.has(key) && isRevoked(key, acl))
     .map(([, acl]) => acl)
   return {
     plan,
@@ -59,25 +46,10 @@ export function aclChangesOf(
         coveredNames(acl, ownTopics).map((resourceName): Acl => ({ ...acl, patternType: 'LITERAL', resourceName }))
       ),
     add: [...plan.acls].filter(([key]) => !existing.has(key)).map(([, acl]) => acl),
-    remove,
-    notable: remove.filter((acl) => !earlier.has(aclKey(acl)) || isAdministration(acl))
+    remove
   }
 }
 
 export function isOn(type: Acl['resourceType'], names: ReadonlySet<string>, acl: Acl): boolean {
   return acl.resourceType === type && isLiteral(acl) && names.has(acl.resourceName)
-}
-
-function isAdministration(acl: Acl): boolean {
-  return acl.resourceType === 'CLUSTER' && isGrant(acl) && ['ALTER', 'ALL'].includes(acl.operation)
-}
-
-export function removalNotices(acls: readonly Acl[], verb: 'removes' | 'has removed'): MirrorProblem[] {
-  const texts = aclCommands(acls).map(
-    (command) =>
-      `the mirror ${verb} an ACL that the source does not have; to keep it, add it there, or run \`${command}\` after the promotion`
-  )
-  const omitted = texts.splice(NOTICES_MAX).length
-  if (omitted > 0) texts.push(`the mirror ${verb} ${omitted} more ACLs`)
-  return texts.map((text) => problem('acls', text))
 }

@@ -16,7 +16,7 @@ import { isSupported, type SourceAcl, type SourceAcls } from './source-acls.ts'
 const COPIED_ACLS_MAX = 100_000
 const WARNINGS_MAX = 100
 const CLIENT_TYPES = ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID']
-const ALL_TYPES = [...CLIENT_TYPES, 'CLUSTER', 'SUBJECT']
+const ALL_TYPES = new Set([...CLIENT_TYPES, 'CLUSTER', 'SUBJECT'])
 
 /** The names that get literal ACLs. */
 export interface CopiedNames {
@@ -44,18 +44,25 @@ export const NO_AUTHORIZER = problem('acls', 'the source has no authorizer, so t
 
 export function aclScopeOf(
   { accessSettings, image: currentImage }: Pick<MirrorDependencies, 'accessSettings' | 'image'>,
-  mirror: Pick<MirrorImage, 'name' | 'promotedNames' | 'registry' | 'settings'>,
+  mirror: Pick<MirrorImage, 'awaitsSchemas' | 'mayCopyAllAcls' | 'name' | 'promotedNames' | 'registry' | 'settings'>,
   { isWeir }: SourceAcls,
   names: CopiedNames
 ): AclScope {
-  const [image, { name, promotedNames, registry }] = [currentImage(), mirror]
+  const [image, { awaitsSchemas, mayCopyAllAcls, name, promotedNames, registry }] = [currentImage(), mirror]
   const own = [...image.topics.values()]
     .filter((topic) => !isInternalTopic(image, topic.name) && !(topic.mirror?.name === name && isMirrored(topic)))
     .map((topic) => topic.name)
   const isAlone =
     own.every((topic) => promotedNames.has(topic)) && [...image.mirrors.keys()].every((other) => other === name)
+  const isWhole = isAlone && !hasFilters(mirror)
   // Kafka's ACLs on the cluster are left to the operator, because they would let its administrators control this one.
-  const types = isAlone && !hasFilters(mirror) ? (isWeir ? ALL_TYPES : CLIENT_TYPES) : registry ? ['SUBJECT'] : []
+  const hasAllTypes = isWeir && mayCopyAllAcls === true
+  const hasSourceSubjects = registry !== undefined || (isWhole && awaitsSchemas === true)
+  const types = [
+    ...(isWhole ? CLIENT_TYPES : []),
+    ...(hasAllTypes && isWhole ? ['CLUSTER'] : []),
+    ...(hasAllTypes && hasSourceSubjects ? ['SUBJECT'] : [])
+  ]
   return {
     ...names,
     // The clients of a promoted topic also depend on groups, transactional ids, subjects and the cluster.
@@ -132,7 +139,7 @@ function sparesOwnTopics(acl: Acl, { existing, ownTopics }: AclScope): boolean {
 
 /** Grants on single topics and groups that are not copied come last, since they rarely matter here. */
 function adviceOn(left: readonly SourceAcl[], { existing }: AclScope): string[] {
-  const isUsable = (acl: SourceAcl): acl is Acl => isSupported(acl) && ALL_TYPES.includes(acl.resourceType)
+  const isUsable = (acl: SourceAcl): acl is Acl => isSupported(acl) && ALL_TYPES.has(acl.resourceType)
   const rankOf = (acl: Acl) => Number(isGrant(acl) && isLiteral(acl) && ['TOPIC', 'GROUP'].includes(acl.resourceType))
   const missing = left.filter(isUsable).filter((acl) => !existing.has(aclKey(acl)))
   const texts = [

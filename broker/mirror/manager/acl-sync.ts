@@ -5,10 +5,11 @@ import type { Acl } from '../../../src/metadata/acl.ts'
 import { mirroredTopics } from '../../../src/metadata/mirror.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
-import { aclChangesOf, isOn, removalNotices } from './acl-changes.ts'
-import { NO_AUTHORIZER } from './acl-plan.ts'
+import { aclCommands } from './acl-advice.ts'
+import { aclChangesOf, isOn } from './acl-changes.ts'
+import { isGrant, NO_AUTHORIZER } from './acl-plan.ts'
 import { CONTROLLER_CALL, type ManagedMirror } from './managed-mirror.ts'
-import { distinct, NO_FINDINGS, problemOf, type Findings } from './problems.ts'
+import { distinct, NO_FINDINGS, problem, problemOf, type Findings } from './problems.ts'
 import { readAcls } from './source-acls.ts'
 
 const NOTICES_MAX = 200
@@ -43,10 +44,12 @@ export class AclSync {
       topics: new Set([...copies, ...[...upcoming].filter((topic) => !image.topicIdByName.has(topic))]),
       groups: new Set([...groups].filter(([, used]) => used.some((topic) => copies.has(topic))).map(([group]) => group))
     }
-    const { add, kept, notable, plan, remove } = aclChangesOf(deps, mirror, source, names, this.#planned)
+    const { add, kept, plan, remove } = aclChangesOf(deps, mirror, source, names, this.#planned)
     this.#planned = new Map([...[...this.#planned].filter(([key]) => image.acls.has(key)), ...plan.acls])
     // The notices come first, because a failed call may still have taken effect.
-    const notices = removalNotices(notable, 'has removed')
+    const notices = aclCommands(remove.filter(isAdministration)).map((command) =>
+      problem('acls', `an administrator's ACL was removed at the source and here; to restore it, run \`${command}\``)
+    )
     for (const { message } of notices) deps.logger.warn('mirror is removing an ACL', { mirror: name, reason: message })
     this.#notices = distinct([...this.#notices, ...notices]).slice(-NOTICES_MAX)
     // A local topic may still take an upcoming name. However, where no ACL means open access, an ALLOW is a restriction.
@@ -62,4 +65,8 @@ export class AclSync {
     }
     return plan
   }
+}
+
+function isAdministration(acl: Acl): boolean {
+  return acl.resourceType === 'CLUSTER' && isGrant(acl) && ['ALTER', 'ALL'].includes(acl.operation)
 }

@@ -13,6 +13,7 @@ import {
 } from '../../../src/base/job-state.ts'
 import { NODE, type Principal } from '../../../src/base/principal.ts'
 import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type {
   AlterJobResponse,
   JobPosition,
@@ -27,7 +28,7 @@ import { faultOf, statusOf } from '../../../src/rpc/status-codec.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import { inspectQueues, type QueueDescriptionDependencies as Dependencies } from './queue-description.ts'
-import { readQueue, type StoredQueue } from './stored-queue.ts'
+import { copiedJobsFault, readQueue, type StoredQueue } from './stored-queue.ts'
 
 const JOBS_PER_PAGE = 50
 const TOPIC_LENGTH_MAX = 249
@@ -102,8 +103,8 @@ export async function describeJob(
 ): Promise<QueueJob> {
   throwIf(deps.access.authorize(principal, 'describeJobs', request.group))
   throwIf(deps.access.authorize(principal, 'describeTopic', request.topic))
-  const { queue, topicId } = await locate(deps, request)
-  const query = { ...request, topicId, state: '', limit: 1 }
+  const { found, queue } = await locate(deps, request)
+  const query = { ...request, topicId: found.topicId, state: '', limit: 1 }
   const { jobs } = await deps.brokerCalls.callLeader(methods.replica.listShareJobs, query, {
     principal: NODE,
     timeoutMs
@@ -114,7 +115,7 @@ export async function describeJob(
 
 /** Needs the permissions of a worker, which could also accept or release the job. */
 export async function alterJob(
-  deps: Dependencies,
+  deps: Dependencies & { image(): MetadataImage },
   method: 'RetryJob' | 'CancelJob',
   request: JobRequest,
   { principal, timeoutMs }: BrokerCaller
@@ -126,7 +127,9 @@ export async function alterJob(
   const audit = (error?: Fault) =>
     access.audit(principal, { method, resource: `GROUP:${group}`, request: job, fault: error })
   try {
-    const change = { ...request, topicId: (await locate(deps, request)).topicId, cancel: method === 'CancelJob' }
+    const { found } = await locate(deps, request)
+    throwIf(copiedJobsFault(deps.image(), group, found))
+    const change = { ...request, topicId: found.topicId, cancel: method === 'CancelJob' }
     const response = await brokerCalls.callLeader(methods.replica.alterShareJob, change, { principal: NODE, timeoutMs })
     audit()
     return response
@@ -141,7 +144,7 @@ async function locate({ groups }: Dependencies, job: JobRequest) {
   const queue = valueOf(await readQueue(groups, job.group, NODE))
   const found = queue.partitions.find(({ partition, topic }) => topic === job.topic && partition === job.partition)
   if (found?.state === undefined) throw jobNotFound(job)
-  return { queue, topicId: found.topicId }
+  return { queue, found }
 }
 
 /** Names the worker, and removes what `principal` may not read. An error message often quotes the record. */

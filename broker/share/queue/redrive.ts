@@ -14,7 +14,7 @@ import { advanceIndexRanges, indexRanges, isIndexRange } from './index-redrive.t
 import { LetterScan } from './letter-scan.ts'
 import { NO_PROGRESS, type QueueStates, type RedriveDependencies, type StepResult } from './redrive-step.ts'
 import { LINK_ITEMS_MAX } from './share-links.ts'
-import { isWorkerQueue } from './stored-queue.ts'
+import { copiedJobsFault, isWorkerQueue } from './stored-queue.ts'
 
 const BUSY = fault('REQUEST_TIMED_OUT', 'another redrive of this queue is running', 'wait for it, and redrive again')
 const NO_TOPIC: DeadLetterTopic = { name: '', id: '', partitionCount: 0 }
@@ -37,8 +37,9 @@ export class Redrives {
     const isBusy = this.#running.has(group)
     this.#running.set(group, true)
     try {
-      const queue = { groupId: group, partitions: valueOf(await groups.readShareStates(group, NODE)) }
-      const topic = this.#authorizeTopics(queue, principal)
+      const stored = { groupId: group, partitions: valueOf(await groups.readShareStates(group, NODE)) }
+      const topic = this.#authorizeTopics(stored, principal)
+      const queue = this.#withoutCopies(stored)
       checkRequest(request, topic)
       const caller = { principal: NODE, timeoutMs: Math.ceil(timeoutMs / 3) }
       const { ranges, ...result } = await this.#run(request, { queue, topic, isBusy }, caller)
@@ -81,6 +82,13 @@ export class Redrives {
     return next.ranges.slice(0, 1).some(isIndexRange)
       ? advanceIndexRanges(this.#deps.brokerCalls, queue, next, caller)
       : scan.advance(next.ranges, next.limit)
+  }
+
+  /** Leaves out the jobs that a mirror still copies. Throws a WeirError if the queue has no others. */
+  #withoutCopies({ groupId, partitions }: QueueStates): QueueStates {
+    const faults = partitions.map((one) => copiedJobsFault(this.#deps.image(), groupId, one))
+    if (!faults.includes(undefined)) throwIf(faults[0])
+    return { groupId, partitions: partitions.filter((_, at) => faults[at] === undefined) }
   }
 
   /** Returns the dead-letter topic, if `principal` may read it and all topics of the queue. */

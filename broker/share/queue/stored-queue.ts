@@ -1,8 +1,10 @@
 // Reads the members and the delivery states of share groups from the coordinator on this broker.
 
 import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { ok, type Result } from '../../../src/base/error-code.ts'
+import { ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { mirroredTopicFault } from '../../../src/metadata/mirror.ts'
 import type { Timers } from '../../../src/ports.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { stateStartingAt } from '../../group/share/delivery-state.ts'
@@ -45,6 +47,12 @@ export async function readQueues(
     queues.push(...(await Promise.all(part.map((groupId) => readQueue(groups, groupId, principal)))))
   }
   return queues
+}
+
+/** Returns the error for a change to jobs that a mirror would overwrite, or undefined if they belong to this cluster. */
+export function copiedJobsFault(image: MetadataImage, group: string, one: SharePartitionState): Fault | undefined {
+  const error = one.isCopy === true ? mirroredTopicFault(image.topics.get(one.topicId)) : undefined
+  return error && { ...error, message: `cannot change the jobs of queue ${group}: ${error.message}` }
 }
 
 export function isWorkerQueue(partitions: readonly SharePartitionState[]): boolean {

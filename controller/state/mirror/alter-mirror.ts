@@ -13,7 +13,7 @@ import {
 } from '../../../src/metadata/mirror-checks.ts'
 import { applyPatch } from '../../../src/metadata/mirror-patch.ts'
 import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
-import { MIRROR_LEVEL, mirroredTopics, unknownMirror } from '../../../src/metadata/mirror.ts'
+import { ALL_ACLS_LEVEL, MIRROR_LEVEL, mirroredTopics, unknownMirror } from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { createAcls } from '../acl-commands.ts'
 import { checkBrokerEpoch } from '../broker-epoch.ts'
@@ -120,6 +120,7 @@ function create(image: MetadataImage, name: string, change: MirrorChanges['creat
       mirrorRecord({
         ...change,
         awaitsSchemas,
+        mayCopyAllAcls: image.featureLevel >= ALL_ACLS_LEVEL,
         registry,
         name,
         id: image.offset + 1,

@@ -72,24 +72,38 @@ describe('simulated mirrors: access', () => {
       }))
   }
 
-  it("announces the removal of a grant on a copy, and refuses to promote while another may be the operator's", () =>
+  it('refuses to promote while a grant that was revoked between two mirrors is still here', () =>
     mirrorScenario(BOTH, async (scenario) => {
-      const { admin, create, may, mirror, objections, predicted } = await migration(scenario)
-      const kept = [
-        { ...READ, principal: 'User:pattern', patternType: 'PREFIXED' },
-        { ...READ, principal: 'User:operator' },
-        { ...ALTER, principal: 'User:operator' },
-        { ...READ, principal: 'User:banned', permission: 'DENY' },
-        { ...READ, principal: 'User:local', resourceName: 'local' }
-      ]
-      await admin.addAcls([...kept, { ...READ, principal: 'User:revoked' }])
-      const command = 'weir acl add User:revoked read topic:t'
-      expect(JSON.stringify(await admin.createMirror({ ...mirror, validateOnly: true }))).to.include(command)
-      expect(await predicted()).to.include('expose access:topic:t!')
-      expect(JSON.stringify((await create()).warnings)).to.include(command)
-      expect([await may('revoked'), (await admin.listAcls()).length]).to.deep.equal([false, kept.length])
+      const { admin, create, objections, original, predicted } = await migration(scenario)
+      await original.addAcls([{ ...READ, principal: 'User:bob' }])
+      await create()
+      await admin.deleteMirror('m', { deleteTopics: true })
+      await original.removeAcls({ principal: 'User:bob' })
+      expect(await predicted()).to.deep.equal(['expose access:topic:t!'])
+      await create()
       expect(await objections()).to.deep.equal(['expose access:topic:t!'])
+      await admin.removeAcls({ principal: 'User:bob' })
+      expect(await objections()).to.deep.equal([])
+    }))
+
+  it("keeps the operator's own grant on a copy, and promotes once it is accepted", () =>
+    mirrorScenario(BOTH, async (scenario) => {
+      const { admin, create, may, objections, status } = await migration(scenario)
+      await create()
+      await admin.addAcls([{ ...READ, principal: 'User:own' }])
+      await status()
+      expect([await may('own'), await objections()]).to.deep.equal([true, ['expose access:topic:t!']])
       expect(await admin.promoteMirror('m', { accept: ['access:topic:t'] })).to.include({ promoted: true })
+    }))
+
+  it("copies no ACLs on subjects if the registry is this cluster's own", () =>
+    mirrorScenario(BOTH, async (scenario) => {
+      const { admin, mirror, original, status } = await migration(scenario)
+      const onSubjects = { ...READ, resourceType: 'SUBJECT', resourceName: '*' }
+      await original.addAcls([onSubjects, ALTER].map((acl) => ({ ...acl, principal: 'User:a' })))
+      await admin.createMirror({ ...mirror, schemaRegistry: false })
+      await status()
+      expect((await admin.listAcls()).map(({ resourceType }) => resourceType)).to.deep.equal(['CLUSTER'])
     }))
 
   it('reports that clients rely on allow.everyone.if.no.acl.found, or on super.users', () =>

@@ -276,6 +276,29 @@ describe('simulated mirrors: job states', () => {
       expect(await target.weir.admin.describeQueue('q')).to.include({ scheduled: 19_999 })
     }))
 
+  it('cannot be changed on the standby, except in the topics that the queue has used there', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { source, target } = scenario
+      const { admin } = target.weir
+      await source.weir.admin.createTopic({ name: 'u', partitions: 1 })
+      await startMirror(scenario, numbered('bad', 3))
+      await work(scenario, source, rejectBad)
+      await admin.waitForMirror('m', WAIT)
+      const changes = [
+        () => admin.cancelJob('q', { ...PARTITION, offset: 0 }),
+        () => admin.retryJob('q', { ...PARTITION, offset: 1 }),
+        () => admin.redriveQueue('q')
+      ]
+      for (const change of changes) {
+        expect(await change().then(() => 'changed', String)).to.include('cannot change the jobs of queue q: topic t')
+      }
+      await work(scenario, target, undefined, { topics: ['u'] })
+      expect(await admin.redriveQueue('q')).to.include({ redriven: 0 })
+      await work(scenario, target)
+      for (const change of changes) await change()
+      expect(await work(scenario, target)).to.have.members(['bad1', 'bad2'])
+    }))
+
   it('return to the first cluster with the same procedure', () =>
     mirrorScenario({}, async (scenario) => {
       const { source, target } = scenario
@@ -336,6 +359,19 @@ describe('simulated mirrors: differences of queues', () => {
       expect(await objections(scenario)).to.deep.equal([])
       await work(scenario, source, (job) => job.text() === 'job0' || job.defer(HOUR_MS))
       expect(await objections(scenario)).to.deep.equal(['queue:q lose 4'])
+    }))
+
+  it('accept a moved queue whose workers at the source read only another topic', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { source, target, world } = scenario
+      await source.weir.admin.createTopic({ name: 'u', partitions: 1 })
+      await startQueue(scenario)
+      await work(scenario, target)
+      const worker = source.weir.worker({ ...WORKER, topics: ['u'] }, () => undefined)
+      await world.sleep(5_000)
+      const { blockers } = await target.weir.admin.promoteMirror('m', { topics: ['t'], validateOnly: true })
+      expect(blockers).to.deep.equal([])
+      await worker.close()
     }))
 
   it('name a queue that was deleted at the source', () =>

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { compareAccess } from '../../../../broker/mirror/compare/access.ts'
 import type { Difference } from '../../../../broker/mirror/compare/difference.ts'
+import { aclScopeOf } from '../../../../broker/mirror/manager/acl-plan.ts'
 import { AclSync } from '../../../../broker/mirror/manager/acl-sync.ts'
 import { localPrincipalsOf } from '../../../../broker/mirror/manager/certificate-names.ts'
 import type { AccessSettings, MirrorDependencies } from '../../../../broker/mirror/manager/managed-mirror.ts'
@@ -16,11 +17,13 @@ import { describeAcls } from '../../../../src/kafka/messages/access-messages.ts'
 import { describeConfigs } from '../../../../src/kafka/messages/config-messages.ts'
 import { aclKey, type Acl } from '../../../../src/metadata/acl.ts'
 import type { MirrorChanges } from '../../../../src/metadata/mirror-changes.ts'
+import { SOURCE_REGISTRY } from '../../../../src/metadata/mirror.ts'
 import { FakeKafka } from '../../../support/fake-kafka.ts'
 import { FakeLogger } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { creationOf, HOSTS, kafkaPrincipal, NAMES, randomAcls, USERS } from '../../../support/random-acls.ts'
 import { MirrorCluster, sourceTopic } from '../../controller/state/mirror-cluster.ts'
+import { MIRROR } from '../../src/metadata/samples.ts'
 
 const ALL = { include: [], exclude: [] }
 const READ: Acl = {
@@ -171,6 +174,31 @@ describe('mirror access: random ACLs', () => {
       expect(promoted(), `seed ${seed}`).to.deep.equal(before)
     }
   })
+})
+
+describe('mirror access: the kinds of ACLs', () => {
+  for (const [level, more] of [
+    [3, []],
+    [4, ['CLUSTER', 'SUBJECT']]
+  ] as const) {
+    it(`depend on the feature level at the mirror's creation: ${level}`, () => {
+      const cluster = new MirrorCluster(level).brokers(1)
+      cluster.alter({ action: 'create', ...MIRROR })
+      cluster.alter({ action: 'update', settings: { ...MIRROR.settings, topics: ALL, groups: ALL } })
+      const deps = {
+        accessSettings: { mappingRules: '' } as AccessSettings,
+        image: () => ({ ...cluster.image, featureLevel: 4 })
+      }
+      const mirror = { ...cluster.mirror, registry: SOURCE_REGISTRY }
+      const { wholeTypes } = aclScopeOf(
+        deps,
+        mirror,
+        { acls: [], isWeir: true },
+        { topics: new Set(), groups: new Set() }
+      )
+      expect(wholeTypes).to.deep.equal(['TOPIC', 'GROUP', 'TRANSACTIONAL_ID', ...more])
+    })
+  }
 })
 
 describe('mirror access: the comparison', () => {

@@ -7,7 +7,9 @@ import { sentenceOf } from '../../../../controller/history/sentences.ts'
 import { planRestore } from '../../../../controller/quorum/quorum-restore.ts'
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
 import { noop } from '../../../../src/base/async.ts'
+import { aclKey } from '../../../../src/metadata/acl.ts'
 import { decodeRecord, encodeJoined, encodeRecord } from '../../../../src/metadata/codec.ts'
+import { recordsOf } from '../../../../src/metadata/image.ts'
 import { checkMirrorConnection } from '../../../../src/metadata/mirror-checks.ts'
 import { matchesFilter } from '../../../../src/metadata/mirror-filter.ts'
 import { mirrorRecord, withoutMirrorSecrets } from '../../../../src/metadata/mirror-records.ts'
@@ -265,11 +267,16 @@ describe('the manager of a mirror', () => {
     expect([...cluster.image.acls.values()]).to.deep.equal([added])
   })
 
-  it('marks its ACLs for the nodes of release 0.4', () => {
+  it('marks its ACLs for the nodes of release 0.4, in snapshots too', () => {
     const cluster = new MirrorCluster(3).brokers(1, 2, 3)
     cluster.alter(CREATE)
     cluster.alter({ action: 'syncAcls', managerEpoch: cluster.managerEpoch, add: [READS], remove: [] })
     expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['acl', 'copiedAcl'])
+    const marks = () => recordsOf(cluster.image).filter(({ kind }) => kind === 'copiedAcl')
+    expect(marks()).to.deep.equal([{ kind: 'copiedAcl', name: 'm', aclKey: aclKey(READS) }])
+    cluster.run({ kind: 'deleteAcls', filters: [READS] })
+    cluster.run({ kind: 'createAcls', acls: [READS] })
+    expect(marks()).to.deep.equal([])
   })
 })
 
