@@ -481,7 +481,8 @@ const SCHEMAS: Schemas = {
       ),
       saslExtensions: extended(longText, 2),
       awaitsSchemas: extended(flag, 3),
-      mayCopyAllAcls: extended(flag, 4)
+      mayCopyAllAcls: extended(flag, 4),
+      followsByDefault: extended(flag, 5)
     }
   },
   mirrorManager: { number: 28, version: 0, level: 3, fields: { name: text, brokerId: int, epoch: offset } },

@@ -26,6 +26,7 @@ export function mirrorRecord(mirror: MirrorDefinition): MirrorRecord {
     ...(registry && { registry }),
     ...(awaitsSchemas === true && { awaitsSchemas }),
     ...(mirror.mayCopyAllAcls === true && { mayCopyAllAcls: true }),
+    ...(mirror.followsByDefault === true && { followsByDefault: true }),
     ...(extensions && { saslExtensions: extensions })
   }
 }

@@ -113,6 +113,8 @@ export interface MirrorDefinition {
    * subjects, so that an upgrade gives nobody access.
    */
   readonly mayCopyAllAcls?: boolean | undefined
+  /** Set beside `registry` if the operator has not asked for it. The first promotion then ends following. */
+  readonly followsByDefault?: boolean | undefined
 }
 
 export function hasSecrets({ registry, secrets }: Pick<MirrorDefinition, 'registry' | 'secrets'>): boolean {

@@ -85,6 +85,9 @@ function findingsOf({ droppedRules, pending, result }: CopyRun): Finding[] {
 function usedSubjects({ isWhole, mirror, topics }: Sides): (subject: string) => boolean {
   if (isWhole && selectsAllTopics(mirror.settings)) return () => true
   const names = new Set(topics.map(({ name }) => name))
-  // The part after the topic is `key`, `value` or a record's name, so it has no hyphen.
-  return (subject) => names.has(subject.slice(0, Math.max(subject.lastIndexOf('-'), 0)))
+  return (subject) => {
+    // The part after the topic is `key`, `value` or a record's name, whose namespace can have hyphens.
+    const hyphens = /-(?:key|value)$/.test(subject) ? /-(?=[a-z]+$)/g : /-/g
+    return [...subject.matchAll(hyphens)].some(({ index }) => names.has(subject.slice(0, index)))
+  }
 }

@@ -11,7 +11,7 @@ import {
   type MirrorDefinition,
   type MirrorRegistry
 } from '../../../src/metadata/mirror.ts'
-import { schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
+import { findWritableTopic, schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
 import { NO_FINDINGS } from '../manager/problems.ts'
@@ -73,20 +73,41 @@ export async function planSchemas(
   return planned.ok ? planned.value : AWAITED
 }
 
-/** Following makes this cluster's registry read-only, so a standby starts only if there is something that it can copy. */
+/**
+ * Following makes this cluster's registry a read-only replica. A standby therefore starts only if there is something
+ * that it can copy, and if nothing here would be locked or replaced.
+ */
 export async function planStandby(deps: MirrorDependencies, source: KafkaSource): Promise<SchemaPlan> {
   if (schemaMirrorOf(deps.image()) !== undefined) return NOT_FOLLOWED
   if ((await readRevision(callerOf(source))) === 0) return AWAITED
   const summary = await readSummary(callerOf(source))
   if (summary?.hasHidden !== false || summary.followedClusterId === deps.image().clusterId) return AWAITED
+  const writable = findWritableTopic(deps.image())
+  if (writable !== undefined) return { ...AWAITED, ...declined(`this cluster has its own topics, such as ${writable}`) }
   const pass = await passVersions(deps, await openSourceRegistry(source, SOURCE_REGISTRY), {
     isReplica: true,
     dryRun: true
   })
-  if (clashOf(deps, pass) !== undefined) return NOT_FOLLOWED
+  const clash = clashOf(deps, pass)
+  if (clash !== undefined) return declined(`this cluster has other schemas: ${clash}`)
+  const configs = await passConfigs(deps, pass)
   // The global configuration has a permission of its own.
-  if ((await passConfigs(deps, pass, () => false)).result.problems.length > 0) return AWAITED
+  if (configs.result.problems.some(({ subject }) => subject === '')) return AWAITED
+  const [overwritten] = configs.overwrittenConfigs
+  if (overwritten !== undefined && !isFailback(deps, pass)) {
+    const owner = overwritten === '' ? 'the registry' : `subject ${JSON.stringify(overwritten)}`
+    return declined(`${owner} has its own configuration here`)
+  }
   return { findings: forecastOf(pass), awaitsSchemas: true, registry: SOURCE_REGISTRY }
+}
+
+function declined(reason: string): SchemaPlan {
+  const text = `not followed, because ${printable(reason)}; use --schema-registry source, or \`weir schema import\``
+  return { findings: { problems: [], warnings: [schemaProblem(text)] } }
+}
+
+function isFailback({ image }: MirrorDependencies, { summary }: RegistryPass): boolean {
+  return summary?.replacedClusterId === image().clusterId
 }
 
 function inTime<T>({ timers }: MirrorDependencies, pass: Promise<T>, waitMs: number): Promise<T> {
@@ -95,9 +116,10 @@ function inTime<T>({ timers }: MirrorDependencies, pass: Promise<T>, waitMs: num
 }
 
 /** In a failback, the versions that only this cluster has are those that never reached its standby, or were deleted there. */
-function clashOf({ image }: MirrorDependencies, { local: [local], run, summary }: RegistryPass): string | undefined {
-  const conflict = run.result.problems.find(({ code }) => code === 'conflict')?.message
-  if (conflict !== undefined || local === undefined || summary?.replacedClusterId === image().clusterId) return conflict
+function clashOf(deps: MirrorDependencies, pass: RegistryPass): string | undefined {
+  const [local] = pass.local
+  const conflict = pass.run.result.problems.find(({ code }) => code === 'conflict')?.message
+  if (conflict !== undefined || local === undefined || isFailback(deps, pass)) return conflict
   return `the source lacks version ${local.version} of subject ${JSON.stringify(local.subject)}`
 }
 

@@ -18,9 +18,9 @@ export function schemaProblem(text: string, needsAction = false): MirrorProblem 
   return problem('schemas', `schemas: ${text}`, { needsAction })
 }
 
-/** An empty subject stands for the whole registry. */
+/** An empty subject stands for the whole registry. The bare name `schemas` is that of a failed comparison. */
 export function schemaDifference(effect: Effect, subject: string, text: string): Difference {
-  return difference(effect, subject === '' ? 'schemas' : `schemas:${subject}`, `schemas: ${text}`)
+  return difference(effect, `schemas:${subject === '' ? '*' : subject}`, `schemas: ${text}`)
 }
 
 export function hiddenDifferences(summary: RegistrySummary | undefined): Difference[] {

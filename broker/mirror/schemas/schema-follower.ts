@@ -111,10 +111,17 @@ export class SchemaFollower {
     this.#probes.stop()
   }
 
+  /** The promotion of a topic ends following by default, but does not replace the manager. */
+  #hasEnded(): boolean {
+    const { awaitsSchemas, registry } = this.#managed.mirror()
+    return registry === undefined && awaitsSchemas !== true
+  }
+
   async #round(): Promise<SchemaFindings> {
     const previous = this.findings.problems[0]?.message
     try {
-      await this.#compare()
+      if (this.#hasEnded()) this.findings = NO_FINDINGS
+      else await this.#compare()
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
       const isTransient = isRetriable(error.code) || error.name === 'UNKNOWN_SERVER_ERROR'
@@ -179,7 +186,7 @@ export class SchemaFollower {
 
   async #probe(): Promise<void> {
     try {
-      if (await this.#mayHaveChanged()) await this.#copyNewIds()
+      if (!this.#hasEnded() && (await this.#mayHaveChanged())) await this.#copyNewIds()
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
       // The comparison reports the failure if it lasts.

@@ -23,6 +23,7 @@ import {
   checkCanFollow,
   followSchemas,
   initialFollowing,
+  NOT_FOLLOWING,
   skipAtCreation,
   startFollowing,
   stopFollowing
@@ -93,7 +94,7 @@ function checkManager({ command: { brokerId, change }, mirror: { manager, name }
 }
 
 function create(image: MetadataImage, name: string, change: MirrorChanges['create']): MirrorResult {
-  const { awaitsSchemas, registry } = initialFollowing(image, change)
+  const { awaitsSchemas, followsByDefault, registry } = initialFollowing(image, change)
   const invalid =
     checkMirrorName(name) ??
     checkMirrorConnection(image, change) ??
@@ -121,6 +122,7 @@ function create(image: MetadataImage, name: string, change: MirrorChanges['creat
         ...change,
         awaitsSchemas,
         mayCopyAllAcls: image.featureLevel >= ALL_ACLS_LEVEL,
+        followsByDefault,
         registry,
         name,
         id: image.offset + 1,
@@ -145,11 +147,8 @@ function update(context: MirrorContext, change: MirrorChanges['update']): Mirror
   const { secrets, source } = connection ?? mirror
   const sourceVersion = mirror.sourceVersion + Number((connection ?? change.registry) !== undefined)
   const others = registry === undefined ? stopFollowing(context) : startFollowing(image)
-  const awaitsSchemas = change.registry === undefined && mirror.awaitsSchemas
-  return accept(
-    [],
-    [...others, mirrorRecord({ ...mirror, source, secrets, sourceVersion, settings, registry, awaitsSchemas })]
-  )
+  const following = change.registry && { ...NOT_FOLLOWING, registry }
+  return accept([], [...others, mirrorRecord({ ...mirror, source, secrets, sourceVersion, settings, ...following })])
 }
 
 function setPaused({ mirror }: MirrorContext, { paused }: MirrorChanges['setPaused']): MirrorResult {

@@ -7,7 +7,12 @@ import { checkMirrorRegistry } from '../../../src/metadata/mirror-checks.ts'
 import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
 import { SOURCE_REGISTRY, type MirrorDefinition, type MirrorRegistry } from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
-import { PROMOTION_SKIPS_MAX, schemaMirrorOf, skipSchemaIds } from '../../../src/metadata/schema-registry.ts'
+import {
+  findWritableTopic,
+  PROMOTION_SKIPS_MAX,
+  schemaMirrorOf,
+  skipSchemaIds
+} from '../../../src/metadata/schema-registry.ts'
 import { accept } from '../command-result.ts'
 import type { MirrorContext, MirrorResult } from './mirror-request.ts'
 
@@ -28,13 +33,15 @@ export function checkCanFollow(image: MetadataImage, name: string, registry: Mir
   )
 }
 
-type Following = Pick<MirrorDefinition, 'awaitsSchemas' | 'registry'>
+type Following = Pick<MirrorDefinition, 'awaitsSchemas' | 'followsByDefault' | 'registry'>
+
+export const NOT_FOLLOWING: Following = { awaitsSchemas: false, followsByDefault: false, registry: undefined }
 
 /** Following by default never makes a creation fail, even if another mirror has just started to follow. */
 export function initialFollowing(image: MetadataImage, { awaitsSchemas, registry }: Following): Following {
   if (awaitsSchemas !== true) return { registry }
   return schemaMirrorOf(image) === undefined && image.featureLevel >= TUNNEL_LEVEL
-    ? { registry, awaitsSchemas: registry === undefined }
+    ? { registry, awaitsSchemas: registry === undefined, followsByDefault: registry !== undefined }
     : {}
 }
 
@@ -45,7 +52,10 @@ export function followSchemas({ image, mirror }: MirrorContext): MirrorResult {
   if (invalid !== undefined) return errFrom(invalid)
   return accept(
     [],
-    [...startFollowing(image), mirrorRecord({ ...mirror, awaitsSchemas: false, registry: SOURCE_REGISTRY })]
+    [
+      ...startFollowing(image),
+      mirrorRecord({ ...mirror, awaitsSchemas: false, followsByDefault: true, registry: SOURCE_REGISTRY })
+    ]
   )
 }
 
@@ -53,9 +63,13 @@ export function startFollowing({ schemaPredecessor = '' }: MetadataImage): Metad
   return schemaPredecessor === '' ? [] : [{ kind: 'schemaPredecessor', clusterId: '' }]
 }
 
-/** Lets the source of a promoted standby follow this registry later, although it has schemas that are missing here. */
-export function succeedSource({ image, mirror }: MirrorContext): MetadataRecord[] {
-  const isStandby = mirror.registry !== undefined || mirror.awaitsSchemas === true
+/**
+ * Lets the source of a promoted standby follow this registry later, although it has schemas that are missing here.
+ * A standby that has never followed counts only in a disaster, which may have struck before the first schema arrived.
+ */
+export function succeedSource({ image, mirror }: MirrorContext, isForced: boolean): MetadataRecord[] {
+  const wasReady = isForced && mirror.awaitsSchemas === true && findWritableTopic(image) === undefined
+  const isStandby = mirror.registry !== undefined || wasReady
   return isStandby && image.featureLevel >= TUNNEL_LEVEL
     ? [{ kind: 'schemaPredecessor', clusterId: mirror.sourceClusterId }]
     : []

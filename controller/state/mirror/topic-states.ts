@@ -10,7 +10,7 @@ import { mirroredTopics, PURGE_MARK_LEVEL, type TopicMirror } from '../../../src
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { accept } from '../command-result.ts'
 import { renewLeaderEpoch } from '../leaders/elector.ts'
-import { skipAtPromotion, stopFollowing, succeedSource } from './followed-registry.ts'
+import { NOT_FOLLOWING, skipAtPromotion, stopFollowing, succeedSource } from './followed-registry.ts'
 import type { MirrorContext, MirrorResult } from './mirror-request.ts'
 
 const CODE_CHARS_MAX = 40
@@ -142,10 +142,12 @@ export function promote(
       ...renewEpochs(topic, () => true)
     )
   }
-  if (records.length > 0) records.push(...skipAtPromotion(context))
-  if (finish) {
-    const promoted = mirrorRecord({ ...mirror, state: 'promoted', registry: undefined, awaitsSchemas: false })
-    records.push(...stopFollowing(context), ...succeedSource(context), promoted)
+  const hasPromoted = records.length > 0
+  if (hasPromoted) records.push(...skipAtPromotion(context))
+  // The producers of a promoted topic need a registry that they can write to, and that the source cannot change.
+  if (finish || (hasPromoted && (mirror.awaitsSchemas === true || mirror.followsByDefault === true))) {
+    const changed = mirrorRecord({ ...mirror, ...NOT_FOLLOWING, state: finish ? 'promoted' : mirror.state })
+    records.push(...stopFollowing(context), ...succeedSource(context, force), changed)
   }
   return accept([], records)
 }

@@ -80,6 +80,7 @@ describe('the schemas of a standby @slow', function () {
     await standby.admin.createMirror(primary.asSource())
     expect((await standby.admin.waitForMirror('m', WAIT)).schemaRegistryUrl).to.equal(undefined)
     await standby.schemas.setConfig({ compatibility: 'FULL' })
+    await standby.schemas.deleteConfig()
     const { id } = await primary.schemas.register('first', avro('First'))
     await until(() => standby.schemas.getSchema(id).then(() => undefined, String), 25_000)
     await primary.schemas.deleteSubject('first')
@@ -109,7 +110,7 @@ describe('the schemas of a standby @slow', function () {
     await target.admin.createMirror(source.asSource({ topics: { include: ['orders', 'cards', 'users'] } }))
     expect(differencesOf((await target.admin.waitForMirror('m', WAIT)).warnings)).to.deep.equal([
       ...refused,
-      'unknown schemas'
+      'unknown schemas:*'
     ])
     await target.schemas.register('more', avro('More'))
     expect(await target.admin.promoteMirror('m').catch(String)).to.include('-value')
@@ -127,6 +128,7 @@ describe('the schemas of a standby @slow', function () {
     }
     expect(await urlOf(target, source.asSource({ name: 'few', topics: { include: ['plain'] } }))).to.equal(undefined)
     await target.admin.promoteMirror('few')
+    for (const { admin } of [source, target]) await admin.deleteTopic('plain')
     const topics = { exclude: ['plain'] }
     expect(await urlOf(target, source.asSource({ name: 'out', topics, schemaRegistry: false }))).to.equal(undefined)
     expect(await target.schemas.listSubjects()).to.deep.equal([])

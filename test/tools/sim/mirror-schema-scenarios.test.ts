@@ -9,10 +9,22 @@ import { mirrorScenario, type MirrorSide } from './mirror-scenario.ts'
 const WAIT = { timeoutMs: 60_000 }
 const REGISTRY = { brokerConfig: { 'schema.registry.listen': '127.0.0.1:8081' } }
 
+const BOTH = { source: REGISTRY, target: REGISTRY }
+const FORCED = { force: true }
+const RULES = { domainRules: [{ name: 'mask', type: 'CEL', expr: 'true' }] }
+
 const textOf = ({ schemas }: Weir, id: number) => schemas.getSchema(id).then(({ schema }) => schema, String)
 
 function follow({ weir }: MirrorSide, { cluster }: MirrorSide, name: string) {
   return weir.admin.createMirror({ name, source: { bootstrap: cluster.brokers.map((one) => one.kafkaAddress) } })
+}
+
+async function createTopics({ weir }: MirrorSide, ...names: string[]): Promise<void> {
+  for (const name of names) await weir.admin.createTopic({ name, partitions: 1 })
+}
+
+async function followedUrl({ weir }: MirrorSide, name: string): Promise<string | undefined> {
+  return (await weir.admin.waitForMirror(name, WAIT)).schemaRegistryUrl
 }
 
 describe('simulated mirrors: schemas', () => {
@@ -62,5 +74,90 @@ describe('simulated mirrors: schemas', () => {
       expect(blockers.map(({ effect, name }) => `${effect} ${name}`)).to.deep.equal(['lose schemas:a'])
       await schemas.register('more', avro('More'))
       expect(await schemas.listSubjects()).to.deep.equal(['more', 'own'])
+    }))
+
+  for (const isAwaited of [false, true]) {
+    it(`are no longer ${isAwaited ? 'awaited' : 'followed'} by default once a topic is promoted`, () =>
+      mirrorScenario(BOTH, async ({ source, target, world }) => {
+        const [original, { admin, schemas }] = [source.weir.schemas, target.weir]
+        await createTopics(source, 'orders', 'users')
+        if (!isAwaited) await original.register('orders-value', avro('Order'))
+        await follow(target, source, 'm')
+        expect(await followedUrl(target, 'm')).to.equal(isAwaited ? undefined : 'source')
+        await admin.promoteMirror('m', { topics: ['orders'], ...FORCED })
+        if (!isAwaited) await original.deleteSubject('orders-value')
+        const unseen = await original.register('users-value', avro('User'))
+        await world.sleep(5_000)
+        expect(await schemas.listSubjects()).to.deep.equal(isAwaited ? [] : ['orders-value'])
+        const status = await admin.waitForMirror('m', WAIT)
+        expect(status.warnings.map(({ name }) => name)).to.include('schemas:users-value')
+        expect((await schemas.register('orders-key', avro('Key'))).id).to.be.above(unseen.id)
+      }))
+  }
+
+  it('are still followed after the promotion of a topic if the operator has asked for them', () =>
+    mirrorScenario(BOTH, async ({ source, target }) => {
+      await createTopics(source, 'orders', 'users')
+      await source.weir.schemas.register('a', avro('A'))
+      await follow(target, source, 'm')
+      await target.weir.admin.updateMirror('m', { schemaRegistry: { url: 'source' } })
+      await followedUrl(target, 'm')
+      await target.weir.admin.promoteMirror('m', { topics: ['orders'], ...FORCED })
+      expect(await followedUrl(target, 'm')).to.equal('source')
+    }))
+
+  for (const scope of [{}, { subject: 'a' }]) {
+    it(`do not replace this cluster's own configuration of ${scope.subject ?? 'the registry'} by default`, () =>
+      mirrorScenario(BOTH, async ({ source, target }) => {
+        await source.weir.schemas.register('a', avro('A'))
+        await target.weir.schemas.setConfig({ compatibility: 'FULL' }, scope)
+        expect(JSON.stringify((await follow(target, source, 'm')).warnings)).to.include('its own configuration')
+        expect(await followedUrl(target, 'm')).to.equal(undefined)
+        expect(await target.weir.schemas.getConfig(scope)).to.include({ compatibility: 'FULL' })
+      }))
+  }
+
+  it('fail back, with their configuration, only once the old cluster has no topics of its own', () =>
+    mirrorScenario(BOTH, async ({ from, source, target }) => {
+      const { admin, schemas } = source.weir
+      await createTopics(source, 'kept')
+      await schemas.setConfig({ compatibility: 'FULL' })
+      await schemas.register('a', avro('A'))
+      await target.weir.admin.createMirror({ name: 'm', source: { bootstrap: from }, topics: { exclude: ['kept'] } })
+      await followedUrl(target, 'm')
+      await target.weir.admin.promoteMirror('m')
+      await target.weir.schemas.setConfig({ compatibility: 'NONE' })
+      await schemas.register('kept-value', avro('Kept'))
+
+      expect(JSON.stringify((await follow(source, target, 'back')).warnings)).to.include('its own topics')
+      expect(await followedUrl(source, 'back')).to.equal(undefined)
+      expect(await schemas.listSubjects()).to.deep.equal(['a', 'kept-value'])
+      await admin.deleteTopic('kept')
+      expect(await followedUrl(source, 'back')).to.equal('source')
+      expect(await schemas.getConfig()).to.include({ compatibility: 'NONE' })
+    }))
+
+  it('do not fail back from a cluster that was promoted in order without having followed', () =>
+    mirrorScenario(BOTH, async ({ source, target }) => {
+      await follow(target, source, 'm')
+      await followedUrl(target, 'm')
+      await target.weir.admin.promoteMirror('m')
+      await source.weir.schemas.register('own', avro('Own'))
+      await target.weir.schemas.register('a', avro('A'))
+      await follow(source, target, 'back')
+      expect(await followedUrl(source, 'back')).to.equal(undefined)
+      expect(await source.weir.schemas.listSubjects()).to.deep.equal(['own'])
+    }))
+
+  it('differ under the names of the subjects that a topic uses, and of the whole registry', () =>
+    mirrorScenario(BOTH, async ({ from, source, target }) => {
+      const subject = 'orders-shop-db.public.items.Value'
+      await createTopics(source, 'orders')
+      for (const one of [subject, 'orders-eu-value']) await source.weir.schemas.register(one, avro('Item'))
+      await source.weir.schemas.setConfig({ defaultRuleSet: RULES })
+      await target.weir.admin.createMirror({ name: 'm', source: { bootstrap: from }, topics: { include: ['orders'] } })
+      const { blockers } = await target.weir.admin.promoteMirror('m', { validateOnly: true })
+      const names = blockers.flatMap(({ effect, name }) => (name === undefined ? [] : `${effect} ${name}`))
+      expect(names).to.have.members([`lose schemas:${subject}`, 'expose schemas:*'])
     }))
 })

@@ -51,6 +51,8 @@ export class CopyRun {
 
   /** The problems because of which the target's producers run fewer rules than the source's. */
   readonly droppedRules = new Set<ImportProblem>()
+  /** The subjects in whose configuration the run replaces or removes a value that the target has set. */
+  readonly overwrittenConfigs = new Set<string>()
   /** What a dry run would have changed. It keeps the first change of each kind to each subject. */
   readonly pending = new Map<string, PendingChange>()
 
