@@ -17,14 +17,15 @@ import {
   type MeasuredTopic,
   type Measurement
 } from './measurement.ts'
-import { checkGroups, checkLag, copyFinalGroups, hasOpenTransaction, type Readiness } from './readiness.ts'
+import { checkGroups, copyFinalGroups, hasOpenTransaction, type Readiness } from './readiness.ts'
 
 /** Takes what the source still provides. The problems of the result describe what may be missing. */
 export async function assessLoss(inquiry: Inquiry): Promise<Readiness> {
   const syncing = syncSchemas(inquiry)
   const [copies, schemas] = await Promise.all([assessCopies(inquiry, syncing), syncing])
   const { problems, warnings } = mergeFindings([copies, schemas])
-  const text = 'some may be missing, so that their records cannot be decoded; `weir schema import` can add them later'
+  const remedy = 'to add them, run `weir schema import` before you register other versions of their subjects'
+  const text = `some may be missing, so that their records cannot be decoded; ${remedy}`
   // Even after a complete comparison, a running source can add a schema, and its records are still being copied.
   return {
     ...copies,
@@ -63,13 +64,17 @@ function splitTransactions({ topics }: Measurement): MirrorProblem[] {
 function lossesOf(topic: MeasuredTopic): MirrorProblem[] {
   const { copy, name, partitions } = topic
   if (copy === undefined) return [problem('pending', 'it has not been copied at all', { topic: name })]
-  const losses = [...checkLag(topic), ...tombstoneWarnings(copy)]
+  // New records reuse the later offsets, so the copy does not show afterwards where the missing ones begin.
+  const ends = partitions.map((one, index) => `${name}:${index} at ${one?.highWatermark ?? 'an unknown offset'}`)
+  const lagging = (text: string) => problem('lag', `${text}; the copy ends in ${ends.join(', ')}`, { topic: name })
+  const losses = [...tombstoneWarnings(copy)]
+  if (lagOf(topic) > 0) losses.unshift(lagging(`${lagOf(topic)} offsets have not been copied`))
   if (lagOf(topic) < 0) {
     const reports = partitions.flatMap((one) => (one === undefined || one.sourceEndOffset < 0 ? [] : [one]))
     const lag = reports.reduce((sum, one) => sum + Math.max(one.sourceEndOffset - one.logEndOffset, 0), 0)
     const known = lag > 0 ? `at least ${lag} offsets have not been copied, and ` : ''
     const text = `${known}any records that the source received after the last fetch are missing`
-    losses.push(problem('lag', text, { topic: name }))
+    losses.push(lagging(text))
   }
   if (hasOpenTransaction(topic)) {
     const text = 'open transactions are aborted, although they may have committed in other partitions'

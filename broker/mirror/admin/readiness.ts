@@ -87,7 +87,7 @@ function providerWarning({ topic }: MirrorProblem): MirrorProblem {
   return problem('busy', `${text}; to wait for it, select it with a pattern that starts with __`, { topic })
 }
 
-export function checkLag(topic: MeasuredTopic): MirrorProblem[] {
+function checkLag(topic: MeasuredTopic): MirrorProblem[] {
   const lag = lagOf(topic)
   return lag > 0 ? [problem('lag', `${lag} offsets have not been copied`, { topic: topic.name })] : []
 }

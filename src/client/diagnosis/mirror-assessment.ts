@@ -17,7 +17,8 @@ export function assessMirror(name: string, status: MirrorStatus | WeirError): Di
   if (!caughtUp && findings.length === 0)
     findings.push({ code: 'mirror-behind', severity: 'info', message: sentence(reason) })
   for (const same of byCause(status.warnings)) {
-    const severity = same[0]!.name !== undefined && same[0]!.needsAction ? 'warning' : 'info'
+    const { code, needsAction } = same[0]!
+    const severity = code === 'late' || (code === 'difference' && needsAction) ? 'warning' : 'info'
     findings.push({ code: 'mirror-difference', severity, ...merge(same) })
   }
   const summary =

@@ -264,6 +264,7 @@ describe('simulated mirrors: promotion', () => {
       const { warnings } = await admin.promoteMirror('m', { force: true })
       expect(world.nowMs - startMs).to.be.below(5_000)
       expect(codesOf(warnings)).to.deep.equal(['source', 'lag', 'transaction', 'transaction', 'groups', 'difference'])
+      expect(warnings[1]!.message).to.include('the copy ends in t:0 at 11, t:1 at 0')
       // The abort marker has offset 11.
       expect(await write(target)).to.equal(12)
     }))
