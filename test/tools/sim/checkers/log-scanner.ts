@@ -67,7 +67,7 @@ export class LogScanner {
     }
   }
 
-  /** Passes over the segments that end before the log start offset. A copied directory can have outdated ones. */
+  /** Passes over the segments that end before the local log start. A copied directory can have outdated ones. */
   skipDeleted(logStartOffset: number): void {
     const name = this.#names().findLast((one) => Number.parseInt(one, 10) <= logStartOffset)
     if (name === undefined || name <= this.#name) return

@@ -23,7 +23,7 @@ export interface PartitionHistory {
   readonly followerEpochs: Map<number, number>
   /** The flushed offset of each replica, keyed by broker id. A restart must not lose any record below this offset. */
   readonly flushedOffsets: Map<number, { readonly offset: number; readonly partitionEpoch: number }>
-  /** The last log start offset of each replica, keyed by broker id. */
+  /** The last local log start offset of each replica, keyed by broker id. */
   readonly logStarts: Map<number, number>
   /** The partition epoch in which each broker was last removed from the replica set, which deletes its log. */
   readonly removalEpochs: Map<number, number>

@@ -112,7 +112,7 @@ export class Replication implements GroundTruth {
     if (role === 'leader') this.#checkLeader(node, partition, seen, history)
     if (role !== 'offline' && image.isr.includes(node.id)) history.inSyncStarts.set(node.id, node.startCount)
     if (role === 'follower') history.followerEpochs.set(node.id, leaderEpoch)
-    history.logStarts.set(node.id, partition.log.logStartOffset)
+    history.logStarts.set(node.id, log.localLogStartOffset ?? log.logStartOffset)
     if (flushedOffset > seen.flushedOffset) {
       this.#histories.checkDurable(node, partition, flushedOffset, 'reports having flushed')
     }

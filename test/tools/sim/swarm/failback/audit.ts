@@ -85,7 +85,8 @@ async function listJobs(
   const listed = new Map<string, ListedJob>(
     unread.map((one) => [positionText(one), { isDead: false, value: one.value }])
   )
-  for (const state of queue === undefined ? [] : JOB_STATES) {
+  // A job that falls due during the listing moves to a state that may have been listed already.
+  for (const state of queue === undefined ? [] : [...JOB_STATES, 'blocked' as const, 'ready' as const]) {
     let from: JobPosition | undefined
     do {
       const { jobs, next, unavailable } = await admin.listJobs(QUEUE, { state, from, limit: 200 })
