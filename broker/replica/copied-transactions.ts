@@ -72,11 +72,15 @@ export class CopiedTransactions {
 
   #addCommit(part: TransactionPart): void {
     if ((this.#unreported?.push(part) ?? 0) > UNREPORTED_MAX) this.unwatch()
+    const previous = this.#latestCommits.get(part.producerId)
+    // Another producer has reused the id, so its commit says nothing about the one that it replaces.
+    if (previous !== undefined && previous.producerEpoch > part.producerEpoch)
+      this.#knownFrom = Math.max(this.#knownFrom, previous.markerOffset + 1)
     this.#latestCommits.delete(part.producerId)
     this.#latestCommits.set(part.producerId, part)
     if (this.#latestCommits.size <= PRODUCERS_MAX) return
     const [oldest] = this.#latestCommits.values()
     this.#latestCommits.delete(oldest!.producerId)
-    this.#knownFrom = oldest!.markerOffset + 1
+    this.#knownFrom = Math.max(this.#knownFrom, oldest!.markerOffset + 1)
   }
 }

@@ -80,6 +80,7 @@ export class CommitBoundary {
       getOrCreate(byProducer, producerId, () => new Map<number, TimedPart[]>())
     const parts = byPartition.flat()
     for (const part of parts) getOrCreate(stacksOf(part), part.partition, () => []).push(part)
+    const reused = reusedProducers(byProducer)
     const included: TimedPart[] = []
     const include = ({ markerOffset, markerTime, partition }: TimedPart) => {
       // Only the sample after a marker has all records of its transaction.
@@ -97,8 +98,10 @@ export class CommitBoundary {
     )
     if (!required.every(include)) return undefined
     for (const commit of included) {
+      const hasEpochOrder = !reused.has(commit.producerId)
       for (const stack of stacksOf(commit).values())
-        while (stack.length > 0 && !isLater(stack.at(-1)!, commit)) if (!include(stack.at(-1)!)) return undefined
+        while (stack.length > 0 && !isLater(stack.at(-1)!, commit, hasEpochOrder))
+          if (!include(stack.at(-1)!)) return undefined
     }
     return ends
   }
@@ -141,9 +144,17 @@ export class CommitBoundary {
   }
 }
 
+/** Returns the ids whose epoch falls in some partition. A promoted source issues the ids of its copied batches again. */
+function reusedProducers(byProducer: ReadonlyMap<number, ReadonlyMap<number, readonly TimedPart[]>>): Set<number> {
+  // The earliest part of a stack is its last.
+  const falls = (stack: readonly TimedPart[]) =>
+    stack.some((part, at) => at > 0 && part.producerEpoch > stack[at - 1]!.producerEpoch)
+  return new Set([...byProducer].flatMap(([id, stacks]) => ([...stacks.values()].some(falls) ? id : [])))
+}
+
 /** True if `part`, which is after the ends, belongs to a later transaction than `commit`, which is before them. */
-function isLater(part: TimedPart, commit: TimedPart): boolean {
-  if (part.producerEpoch !== commit.producerEpoch) return part.producerEpoch > commit.producerEpoch
+function isLater(part: TimedPart, commit: TimedPart, hasEpochOrder: boolean): boolean {
+  if (hasEpochOrder && part.producerEpoch !== commit.producerEpoch) return part.producerEpoch > commit.producerEpoch
   return part.partition === commit.partition || isSeenLater(part, commit)
 }
 

@@ -128,6 +128,19 @@ describe('the boundary between mirrored commits', () => {
     expect(search({ producers: 8, steps: 40, bumpsEpoch: false })).to.equal(SEEDS)
   })
 
+  it('does not rely on the epochs of a producer id that the source has issued twice', () => {
+    const part = (producerEpoch: number, firstOffset: number) => {
+      return { producerId: 1, producerEpoch, firstOffset, lastOffset: firstOffset, markerOffset: firstOffset + 1 }
+    }
+    const report = (end: number, commits: TransactionPart[]) => {
+      return { logEndOffset: end, highWatermark: end, lacksCommits: false, commits, open: [] }
+    }
+    const boundary = new CommitBoundary([report(2, [part(2, 0)]), report(0, [])])
+    for (let left = 3; left > 0; left--) boundary.addSample([2, 4])
+    boundary.addReports([report(2, []), report(4, [part(9, 0), part(2, 2)])])
+    expect(boundary.find()).to.deep.equal([2, 4])
+  })
+
   it('splits no transaction of faster producers that keep their epoch', () => {
     expect(search({ producers: 2, steps: 4, bumpsEpoch: false })).to.be.above(0)
   })
