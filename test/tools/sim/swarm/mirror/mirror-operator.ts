@@ -132,7 +132,10 @@ export class MirrorOperator {
     world.note('admin', `${kind} promotion`, options.topics?.join())
     const findMissing = this.#rememberEnds()
     const isPending = this.pendingLogs.length > 0
-    await this.#admin.promoteMirror(NAME, { ...options, accept: [...this.#observer.causedDifferences], waitMs: 0 })
+    // A target never enforces ACLs, so it really exposes what the source denies.
+    const access = this.#source.plan.features.has('ACLs') ? ['access:enforcement'] : []
+    const accept = [...this.#observer.causedDifferences, ...access]
+    await this.#admin.promoteMirror(NAME, { ...options, accept, waitMs: 0 })
     if (isPending) world.coverage.reached(`mirror: a ${kind} promotion succeeds`)
     const isSelected = ({ identity: { topic } }: CommittedLog) => options.topics?.includes(topic) ?? true
     const left = this.#observer.pairs.find(({ copy }) => isSelected(copy) && this.#observer.isMirrored(copy))
