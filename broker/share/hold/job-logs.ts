@@ -1,10 +1,9 @@
 // Decides which logs may have jobs. The cleanup of all other logs depends on neither their leader nor a coordinator.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/keys.ts'
 import { topicSetting } from '../../../src/config/resolver.ts'
-import { coordinatorTopic, isDeadJobsTopic, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
+import { coordinatorTopic, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { JOB_TOPIC_LEVEL } from '../../../src/metadata/feature-level.ts'
+import { isLetterTopic } from '../../../src/metadata/filtered-topics.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { firstLocalEpoch } from '../../../src/metadata/mirror.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
@@ -18,7 +17,6 @@ export interface JobLogDependencies {
   isMetadataCurrent(): boolean
 }
 
-const namedTopics = new WeakMap<object, ReadonlySet<string | undefined>>()
 /** The end of each log when it was last checked while `awaitsMarks`. Idle queues get theirs only a little later. */
 const unmarkedEnds = new WeakMap<HostedLog['log'], number>()
 
@@ -26,12 +24,6 @@ export function mayHaveJobs(deps: JobLogDependencies, hosted: HostedLog): boolea
   const image = deps.image()
   if (isLetterTopic(image, hosted.topic)) return topicSetting(image, hosted.topicId, 'queue.hold.enable')
   return jobsEnd(deps, hosted) > firstRemovable(hosted)
-}
-
-export function isLetterTopic(image: MetadataImage, name: string): boolean {
-  const { groups } = image.configs
-  const list = () => new Set(Array.from(groups.values(), (entries) => entries.get(DEAD_LETTER_TOPIC_KEY)))
-  return isDeadJobsTopic(image, name) || getOrCreate(namedTopics, groups, list).has(name)
 }
 
 /** Returns the offset from which the log is known to have no jobs that need a hold. */

@@ -7,6 +7,7 @@ import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap, StringSet } from '../../../src/base/string-map.ts'
 import { topicSetting } from '../../../src/config/resolver.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
+import { isLetterTopic } from '../../../src/metadata/filtered-topics.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
 import type {
   AllowCompactionRequest,
@@ -24,7 +25,7 @@ import type { ShareManager } from '../share-manager.ts'
 import { Abandonment, type AbandonmentDependencies } from '../space/abandonment.ts'
 import { mayHaveLostQueues } from '../state-losses.ts'
 import { DelayedSearch, type DelayedSearchDependencies } from './delayed-search.ts'
-import { firstRemovable, isLetterTopic, jobsEnd, markedEnd, mayHaveJobs, type JobLogDependencies } from './job-logs.ts'
+import { firstRemovable, jobsEnd, markedEnd, mayHaveJobs, type JobLogDependencies } from './job-logs.ts'
 import { letterHolds } from './letter-holds.ts'
 import { LetterLeases } from './letter-leases.ts'
 import {
