@@ -1,6 +1,6 @@
 // Continues a swarm seed after a loss that the fault model allows. A recorded history cannot be truncated, so the exempt
 // partition is no longer compared with it. Neither is anything that may depend on that partition: transactions, groups,
-// mirrors and the bucket. The records of the other partitions and the checks of regular seeds still count, and every job
+// mirrors and restore points. The records of the other partitions and the checks of regular seeds still count, and every job
 // must still be accounted for (checkers/job-ledger.ts).
 
 import type { Admin } from '../../../../src/client/types.ts'
@@ -15,7 +15,7 @@ import type { Swarm } from './swarm.ts'
 
 const HISTORY_CHECKERS = new Set(['swarm', 'retention', 'group', 'progress', 'bucket', 'mirror', 'restore', 'schemas'])
 /** The invariants that concern one partition alone. Their violations name it. */
-const PARTITION_INVARIANTS = /^(W1|W3|W7|W8|W9|P15):/
+const PARTITION_INVARIANTS = /^(W1|W3|W7|W8|W9|P15|O3):/
 const QUEUE_INVARIANTS = /^(Q\d+|V6):/
 /** A queue that has lost its state repeats jobs, and forgets their locks and deferrals. */
 const REPETITIONS = /^(Q2|Q3|Q5|Q6|Q7|Q15):/

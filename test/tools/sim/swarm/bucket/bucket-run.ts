@@ -52,9 +52,10 @@ export class BucketRun {
     world.onSettled = (name) => {
       check(name)
       const node = cluster.machines.get(name)
-      if (node === undefined || swarm.isExempt) return
+      if (node === undefined) return
+      // A loss in one partition leaves the tiers of the others intact, and their log starts are still checked.
       this.#tiers.observe(node)
-      if (node.kind === 'controller') this.#points.followMetadata()
+      if (node.kind === 'controller' && !swarm.isExempt) this.#points.followMetadata()
     }
   }
 
