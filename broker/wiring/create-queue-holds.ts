@@ -1,9 +1,11 @@
 // Creates the components that keep unfinished jobs in their logs.
 
+import { WeirError } from '../../src/base/error-code.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import { topicByName } from '../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
-import type { Ports } from '../../src/ports.ts'
+import { NetworkError, type Ports } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
 import type { GroupCoordinator } from '../group/group-coordinator.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
@@ -16,6 +18,8 @@ import { HoldLimiter } from '../share/space/hold-limiter.ts'
 import type { ClusterMembership } from './membership.ts'
 import { createShareSettings } from './share-settings.ts'
 
+const CONFIRM_TIMEOUT_MS = 2_000
+
 export function createQueueHolds(
   config: BrokerConfig,
   ports: Ports,
@@ -24,7 +28,20 @@ export function createQueueHolds(
 ): { readonly queueHolds: QueueHolds; readonly queueMarks: QueueMarks } {
   const recordJobLoss = createJobLossRecorder({ brokerEpoch, brokerId, link })
   const deps = { ...ports, ...parts, brokerCalls, image, recordJobLoss, settingsOf: createShareSettings(config, image) }
-  const queueMarks = new QueueMarks(deps)
+  const queueMarks = new QueueMarks({
+    ...deps,
+    brokerId,
+    confirmMarks: (partitions) => {
+      const request = { brokerId, brokerEpoch: brokerEpoch(), partitions }
+      return link.call(methods.brokerLink.confirmJobMarks, request, CONFIRM_TIMEOUT_MS, { isIdempotent: true }).then(
+        () => true,
+        (error: unknown) => {
+          if (error instanceof WeirError || error instanceof NetworkError) return false
+          throw error
+        }
+      )
+    }
+  })
   parts.groups.beforeShareDiscard = (topics) => recordStoredLosses(deps, topics)
   parts.groups.onShareReset = (topics) => queueMarks.onReset(topics)
   metadata.subscribe((_delta, previous, next) => {

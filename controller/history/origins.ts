@@ -44,7 +44,8 @@ export function originOf(
   known: Partial<Origin>,
   observed: Observations
 ): Origin | undefined {
-  if (command.kind === 'allocateProducerIds' || command.kind === 'markJobTopic') return undefined
+  if (command.kind === 'allocateProducerIds' || command.kind === 'markJobTopic' || command.kind === 'confirmJobMarks')
+    return undefined
   if (command.kind === 'commitBackup' || command.kind === 'recordDirectoryEpoch') return undefined
   // Earlier releases would list these as settings, and show their topics and groups without checking the ACLs.
   if (command.kind === 'recordJobLoss' || command.kind === 'acknowledgeJobLosses') return undefined

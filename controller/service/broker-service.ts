@@ -94,6 +94,10 @@ export function brokerService(deps: BrokerServiceDependencies): readonly Handler
       await controller.submit({ kind: 'markJobTopic', brokerId, brokerEpoch, topicId })
       return {}
     }),
+    unary(methods.brokerLink.confirmJobMarks, async (request) => {
+      await controller.submit({ ...request, kind: 'confirmJobMarks' })
+      return {}
+    }),
     unary(methods.brokerLink.recordJobLoss, async (request) => {
       await controller.submit({ ...request, kind: 'recordJobLoss' })
       return {}

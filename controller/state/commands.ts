@@ -44,7 +44,7 @@ import { withAbandonedRecords } from './abandoned-records.ts'
 import { createAcls, deleteAcls } from './acl-commands.ts'
 import { commitBackup } from './backup-commands.ts'
 import { acknowledgeJobLosses, recordJobLoss } from './job-loss-commands.ts'
-import { markJobTopic } from './job-topics.ts'
+import { confirmJobMarks, markJobTopic } from './job-topics.ts'
 import { alterMirror } from './mirror/alter-mirror.ts'
 import { withMirrorManagers } from './mirror/managers.ts'
 import { alterQuotas } from './quota-commands.ts'
@@ -110,6 +110,7 @@ const HANDLERS = {
   allocateProducerIds,
   commitBackup,
   markJobTopic,
+  confirmJobMarks,
   recordJobLoss,
   alterMirror,
   startArchive,

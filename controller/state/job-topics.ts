@@ -1,8 +1,10 @@
-// The command with which a partition leader records that its topic may have scheduled jobs.
+// The commands with which brokers record which topics may have jobs.
 
 import { errFrom } from '../../src/base/error-code.ts'
-import { checkFeatureLevel, JOB_TOPIC_LEVEL } from '../../src/metadata/feature-level.ts'
+import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
+import { checkFeatureLevel, JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
@@ -22,4 +24,26 @@ export function markJobTopic(
   if (error !== undefined) return errFrom(error)
   const topic = image.topics.get(topicId)
   return accept(undefined, topic === undefined || topic.hasJobs ? [] : [{ kind: 'jobTopic', topicId }])
+}
+
+export interface ConfirmJobMarks {
+  readonly kind: 'confirmJobMarks'
+  readonly brokerId: number
+  readonly brokerEpoch: number
+  readonly partitions: readonly number[]
+}
+
+/** Resets the checked epochs of partitions of `__consumer_offsets` whose queues have all their topics marked. */
+export function confirmJobMarks(
+  image: MetadataImage,
+  { brokerEpoch, brokerId, partitions }: ConfirmJobMarks
+): CommandResult<undefined> {
+  const error =
+    checkBrokerEpoch(image, brokerId, brokerEpoch) ?? checkFeatureLevel(image, QUEUE_HOLD_LEVEL, 'confirming job marks')
+  if (error !== undefined) return errFrom(error)
+  const { firstCheckedEpochs = [], id: topicId = '' } = coordinatorTopic(image, OFFSETS_TOPIC) ?? {}
+  const confirmed = new Set(partitions)
+  const epochs = firstCheckedEpochs.map((epoch, partition) => (confirmed.has(partition) ? 0 : epoch))
+  const isChanged = epochs.some((epoch, partition) => epoch !== firstCheckedEpochs[partition])
+  return accept(undefined, isChanged ? [{ kind: 'checkedEpochs', topicId, epochs }] : [])
 }

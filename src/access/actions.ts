@@ -223,6 +223,7 @@ export const ACTIONS = {
     'BrokerLink/AlterRestore',
     'BrokerLink/CommitBackup',
     'BrokerLink/MarkJobTopic',
+    'BrokerLink/ConfirmJobMarks',
     'BrokerLink/RecordJobLoss',
     'BrokerLink/AlterMirror',
     'BrokerLink/StartArchive',

@@ -64,7 +64,10 @@ export interface TopicImage {
   readonly isInternal?: true
   /** Set once the topic has had a delayed job, or a queue that can schedule jobs. */
   readonly hasJobs?: true
-  /** For each partition, the leader epoch before which a delayed job may not have set `hasJobs`. The default is 0. */
+  /**
+   * For each partition, the leader epoch before which a delayed job may not have set `hasJobs`. The default is 0. In
+   * `__consumer_offsets`, any other value means that the topics of the partition's queues may lack `hasJobs`.
+   */
   readonly firstCheckedEpochs?: readonly number[]
   /** The markers that leaders must still write if the transaction is open in their log, oldest first. */
   readonly missedMarkers?: readonly MissedMarker[]

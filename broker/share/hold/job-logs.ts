@@ -2,7 +2,7 @@
 
 import { topicSetting } from '../../../src/config/resolver.ts'
 import { coordinatorTopic, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { JOB_TOPIC_LEVEL } from '../../../src/metadata/feature-level.ts'
+import { JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { isLetterTopic } from '../../../src/metadata/filtered-topics.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { firstLocalEpoch } from '../../../src/metadata/mirror.ts'
@@ -38,10 +38,12 @@ export function jobsEnd(deps: JobLogDependencies, hosted: HostedLog): number {
   return Infinity
 }
 
-/** True below the level of marks, and until every coordinator has had a leader since the metadata was recovered. */
+/** True below the level of marks, and after a recovery of the metadata until every coordinator has confirmed its marks. */
 function awaitsMarks(image: MetadataImage): boolean {
   if (image.featureLevel < JOB_TOPIC_LEVEL) return true
   const { firstCheckedEpochs = [], partitions = [] } = coordinatorTopic(image, OFFSETS_TOPIC) ?? {}
+  if (image.featureLevel >= QUEUE_HOLD_LEVEL) return firstCheckedEpochs.some((epoch) => epoch > 0)
+  // Release 0.4 confirms nothing, so an election has to count instead.
   return partitions.some(({ leader, leaderEpoch }, at) => leader < 0 && leaderEpoch <= (firstCheckedEpochs[at] ?? -1))
 }
 

@@ -2,6 +2,9 @@
 // loaded, which an idle queue may never be.
 
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
+import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
+import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type { Timer } from '../../../src/ports.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { StoredTopic } from '../../group/share/stored-states.ts'
@@ -11,10 +14,13 @@ import { CALLER, ignoreFault, type QueueTableDependencies } from './queue-table.
 
 export interface QueueMarksDependencies extends BoundaryDependencies, ListingDependencies, QueueTableDependencies {
   readonly replicas: Pick<ReplicaManager, 'jobTopics' | 'partition'>
+  readonly brokerId: number
+  /** Sends `ConfirmJobMarks` with a timeout, and resolves with false if it fails. */
+  confirmMarks(partitions: readonly number[]): Promise<boolean>
 }
 
 const CHECK_MS = 10_000
-/** Applies while a coordinator is loading. */
+/** Applies while a coordinator is loading, or has yet to confirm its marks. */
 const RETRY_MS = 250
 
 export class QueueMarks {
@@ -61,9 +67,26 @@ export class QueueMarks {
 
   async #check(): Promise<void> {
     const jobTopics = this.#deps.replicas.jobTopics!
-    const unmarked = this.#deps.groups.listShareTopics((topicId) => jobTopics.needsMark(topicId))
-    if (unmarked.ok) for (const topicId of await this.#jobTopics(unmarked.value)) jobTopics.markEventually(topicId)
-    else this.#nextDelayMs = RETRY_MS
+    const { groups } = this.#deps
+    const unconfirmed = this.#unconfirmedPartitions()
+    const listed = groups.listShareTopics((topicId) => jobTopics.needsMark(topicId))
+    const isCommitted = unconfirmed.length > 0 && (await groups.confirmShareTopics()).ok
+    const unmarked = listed.ok ? await this.#jobTopics(listed.value) : undefined
+    for (const topicId of unmarked ?? []) jobTopics.markEventually(topicId)
+    // This broker's metadata has the marks, so they precede the confirmation on every broker.
+    const isConfirmed = isCommitted && unmarked?.length === 0 && (await this.#deps.confirmMarks(unconfirmed))
+    if (!listed.ok || (unconfirmed.length > 0 && !isConfirmed))
+      this.#nextDelayMs = Math.min(this.#nextDelayMs, RETRY_MS)
+  }
+
+  /** Returns the partitions that this broker coordinates, and whose marks a recovery of the metadata may have lost. */
+  #unconfirmedPartitions(): readonly number[] {
+    const image = this.#deps.image()
+    const topic = coordinatorTopic(image, OFFSETS_TOPIC)
+    if (topic === undefined || image.featureLevel < QUEUE_HOLD_LEVEL) return []
+    return (topic.firstCheckedEpochs ?? []).flatMap((epoch, index) =>
+      epoch > 0 && topic.partitions[index]?.leader === this.#deps.brokerId ? index : []
+    )
   }
 
   async #jobTopics(topics: readonly StoredTopic[]): Promise<readonly string[]> {

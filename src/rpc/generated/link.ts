@@ -62,6 +62,8 @@ import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_
 import type { ConfigResource as _weir_v1_ConfigResource, ConfigResource__Output as _weir_v1_ConfigResource__Output } from './weir/v1/ConfigResource.ts';
 import type { ConfigSynonym as _weir_v1_ConfigSynonym, ConfigSynonym__Output as _weir_v1_ConfigSynonym__Output } from './weir/v1/ConfigSynonym.ts';
 import type { ConfigValue as _weir_v1_ConfigValue, ConfigValue__Output as _weir_v1_ConfigValue__Output } from './weir/v1/ConfigValue.ts';
+import type { ConfirmJobMarksRequest as _weir_v1_ConfirmJobMarksRequest, ConfirmJobMarksRequest__Output as _weir_v1_ConfirmJobMarksRequest__Output } from './weir/v1/ConfirmJobMarksRequest.ts';
+import type { ConfirmJobMarksResponse as _weir_v1_ConfirmJobMarksResponse, ConfirmJobMarksResponse__Output as _weir_v1_ConfirmJobMarksResponse__Output } from './weir/v1/ConfirmJobMarksResponse.ts';
 import type { ConnectionDescription as _weir_v1_ConnectionDescription, ConnectionDescription__Output as _weir_v1_ConnectionDescription__Output } from './weir/v1/ConnectionDescription.ts';
 import type { ControllerDescription as _weir_v1_ControllerDescription, ControllerDescription__Output as _weir_v1_ControllerDescription__Output } from './weir/v1/ControllerDescription.ts';
 import type { CreateAclsRequest as _weir_v1_CreateAclsRequest, CreateAclsRequest__Output as _weir_v1_CreateAclsRequest__Output } from './weir/v1/CreateAclsRequest.ts';
@@ -366,6 +368,8 @@ export interface ProtoGrpcType {
       ConfigScope: EnumTypeDefinition
       ConfigSynonym: MessageTypeDefinition<_weir_v1_ConfigSynonym, _weir_v1_ConfigSynonym__Output>
       ConfigValue: MessageTypeDefinition<_weir_v1_ConfigValue, _weir_v1_ConfigValue__Output>
+      ConfirmJobMarksRequest: MessageTypeDefinition<_weir_v1_ConfirmJobMarksRequest, _weir_v1_ConfirmJobMarksRequest__Output>
+      ConfirmJobMarksResponse: MessageTypeDefinition<_weir_v1_ConfirmJobMarksResponse, _weir_v1_ConfirmJobMarksResponse__Output>
       ConnectionDescription: MessageTypeDefinition<_weir_v1_ConnectionDescription, _weir_v1_ConnectionDescription__Output>
       ControllerDescription: MessageTypeDefinition<_weir_v1_ControllerDescription, _weir_v1_ControllerDescription__Output>
       CreateAclsRequest: MessageTypeDefinition<_weir_v1_CreateAclsRequest, _weir_v1_CreateAclsRequest__Output>

@@ -259,6 +259,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   }),
   'BrokerLink/DiscardDeletedTopics': of({ brokerId: 1, brokerEpoch: 0, topics: [] }),
   'BrokerLink/StoreMissedMarker': of({ brokerId: 1, topicId: '', partitions: [] }),
+  'BrokerLink/ConfirmJobMarks': of({ brokerId: 1, brokerEpoch: 0, partitions: [] }),
   'BrokerLink/MarkJobTopic': of({ brokerId: 1, brokerEpoch: 0, topicId: '' }),
   'BrokerLink/RecordJobLoss': of({ brokerId: 1, brokerEpoch: 0, topicId: '' }),
   'BrokerLink/AllocateProducerIds': of({ brokerId: 1, brokerEpoch: 0 }),

@@ -280,6 +280,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
   'BrokerLink/DiscardDeletedTopics',
   'BrokerLink/StoreMissedMarker',
   'BrokerLink/MarkJobTopic',
+  'BrokerLink/ConfirmJobMarks',
   'BrokerLink/RecordJobLoss',
   'BrokerLink/AlterMirror',
   'BrokerLink/StartArchive',

@@ -14,6 +14,8 @@ import type { CommitBackupRequest as _weir_v1_CommitBackupRequest, CommitBackupR
 import type { CommitBackupResponse as _weir_v1_CommitBackupResponse, CommitBackupResponse__Output as _weir_v1_CommitBackupResponse__Output } from '../../weir/v1/CommitBackupResponse.ts';
 import type { CommitTiersRequest as _weir_v1_CommitTiersRequest, CommitTiersRequest__Output as _weir_v1_CommitTiersRequest__Output } from '../../weir/v1/CommitTiersRequest.ts';
 import type { CommitTiersResponse as _weir_v1_CommitTiersResponse, CommitTiersResponse__Output as _weir_v1_CommitTiersResponse__Output } from '../../weir/v1/CommitTiersResponse.ts';
+import type { ConfirmJobMarksRequest as _weir_v1_ConfirmJobMarksRequest, ConfirmJobMarksRequest__Output as _weir_v1_ConfirmJobMarksRequest__Output } from '../../weir/v1/ConfirmJobMarksRequest.ts';
+import type { ConfirmJobMarksResponse as _weir_v1_ConfirmJobMarksResponse, ConfirmJobMarksResponse__Output as _weir_v1_ConfirmJobMarksResponse__Output } from '../../weir/v1/ConfirmJobMarksResponse.ts';
 import type { DiscardDeletedTopicsRequest as _weir_v1_DiscardDeletedTopicsRequest, DiscardDeletedTopicsRequest__Output as _weir_v1_DiscardDeletedTopicsRequest__Output } from '../../weir/v1/DiscardDeletedTopicsRequest.ts';
 import type { DiscardDeletedTopicsResponse as _weir_v1_DiscardDeletedTopicsResponse, DiscardDeletedTopicsResponse__Output as _weir_v1_DiscardDeletedTopicsResponse__Output } from '../../weir/v1/DiscardDeletedTopicsResponse.ts';
 import type { FailReplicasRequest as _weir_v1_FailReplicasRequest, FailReplicasRequest__Output as _weir_v1_FailReplicasRequest__Output } from '../../weir/v1/FailReplicasRequest.ts';
@@ -91,6 +93,15 @@ export interface BrokerLinkClient extends grpc.Client {
   commitTiers(argument: _weir_v1_CommitTiersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
   commitTiers(argument: _weir_v1_CommitTiersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
   commitTiers(argument: _weir_v1_CommitTiersRequest, callback: grpc.requestCallback<_weir_v1_CommitTiersResponse__Output>): grpc.ClientUnaryCall;
+  
+  ConfirmJobMarks(argument: _weir_v1_ConfirmJobMarksRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ConfirmJobMarksResponse__Output>): grpc.ClientUnaryCall;
+  ConfirmJobMarks(argument: _weir_v1_ConfirmJobMarksRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ConfirmJobMarksResponse__Output>): grpc.ClientUnaryCall;
+  ConfirmJobMarks(argument: _weir_v1_ConfirmJobMarksRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ConfirmJobMarksResponse__Output>): grpc.ClientUnaryCall;
+  ConfirmJobMarks(argument: _weir_v1_ConfirmJobMarksRequest, callback: grpc.requestCallback<_weir_v1_ConfirmJobMarksResponse__Output>): grpc.ClientUnaryCall;
+  confirmJobMarks(argument: _weir_v1_ConfirmJobMarksRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ConfirmJobMarksResponse__Output>): grpc.ClientUnaryCall;
+  confirmJobMarks(argument: _weir_v1_ConfirmJobMarksRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ConfirmJobMarksResponse__Output>): grpc.ClientUnaryCall;
+  confirmJobMarks(argument: _weir_v1_ConfirmJobMarksRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ConfirmJobMarksResponse__Output>): grpc.ClientUnaryCall;
+  confirmJobMarks(argument: _weir_v1_ConfirmJobMarksRequest, callback: grpc.requestCallback<_weir_v1_ConfirmJobMarksResponse__Output>): grpc.ClientUnaryCall;
   
   DiscardDeletedTopics(argument: _weir_v1_DiscardDeletedTopicsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_DiscardDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
   DiscardDeletedTopics(argument: _weir_v1_DiscardDeletedTopicsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_DiscardDeletedTopicsResponse__Output>): grpc.ClientUnaryCall;
@@ -202,6 +213,8 @@ export interface BrokerLinkHandlers extends grpc.UntypedServiceImplementation {
   
   CommitTiers: grpc.handleUnaryCall<_weir_v1_CommitTiersRequest__Output, _weir_v1_CommitTiersResponse>;
   
+  ConfirmJobMarks: grpc.handleUnaryCall<_weir_v1_ConfirmJobMarksRequest__Output, _weir_v1_ConfirmJobMarksResponse>;
+  
   DiscardDeletedTopics: grpc.handleUnaryCall<_weir_v1_DiscardDeletedTopicsRequest__Output, _weir_v1_DiscardDeletedTopicsResponse>;
   
   FailReplicas: grpc.handleUnaryCall<_weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse>;
@@ -233,6 +246,7 @@ export interface BrokerLinkDefinition extends grpc.ServiceDefinition {
   AlterRestore: MethodDefinition<_weir_v1_AlterRestoreRequest, _weir_v1_AlterRestoreResponse, _weir_v1_AlterRestoreRequest__Output, _weir_v1_AlterRestoreResponse__Output>
   CommitBackup: MethodDefinition<_weir_v1_CommitBackupRequest, _weir_v1_CommitBackupResponse, _weir_v1_CommitBackupRequest__Output, _weir_v1_CommitBackupResponse__Output>
   CommitTiers: MethodDefinition<_weir_v1_CommitTiersRequest, _weir_v1_CommitTiersResponse, _weir_v1_CommitTiersRequest__Output, _weir_v1_CommitTiersResponse__Output>
+  ConfirmJobMarks: MethodDefinition<_weir_v1_ConfirmJobMarksRequest, _weir_v1_ConfirmJobMarksResponse, _weir_v1_ConfirmJobMarksRequest__Output, _weir_v1_ConfirmJobMarksResponse__Output>
   DiscardDeletedTopics: MethodDefinition<_weir_v1_DiscardDeletedTopicsRequest, _weir_v1_DiscardDeletedTopicsResponse, _weir_v1_DiscardDeletedTopicsRequest__Output, _weir_v1_DiscardDeletedTopicsResponse__Output>
   FailReplicas: MethodDefinition<_weir_v1_FailReplicasRequest, _weir_v1_FailReplicasResponse, _weir_v1_FailReplicasRequest__Output, _weir_v1_FailReplicasResponse__Output>
   MarkJobTopic: MethodDefinition<_weir_v1_MarkJobTopicRequest, _weir_v1_MarkJobTopicResponse, _weir_v1_MarkJobTopicRequest__Output, _weir_v1_MarkJobTopicResponse__Output>
