@@ -1,11 +1,13 @@
-// Removes what the internal topics contain of the jobs of selected topics: dead letters, and the errors of handlers,
+// Removes what other topics contain of the jobs of selected topics: dead letters, and the errors of handlers,
 // which often quote the job.
 
-import { isControl } from '../../src/records/batch.ts'
+import { isControl, producerId } from '../../src/records/batch.ts'
 import { emptiedBatch, replaceValues } from '../../src/records/filter-batch.ts'
 import { recordCodec } from '../group/group-record-codec.ts'
 import { decodeDeliveryState, encodeDeliveryState, PageKind } from '../group/share/delivery-state.ts'
-import { readLetterSource } from './dead/letter-topics.ts'
+import type { RecompressBatch } from '../replica/produce/batch-recompression.ts'
+import { commonSourceOf, sourceTopicIdOf } from './dead/letter-format.ts'
+import { withCodec } from './dead/letter-topics.ts'
 import { isKnownJob, RECORD_DELETED } from './record-runs.ts'
 import { ParkedPage, Turn } from './schedule/parked-page.ts'
 
@@ -20,11 +22,23 @@ const ANY_INSTANT = { wallMs: 0, monotonicMs: 0 }
 
 /** `batch` is from the internal topic of dead jobs. Rejects with WeirError. */
 export async function redactLetters(
-  recompress: Parameters<typeof readLetterSource>[0],
+  recompress: RecompressBatch,
   batch: Uint8Array,
   isKept: IsKept
 ): Promise<Uint8Array> {
-  const topicId = await readLetterSource(recompress, batch)
+  const topicId = sourceTopicIdOf(await withCodec(recompress, batch, 'none'))
+  return topicId === undefined || isKept(topicId) ? batch : emptiedBatch(batch, 0)
+}
+
+/** `batch` is from a named dead-letter topic, to which clients can write too. Rejects with WeirError. */
+export async function redactNamedLetters(
+  recompress: RecompressBatch,
+  batch: Uint8Array,
+  isKept: IsKept
+): Promise<Uint8Array> {
+  // Brokers write letters without a producer id.
+  if (producerId(batch) >= 0 || isControl(batch)) return batch
+  const topicId = commonSourceOf(await withCodec(recompress, batch, 'none'))
   return topicId === undefined || isKept(topicId) ? batch : emptiedBatch(batch, 0)
 }
 

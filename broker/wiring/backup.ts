@@ -26,7 +26,7 @@ import { SuspectQueue } from '../remote/backup/suspects.ts'
 import { VerifyJobs } from '../remote/backup/verify-jobs.ts'
 import { TransferSlots } from '../remote/tier/transfer-slots.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
-import { redactLetters, redactQueueState } from '../share/redaction.ts'
+import { redactLetters, redactNamedLetters, redactQueueState } from '../share/redaction.ts'
 import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
 import type { Tiering } from './tiering.ts'
@@ -135,6 +135,7 @@ function dependenciesOf(
     packMemoryBytes: memory.remoteTransferBytes / 4,
     downloads: new TransferSlots(memory.remoteTransferBytes / 4),
     redactLetters: (batch, isKept) => redactLetters(replicas.recompress, batch, isKept),
+    redactNamedLetters: (batch, isKept) => redactNamedLetters(replicas.recompress, batch, isKept),
     redactQueueState,
     transactions: coordinators.transactions
   }

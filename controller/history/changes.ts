@@ -162,6 +162,8 @@ class ChangeList {
       case 'schemaIdSkips':
       case 'schemaPredecessor':
       case 'jobTopic':
+      case 'letterTopic':
+      case 'purgedExcluded':
       case 'missedMarker':
       case 'deletedPartition':
       case 'checkedEpochs':

@@ -44,6 +44,7 @@ import { withAbandonedRecords } from './abandoned-records.ts'
 import { createAcls, deleteAcls } from './acl-commands.ts'
 import { commitBackup } from './backup-commands.ts'
 import { acknowledgeJobLosses, recordJobLoss } from './job-loss-commands.ts'
+import { withFilterMarks } from './filter-marks.ts'
 import { confirmJobMarks, markJobTopic } from './job-topics.ts'
 import { alterMirror } from './mirror/alter-mirror.ts'
 import { withMirrorManagers } from './mirror/managers.ts'
@@ -156,5 +157,5 @@ export function handle<C extends Command>(
   if (!result.ok) return result
   const { reply } = result.value
   const records = withMirrorManagers(image, withAbandonedRecords(image, withPurgedTiers(image, result.value.records)))
-  return accept(reply, records)
+  return accept(reply, withFilterMarks(image, records))
 }

@@ -3,7 +3,7 @@
 import { ADMIN_KEYS, normalizeSetting } from '../../src/config/admin-keys.ts'
 import { storedEntries } from '../../src/config/admin-resources.ts'
 import { releaseChosenValues, safestValues } from '../../src/config/deletion-settings.ts'
-import { brokerAliases, lookup, primaryName, type TopicConfig } from '../../src/config/keys.ts'
+import { brokerAliases, DEAD_LETTER_TOPIC_KEY, lookup, primaryName, type TopicConfig } from '../../src/config/keys.ts'
 import {
   layerValues,
   publishedLayers,
@@ -13,8 +13,9 @@ import {
   type Layer
 } from '../../src/config/resolver.ts'
 import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
+import { staysOutOfBucket, tieredLetterTopics } from '../../src/metadata/filtered-topics.ts'
 import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
-import { alterBroker, altered, imageAfter, type ConfigAlteration } from './config-commands.ts'
+import { alterBroker, alterConfigs, altered, imageAfter, type ConfigAlteration } from './config-commands.ts'
 import { brokersText, describeMismatch, valueText } from './retention-mismatches.ts'
 
 const TOPICS_LISTED_MAX = 3
@@ -59,7 +60,32 @@ export function explainIneffective(
       return doc.startsWith('Has no effect') ? `${name} h${doc.slice(1)}` : []
     }),
     ...(change.scope === 'topic' ? explainForTopic(image, change, names) : []),
-    ...(change.scope === 'broker' ? explainForBrokers(image, change, names, isVisible) : [])
+    ...(change.scope === 'broker' ? explainForBrokers(image, change, names, isVisible) : []),
+    ...explainTieredLetters(image, change, isVisible)
+  ]
+}
+
+/** The metadata does not say which topics a queue reads, so any excluded topic counts. */
+function explainTieredLetters(
+  before: MetadataImage,
+  change: ConfigAlteration,
+  isVisible: (topic: string) => boolean
+): string[] {
+  const isSet = (name: string) => change.set.some(({ key }) => key === name)
+  if (!['remote.backup.enable', 'remote.storage.enable', DEAD_LETTER_TOPIC_KEY].some(isSet)) return []
+  const result = alterConfigs(before, { kind: 'alterConfigs', resources: [change], validateOnly: false })
+  const image = imageAfter(before, result.ok ? result.value.records : [])
+  const excluded = [...image.topics.values()].filter((topic) => staysOutOfBucket(image, topic))
+  const changed = change.scope === 'group' ? storedEntries(image, change).get(DEAD_LETTER_TOPIC_KEY) : change.name
+  const isSource = change.scope === 'topic' && excluded.some(({ name }) => name === changed)
+  if (!isSource && !excluded.some(({ name }) => isVisible(name))) return []
+  const tiered = tieredLetterTopics(image).filter(({ name }) => isSource || name === changed)
+  if (tiered.length === 0) return []
+  const named = tiered.find(({ name }) => isVisible(name))
+  return [
+    `${named ? `the dead-letter topic ${named.name}` : 'a dead-letter topic'} is tiered, so the dead jobs that it ` +
+      'receives reach the bucket even if their topic has remote.backup.enable=false: give such queues a dead-letter ' +
+      'topic without remote.storage.enable'
   ]
 }
 

@@ -34,6 +34,7 @@ const IMPORTED_KINDS: ReadonlySet<RecordKind> = new Set([
   'topicMirror',
   'checkedEpochs',
   'jobTopic',
+  'letterTopic',
   'internalTopic',
   'schemaIdSkips',
   'schemaPredecessor',

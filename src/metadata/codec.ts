@@ -348,6 +348,8 @@ const SCHEMAS: Schemas = {
   cancelQueuedMove: { number: 22, version: 0, level: 2, fields: { topicId, partition: int } },
   jobTopic: { number: 25, version: 0, level: 3, fields: { topicId } },
   internalTopic: { number: 50, version: 0, level: 4, fields: { topicId } },
+  letterTopic: { number: 60, version: 0, level: 4, fields: { topicId } },
+  purgedExcluded: { number: 61, version: 0, level: 4, fields: { topicId } },
   checkedEpochs: { number: 33, version: 0, level: 3, fields: { topicId, epochs: ids } },
   removeTopic: { number: 5, version: 0, level: 1, fields: { topicId } },
   retainTopic: {

@@ -49,6 +49,8 @@ import type { RestoreGap, RestoreImage, RestoreRecord, TopicRestore, TopicSource
 const REQUESTS_MAX = 1_000
 const REQUEST_CHARS_MAX = 1024 * 1024
 
+const TOPIC_FLAGS = { jobTopic: 'hasJobs', internalTopic: 'isInternal', letterTopic: 'hadLetters' } as const
+
 /** A topic that is being modified. `partitions` is a copy, and `touched` holds the indexes of those that changed. */
 interface TopicDraft {
   readonly id: string
@@ -56,6 +58,7 @@ interface TopicDraft {
   readonly partitions: PartitionImage[]
   readonly touched: Set<number>
   hasJobs?: true
+  hadLetters?: true
   isInternal?: true
   missedMarkers?: readonly MissedMarker[]
   firstCheckedEpochs?: readonly number[]
@@ -80,6 +83,7 @@ export class MetadataDelta {
   #deletedPartitions: PartitionImage[] = []
   /** The names of removed topics in record order, including topics that were not in `base`. */
   readonly #deletedNames: string[] = []
+  readonly #purgedExcluded: string[] = []
   readonly #moves: MoveQueueDraft
   readonly #mirrors: MirrorsDraft
   readonly #remote: RemoteDraft
@@ -162,11 +166,12 @@ export class MetadataDelta {
       case 'restoreGap':
         return this.#setRestore(record)
       case 'jobTopic':
-        this.#draft(record.topicId).hasJobs = true
-        return
       case 'internalTopic':
-        this.#draft(record.topicId).isInternal = true
+      case 'letterTopic':
+        this.#draft(record.topicId)[TOPIC_FLAGS[record.kind]] = true
         return
+      case 'purgedExcluded':
+        return void this.#purgedExcluded.push(record.topicId)
       case 'partition': {
         // An empty change copies the state without the record's other fields.
         const state = withChange(record, { partitionEpoch: record.partitionEpoch })
@@ -249,6 +254,7 @@ export class MetadataDelta {
     assert(offset >= this.base.offset, () => `metadata offset must not decrease from ${this.base.offset} to ${offset}`)
     const { topics, topicIdByName } = this.#applyTopics()
     const brokers = this.#brokers.size === 0 ? this.base.brokers : patched(this.base.brokers, this.#brokers)
+    const purgedExcludedIds = withDeletedNames(this.base.purgedExcludedIds ?? new Set(), this.#purgedExcluded)
     return {
       offset,
       clusterId: this.#clusterId,
@@ -266,6 +272,7 @@ export class MetadataDelta {
       acls: patched(this.base.acls, this.#acls),
       quotas: patched(this.base.quotas, emptyAsRemoved(this.#quotas)),
       deletedTopicNames: withDeletedNames(this.base.deletedTopicNames, this.#deletedNames),
+      ...(purgedExcludedIds.size > 0 && { purgedExcludedIds }),
       nextProducerId: this.#nextProducerId,
       ...(this.#schemaIdSkips !== undefined && { schemaIdSkips: this.#schemaIdSkips }),
       ...(this.#schemaPredecessor !== undefined && { schemaPredecessor: this.#schemaPredecessor }),
@@ -622,6 +629,7 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   for (const topic of next.topics.values()) yield* topicDifference(base.topics.get(topic.id), topic)
   yield* moveQueueDifference(base.moveQueue, next.moveQueue)
   yield* deletedNameRecords(next.deletedTopicNames)
+  for (const topicId of next.purgedExcludedIds ?? []) yield { kind: 'purgedExcluded', topicId }
   yield* configDifference('broker', '', base.configs.cluster, next.configs.cluster)
   for (const id of new Set([...base.configs.brokers.keys(), ...next.configs.brokers.keys()])) {
     yield* configDifference('broker', String(id), base.configs.brokers.get(id), next.configs.brokers.get(id))
@@ -674,6 +682,7 @@ function* topicDifference(old: TopicImage | undefined, next: TopicImage): Genera
   }
   for (const gap of next.gaps?.slice(old.gaps?.length) ?? []) yield { kind: 'restoreGap', topicId: next.id, ...gap }
   if (next.isInternal && !old.isInternal) yield { kind: 'internalTopic', topicId: next.id }
+  if (next.hadLetters && !old.hadLetters) yield { kind: 'letterTopic', topicId: next.id }
   if (next.hasJobs && !old.hasJobs) yield { kind: 'jobTopic', topicId: next.id }
   for (const [partition, image] of next.partitions.entries()) {
     // Every change increments the partition epoch, so a partition is unchanged if its epoch is unchanged.

@@ -48,6 +48,9 @@ export const LINEAGE_LEVEL = 4
 /** The level that adds `TopicImage.isInternal`. */
 export const INTERNAL_FLAG_LEVEL = 4
 
+/** The level that adds `TopicImage.hadLetters` and `MetadataImage.purgedExcludedIds`. */
+export const FILTER_MARK_LEVEL = 4
+
 /** The release that this node reports. */
 export const OWN_RELEASE: NodeRelease = { version: RELEASE_VERSION, featureLevel: NEWEST_FEATURE_LEVEL }
 

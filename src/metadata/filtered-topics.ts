@@ -2,7 +2,9 @@
 
 import { getOrCreate } from '../base/maps.ts'
 import { isDeadJobsTopic } from './coordinator-topic.ts'
+import { isPurged } from './deleted-topics.ts'
 import type { MetadataImage, TopicImage } from './image.ts'
+import { isTieringEnabled } from './remote.ts'
 import { OFFSETS_TOPIC } from './topic-name.ts'
 
 const namedTopics = new WeakMap<object, ReadonlySet<string | undefined>>()
@@ -15,6 +17,31 @@ export function isLetterTopic(image: MetadataImage, name: string): boolean {
 }
 
 /** True if the backup may redact the topic's batches, so it must not upload its segments as they are. */
-export function isFiltered(image: MetadataImage, topic: TopicImage): boolean {
-  return topic.name === OFFSETS_TOPIC || isLetterTopic(image, topic.name)
+export function isFiltered(image: MetadataImage, topic: Pick<TopicImage, 'name' | 'hadLetters'>): boolean {
+  return topic.name === OFFSETS_TOPIC || topic.hadLetters === true || isLetterTopic(image, topic.name)
+}
+
+/**
+ * True if the topic has remote.backup.enable=false, or had it when it was deleted. The result is undefined for a purged
+ * topic that was backed up, and for a topic of another cluster.
+ */
+export function isBackupDisabled(image: MetadataImage, topicId: string): boolean | undefined {
+  const { configs, deletedTopics, purgedExcludedIds, topics } = image
+  if (isPurged(image, topicId)) return purgedExcludedIds?.has(topicId) === true ? true : undefined
+  const settings = topics.has(topicId) ? configs.topics.get(topicId) : deletedTopics.get(topicId)!.configs
+  return settings?.get('remote.backup.enable') === 'false'
+}
+
+/** Returns the tiered dead-letter topics. A tier has the segments as they are, with the letters of every topic. */
+export function tieredLetterTopics(image: MetadataImage): TopicImage[] {
+  return [...image.topics.values()].filter((topic) => isTiered(image, topic) && isFiltered(image, topic))
+}
+
+/** True if the topic's settings keep its records out of the bucket. */
+export function staysOutOfBucket(image: MetadataImage, topic: TopicImage): boolean {
+  return isBackupDisabled(image, topic.id) === true && !isTiered(image, topic)
+}
+
+function isTiered({ configs }: MetadataImage, { id }: TopicImage): boolean {
+  return isTieringEnabled(configs.topics.get(id))
 }

@@ -64,6 +64,8 @@ export interface TopicImage {
   readonly isInternal?: true
   /** Set once the topic has had a delayed job, or a queue that can schedule jobs. */
   readonly hasJobs?: true
+  /** Set once a group may have stopped naming it as its dead-letter topic. Use `isFiltered`. */
+  readonly hadLetters?: true
   /**
    * For each partition, the leader epoch before which a delayed job may not have set `hasJobs`. The default is 0. In
    * `__consumer_offsets`, any other value means that the topics of the partition's queues may lack `hasJobs`.
@@ -126,6 +128,8 @@ export interface MetadataImage {
   /** The topics that can be undeleted, keyed by topic id. Their names enter `deletedTopicNames` when they are purged. */
   readonly deletedTopics: ReadonlyMap<string, DeletedTopic>
   readonly deletedTopicNames: DeletedTopicNames
+  /** The latest purged topics that had remote.backup.enable=false, oldest first. Their dead letters can outlast them. */
+  readonly purgedExcludedIds?: ReadonlySet<string>
   readonly moveQueue: MoveQueue
   /** All mirrors, keyed by name. They contain secrets. */
   readonly mirrors: ReadonlyMap<string, MirrorImage>
@@ -277,6 +281,7 @@ function liveRecords(image: MetadataImage): MetadataRecord[] {
   if (image.schemaIdSkips !== undefined) records.push({ kind: 'schemaIdSkips', count: image.schemaIdSkips })
   if (image.schemaPredecessor !== undefined)
     records.push({ kind: 'schemaPredecessor', clusterId: image.schemaPredecessor })
+  for (const topicId of image.purgedExcludedIds ?? []) records.push({ kind: 'purgedExcluded', topicId })
   if (image.restore) records.push({ kind: 'restore', ...image.restore })
   for (const [, broker] of sorted(image.brokers, byNumber)) records.push(...brokerRecords(broker))
   for (const [, topic] of sorted(image.topics, byText)) records.push(...topicRecords(topic))
@@ -351,6 +356,7 @@ export function topicRecords(topic: TopicImage): MetadataRecord[] {
   if (topic.firstCheckedEpochs)
     records.push({ kind: 'checkedEpochs', topicId: topic.id, epochs: topic.firstCheckedEpochs })
   if (topic.isInternal) records.push({ kind: 'internalTopic', topicId: topic.id })
+  if (topic.hadLetters) records.push({ kind: 'letterTopic', topicId: topic.id })
   if (topic.hasJobs) records.push({ kind: 'jobTopic', topicId: topic.id })
   return records
 }

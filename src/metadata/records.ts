@@ -102,6 +102,14 @@ export interface JobTopicRecord {
   readonly topicId: string
 }
 
+/**
+ * `letterTopic` sets `TopicImage.hadLetters`, and `purgedExcluded` adds to `MetadataImage.purgedExcludedIds`. Both need
+ * feature level 4.
+ */
+export type FilterMarkRecord =
+  | { readonly kind: 'letterTopic'; readonly topicId: string }
+  | { readonly kind: 'purgedExcluded'; readonly topicId: string }
+
 /** Sets `TopicImage.isInternal`. Needs feature level 4. */
 export interface InternalTopicRecord {
   readonly kind: 'internalTopic'
@@ -420,6 +428,7 @@ export type MetadataRecord =
   | GroupConfigRecord
   | JobTopicRecord
   | InternalTopicRecord
+  | FilterMarkRecord
   | DeletedPartitionRecord
   | CheckedEpochsRecord
   | RestoreRecord

@@ -31,7 +31,7 @@ export interface UploadPlan {
   readonly smallMax: number
   readonly round: ErasureRound
   readonly erasure: ErasureState | undefined
-  /** Set for the internal topics that have the content of jobs. */
+  /** Set for the topics that can have the content of jobs. */
   readonly filter: JobFilter | undefined
   readonly onUntrimmed: OnUntrimmed
 }

@@ -3,6 +3,7 @@
 import { withTimeout } from '../../../src/base/async.ts'
 import { weirError, WeirError } from '../../../src/base/error-code.ts'
 import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
+import { staysOutOfBucket, tieredLetterTopics } from '../../../src/metadata/filtered-topics.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
 import { currentArchive, REMOTE_LEVEL } from '../../../src/metadata/remote.ts'
@@ -18,6 +19,8 @@ import { isExcluded } from './selection.ts'
 
 const READ_MS = 1_000
 const NOT_COPIED = 'only what its mirror had not copied'
+const EXCLUDED = 'remote.backup.enable=false'
+const BYPASSED = `${EXCLUDED}, but jobs that die can reach the bucket through a tiered dead-letter topic`
 
 export class BackupStatus {
   readonly #deps: BackupDependencies
@@ -95,9 +98,13 @@ export class BackupStatus {
 }
 
 function leftOut(current: MetadataImage, point: MetadataImage): BackupProblem[] {
+  const isBypassed = tieredLetterTopics(current).length > 0
   return [...current.topics.values()].flatMap((topic) => {
     if (topic.source?.isDone === false) return { code: 'new', topic: topic.name, message: 'still being restored' }
-    if (isExcluded(point, topic)) return { code: 'excluded', topic: topic.name, message: 'remote.backup.enable=false' }
+    if (isExcluded(point, topic)) {
+      const message = isBypassed && staysOutOfBucket(current, topic) ? BYPASSED : EXCLUDED
+      return { code: 'excluded', topic: topic.name, message }
+    }
     if (isMirrored(point.topics.get(topic.id))) return { code: 'mirrored', topic: topic.name, message: NOT_COPIED }
     if (point.topics.has(topic.id) || topic.name === TRANSACTIONS_TOPIC) return []
     return { code: 'new', topic: topic.name, message: 'created after the newest restore point' }

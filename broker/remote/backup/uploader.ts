@@ -9,9 +9,7 @@ import { forEachYielding } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { currentBackup } from '../../../src/metadata/backup.ts'
-import { isDeadJobsTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type {
   BackupDamage,
   BackupProblem,
@@ -23,7 +21,7 @@ import { warnOfUntrimmed } from '../untrimmed.ts'
 import { openArchive, unlessLost, UPLOAD_MS, type BackupDependencies } from './dependencies.ts'
 import { erasurePeriodMs, type ErasureRound, type ErasureState } from './erasure.ts'
 import { moveOutOf, type UploadPass } from './extent-mover.ts'
-import { JobFilter, type Redact } from './job-filter.ts'
+import { createJobFilter, type Redactions } from './job-filter.ts'
 import { extendCut, type LocalCut, type PartitionCut } from './local-cut.ts'
 import { PackWriter } from './pack-writer.ts'
 import { PartitionUpload } from './partition-upload.ts'
@@ -38,9 +36,7 @@ const SLICE_READS = 32
 type Entries = ReadonlyMap<string, PartitionBackup>
 type Assignment = ReturnType<typeof assignmentsOf>[number]
 
-export interface UploaderDependencies extends BackupDependencies {
-  readonly redactLetters: Redact
-  readonly redactQueueState: Redact
+export interface UploaderDependencies extends BackupDependencies, Redactions {
   /** The memory for packs that are being filled or uploaded. */
   readonly packMemoryBytes: number
 }
@@ -74,8 +70,8 @@ export class Uploader {
     const round = this.#erasureRound(request)
     const hasBoundaries = beforeCut.featureLevel >= PARTIAL_POINT_LEVEL
     const wallMs = Math.floor(this.#deps.clock.wallMs())
-    const isFiltered = request.topics.some(({ topic }) => this.#redactionOf(topic) !== undefined)
-    const images = isFiltered ? [beforeCut, await this.#deps.currentImage()] : []
+    // Another broker may have written letters to a topic before this one has learned that a group names it.
+    const images = [beforeCut, await this.#deps.currentImage()]
     await forEachYielding(timers, assignments, 1, (assigned) => {
       const { copyCut, isExcluded, key, tierEnd } = assigned
       const found = checkCut(cut.partitions.get(key), assigned)
@@ -83,8 +79,7 @@ export class Uploader {
         extendCut(found, copyCut?.ends[assigned.partition] ?? 0)
         const smallMax = SMALL_EXTENTS + (random.uint32() % SMALL_EXTENTS)
         const erasure = own?.erasures.get(key)
-        const redact = isFiltered ? this.#redactionOf(assigned.topic) : undefined
-        const filter = redact && new JobFilter(redact, images, erasure?.jobSources)
+        const filter = createJobFilter(this.#deps, images, assigned, erasure?.jobSources)
         uploads.push(
           new PartitionUpload(found, {
             copyCut,
@@ -169,12 +164,6 @@ export class Uploader {
       })
     }
     return { own, previous }
-  }
-
-  #redactionOf(topic: string): Redact | undefined {
-    const { image, redactLetters, redactQueueState } = this.#deps
-    if (topic === OFFSETS_TOPIC) return redactQueueState
-    return isDeadJobsTopic(image(), topic) ? redactLetters : undefined
   }
 
   #erasureRound({ damage, sparsePacks }: UploadBackupRequest): ErasureRound {

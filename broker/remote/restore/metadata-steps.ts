@@ -7,6 +7,8 @@ import { BROKER_KEYS, lookup } from '../../../src/config/keys.ts'
 import { encodeJoined } from '../../../src/metadata/codec.ts'
 import { internalFlag, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import { configDifference, groupConfigDifference } from '../../../src/metadata/delta.ts'
+import { FILTER_MARK_LEVEL } from '../../../src/metadata/feature-level.ts'
+import { isFiltered } from '../../../src/metadata/filtered-topics.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { mirrorRecords } from '../../../src/metadata/mirror-records.ts'
 import type { MirrorImage, MirrorStop } from '../../../src/metadata/mirror.ts'
@@ -123,6 +125,7 @@ function topicUnit(point: RestorePoint, topic: SelectedTopic, featureLevel: numb
   const records: MetadataRecord[] = settingRecords('topic', topicId, point.image.configs.topics.get(topicId))
   if (isInternalTopic(point.image, name)) records.push(...internalFlag(featureLevel, topicId))
   records.push(...jobRecords(topic, topicId))
+  if (topic.hadLetters && featureLevel >= FILTER_MARK_LEVEL) records.push({ kind: 'letterTopic', topicId })
   if (mirror) {
     const stopped = mirror.state === 'copying' && ({ state: 'stopped', stop: RESTORED } as const)
     records.push({ kind: 'topicMirror', topicId, ...mirror, ...stopped })
@@ -139,9 +142,11 @@ function topicUnit(point: RestorePoint, topic: SelectedTopic, featureLevel: numb
 /** Describes a topic that is restored alone. Its retention is unlimited, because its records may already be too old. */
 export function singleTopic({ image }: RestorePoint, topic: SelectedTopic, name: string, topicId: string) {
   const settings = new Map(image.configs.topics.get(topic.id)).set('retention.ms', '-1').set('retention.bytes', '-1')
+  // No group names a copy of a dead-letter topic.
+  const marks: MetadataRecord[] = isFiltered(image, topic) ? [{ kind: 'letterTopic', topicId }] : []
   return {
     topic: { ...stepTopic(topic), name, topicId },
-    records: [...settingRecords('topic', topicId, settings), ...jobRecords(topic, topicId)]
+    records: [...settingRecords('topic', topicId, settings), ...jobRecords(topic, topicId), ...marks]
   }
 }
 

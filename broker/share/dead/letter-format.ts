@@ -91,6 +91,17 @@ export function sourceTopicIdOf(batch: Uint8Array): string | undefined {
   return key.startsWith(PART_PREFIX) ? key.slice(PART_PREFIX.length) : undefined
 }
 
+/** Returns the id of a topic if every record of an uncompressed batch is a letter from it, as in a broker's batch. */
+export function commonSourceOf(batch: Uint8Array): string | undefined {
+  let topicId: string | undefined
+  for (const record = new RecordWalker(batch, 0); record.next(); ) {
+    const { headers } = fromLetter(record)
+    topicId ??= headers['topic.id']
+    if (headers['topic.id'] !== topicId || BASIC.some((name) => headers[name] === undefined)) return undefined
+  }
+  return topicId
+}
+
 /** Builds an uncompressed batch whose records have consecutive offsets and the same timestamp. */
 export function batchOf(records: readonly Content[], timestamp: number, baseOffset = 0): Uint8Array {
   const parts: Uint8Array[] = [new Uint8Array(BATCH_HEADER_BYTES)]

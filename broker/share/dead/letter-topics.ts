@@ -32,7 +32,6 @@ import {
   contentOf,
   fromLetter,
   NO_CONTENT,
-  sourceTopicIdOf,
   toPart,
   type Content,
   type LetterHeaders
@@ -289,12 +288,11 @@ export class LetterTopics {
   }
 }
 
-/** Like `sourceTopicIdOf`, for a batch with any compression. */
-export async function readLetterSource(recompress: RecompressBatch, batch: Uint8Array): Promise<string | undefined> {
-  return sourceTopicIdOf(await withCodec(recompress, batch, 'none'))
-}
-
-async function withCodec(recompress: RecompressBatch, batch: Uint8Array, codec: 'gzip' | 'none'): Promise<Uint8Array> {
+export async function withCodec(
+  recompress: RecompressBatch,
+  batch: Uint8Array,
+  codec: 'gzip' | 'none'
+): Promise<Uint8Array> {
   if (codec === 'none' && codecOf(batch) === 0) return batch
   try {
     return await recompress(batch, codec)

@@ -6,6 +6,8 @@ import { parseMarkerKey } from '../../../src/archive/backup/keys.ts'
 import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
 import { readPoint } from '../../../src/archive/backup/point.ts'
 import { noop } from '../../../src/base/async.ts'
+import { isFiltered } from '../../../src/metadata/filtered-topics.ts'
+import { topicByName } from '../../../src/metadata/image.ts'
 import { baseOffset, batchBytes } from '../../../src/records/batch.ts'
 import { batchesIn } from '../../../src/records/record.ts'
 import { readBatches } from '../../support/backup-chains.ts'
@@ -85,9 +87,13 @@ async function expectRestorable(scenario: RestoreScenario, topic: string): Promi
 }
 
 /** Rejects one job in each topic, whose value is `job of TOPIC`. */
-async function rejectJobs({ backUp, until, weir }: RestoreScenario, topics: string[]): Promise<void> {
+async function rejectJobs(
+  { backUp, until, weir }: RestoreScenario,
+  topics: string[],
+  options: { readonly deadLetterTopic?: string } = {}
+): Promise<void> {
   for (const topic of topics) await weir.producer(PLAIN).send({ topic, value: `job of ${topic}` })
-  const worker = weir.worker({ topics, group: 'q' }, (job) => job.reject('no'))
+  const worker = weir.worker({ topics, group: 'q', ...options }, (job) => job.reject(`cannot run ${job.text()}`))
   await until(
     async () => (await weir.admin.listJobs('q', { state: 'dead' }).catch(noop))?.jobs.length === topics.length
   )
@@ -260,6 +266,120 @@ describe('the packs of a backup', function () {
       await until(async () => (await neededBytes(store, markers(store).slice(-1)).catch(noop)) !== undefined, 20_000)
       await expectRestorable(scenario, 'kept')
     }, 80_000))
+})
+
+describe('the backup of a named dead-letter topic', function () {
+  this.timeout(120_000)
+  const EXCLUDED = { 'remote.backup.enable': 'false' }
+  const NAMED = { deadLetterTopic: 'letters' }
+  const KEY = 'errors.deadletterqueue.topic.name'
+
+  it('lacks only the letters of excluded topics, and its queue can be redriven', () =>
+    packScenario(async (scenario) => {
+      const { store, until, weir } = scenario
+      const { admin } = weir
+      const topics = ['never', 'later', 'always', 'earlier']
+      for (const [at, name] of [...topics, 'letters'].entries())
+        await admin.createTopic({ name, partitions: 1, configs: at < 2 ? EXCLUDED : {} })
+      await weir.producer().send({ topic: 'letters', value: 'from a user' })
+      await rejectJobs(scenario, topics, NAMED)
+      expect(packsWith(store, 'job of never')).to.deep.equal([])
+      await admin.alterConfigs({ scope: 'topic', name: 'earlier' }, { set: EXCLUDED })
+      await expectErased(scenario, 'job of earlier', 2)
+      // The letters are now the only copies.
+      for (const topic of ['later', 'always']) await admin.trimPartition({ topic, partition: 0 }, 1)
+      await admin.alterConfigs({ scope: 'topic', name: 'later' }, { unset: ['remote.backup.enable'] })
+      const expected = (await contents(weir, 'letters')).filter((one) => !/never|earlier/.test(one))
+      const next = await restored(scenario)
+      expect(await contents(next, 'letters'))
+        .to.deep.equal(expected)
+        .and.have.length(3)
+      const runs: string[] = []
+      next.worker({ topics, group: 'q' }, (job) => void runs.push(job.text()))
+      await next.admin.listJobs('q', { state: 'dead' })
+      await next.admin.redriveQueue('q')
+      await until(async () => {
+        const { dead, ready } = await next.admin.describeQueue('q')
+        return runs.length >= 2 && dead === 0 && ready === 0
+      })
+      expect(runs).to.have.members(['job of later', 'job of always'])
+    }))
+
+  for (const purge of [false, true]) {
+    it(`follows the last setting of a ${purge ? 'purged' : 'deleted'} topic`, () =>
+      packScenario(async (scenario) => {
+        const { backUp, cluster, store, until, weir } = scenario
+        await weir.admin.createTopic({ name: 'secret', partitions: 1, configs: EXCLUDED })
+        for (const name of ['public', 'letters']) await weir.admin.createTopic({ name, partitions: 1 })
+        await rejectJobs(scenario, ['secret', 'public'], NAMED)
+        for (const name of ['secret', 'public']) await weir.admin.deleteTopic(name, { purge })
+        for (const node of cluster.nodes) node.kill()
+        cluster.start()
+        await until(() => cluster.isFullyUp)
+        await backUp()
+        expect(packsWith(store, 'job of secret')).to.deep.equal([])
+        const expected = (await contents(weir, 'letters')).filter((one) => one.includes('public'))
+        expect(await contents(await restored(scenario), 'letters'))
+          .to.deep.equal(expected)
+          .and.have.length(1)
+      }))
+  }
+
+  for (const isDeleted of [false, true]) {
+    it(`stays filtered if its queue stops naming it${isDeleted ? ' while it is deleted' : ''}`, () =>
+      packScenario(async (scenario) => {
+        const { backUp, store, weir } = scenario
+        const { admin } = weir
+        for (const name of ['secret', 'letters']) await admin.createTopic({ name, partitions: 1, configs: EXCLUDED })
+        await rejectJobs(scenario, ['secret'], NAMED)
+        if (isDeleted) await admin.deleteTopic('letters')
+        await admin.alterConfigs({ scope: 'group', name: 'q' }, { unset: [KEY] })
+        if (isDeleted) await admin.undeleteTopic('letters')
+        await admin.alterConfigs({ scope: 'topic', name: 'letters' }, { unset: ['remote.backup.enable'] })
+        await backUp()
+        expect(packsWith(store, 'job of secret')).to.deep.equal([])
+        expect(await contents(await restored(scenario), 'letters')).to.deep.equal([])
+      }))
+  }
+
+  it('stays filtered after a restore', () =>
+    packScenario(async (scenario) => {
+      const { weir } = scenario
+      for (const name of ['jobs', 'letters']) await weir.admin.createTopic({ name, partitions: 1 })
+      await rejectJobs(scenario, ['jobs'], NAMED)
+      await weir.admin.alterConfigs({ scope: 'group', name: 'q' }, { unset: [KEY] })
+      await scenario.backUp()
+      await weir.admin.restoreTopic('letters', { newName: 'copy' })
+      await weir.admin.waitForRestore({ topic: 'copy' })
+      await scenario.destroy()
+      const next = await scenario.addCluster('r', { brokers: 1 })
+      await restore(next.weir)
+      const image = next.cluster.image!
+      const filtered = ['jobs', 'letters', 'copy'].filter((name) => isFiltered(image, topicByName(image, name)!))
+      expect(filtered).to.deep.equal(['letters', 'copy'])
+    }))
+
+  it('is reported if its tier bypasses the filter', () =>
+    packScenario(async ({ backUp, weir: { admin } }) => {
+      for (const name of ['secret', 'letters']) await admin.createTopic({ name, partitions: 1 })
+      const changes = [
+        ['topic', 'secret', 'remote.backup.enable', 'false'],
+        ['topic', 'letters', 'remote.storage.enable', 'true'],
+        ['group', 'q', KEY, 'letters']
+      ] as const
+      const warningsOf = async ([scope, name, key, value]: (typeof changes)[number]) => {
+        let warnings = ''
+        await admin.alterConfigs({ scope, name }, { set: { [key]: value }, onWarning: (one) => (warnings += one) })
+        return warnings
+      }
+      expect(await warningsOf(changes[0])).to.equal('')
+      expect(await warningsOf(changes[1])).to.equal('')
+      for (const change of changes.toReversed()) expect(await warningsOf(change)).to.match(/letters .*bucket/)
+      await backUp()
+      const { current, leftOut } = await admin.describeBackup()
+      expect(current).to.equal(true)
+      expect(leftOut.find(({ topic }) => topic === 'secret')!.message).to.include('tiered dead-letter topic')
+    }))
 })
 
 describe('the cost of a backup', function () {

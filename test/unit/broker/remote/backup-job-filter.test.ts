@@ -1,4 +1,4 @@
-// Tests which records of the internal topics are backed up.
+// Tests which records of the filtered topics are backed up.
 
 import { expect } from 'chai'
 
@@ -6,12 +6,11 @@ import { recordCodec } from '../../../../broker/group/group-record-codec.ts'
 import { encodeDeliveryState, stateStartingAt } from '../../../../broker/group/share/delivery-state.ts'
 import { JobFilter } from '../../../../broker/remote/backup/job-filter.ts'
 import { batchOf, NO_CONTENT, toLetter, toPart } from '../../../../broker/share/dead/letter-format.ts'
-import { redactLetters, redactQueueState } from '../../../../broker/share/redaction.ts'
+import { redactLetters, redactNamedLetters, redactQueueState } from '../../../../broker/share/redaction.ts'
 import { NO_HISTORY, ParkedPage, Turn, Wait } from '../../../../broker/share/schedule/parked-page.ts'
 import { recompressInline } from '../../../../broker/wiring/compression-thread.ts'
 import { concat } from '../../../../src/base/bytes.ts'
-import { EMPTY_IMAGE } from '../../../../src/metadata/image.ts'
-import { baseOffset, recordCount } from '../../../../src/records/batch.ts'
+import { baseOffset, headerOf, recordCount, writeBatchHeader } from '../../../../src/records/batch.ts'
 import { buildBatch } from '../../../../src/records/builder.ts'
 import { batchesIn } from '../../../../src/records/record.ts'
 
@@ -24,10 +23,40 @@ describe('the backup of dead jobs', () => {
       batchOf([toPart('id', value)], 1, 1),
       batchOf([{ ...NO_CONTENT, key: Buffer.from('id,0,1,q'), value: Buffer.from('[]') }], 1, 2)
     ]
-    const filter = new JobFilter((...call) => redactLetters(recompressInline, ...call), [EMPTY_IMAGE], undefined)
+    const filter = new JobFilter(
+      (...call) => redactLetters(recompressInline, ...call),
+      () => false,
+      undefined
+    )
     const bytes = await filter.apply(concat(batches))
     const counts = Array.from(batchesIn(bytes), (at) => `${baseOffset(bytes, at)}:${recordCount(bytes, at)}`)
     expect(counts).to.deep.equal(['0:0', '1:0', '2:1'])
+  })
+})
+
+describe('the backup of a named dead-letter topic', () => {
+  const record = { ...NO_CONTENT, value: Buffer.from('secret') }
+  const letterOf = (topicId: string) => toLetter(record, { 'topic.id': topicId })
+  const redact = (batch: Uint8Array) => redactNamedLetters(recompressInline, batch, (topicId) => topicId !== 'excluded')
+
+  it('empties a compressed batch of letters', async () => {
+    const batch = await recompressInline(batchOf([letterOf('excluded'), letterOf('excluded')], 1), 'gzip')
+    expect(recordCount(await redact(batch))).to.equal(0)
+  })
+
+  it('keeps every batch that a broker cannot have written', async () => {
+    const forwarded = batchOf([letterOf('excluded')], 1)
+    writeBatchHeader(forwarded, 0, { ...headerOf(forwarded, 0), producerId: 7 })
+    const headers = [{ key: '__dlq.errors.topic.id', value: Buffer.from('excluded') }]
+    for (const batch of [
+      forwarded,
+      batchOf([letterOf('excluded'), record], 1),
+      batchOf([record, letterOf('excluded')], 1),
+      batchOf([letterOf('excluded'), letterOf('other')], 1),
+      batchOf([toPart('excluded', record.value)], 1),
+      buildBatch([{ key: null, value: record.value, headers, timestamp: 1 }])
+    ])
+      expect(await redact(batch)).to.equal(batch)
   })
 })
 

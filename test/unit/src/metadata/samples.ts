@@ -276,14 +276,13 @@ export function samplesFor(random: () => number) {
     checkedEpochs: () => ({ topicId: text(), epochs: [int(), int()] }),
     schemaIdSkips: () => ({ count: int() }),
     schemaPredecessor: () => ({ clusterId: text() }),
-    internalTopic: () => ({ topicId: text() }),
     brokerLineage: () => ({
       brokerId: int(),
       brokerEpoch: Math.abs(int()),
       directoryEpoch: Math.abs(int()),
       isCleanStart: int() % 2 === 0
     }),
-    jobTopic: () => ({ topicId: text() }),
+    ...markSamples(text),
     groupConfig: () => ({ group: text(), key: text(), value: flag() ? null : text() }),
     ...mirrorSamples(random),
     origin: () => ({ timeMs: 1_800_000_000_000, json: text() }),
@@ -402,6 +401,8 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'checkedEpochs', topicId: 't1', epochs: [1, 4] },
   { kind: 'jobTopic', topicId: 't1' },
   { kind: 'internalTopic', topicId: 't1' },
+  { kind: 'letterTopic', topicId: 't1' },
+  { kind: 'purgedExcluded', topicId: 't0' },
   { kind: 'schemaIdSkips', count: 2 },
   { kind: 'schemaPredecessor', clusterId: 'old' },
   { kind: 'archive', id: 'a', url: 's3://bucket', state: 'current', generation: 0 },
@@ -518,3 +519,8 @@ export function replayed(records: readonly MetadataRecord[], base: MetadataImage
 }
 
 export { RECORD_KINDS }
+
+function markSamples(text: () => string) {
+  const mark = () => ({ topicId: text() })
+  return { internalTopic: mark, jobTopic: mark, letterTopic: mark, purgedExcluded: mark }
+}
