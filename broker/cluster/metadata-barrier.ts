@@ -3,7 +3,7 @@
 
 import { sleep } from '../../src/base/async.ts'
 import { ErrorCode, weirError, WeirError } from '../../src/base/error-code.ts'
-import type { Principal } from '../../src/base/principal.ts'
+import { NODE, type Principal } from '../../src/base/principal.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Clock, Timers } from '../../src/ports.ts'
 import type { AdminCalls } from './admin-calls.ts'
@@ -63,4 +63,12 @@ export class MetadataBarrier {
       return undefined
     }
   }
+}
+
+/** Resolves with metadata that has every acknowledged change. Rejects with WeirError. */
+export async function currentImage(
+  deps: Omit<MetadataBarrierDependencies, 'image'> & { image(): MetadataImage }
+): Promise<MetadataImage> {
+  if (await new MetadataBarrier(deps).catchUp(NODE)) return deps.image()
+  throw weirError('NOT_CONTROLLER', 'no active controller responds')
 }

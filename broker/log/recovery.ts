@@ -172,7 +172,8 @@ function startOf(
 ): Pick<LoadedLog, 'logStartOffset' | 'tier'> {
   const { isVerified, logStartOffset, tier } = stored
   // Without its record, the log must not take the local start for the log start, which would delete the tier.
-  const recovered = isVerified === true || tierHead === undefined ? undefined : { head: tierHead, epochs: [] }
+  const mayBeTiered = isVerified !== true && tierHead !== undefined && !tierHead.isBackupOnly
+  const recovered = mayBeTiered ? { head: tierHead, epochs: [] } : undefined
   const known = tier ?? recovered
   if (known === undefined) return { logStartOffset: localStartOffset }
   const { root, startOffset } = known.head

@@ -11,7 +11,7 @@ import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import { canJoinIsr, EMPTY_IMAGE, partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
 import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/metadata/local-changes.ts'
 import { RECOVERY_GAP } from '../../src/metadata/recovered-partition.ts'
-import { changedHeads } from '../../src/metadata/remote.ts'
+import { changedHeads, finalHead } from '../../src/metadata/remote.ts'
 import { isReservedName } from '../../src/metadata/topic-name.ts'
 import { DiskError, type Ports, type Timer } from '../../src/ports.ts'
 import { LOG_CONCURRENCY } from '../log/hosted-log.ts'
@@ -204,7 +204,7 @@ export class ReplicaManager {
     if (mayAffectRetained) keepDeletedReplicas(retained, this.#deps.brokerId, () => this.#image)
     // A new leader must know the last head of its predecessor.
     for (const { head, partition, topicId } of changedHeads(previous.remote, next.remote)) {
-      this.partition(topicId, partition)?.log.tier.setHead(head)
+      this.partition(topicId, partition)?.log.tier.setHead(finalHead(head))
     }
     // Start with internal topics, which all groups and transactions depend on, and handle leaders before followers.
     const roles = [...of('lead'), ...of('follow'), ...of('stop')].sort(

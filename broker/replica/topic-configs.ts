@@ -14,7 +14,7 @@ import type { BrokerFile, Layer } from '../../src/config/resolver.ts'
 import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import { firstLocalEpoch, isMirrored } from '../../src/metadata/mirror.ts'
-import { NO_TIER, tierHeadOf } from '../../src/metadata/remote.ts'
+import { finalHead, NO_TIER, tierHeadOf } from '../../src/metadata/remote.ts'
 import { DEAD_JOBS_NAMES, isReservedName } from '../../src/metadata/topic-name.ts'
 import { RECORD_REMOVAL, type Hold } from '../log/cleanup/hold.ts'
 import type { LogConfig } from '../log/log-config.ts'
@@ -74,7 +74,7 @@ export class TopicConfigs {
   /** Returns the configuration of one partition's log. */
   logOf(topicId: string, partition: number, image: MetadataImage): LogConfig {
     const { log: shared } = this.of(topicId, image)
-    const tierHead = tierHeadOf(image, topicId, partition)
+    const tierHead = finalHead(tierHeadOf(image, topicId, partition))
     const log = tierHead === NO_TIER ? shared : { ...shared, tierHead }
     const topic = image.topics.get(topicId)
     const { mirror, restored } = topic ?? {}

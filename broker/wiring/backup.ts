@@ -2,16 +2,14 @@
 
 import type { Damage } from '../../src/archive/walk.ts'
 import { yieldToEventLoop } from '../../src/base/async.ts'
-import { weirError } from '../../src/base/error-code.ts'
 import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
-import { NODE } from '../../src/base/principal.ts'
 import { openKafkaSource } from '../../src/kafka-client/source-client.ts'
 import { currentArchive } from '../../src/metadata/remote.ts'
 import { unary, type Ports } from '../../src/ports.ts'
 import type { VerifyBackupRequest } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { RoutedCaller } from '../cluster/coordinator-routing.ts'
-import { MetadataBarrier } from '../cluster/metadata-barrier.ts'
+import { currentImage } from '../cluster/metadata-barrier.ts'
 import { SourceSampler } from '../mirror/manager/source-sampler.ts'
 import type { Archives } from '../remote/archives.ts'
 import { BackupCoordinator } from '../remote/backup/coordinator.ts'
@@ -117,10 +115,7 @@ function dependenciesOf(
     brokerCalls,
     image,
     config: live.values,
-    currentImage: async () => {
-      if (await new MetadataBarrier({ calls: adminCalls, clock, timers, image }).catchUp(NODE)) return image()
-      throw weirError('NOT_CONTROLLER', 'no active controller responds')
-    },
+    currentImage: () => currentImage({ calls: adminCalls, clock, timers, image }),
     commit: (round, keys = []) => {
       const request = { ...round, keys, brokerId, brokerEpoch: brokerEpoch() }
       return link.call(methods.brokerLink.commitBackup, request, COMMIT_TIMEOUT_MS, { isIdempotent: true })

@@ -5,6 +5,7 @@ import type { Damage } from '../../src/archive/walk.ts'
 import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
 import { currentArchive, isTieringEnabled, REMOTE_LEVEL } from '../../src/metadata/remote.ts'
 import type { Ports } from '../../src/ports.ts'
+import { currentImage } from '../cluster/metadata-barrier.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import { ArchiveKeeper } from '../remote/archive-keeper.ts'
 import type { Archives } from '../remote/archives.ts'
@@ -39,12 +40,24 @@ interface TieringBackends {
 
 export function createTiering(
   ports: Ports,
-  { brokerEpoch, brokerId, image, link, live: { values: config }, metadata, peers }: ClusterMembership,
+  { adminCalls, brokerEpoch, brokerId, image, link, live: { values: config }, metadata, peers }: ClusterMembership,
   { archives, loadNode, logs, memory, replicas }: TieringBackends
 ): Tiering {
   const points = new PointHeads(archives, ports.timers)
   const slots = tierSlots(memory.remoteTransferBytes)
-  const context = { ...ports, archives, brokerEpoch, brokerId, config, image, link, loadNode, points, slots }
+  const context = {
+    ...ports,
+    archives,
+    brokerEpoch,
+    brokerId,
+    config,
+    image,
+    link,
+    loadNode,
+    points,
+    slots,
+    currentImage: () => currentImage({ ...ports, calls: adminCalls, image })
+  }
   const hasBucket = archives.url !== ''
   let keeper: ArchiveKeeper | undefined
   let manager: TierManager | undefined

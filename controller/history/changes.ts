@@ -143,6 +143,7 @@ class ChangeList {
       case 'archive':
       case 'backup':
       case 'tierHead':
+      case 'backupHead':
       case 'purgeTier':
       case 'removeTier':
       case 'mirrorManager':

@@ -39,7 +39,19 @@ export function restoreService(
           // The old cluster kept running after the point, like the lost part of a quorum.
           const epochBase = nextEpoch(Math.max(begin.epochCeiling, 0), clock.wallMs())
           const origin = clientOrigin(begin.principal, begin.host)
-          await controller.submit({ kind: 'beginRestore', ...begin, ...common, source, epochBase, options }, '', origin)
+          await controller.submit(
+            {
+              kind: 'beginRestore',
+              ...begin,
+              ...common,
+              source,
+              epochBase,
+              options,
+              isTiered: begin.isTiered === true
+            },
+            '',
+            origin
+          )
         } else if (step) {
           checkNames(step.topics.map(({ topicId }) => topicId))
           await controller.submit({ kind: 'importRestored', ...step, ...common, records: decodeRecords(step.records) })

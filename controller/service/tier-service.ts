@@ -48,5 +48,12 @@ function proposalOf(proposal: TierProposal): HeadProposal {
     throw weirError('INVALID_REQUEST', `the head of partition ${partition} is invalid`)
   }
   const root = rootKey === '' ? undefined : { key: rootKey, bytes: rootBytes, crc: rootCrc }
-  return { topicId, partition, leaderEpoch, baseSequence, isRecovered, head: { ...numbers, root } }
+  return {
+    topicId,
+    partition,
+    leaderEpoch,
+    baseSequence,
+    isRecovered,
+    head: { ...numbers, root, ...(proposal.isBackupOnly === true && { isBackupOnly: true }) }
+  }
 }

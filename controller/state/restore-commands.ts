@@ -52,6 +52,7 @@ export interface BeginRestore extends RestoreCommand {
   readonly kind: 'beginRestore'
   readonly source: RestoreSource
   readonly options?: RestoreOptions | undefined
+  readonly isTiered?: boolean
   /** The archives that the restore point may refer to. */
   readonly archives: readonly { readonly id: string; readonly url: string }[]
   /** A number above any `epochCeiling` that the old cluster can have reached. */
@@ -64,8 +65,9 @@ export interface BeginRestore extends RestoreCommand {
 }
 
 export function beginRestore(image: MetadataImage, command: BeginRestore): CommandResult<undefined> {
-  const { archives, brokerEpoch, brokerId, epochBase, options, source, validateOnly } = command
-  const unsupported = options && checkFeatureLevel(image, TOPIC_RESTORE_LEVEL, 'this option of a restore')
+  const { archives, brokerEpoch, brokerId, epochBase, isTiered, options, source, validateOnly } = command
+  const unsupported =
+    options || isTiered ? checkFeatureLevel(image, TOPIC_RESTORE_LEVEL, 'this option of a restore') : undefined
   if (unsupported !== undefined) return errFrom(unsupported)
   const { restore } = image
   if (restore !== undefined && isSameSource(restore, source)) {
@@ -83,7 +85,15 @@ export function beginRestore(image: MetadataImage, command: BeginRestore): Comma
   if (error !== undefined) return errFrom(error)
   if (validateOnly) return accept(undefined, [])
   return accept(undefined, [
-    { kind: 'restore', ...source, state: 'metadata', steps: 0, epochBase, ...(options && { options }) },
+    {
+      kind: 'restore',
+      ...source,
+      state: 'metadata',
+      steps: 0,
+      epochBase,
+      ...(options && { options }),
+      ...(isTiered && { isTiered })
+    },
     { kind: 'producerIds', nextProducerId: (epochBase + image.offset) * PRODUCER_ID_BLOCK },
     // Retention would otherwise delete the records of an old backup at once.
     { kind: 'config', scope: 'broker', name: '', key: 'log.cleanup.paused', value: 'true' },

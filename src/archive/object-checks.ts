@@ -52,9 +52,9 @@ export interface Walk {
   bucketOf(archiveId: string): Pick<Bucket, 'get' | 'listSizes'>
   /**
    * How batches are checked: not at all, by the sizes of their objects, or by checksums. `downloads` means existence for
-   * tiers, and content otherwise. Whatever refers to other objects is always read.
+   * tiers, `packs` means existence for all segments, and both mean content otherwise. Whatever refers to other objects is always read.
    */
-  readonly depth: 'structure' | 'existence' | 'downloads' | 'content'
+  readonly depth: 'structure' | 'existence' | 'packs' | 'downloads' | 'content'
   /** Called once for each request. A rejection ends the walk. */
   pace(): Promise<void>
   /** Called between slices of decoding. */

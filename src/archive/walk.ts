@@ -36,6 +36,7 @@ export interface TierRange {
   readonly root: ObjectRef
   readonly from: number
   readonly to: number
+  readonly isBackupOnly?: true | undefined
 }
 
 /** Yields what a restore needs, in no order. `key` is that of a round or a marker. */
@@ -44,7 +45,10 @@ export async function* walkPoint(walk: Walk, key: string): AsyncGenerator<Needed
   const contents = yield* walkIndexes(checks, key)
   const restored = restoredEntries(contents).map((entry) => ({ ...entry, rewrite: undefined }))
   yield* walkChains(checks, restored)
-  for (const { from, root, to } of tiersOf(contents)) yield* walkTier(walk, root, from, to)
+  for (const { from, isBackupOnly, root, to } of tiersOf(contents)) {
+    const isBorrowed = walk.depth === 'packs' || (walk.depth === 'downloads' && !isBackupOnly)
+    yield* walkTier(isBorrowed ? { ...walk, depth: 'existence' } : walk, root, from, to)
+  }
 }
 
 /** Yields the backup objects of a round, including the progress that only later rounds need. It leaves out the tiers. */
@@ -58,16 +62,15 @@ export async function* walkRound(walk: Walk, key: string): AsyncGenerator<Needed
 /** Yields what the offsets from `from` to before `to` need, in offset order. */
 export function walkTier(walk: Walk, root: ObjectRef, from: number, to: number): AsyncGenerator<Needed> {
   const { partition, topicId } = parseTierKey(root.key) ?? NO_SPAN
-  const checks = new ObjectChecks(walk.depth === 'downloads' ? { ...walk, depth: 'existence' } : walk)
-  return walkNode(checks, root, { topicId, partition, fromOffset: from, toOffset: to })
+  return walkNode(new ObjectChecks(walk), root, { topicId, partition, fromOffset: from, toOffset: to })
 }
 
 /** Returns the tiers that a restore of the round reads. */
 export function tiersOf(contents: RoundContents): TierRange[] {
   return restoredEntries(contents).flatMap(({ baseOffset, logStartOffset, partition, topicId }) => {
     if (contents.image === undefined || baseOffset <= logStartOffset) return []
-    const { endOffset, root, startOffset } = tierHeadOf(contents.image, topicId, partition)
-    return root === undefined ? [] : { root, from: Math.max(logStartOffset, startOffset), to: endOffset }
+    const { endOffset, isBackupOnly, root, startOffset } = tierHeadOf(contents.image, topicId, partition)
+    return root === undefined ? [] : { root, from: Math.max(logStartOffset, startOffset), to: endOffset, isBackupOnly }
   })
 }
 

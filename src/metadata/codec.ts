@@ -226,7 +226,7 @@ const backupUpkeep = struct<BackupUpkeep>({
   scanCursor: text,
   scanStartMs: offset
 })
-const tierHead = struct<TierHead>({
+const tierHead = struct<Omit<TierHead, 'isBackupOnly'>>({
   sequence: offset,
   root: optional(objectRef),
   startOffset: offset,
@@ -521,6 +521,7 @@ const SCHEMAS: Schemas = {
       nextSequence: optional(offset)
     }
   },
+  backupHead: { number: 55, version: 0, level: 4, fields: { topicId, partition: int, head: tierHead } },
   tierHead: { number: 39, version: 0, level: 3, fields: { topicId, partition: int, head: tierHead } },
   purgeTier: { number: 40, version: 0, level: 3, fields: { topicId, metadataOffset: offset } },
   removeTier: { number: 41, version: 0, level: 3, fields: { topicId } },
@@ -534,7 +535,7 @@ const SCHEMAS: Schemas = {
   restore: {
     number: 44,
     version: 0,
-    level: ({ options }) => (options === undefined ? 3 : 4),
+    level: ({ isTiered, options }) => (options === undefined && isTiered === undefined ? 3 : 4),
     fields: {
       url: text,
       archiveId: text,
@@ -544,7 +545,8 @@ const SCHEMAS: Schemas = {
       state: named({ metadata: 0, records: 1, done: 2 }),
       steps: int,
       epochBase: offset,
-      options: extended(restoreOptions)
+      options: extended(restoreOptions),
+      isTiered: extended(flag, 2)
     }
   },
   topicRestore: {

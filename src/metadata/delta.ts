@@ -206,9 +206,7 @@ export class MetadataDelta {
       case 'brokerLineage':
         return this.#setLineage(record)
       case 'unregisterBroker':
-        this.#brokers.set(this.#registered(record).id, undefined)
-        this.#moves.removeTarget(record.brokerId)
-        return
+        return this.#unregister(record)
       case 'schemaIdSkips':
       case 'schemaPredecessor':
         return this.#changeSchemas(record)
@@ -232,6 +230,7 @@ export class MetadataDelta {
         return this.#mirrors.replay(record)
       case 'archive':
       case 'tierHead':
+      case 'backupHead':
       case 'purgeTier':
       case 'removeTier':
         return this.#remote.replay(record)
@@ -453,6 +452,11 @@ export class MetadataDelta {
       () => `broker ${record.brokerId} is not registered with epoch ${record.brokerEpoch}`
     )
     return broker
+  }
+
+  #unregister(record: Extract<MetadataRecord, { kind: 'unregisterBroker' }>): void {
+    this.#brokers.set(this.#registered(record).id, undefined)
+    this.#moves.removeTarget(record.brokerId)
   }
 
   #setLineage(record: BrokerLineageRecord): void {

@@ -4,6 +4,10 @@ import { byNumber, byText } from '../base/compare.ts'
 import { getOrCreate } from '../base/maps.ts'
 import type { Archive, RemoteImage, RemoteRecord, TierHead } from './remote.ts'
 
+export function headRecord(topicId: string, partition: number, { isBackupOnly, ...head }: TierHead): RemoteRecord {
+  return { kind: isBackupOnly ? 'backupHead' : 'tierHead', topicId, partition, head }
+}
+
 /** Yields the records that rebuild `remote`, in a deterministic order. */
 export function* remoteRecords({ archives, heads, purgedTiers }: RemoteImage): Generator<RemoteRecord> {
   for (const id of [...archives.keys()].sort(byText)) yield { kind: 'archive', ...archives.get(id)! }
@@ -12,7 +16,7 @@ export function* remoteRecords({ archives, heads, purgedTiers }: RemoteImage): G
   }
   for (const topicId of [...heads.keys()].sort(byText)) {
     for (const [partition, head] of [...heads.get(topicId)!].sort(([a], [b]) => byNumber(a, b))) {
-      yield { kind: 'tierHead', topicId, partition, head }
+      yield headRecord(topicId, partition, head)
     }
   }
 }
@@ -58,9 +62,10 @@ export class RemoteDraft {
     const { topicId } = record
     const heads = (this.#heads ??= new Map(this.#base.heads))
     this.#copies ??= new Map()
-    if (record.kind === 'tierHead') {
+    if (record.kind === 'tierHead' || record.kind === 'backupHead') {
       const copy = getOrCreate(this.#copies, topicId, () => new Map(heads.get(topicId)))
-      heads.set(topicId, copy.set(record.partition, record.head))
+      const head: TierHead = record.kind === 'tierHead' ? record.head : { ...record.head, isBackupOnly: true }
+      heads.set(topicId, copy.set(record.partition, head))
       return
     }
     heads.delete(topicId)

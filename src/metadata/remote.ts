@@ -3,6 +3,8 @@
 
 /** The feature level that adds tiered storage and backups. */
 export const REMOTE_LEVEL = 3
+/** The feature level that adds `TierHead.isBackupOnly`. */
+export const BACKUP_HEAD_LEVEL = 4
 
 /**
  * A cluster writes and deletes only in its `current` archive. A `retired` one was current before the operator started
@@ -47,6 +49,8 @@ export interface TierHead {
   readonly maxTimestamp: number
   /** The highest end of a tier that was emptied. A replica may have lost the records before it for that reason. */
   readonly discardedOffset: number
+  /** Set if only restore points use the segments. The head is not final then, and says nothing about any replica. */
+  readonly isBackupOnly?: true | undefined
 }
 
 /** The state of a partition that has no committed head. */
@@ -87,6 +91,8 @@ export const NO_REMOTE: RemoteImage = { archives: new Map(), heads: new Map(), p
 export type RemoteRecord =
   | ({ readonly kind: 'archive' } & Archive)
   | { readonly kind: 'tierHead'; readonly topicId: string; readonly partition: number; readonly head: TierHead }
+  /** Sets a head with `isBackupOnly`. Needs feature level 4. */
+  | { readonly kind: 'backupHead'; readonly topicId: string; readonly partition: number; readonly head: TierHead }
   | { readonly kind: 'purgeTier'; readonly topicId: string; readonly metadataOffset: number }
   | { readonly kind: 'removeTier'; readonly topicId: string }
 
@@ -124,8 +130,14 @@ export function tierHeadOf({ remote }: HasRemote, topicId: string, partition: nu
   return remote.heads.get(topicId)?.get(partition) ?? NO_TIER
 }
 
+/** Returns the head that replicas may rely on, which is empty in place of a backup-only one. */
+export function finalHead(head: TierHead): TierHead {
+  const { discardedOffset, isBackupOnly, root, sequence } = head
+  return isBackupOnly && root !== undefined ? { ...NO_TIER, sequence, discardedOffset, isBackupOnly } : head
+}
+
 export function hasRemoteRecords({ remote }: HasRemote, topicId: string): boolean {
-  return [...(remote.heads.get(topicId)?.values() ?? [])].some(({ root }) => root !== undefined)
+  return [...(remote.heads.get(topicId)?.values() ?? [])].some((head) => finalHead(head).root !== undefined)
 }
 
 /** Yields the heads of `next` that are new or different. */

@@ -24,6 +24,8 @@ export interface RestoreImage extends RestoreSource {
   readonly epochBase: number
   /** Absent if every option has its default. */
   readonly options?: RestoreOptions
+  /** Set if the topics with segments in the bucket become tiered, so that those are not downloaded. */
+  readonly isTiered?: boolean
 }
 
 export interface RestoreOptions {

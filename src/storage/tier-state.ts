@@ -26,6 +26,8 @@ export interface TierRoot {
 /** A copy of a committed `TierHead` from the metadata. */
 export interface StoredHead extends Readonly<Record<(typeof HEAD_NUMBERS)[number], number>> {
   readonly root: TierRoot | undefined
+  /** Such a head is empty, and matters only to a log that has had another. This is not stored. */
+  readonly isBackupOnly?: true | undefined
 }
 
 export interface TierState {
@@ -54,7 +56,10 @@ export function readTierState(reader: ByteReader): TierState {
   const localStartOffset = reader.varlong()
   const length = reader.count(reader.uvarint(), 2)
   const epochs = Array.from({ length }, () => ({ epoch: reader.varlong(), startOffset: reader.varlong() }))
-  const numbers = Object.fromEntries(HEAD_NUMBERS.map((field) => [field, reader.varlong()])) as Omit<StoredHead, 'root'>
+  const numbers = Object.fromEntries(HEAD_NUMBERS.map((field) => [field, reader.varlong()])) as Omit<
+    StoredHead,
+    'root' | 'isBackupOnly'
+  >
   const key = reader.string()
   const root = key === '' ? undefined : { key, bytes: reader.varlong(), crc: reader.varlong() }
   return { localStartOffset, epochs, head: { ...numbers, root } }

@@ -67,6 +67,8 @@ export class LogTier {
   setHead(head: StoredHead | undefined): void {
     const core = this.#core
     if (head === undefined || head === this.head || head.sequence < (this.head?.sequence ?? 1)) return
+    // After a rollback, a log with any head needs the bucket in order to lead.
+    if (head.isBackupOnly && this.head === undefined) return
     if (core.logStartOffset < core.localStartOffset && this.#startOf(head) === undefined) return
     // Batches are cached by offset, and the offsets of a discarded tier are no longer final.
     if (head.discardedOffset !== this.head?.discardedOffset) core.remote = undefined

@@ -19,6 +19,7 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { changedHeads, currentArchive, NO_REMOTE, tierHeadOf } from '../../../src/metadata/remote.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import { crc32c } from '../../../src/records/crc32c.ts'
+import { isObsolete } from '../backup-segments.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { problemOf } from './problems.ts'
 import { RequestBudget } from './request-budget.ts'
@@ -128,8 +129,9 @@ export class ContentScan {
       name: `tier/${partitionKey(one)}`
     }))
     for (const { name, partition, topicId } of tiers.sort((a, b) => byText(a.name, b.name))) {
-      const { endOffset, root, startOffset } = tierHeadOf(this.#deps.image(), topicId, partition)
-      if (root === undefined || name < lastName) continue
+      const head = tierHeadOf(this.#deps.image(), topicId, partition)
+      const { endOffset, root, startOffset } = head
+      if (root === undefined || name < lastName || isObsolete(this.#deps.image(), topicId, head)) continue
       const from = Math.max(startOffset, name === lastName ? Number(lastOffset) : 0)
       for await (const needed of walkTier(walk, root, from, endOffset)) {
         if (needed.key.endsWith('.part')) progress.cursor = `${name} ${needed.toOffset}`

@@ -6,7 +6,7 @@ import { isRestoring } from '../../../src/metadata/restore.ts'
 import type { BackupProblem, DescribeBackupResponse } from '../../../src/rpc/messages.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { PROBLEMS_MAX } from './problems.ts'
-import { isExcluded } from './selection.ts'
+import { isExcluded } from '../excluded-topics.ts'
 import type { ScopeFindings } from './verification-pass.ts'
 
 /** `findings` are those of a full pass over `image`. `floor` is the metadata of its oldest point, if that was readable. */

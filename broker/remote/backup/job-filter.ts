@@ -8,7 +8,7 @@ import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { batchBytes } from '../../../src/records/batch.ts'
 import { batchesIn } from '../../../src/records/record.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
-import { isExcluded } from './selection.ts'
+import { isExcluded } from '../excluded-topics.ts'
 
 /** Returns a batch without the content of the topics that are not kept. Fails with WeirError. */
 type Redact = (batch: Uint8Array, isKept: (topicId: string) => boolean) => Uint8Array | Promise<Uint8Array>

@@ -14,7 +14,8 @@ import { methods } from '../../../src/rpc/protos.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { SCAN_MS, UNKNOWN_CHANGE } from './log-changes.ts'
 import { staleProblem } from './problems.ts'
-import { isExcluded, selectPartitions, sourceOf, type SelectedPartition } from './selection.ts'
+import { isExcluded } from '../excluded-topics.ts'
+import { selectPartitions, sourceOf, type SelectedPartition } from './selection.ts'
 import { findStale, partitionName, type PartitionFacts } from './stale-set.ts'
 
 export interface IncompleteRound {

@@ -4,8 +4,10 @@ import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import { NO_TIER, tierHeadOf } from '../../../src/metadata/remote.ts'
-import { SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type { BackupProblem, CopyCut, TopicToBackUp } from '../../../src/rpc/messages.ts'
+import { isObsolete } from '../backup-segments.ts'
+import { isExcluded } from '../excluded-topics.ts'
 import { partitionProblem, PROBLEMS_MAX } from './problems.ts'
 
 /** The feature level from which points may have stale partitions, and brokers replace single damaged objects. */
@@ -45,12 +47,6 @@ export function backupCoordinatorOf({ brokers }: MetadataImage): number {
   return Math.min(...Array.from(brokers.values(), ({ fenced, id }) => (fenced ? Infinity : id)))
 }
 
-export function isExcluded({ configs }: MetadataImage, { id, name, source }: TopicImage): boolean {
-  if (name === TRANSACTIONS_TOPIC || name === SCHEMAS_TOPIC) return false
-  // A topic has no leader that serves it until its restore is done.
-  return source?.isDone === false || configs.topics.get(id)?.get('remote.backup.enable') === 'false'
-}
-
 /** Returns the brokers that lead a partition, and the partitions whose lack of a leader prevents a complete point. */
 export function leadersOf(image: MetadataImage): { readonly leaders: number[]; readonly problems: BackupProblem[] } {
   const leaders = new Set<number>()
@@ -81,7 +77,7 @@ export function assignTopic(
     if (leader < 0) continue
     const heads = partitions
       .map((index) => tierHeadOf(image, topic.id, index))
-      .map((head) => (excluded || head.root === undefined ? NO_TIER : head))
+      .map((head) => (excluded || head.root === undefined || isObsolete(image, topic.id, head) ? NO_TIER : head))
     getOrCreate(byLeader, leader, () => []).push({
       topicId: topic.id,
       topic: topic.name,
@@ -90,7 +86,9 @@ export function assignTopic(
       partitions,
       leaderEpochs: partitions.map((index) => topic.partitions[index]!.leaderEpoch),
       tierStarts: heads.map(({ startOffset }) => startOffset),
-      tierEnds: heads.map(({ endOffset }) => endOffset)
+      tierEnds: heads.map(({ endOffset }) => endOffset),
+      tierEpochs: heads.map(({ lastEpoch }) => lastEpoch),
+      backupOnly: heads.map(({ isBackupOnly }) => isBackupOnly === true)
     })
   }
 }

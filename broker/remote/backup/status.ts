@@ -15,7 +15,7 @@ import type { BackupCoordinator } from './coordinator.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { describeEarlierArchives } from './earlier-archives.ts'
 import { PointImages } from './point-images.ts'
-import { isExcluded } from './selection.ts'
+import { isExcluded } from '../excluded-topics.ts'
 
 const READ_MS = 1_000
 const NOT_COPIED = 'only what its mirror had not copied'

@@ -10,6 +10,7 @@ import { weirError } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { currentBackup } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { NO_TIER } from '../../../src/metadata/remote.ts'
 import type {
   BackupDamage,
   BackupProblem,
@@ -17,6 +18,7 @@ import type {
   UploadBackupResponse
 } from '../../../src/rpc/messages.ts'
 import type { WritableArchive } from '../archives.ts'
+import { continuesHead } from '../backup-segments.ts'
 import { warnOfUntrimmed } from '../untrimmed.ts'
 import { openArchive, unlessLost, UPLOAD_MS, type BackupDependencies } from './dependencies.ts'
 import { erasurePeriodMs, type ErasureRound, type ErasureState } from './erasure.ts'
@@ -73,8 +75,9 @@ export class Uploader {
     // Another broker may have written letters to a topic before this one has learned that a group names it.
     const images = [beforeCut, await this.#deps.currentImage()]
     await forEachYielding(timers, assignments, 1, (assigned) => {
-      const { copyCut, isExcluded, key, tierEnd } = assigned
-      const found = checkCut(cut.partitions.get(key), assigned)
+      const { copyCut, isExcluded, key } = assigned
+      const head = usedHead(cut.partitions.get(key), assigned)
+      const found = checkCut(cut.partitions.get(key), assigned, head)
       if (typeof found !== 'string') {
         extendCut(found, copyCut?.ends[assigned.partition] ?? 0)
         const smallMax = SMALL_EXTENTS + (random.uint32() % SMALL_EXTENTS)
@@ -86,7 +89,7 @@ export class Uploader {
             hasBoundaries,
             wallMs,
             isExcluded,
-            tierEnd,
+            tierEnd: head.endOffset,
             previous: previous.get(key),
             smallMax,
             round,
@@ -227,7 +230,7 @@ function checkOpen(cut: LocalCut): void {
 }
 
 function assignmentsOf({ topics }: UploadBackupRequest) {
-  return topics.flatMap(({ copyCut, isExcluded, leaderEpochs, partitions, tierEnds, tierStarts, topic, topicId }) =>
+  return topics.flatMap(({ copyCut, isExcluded, leaderEpochs, partitions, topic, topicId, ...heads }) =>
     partitions.map((partition, at) => ({
       key: partitionKey({ topicId, partition }),
       topic,
@@ -236,18 +239,31 @@ function assignmentsOf({ topics }: UploadBackupRequest) {
       copyCut,
       isExcluded,
       leaderEpoch: leaderEpochs[at] ?? -1,
-      tierStart: tierStarts[at] ?? 0,
-      tierEnd: tierEnds[at] ?? 0
+      isBackupOnly: heads.backupOnly[at] === true,
+      head: {
+        startOffset: heads.tierStarts[at] ?? 0,
+        endOffset: heads.tierEnds[at] ?? 0,
+        lastEpoch: heads.tierEpochs[at] ?? -1
+      }
     }))
   )
 }
 
+/** The chain covers the whole log until the leader has replaced a backup-only head that its log does not continue. */
+function usedHead(cut: PartitionCut | undefined, { head, isBackupOnly }: Assignment): Assignment['head'] {
+  return isBackupOnly && cut !== undefined && !continuesHead(cut.partition.log, head) ? NO_TIER : head
+}
+
 /** Returns the cut if it agrees with the metadata that was read after it, or else the reason. */
-function checkCut(cut: PartitionCut | undefined, assigned: Assignment): PartitionCut | string {
+function checkCut(
+  cut: PartitionCut | undefined,
+  assigned: Assignment,
+  head: Assignment['head']
+): PartitionCut | string {
   if (cut?.leaderEpoch !== assigned.leaderEpoch || cut.partition.leader !== cut.leader)
     return 'the leader has changed or is not ready'
   if (cut.endOffset < 0) return 'the new leader is waiting for its replicas to confirm the high watermark'
-  return assigned.tierStart > cut.logStartOffset || assigned.tierEnd > cut.endOffset
+  return head.startOffset > cut.logStartOffset || head.endOffset > cut.endOffset
     ? 'the remote tier changed during the round'
     : cut
 }

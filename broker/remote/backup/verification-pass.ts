@@ -21,7 +21,8 @@ import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { changedHeads, currentArchive, NO_REMOTE } from '../../../src/metadata/remote.ts'
 import type { Archives, WritableArchive } from '../archives.ts'
-import { isExcluded } from './selection.ts'
+import { isObsolete } from '../backup-segments.ts'
+import { isExcluded } from '../excluded-topics.ts'
 
 /** The limit for each age in one pass. Further damage is found once this has been repaired. */
 export const FINDINGS_MAX = 10_000
@@ -79,7 +80,8 @@ export class VerificationPass {
     this.#image = image
     for (const { head, topicId } of changedHeads(NO_REMOTE, image.remote)) {
       const { endOffset: to, root, startOffset: from } = head
-      if (root !== undefined) this.#addTier({ root, from, to }, image.topics.has(topicId) ? 'current' : 'older')
+      if (root !== undefined && !isObsolete(image, topicId, head))
+        this.#addTier({ root, from, to }, image.topics.has(topicId) ? 'current' : 'older')
     }
   }
 
@@ -167,7 +169,7 @@ export class VerificationPass {
     for (const { head, topicId } of changedHeads(NO_REMOTE, image.remote)) {
       const { endOffset: to, root, startOffset: from } = head
       const topic = image.topics.get(topicId)
-      if (root !== undefined && (topic === undefined || isExcluded(image, topic)))
+      if (root !== undefined && (topic === undefined || isExcluded(image, topic)) && !isObsolete(image, topicId, head))
         this.#addTier({ root, from, to }, 'older')
     }
   }

@@ -27,7 +27,7 @@ import { checkLaterRounds } from '../restore/preflight.ts'
 import { selectPoint, type PointQuery } from '../restore/select-point.ts'
 import { checkHasBucket, type BackupDependencies } from './dependencies.ts'
 
-const DEPTHS = ['existence', 'downloads', 'content'] as const
+const DEPTHS = ['existence', 'packs', 'downloads', 'content'] as const
 /** Each job holds the metadata of a whole cluster and one download in memory. */
 const RUNNING_MAX = 2
 const KEPT_MAX = 16

@@ -7,7 +7,7 @@ import { weirError } from '../../../src/base/error-code.ts'
 import { exactTimeText, timeText } from '../../../src/base/time-text.ts'
 import { deletedTopicsNamed } from '../../../src/metadata/deleted-topics.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import { isExcluded } from '../backup/selection.ts'
+import { isExcluded } from '../excluded-topics.ts'
 import { openPoint, type PointCheck } from '../point-check.ts'
 
 /** Each sample reads the metadata of the whole cluster. */

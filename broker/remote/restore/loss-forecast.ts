@@ -10,7 +10,7 @@ import { batchesIn } from '../../../src/records/record.ts'
 import type { BackupDamage } from '../../../src/rpc/messages.ts'
 import { GapPlan } from './gap-plan.ts'
 import { readPieces, type Piece, type SalvagedPoint } from './point-reader.ts'
-import { inheritedHead } from './restored-topics.ts'
+import { borrowedHead, inheritedHead } from './restored-topics.ts'
 
 /** The first offsets of the open transactions, keyed by producer id and in offset order. */
 type OpenOffsets = Map<number, number>
@@ -37,7 +37,7 @@ export async function forecastLosses(
     const backup = point.partitions.get(partition)
     if (backup === undefined) continue
     const readsTier = source.walk.depth === 'content' || damagedTiers.has(backup.topicId)
-    const head = readsTier ? undefined : inheritedHead(point, backup)
+    const head = readsTier ? undefined : (source.walk.depth === 'packs' ? inheritedHead : borrowedHead)(point, backup)
     const start = head?.root === undefined ? backup.logStartOffset : head.endOffset
     const until = Math.max(...entries.map(({ toOffset }) => toOffset))
     const plan = new GapPlan(source, point, backup)

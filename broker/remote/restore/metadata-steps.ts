@@ -16,7 +16,7 @@ import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { TOPIC_RESTORE_LEVEL, UNKNOWN_END } from '../../../src/metadata/restore.ts'
 import { skipSchemaIds } from '../../../src/metadata/schema-registry.ts'
 import type { RestoreStep, RestoreStepTopic } from '../../../src/rpc/messages.ts'
-import { inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
+import { borrowedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
 
 /** The number of records and partitions after which a step ends. */
 const STEP_ITEMS = 1_000
@@ -131,7 +131,7 @@ function topicUnit(point: RestorePoint, topic: SelectedTopic, featureLevel: numb
     records.push({ kind: 'topicMirror', topicId, ...mirror, ...stopped })
   }
   const heads = backups.flatMap((backup, partition): MetadataRecord[] => {
-    const head = inheritedHead(point, backup)
+    const head = borrowedHead(point, backup)
     return head === undefined || isDownloaded ? [] : [{ kind: 'tierHead', topicId, partition, head }]
   })
   // The steps must stay the same if a lost index returns. Release 0.4 counts the heads.

@@ -5,17 +5,21 @@ import { listPoints, pointAt, readRound } from '../../../src/archive/backup/poin
 import { archiveIdOf } from '../../../src/archive/keys.ts'
 import { weirError } from '../../../src/base/error-code.ts'
 import { exactTimeText, timeText } from '../../../src/base/time-text.ts'
+import { tierHeadOf } from '../../../src/metadata/remote.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import type { BackupDamage, BackupProblem } from '../../../src/rpc/messages.ts'
 import { DAMAGE_MAX, findEarlierPoint, openPoint, withTopicName, type PointCheck } from '../point-check.ts'
 import { asDamage, salvagePoint, type SalvagedPoint } from './point-reader.ts'
+import { asTiered } from './tiered-point.ts'
 
 const NAMED_MAX = 3
 
 export interface Preflight extends Omit<PointCheck, 'depth' | 'pace'> {
   readonly acceptsLoss: boolean
-  /** Lets a restore begin without some of its packs. It then waits for them, as in release 0.4. */
-  readonly waitsForPacks?: boolean
+  /** Lets a restore begin without some of the records that it downloads. It then waits for them, as in release 0.4. */
+  readonly waitsForDownloads?: boolean
+  /** See `asTiered`. */
+  readonly isTiered?: boolean
 }
 
 export interface CheckedPoint {
@@ -33,7 +37,7 @@ export async function checkPoint(preflight: Preflight, listed: ListedPoint): Pro
   const isUnreadable = found instanceof ObjectStoreError
   if (
     !isUnreadable &&
-    (check.acceptsLoss || found.damage.length === 0 || (check.waitsForPacks && lacksOnlyPacks(found)))
+    (check.acceptsLoss || found.damage.length === 0 || (check.waitsForDownloads && lacksOnlyDownloads(found)))
   )
     return found
   const earlier = await findEarlierPoint(check, listed)
@@ -50,19 +54,24 @@ export async function checkPoint(preflight: Preflight, listed: ListedPoint): Pro
   )
 }
 
-export function lacksOnlyPacks({ damage, damagedTiers }: CheckedPoint): boolean {
-  return damagedTiers.size === 0 && damage.every(({ key }) => key.endsWith('.pack'))
+export function lacksOnlyDownloads({ damage, damagedTiers }: CheckedPoint): boolean {
+  return damagedTiers.size === 0 && damage.every(({ key }) => key.endsWith('.pack') || key.includes('/tier/'))
 }
 
-async function findDamage(check: PointCheck, { key }: ListedPoint): Promise<CheckedPoint> {
-  const point = await salvagePoint(check.bucket, key, check.pause)
+async function findDamage(
+  check: PointCheck & Pick<Preflight, 'isTiered'>,
+  { key }: ListedPoint
+): Promise<CheckedPoint> {
+  const stored = await salvagePoint(check.bucket, key, check.pause)
+  const point = check.isTiered ? asTiered(stored) : stored
   const damage: BackupDamage[] = []
   const damagedTiers = new Set<string>()
   let omittedDamage = 0
   for await (const needed of (await openPoint(check, key, point.image)).objects) {
     if (needed.damage === undefined) continue
     const named = withTopicName(point.image, needed.damage)
-    if (named.key.includes('/tier/')) damagedTiers.add(named.topic)
+    const { isBackupOnly } = tierHeadOf(point.image, named.topicId, named.partition)
+    if (named.key.includes('/tier/') && !isBackupOnly) damagedTiers.add(named.topic)
     if (damage.length < DAMAGE_MAX) damage.push(named)
     else omittedDamage++
   }

@@ -26,10 +26,10 @@ import type {
   RestoreTopicRequest
 } from '../../../src/rpc/messages.ts'
 import type { LogManager } from '../../log/log-manager.ts'
-import { isExcluded } from '../backup/selection.ts'
+import { isExcluded } from '../excluded-topics.ts'
 import { absentTopicError, excludedTopicError, undeleteAdvice } from './absent-topic.ts'
 import { singleTopic } from './metadata-steps.ts'
-import { checkLaterRounds, checkPoint, lacksOnlyPacks, type CheckedPoint } from './preflight.ts'
+import { checkLaterRounds, checkPoint, lacksOnlyDownloads, type CheckedPoint } from './preflight.ts'
 import {
   alterRestore,
   damageRemedy,
@@ -69,7 +69,8 @@ export class RestoreAdmin {
     throwIf(
       bucketUrlFault(request.url) ??
         [...request.topics, ...request.downloadedTopics].map(topicNameFault).find(Boolean) ??
-        checkFeatureLevel(deps.image(), REMOTE_LEVEL, 'a restore')
+        checkFeatureLevel(deps.image(), REMOTE_LEVEL, 'a restore') ??
+        (request.tiered === true ? this.#checkTiering() : undefined)
     )
     const url = request.url.replace(/\/$/, '')
     const topics = [...new Set(request.topics)].sort()
@@ -79,8 +80,8 @@ export class RestoreAdmin {
     const unskippable = request.acceptLoss
       ? checkFeatureLevel(deps.image(), TOPIC_RESTORE_LEVEL, 'skipping damaged objects')
       : undefined
-    // Release 0.4 cannot store gaps. A partition can wait for a higher level only if it lacks nothing but packs.
-    if (!lacksOnlyPacks(checked) || request.downloadedTopics.length > 0) throwIf(unskippable)
+    // Release 0.4 cannot store gaps. A partition can wait for a higher level only if it lacks nothing but downloads.
+    if (!lacksOnlyDownloads(checked) || request.downloadedTopics.length > 0) throwIf(unskippable)
     if (unskippable !== undefined) {
       const message = `${unskippable.message}, so a damaged partition will wait; ${damageRemedy(deps.image())}`
       warnings.push({ code: 'feature-level', message, topic: '' })
@@ -103,6 +104,7 @@ export class RestoreAdmin {
         ),
         acceptsLoss: request.acceptLoss === true && unskippable === undefined,
         downloadedTopics,
+        isTiered: request.tiered === true,
         validateOnly: request.dryRun,
         principal: principalText(principal),
         host: principal.host
@@ -212,6 +214,16 @@ export class RestoreAdmin {
     return planRestore(point, names, target)
   }
 
+  #checkTiering(): Fault | undefined {
+    if (this.#deps.archives.url !== '')
+      return checkFeatureLevel(this.#deps.image(), TOPIC_RESTORE_LEVEL, 'a tiered restore')
+    return fault(
+      'INVALID_CONFIG',
+      'a tiered restore needs a bucket for this cluster',
+      'set remote.storage.url on every broker'
+    )
+  }
+
   /** A manifest cannot have gaps, and a cluster without a bucket could never copy the tiers that it borrows. */
   #chooseDownloads({ damagedTiers, point }: CheckedPoint, request: RestoreClusterRequest): readonly string[] {
     const { featureLevel, restore } = this.#deps.image()
@@ -239,7 +251,7 @@ export class RestoreAdmin {
     )
   }
 
-  #findPoint({ acceptLoss, archiveId, atMs, dryRun, topics, url }: RestoreClusterRequest) {
+  #findPoint({ acceptLoss, archiveId, atMs, dryRun, tiered, topics, url }: RestoreClusterRequest) {
     const image = this.#deps.image()
     // A repeated command means the running restore, even if the old cluster has published a newer point since.
     const running = isRestoring(image) && image.restore?.url === url ? image.restore : undefined
@@ -254,7 +266,8 @@ export class RestoreAdmin {
         bucket: open(url),
         // Once a restore has begun, an earlier point is no remedy, and the leaders report what they still lack.
         acceptsLoss: acceptLoss === true || image.restore !== undefined,
-        waitsForPacks: acceptLoss === undefined && !dryRun,
+        waitsForDownloads: acceptLoss === undefined && !dryRun,
+        isTiered: image.restore === undefined ? tiered === true : image.restore.isTiered === true,
         pause: this.#pause,
         bucketOf: (id: string, old: MetadataImage) =>
           open(

@@ -3,6 +3,7 @@
 import { batchBytesOf } from '../../../src/archive/backup/extent.ts'
 import type { RestorePoint } from '../../../src/archive/backup/point.ts'
 import { weirError } from '../../../src/base/error-code.ts'
+import { bytesText } from '../../../src/base/quantities.ts'
 import { timeText } from '../../../src/base/time-text.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
@@ -11,9 +12,11 @@ import { schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
 import type { BackupProblem, RestoreClusterResponse } from '../../../src/rpc/messages.ts'
 import { staleProblem } from '../backup/problems.ts'
 import { PARTIAL_POINT_LEVEL } from '../backup/selection.ts'
-import { isExcluded } from '../backup/selection.ts'
+import { isExcluded } from '../excluded-topics.ts'
 import { selectMirrors } from './metadata-steps.ts'
-import { inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
+import { borrowedHead, inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
+
+const SLOW_DOWNLOAD_BYTES = 1024 ** 3
 
 export interface RestoreTarget {
   readonly image: MetadataImage
@@ -42,13 +45,14 @@ function planTopics(point: RestorePoint, topics: readonly SelectedTopic[], { dow
     point: { sequence: point.sequence, timeMs: point.timeMs },
     topics: topics.map(({ backups, name, replicationFactor }) => {
       const inChains = backups.reduce((sum, backup) => sum + batchBytesOf(backup?.extents ?? []), 0)
-      const inTiers = backups.reduce((sum, backup) => sum + (inheritedHead(point, backup)?.bytes ?? 0), 0)
+      const inSegments = backups.reduce((sum, backup) => sum + (inheritedHead(point, backup)?.bytes ?? 0), 0)
+      const inTiers = backups.reduce((sum, backup) => sum + (borrowedHead(point, backup)?.bytes ?? 0), 0)
       const tieredBytes = downloaded.has(name) ? 0 : inTiers
       return {
         name,
         partitions: backups.length,
         replicationFactor: Math.min(replicationFactor, image.brokers.size),
-        downloadBytes: inChains + inTiers - tieredBytes,
+        downloadBytes: inChains + inSegments - tieredBytes,
         tieredBytes
       }
     })
@@ -77,6 +81,7 @@ export function planRestore(point: RestorePoint, names: readonly string[], targe
     acls: image.acls.size,
     warnings: [
       ...topicWarnings(point, topics, target),
+      ...slowDownloadWarnings(point, topics),
       ...clusterWarnings(image, target),
       ...selectMirrors(image, names, topics)
         .filter(({ state }) => state !== 'promoted')
@@ -135,7 +140,7 @@ function* topicWarnings(
     )
   }
   if (
-    topics.some(({ backups, name }) => !downloaded.has(name) && backups.some((backup) => inheritedHead(point, backup)))
+    topics.some(({ backups, name }) => !downloaded.has(name) && backups.some((backup) => borrowedHead(point, backup)))
   ) {
     yield warning(
       'shared-objects',
@@ -143,6 +148,14 @@ function* topicWarnings(
         "until then, keep those objects, and keep the old cluster's retention from deleting them"
     )
   }
+}
+
+function* slowDownloadWarnings(point: RestorePoint, topics: readonly SelectedTopic[]): Generator<BackupProblem> {
+  const heads = topics.flatMap(({ backups }) => backups.flatMap((backup) => inheritedHead(point, backup) ?? []))
+  const bytes = heads.reduce((sum, head) => sum + (head.isBackupOnly ? head.bytes : 0), 0)
+  if (bytes < SLOW_DOWNLOAD_BYTES) return
+  const advice = 'with --tiered, their topics become tiered and serve without that wait'
+  yield warning('slow-download', `partitions wait until ${bytesText(bytes)} of segments are downloaded; ${advice}`)
 }
 
 function* clusterWarnings(old: MetadataImage, { enforcesAcls, image }: RestoreTarget): Generator<BackupProblem> {

@@ -36,8 +36,14 @@ export function selectTopics(
     }))
 }
 
-/** Returns the head of the tier that the restored partition keeps reading, if it needs one. */
+/** Returns the head of the segments that precede the partition's chain, if it needs any. */
 export function inheritedHead({ image }: RestorePoint, backup: PartitionBackup | undefined): TierHead | undefined {
   if (backup === undefined || backup.baseOffset <= backup.logStartOffset) return undefined
   return tierHeadOf(image, backup.topicId, backup.partition)
+}
+
+/** Like `inheritedHead`, but only for a tier, which the restored partition can keep reading in the bucket. */
+export function borrowedHead(point: RestorePoint, backup: PartitionBackup | undefined): TierHead | undefined {
+  const head = inheritedHead(point, backup)
+  return head?.isBackupOnly ? undefined : head
 }

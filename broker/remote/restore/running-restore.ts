@@ -25,6 +25,7 @@ import {
   WHOLE_CLUSTER,
   type RestoreDependencies
 } from './restore-calls.ts'
+import { asTiered } from './tiered-point.ts'
 
 const CHECK_MS = 500
 
@@ -127,8 +128,9 @@ export class RunningRestore implements PointSource {
     const image = deps.image()
     if ([...image.brokers.values()].some(({ fenced, id }) => !fenced && id < deps.brokerId)) return
     if (image.restore?.state === 'metadata') {
-      const { options, topics } = image.restore
-      for (const step of metadataSteps(await this.loadPoint(), topics, image.featureLevel, options?.downloadedTopics)) {
+      const { isTiered, options, topics } = image.restore
+      const point = isTiered ? asTiered(await this.loadPoint()) : await this.loadPoint()
+      for (const step of metadataSteps(point, topics, image.featureLevel, options?.downloadedTopics)) {
         if (step.step >= image.restore.steps && this.#timer !== undefined) await alterRestore(deps, { step })
       }
       return

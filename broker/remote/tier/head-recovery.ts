@@ -5,7 +5,7 @@ import { segmentAt } from '../../../src/archive/manifest.ts'
 import { readSegmentIndex } from '../../../src/archive/segment-index.ts'
 import { Semaphore } from '../../../src/base/async.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { NO_TIER, recoveredSequence, tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
+import { finalHead, NO_TIER, recoveredSequence, tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
 import { ObjectStoreError } from '../../../src/ports.ts'
 import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
 import type { LeaderPreparation, PreparationRun } from '../../replica/leader-preparations.ts'
@@ -25,7 +25,7 @@ export function isDiscarded(context: TierContext, { config }: Partition): boolea
 
 /** True if the partition may have had a later head than the one in the metadata. */
 export function needsRecovery(image: MetadataImage, partition: Partition): boolean {
-  const committed = tierHeadOf(image, partition.topicId, partition.index)
+  const committed = finalHead(tierHeadOf(image, partition.topicId, partition.index))
   const known = Math.max(recoveredSequence(image), partition.log.tier.head?.sequence ?? 0)
   return committed.sequence < known || needsStoredHead(partition, committed)
 }
@@ -44,10 +44,11 @@ export async function recoverHead(context: TierContext, partition: Partition): P
     if (error instanceof ObjectStoreError && error.code === 'missing') return []
     throw error
   })
-  const [committed, stored] = [tierHeadOf(image, topicId, index), log.tier.head ?? NO_TIER]
+  const [committed, stored] = [finalHead(tierHeadOf(image, topicId, index)), log.tier.head ?? NO_TIER]
   const newest = newestOf([committed, stored, ...published.filter((head) => log.tier.contains(head))])
   const sequence = Math.max(recoveredSequence(image), newest.sequence + SEQUENCE_MARGIN)
-  return { ...(needsStoredHead(partition, newest) ? stored : newest), sequence }
+  const isBackupOnly = newest === NO_TIER && !partition.config['remote.storage.enable']
+  return { ...(needsStoredHead(partition, newest) ? stored : newest), sequence, ...(isBackupOnly && { isBackupOnly }) }
 }
 
 function newestOf(heads: readonly TierHead[]): TierHead {

@@ -1,4 +1,5 @@
-// The remote tier of one partition during one leadership. It prepares and commits one head after another.
+// The segments of one partition in the bucket, during one leadership. It prepares and commits one head after another.
+// The heads of a topic that is not tiered are backup-only.
 
 import { readIdentity } from '../../../src/archive/identity.ts'
 import { archiveIdOf, type TierTarget } from '../../../src/archive/keys.ts'
@@ -7,12 +8,15 @@ import { updateManifest, type Replacement } from '../../../src/archive/manifest-
 import { uploadMemory } from '../../../src/archive/segment-writer.ts'
 import { assert } from '../../../src/base/assert.ts'
 import { throwIf, weirError } from '../../../src/base/error-code.ts'
-import { NO_TIER, tierHeadOf, type HeadProposal, type TierHead } from '../../../src/metadata/remote.ts'
+import { finalHead, NO_TIER, tierHeadOf, type HeadProposal, type TierHead } from '../../../src/metadata/remote.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { WritableArchive } from '../archives.ts'
+import { backsUpSegments, continuesHead, isObsolete, isWhole } from '../backup-segments.ts'
+import { erasurePeriodMs } from '../backup/erasure.ts'
 import { TaskFault } from '../task-fault.ts'
 import { trimAdvice } from '../trim-advice.ts'
+import { BackupTail } from './backup-tail.ts'
 import type { HeadCommits } from './head-commits.ts'
 import { isDiscarded, needsRecovery, recoverHead } from './head-recovery.ts'
 import { uploadSegment } from './segment-upload.ts'
@@ -41,6 +45,7 @@ export class LedTier {
   readonly #deps: LedTierDependencies
   readonly #leader: PartitionLeader
   readonly #leaderEpoch: number
+  readonly #tail: BackupTail
   /** A proposal whose outcome is unknown. It is sent again, so that a controller outage does not repeat uploads. */
   #pending: { readonly archiveId: string; readonly proposal: HeadProposal } | undefined
   /** The segments of a head whose manifest could not be written. Uploading them again would pile up orphans. */
@@ -55,8 +60,10 @@ export class LedTier {
     this.partition = partition
     this.#leader = partition.leader!
     this.#leaderEpoch = partition.leaderEpoch
-    this.replacements = new TierReplacements(deps, partition.log)
-    this.fault = new TaskFault(deps, 'update a remote tier', { topic: partition.topic, partition: partition.index })
+    this.#tail = new BackupTail(partition.log)
+    this.replacements = new TierReplacements(deps, partition.log, () => this.#uploadedEnd)
+    const action = partition.log.retention.isTiered ? 'update a remote tier' : 'upload segments to the backup'
+    this.fault = new TaskFault(deps, action, { topic: partition.topic, partition: partition.index })
   }
 
   get isLeader(): boolean {
@@ -80,6 +87,11 @@ export class LedTier {
     if (due.length + since.size > 0)
       this.#dueSinceMs = new Map(due.map(({ endOffset }) => [endOffset, since.get(endOffset) ?? nowMs]))
     if (this.#isUpdating || this.#checksToSkip-- > 0) return
+    if (this.#isBackupOnly) {
+      const { config } = this.#deps
+      const periodMs = erasurePeriodMs(config['remote.backup.retention.ms'], config['remote.upload.interval.ms'])
+      this.#tail.check(this.#nextOffset(this.head), periodMs, nowMs)
+    }
     if (this.#hasWork)
       this.#update().catch((error: unknown) => this.#deps.onInternalError(error, { task: 'tier update' }))
     else this.fault.count = 0
@@ -96,16 +108,42 @@ export class LedTier {
   }
 
   get #uploadable(): DueSegment[] {
-    return this.#due.filter(({ endOffset }) => endOffset <= this.partition.log.lastStableOffset)
+    const due = this.#isBackupOnly ? this.#tail.due(this.#nextOffset(this.head)) : this.#due
+    return due.filter(({ endOffset }) => endOffset <= this.partition.log.lastStableOffset)
+  }
+
+  /** True if segments are uploaded for the backup alone. A tier with records must first be discarded. */
+  get #isBackupOnly(): boolean {
+    const { log, topicId } = this.partition
+    if (log.retention.isTiered || finalHead(this.head).root !== undefined) return false
+    return isWhole(log) && backsUpSegments(this.#deps.image(), topicId)
+  }
+
+  /** True for a backup-only head that cannot be continued. */
+  #isOutdated(head: TierHead): boolean {
+    const { log, topicId } = this.partition
+    if (!head.isBackupOnly || head.root === undefined) return false
+    return isObsolete(this.#deps.image(), topicId, head) || !continuesHead(log, head)
+  }
+
+  /** The local records before this offset are in the committed segments too. */
+  get #uploadedEnd(): number {
+    const { head } = this
+    if (!head.isBackupOnly) return this.partition.log.tier.uploadedEnd
+    return this.#isOutdated(head) ? 0 : head.endOffset
   }
 
   get #isDiscarded(): boolean {
-    return isDiscarded(this.#deps, this.partition)
+    return !this.#isBackupOnly && isDiscarded(this.#deps, this.partition)
   }
 
   get #hasWork(): boolean {
     const { head, partition } = this
     if (!this.isLeader || this.#deps.archives.writable === undefined) return false
+    // Most partitions of a small or idle topic never need a head.
+    if (head === NO_TIER && !partition.log.retention.isTiered && partition.log.tier.head === undefined)
+      return this.#uploadable.length > 0
+    if (head.isBackupOnly && (this.#isOutdated(head) || partition.config['remote.storage.enable'])) return true
     if (needsRecovery(this.#deps.image(), partition) || head.sequence + 1 === this.highestSequence) return true
     if (head.root !== undefined && (this.#isDiscarded || partition.log.logStartOffset > head.startOffset)) return true
     if (this.replacements.isDue(head)) return true
@@ -164,16 +202,26 @@ export class LedTier {
     const sink = archive.bucket
     const sequence = base.sequence + 1
     const lostEnd = this.#isDiscarded && log.logStartOffset < log.localLogStartOffset ? log.localLogStartOffset : 0
-    const empty = { ...NO_TIER, sequence, discardedOffset: Math.max(base.discardedOffset, base.endOffset, lostEnd) }
+    const discardedOffset = Math.max(base.discardedOffset, finalHead(base).endOffset, lostEnd)
+    const isTiered = this.partition.config['remote.storage.enable']
+    const isBackupOnly = (!isTiered && (base.isBackupOnly ?? this.#isBackupOnly)) || undefined
+    const empty = { ...NO_TIER, sequence, discardedOffset, isBackupOnly }
     // The first head is empty. It ensures that a purge of the topic also sweeps uploads that were never committed.
-    if (base === NO_TIER || this.#isDiscarded) return empty
+    if (base === NO_TIER || this.#isDiscarded || this.#isOutdated(base)) return empty
+    // Turning tiering on uploads nothing again.
+    if (base.isBackupOnly && isTiered)
+      return base.endOffset <= log.highWatermark ? { ...base, sequence, isBackupOnly } : undefined
+    // The due records may follow a change of settings that keeps them out of the bucket.
+    if (isBackupOnly && this.#uploadable.length > 0)
+      await this.#deps.slots.uploads.run(0, () => this.#deps.currentImage())
     const target = { archiveId, topicId, partition, sequence }
     const earlier = this.#unlisted
     const isRetry = earlier?.target.archiveId === archiveId && earlier.target.sequence === sequence
     const uploaded = await this.#uploadChanges(this.#destination(sink, target), base, isRetry ? earlier : undefined)
     const { replace } = uploaded
     this.#unlisted = undefined
-    if (!this.isLeader) return undefined
+    // Compaction may have begun during the upload, which only the controller's check of a tier would notice.
+    if (!this.isLeader || (isBackupOnly && !isWhole(log))) return undefined
     const startOffset = Math.max(log.logStartOffset, base.startOffset)
     const append = uploaded.append.filter(({ endOffset }) => endOffset > startOffset)
     // Once the head is committed, replicas delete their copies of these records.
@@ -193,7 +241,7 @@ export class LedTier {
     assert(append.length === 0 || top?.endOffset === append.at(-1)!.endOffset, 'a head must end with its last upload')
     if (top === undefined) return empty
     const { bytes, endOffset, lastEpoch, maxTimestamp, ref: root } = top
-    return { ...base, sequence, root, startOffset, endOffset, lastEpoch, bytes, maxTimestamp }
+    return { ...base, sequence, root, startOffset, endOffset, lastEpoch, bytes, maxTimestamp, isBackupOnly }
   }
 
   #destination(sink: Destination['sink'], target: TierTarget): Destination {

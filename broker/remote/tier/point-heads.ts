@@ -5,7 +5,7 @@ import { readIdentity } from '../../../src/archive/identity.ts'
 import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { currentBackup } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { tierHeadOf, type RemoteImage, type TierHead } from '../../../src/metadata/remote.ts'
+import { finalHead, tierHeadOf, type RemoteImage, type TierHead } from '../../../src/metadata/remote.ts'
 import type { Timers } from '../../../src/ports.ts'
 import { findRolledBack, type Archives } from '../archives.ts'
 
@@ -37,7 +37,7 @@ export class PointHeads {
       this.#rolledBack.set(remote.archives, (points = this.#readRolledBack(remote)))
       points.catch(() => this.#rolledBack.delete(remote.archives))
     }
-    return (await points).map((point) => tierHeadOf(point, topicId, partition))
+    return (await points).map((point) => finalHead(tierHeadOf(point, topicId, partition)))
   }
 
   async #readRolledBack({ archives }: RemoteImage): Promise<PointImage[]> {

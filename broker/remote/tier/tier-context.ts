@@ -20,4 +20,6 @@ export interface TierContext
   readonly points: PointHeads
   readonly slots: TierSlots
   image(): MetadataImage
+  /** Waits for the active controller's metadata. Rejects with WeirError. */
+  currentImage(): Promise<MetadataImage>
 }

@@ -1,13 +1,15 @@
-// Runs the uploads, the retention and the sweeps of the tiered partitions that this broker leads, and all repairs.
+// Runs the segment uploads, the tiers' retention and the sweeps of the partitions that this broker leads, and all repairs.
 
 import { firstSegment } from '../../../src/archive/manifest.ts'
 import { forEachYielding } from '../../../src/base/async.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
+import { finalHead, NO_TIER, tierHeadOf } from '../../../src/metadata/remote.ts'
 import type { MetricSamples } from '../../../src/ports.ts'
 import { PeriodicTask } from '../../log/periodic-task.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { backsUpSegments } from '../backup-segments.ts'
 import { TaskFault } from '../task-fault.ts'
 import { forEachTier } from './for-each-tier.ts'
 import { HeadCommits } from './head-commits.ts'
@@ -69,7 +71,7 @@ export class TierManager {
   sample(samples: MetricSamples): void {
     let [bytes, lagBytes, lagMs] = [0, 0, 0]
     for (const { head, lag } of this.#tiers) {
-      bytes += head.bytes
+      bytes += finalHead(head).bytes
       lagBytes += lag.bytes
       lagMs = Math.max(lagMs, lag.ms)
     }
@@ -84,9 +86,15 @@ export class TierManager {
   }
 
   get #tiers(): LedTier[] {
+    const image = this.#deps.image()
+    const mayHaveSegments = ({ index, log, topicId }: Partition) =>
+      log.retention.isTiered ||
+      log.tier.head !== undefined ||
+      tierHeadOf(image, topicId, index) !== NO_TIER ||
+      backsUpSegments(image, topicId)
     return this.#replicas
       .partitions()
-      .filter(({ leader, log }) => leader !== undefined && (log.retention.isTiered || log.tier.head !== undefined))
+      .filter((partition) => partition.leader !== undefined && mayHaveSegments(partition))
       .map((partition) => this.#tierOf(partition))
   }
 

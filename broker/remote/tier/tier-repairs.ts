@@ -4,6 +4,7 @@ import { parseTierKey, type TierKey } from '../../../src/archive/keys.ts'
 import { entryOf } from '../../../src/archive/manifest.ts'
 import type { Damage } from '../../../src/archive/walk.ts'
 import { forEachYielding } from '../../../src/base/async.ts'
+import { tierHeadOf } from '../../../src/metadata/remote.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { TaskFault } from '../task-fault.ts'
@@ -58,7 +59,10 @@ export class TierRepairs {
   }
 
   get problems(): string[] {
-    const stuck = [...this.#repairs.values()].find(({ attempts }) => attempts > 1)
+    // The backup's status reports the damage of backup-only heads, which keep no local segments.
+    const isTiered = ({ partition, topicId }: TierKey) =>
+      !tierHeadOf(this.#context.image(), topicId, partition).isBackupOnly
+    const stuck = [...this.#repairs.values()].find(({ attempts, object }) => attempts > 1 && isTiered(object))
     if (stuck === undefined) return []
     const { damage, fault, object } = stuck
     const advice =
@@ -82,7 +86,8 @@ export class TierRepairs {
   /** Resolves with true if this replica has nothing more to do. */
   async #attempt({ damage: { key, toOffset }, object }: Repair): Promise<boolean> {
     const partition = this.#replicas.partition(object.topicId, object.partition)
-    const head = partition?.log.tier.head
+    const committed = tierHeadOf(this.#context.image(), object.topicId, object.partition)
+    const head = committed.isBackupOnly ? committed : partition?.log.tier.head
     if (partition === undefined || head?.root === undefined || !partition.log.isOpen) return true
     const { log } = partition
     const isLocal = toOffset > log.localLogStartOffset

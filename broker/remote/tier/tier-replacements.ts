@@ -52,6 +52,7 @@ interface Pass {
 export class TierReplacements {
   readonly #context: TierContext
   readonly #log: PartitionLog
+  readonly #uploadedEnd: () => number
   readonly #damaged = new Map<string, StoredRange>()
   #pass: Pass | undefined
   #failedPasses = 0
@@ -63,13 +64,14 @@ export class TierReplacements {
   #failedTrims = 0
   #trimFailure = ''
 
-  constructor(context: TierContext, log: PartitionLog) {
+  constructor(context: TierContext, log: PartitionLog, uploadedEnd: () => number) {
+    this.#uploadedEnd = uploadedEnd
     this.#context = context
     this.#log = log
   }
 
   get problems(): string[] {
-    if (this.#failedTrims > 1 && this.#log.tier.endOffset >= 0)
+    if (this.#failedTrims > 1 && this.#uploadedEnd() > 0)
       return [`trimmed records cannot be removed from a tiered segment: ${this.#trimFailure}`]
     return this.#failedPasses > 1 && this.#hasBorrowed && this.#log.tier.endOffset >= 0
       ? [`tiered records cannot be copied from an earlier archive: ${this.#failure}`]
@@ -105,6 +107,8 @@ export class TierReplacements {
     const { archives, clock } = this.#context
     const pass = this.#pass
     if (this.#context.image().featureLevel < MIXED_ARCHIVES_LEVEL) return false
+    // A backup-only head never reaches an earlier archive.
+    if (this.#log.tier.endOffset < 0) return false
     if (pass === undefined || pass.archiveId !== archives.writable?.id) return true
     return pass.offset < Infinity || pass.repeatMs <= clock.monotonicMs()
   }
@@ -232,9 +236,9 @@ export class TierReplacements {
   }
 
   #isLocal({ endOffset, startOffset }: StoredRange): boolean {
-    const { localLogStartOffset, logStartOffset, tier } = this.#log
+    const { localLogStartOffset, logStartOffset } = this.#log
     const from = Math.max(startOffset, logStartOffset)
-    return localLogStartOffset <= from && from < endOffset && endOffset <= tier.uploadedEnd
+    return localLogStartOffset <= from && from < endOffset && endOffset <= this.#uploadedEnd()
   }
 
   /** Resolves with undefined unless the log has all retained records of `entry`. */

@@ -2,10 +2,14 @@
 
 import { err, errFrom, fault, type Fault } from '../../../src/base/error-code.ts'
 import { isOrphanedTier } from '../../../src/metadata/deleted-topics.ts'
+import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
 import { partitionOf, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
+import { headRecord } from '../../../src/metadata/remote-records.ts'
 import {
+  BACKUP_HEAD_LEVEL,
   currentArchive,
+  finalHead,
   isTieringEnabled,
   recoveredSequence,
   tierHeadOf,
@@ -48,7 +52,7 @@ export function commitTiers(image: MetadataImage, command: CommitTiers): Command
       : (checkLeader(image, brokerId, proposal) ?? checkHead(image, proposal))
     if (error !== undefined) return error
     committed.add(key)
-    records.push({ kind: 'tierHead', topicId, partition, head })
+    records.push(headRecord(topicId, partition, head))
     return undefined
   })
   return accept(reply, records)
@@ -79,8 +83,14 @@ function checkHead(
       `head ${head.sequence}, based on ${baseSequence}, cannot follow head ${old.sequence}`
     )
   }
+  const { endOffset, root } = finalHead(old)
+  if (head.isBackupOnly) {
+    return root === undefined || (isRecovered && head.root === undefined)
+      ? checkFeatureLevel(image, BACKUP_HEAD_LEVEL, 'a backup-only head')
+      : fault('INVALID_REQUEST', 'a backup-only head cannot replace a tier that has records')
+  }
   if (isRecovered || head.root === undefined) return undefined
-  const oldEnd = old.root === undefined ? 0 : old.endOffset
+  const oldEnd = root === undefined ? 0 : endOffset
   if (head.endOffset < oldEnd)
     return fault('INVALID_REQUEST', `the end of a tier cannot move from ${oldEnd} to ${head.endOffset}`)
   // The topic may be compacted by now.

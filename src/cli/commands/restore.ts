@@ -27,6 +27,7 @@ interface ClusterOptions extends SharedOptions {
   readonly from: string
   readonly archive?: string
   readonly topic?: readonly string[]
+  readonly tiered?: boolean
   readonly content?: boolean
   readonly yes?: boolean
 }
@@ -39,6 +40,10 @@ export function addClusterRestore(cluster: Command, cli: CommandLine): void {
     .option('--topic <name>', 'restore only this topic (repeatable)', option(collectText))
     .option('--at <time>', AT_HELP, option(parseTime))
     .option('--archive <id>', 'which cluster to restore, if several have used the URL')
+    .option(
+      '--tiered',
+      'serve at once: turn tiering on for the topics with segments in the bucket, instead of downloading them'
+    )
     .option('--content', 'first verify the checksums of tiered records too')
     .option('--accept-loss', ACCEPT_HELP)
     .option('--dry-run', 'only verify and show what would be restored')
@@ -59,17 +64,20 @@ export function addTopicRestore(topic: Command, cli: CommandLine): void {
 }
 
 async function restoreCluster(run: CommandRun, options: ClusterOptions): Promise<ExitCode> {
-  const { acceptLoss = false, archive, at, content = false, dryRun = false, topic, yes } = options
+  const { acceptLoss = false, archive, at, content = false, dryRun = false, tiered, topic, yes } = options
   const asked = { from: parseBucketUrl(options.from), topics: topic, archiveId: archive, atMs: at }
   const { admin } = await run.connect({ timeoutMs: run.timeoutOr(BUCKET_TIMEOUT_MS) })
-  const depth = content ? 'content' : 'downloads'
+  const downloads = tiered ? 'packs' : 'downloads'
+  const depth = content ? 'content' : downloads
   let draft: RestorePlan
   try {
-    draft = await admin.restoreCluster({ ...asked, acceptLoss, validateOnly: true })
+    draft = await admin.restoreCluster({ ...asked, tiered, acceptLoss, validateOnly: true })
   } catch (error) {
     if (!canBeDamage(error)) throw error
     // The broker checks only existence, so --accept-loss could skip more records than its error names.
-    const lossy = await admin.restoreCluster({ ...asked, acceptLoss: true, validateOnly: true }).catch(() => undefined)
+    const lossy = await admin
+      .restoreCluster({ ...asked, tiered, acceptLoss: true, validateOnly: true })
+      .catch(() => undefined)
     if (lossy === undefined) return await failWithDamage(run, error, await findMissing(run, admin, asked))
     const all = await tryVerify(run, admin, { ...asked, archiveId: lossy.archiveId, atMs: lossy.point.timeMs, depth })
     if (all?.intact !== false) throw error
@@ -86,7 +94,7 @@ async function restoreCluster(run: CommandRun, options: ClusterOptions): Promise
   // Another point can be chosen only while the cluster is empty, so corrupt records must be found before the start.
   const found = state === 'none' ? await tryVerify(run, admin, { ...selected, depth }) : undefined
   if (found?.intact === false && !acceptLoss) return await rejectDamaged(run, found)
-  const request = { ...selected, acceptLoss, downloadedTopics: found ? damagedTiers(draft, found) : [] }
+  const request = { ...selected, tiered, acceptLoss, downloadedTopics: found ? damagedTiers(draft, found) : [] }
   const revised =
     request.downloadedTopics.length > 0 && (await admin.restoreCluster({ ...request, validateOnly: true }))
   // A request for an exact point is not warned of later rounds.

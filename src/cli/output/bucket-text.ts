@@ -15,6 +15,7 @@ import { keyValueTable, table } from './table.ts'
 
 const DEPTHS = {
   existence: 'existence and size; --content also reads the records',
+  packs: 'checksums, except those of segments, which --content also reads',
   downloads: 'checksums, except those of tiered records, which --content also reads',
   content: 'all checksums'
 }

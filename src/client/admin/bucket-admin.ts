@@ -48,9 +48,9 @@ export function bucketAdmin(cluster: ClusterClient): BucketAdmin {
     probeBucket: () => probeBucket(cluster),
     verifyBackup: (options = {}) => verifyBackup(cluster, options),
     restoreCluster: async (options) => {
-      const { acceptLoss, archiveId = '', downloadedTopics = [], from, topics = [] } = options
+      const { acceptLoss, archiveId = '', downloadedTopics = [], from, tiered, topics = [] } = options
       throwIf(bucketUrlFault(from))
-      const request = { url: from, archiveId, topics, downloadedTopics, ...restoreFields(options), acceptLoss }
+      const request = { url: from, archiveId, topics, downloadedTopics, ...restoreFields(options), acceptLoss, tiered }
       return await startRestore(cluster, backups.restoreCluster, request)
     },
     restoreTopic: async (topic, options = {}) => {

@@ -21,7 +21,8 @@ const RESTORE = strict<RestoreOptions>({
   atMs: INTEGER,
   validateOnly: BOOLEAN,
   acceptLoss: BOOLEAN,
-  downloadedTopics: listOf(STRING)
+  downloadedTopics: listOf(STRING),
+  tiered: BOOLEAN
 })
 const RESTORE_TOPIC = strict<RestoreTopicOptions>({
   newName: STRING,
@@ -35,7 +36,7 @@ const VERIFY = strict<VerifyBackupOptions>({
   archiveId: STRING,
   topics: TOPICS,
   atMs: INTEGER,
-  depth: oneOf('existence', 'downloads', 'content'),
+  depth: oneOf('existence', 'packs', 'downloads', 'content'),
   ...WAIT
 })
 

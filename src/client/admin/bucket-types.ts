@@ -102,9 +102,10 @@ export interface BackupStatus {
 
 /**
  * `existence` compares the sizes of the objects, and `content` reads them and verifies their checksums. `downloads`
- * reads what a restore of the cluster downloads, and checks only the existence of tiered records.
+ * reads what a restore of the cluster downloads, and checks only the existence of tiered records. `packs` does
+ * the same for a restore with `tiered`.
  */
-export type VerificationDepth = 'existence' | 'downloads' | 'content'
+export type VerificationDepth = 'existence' | 'packs' | 'downloads' | 'content'
 
 export interface VerifyBackupOptions extends Pick<RestoreOptions, 'archiveId' | 'atMs'> {
   /** The `remote.storage.url` of another cluster. It needs the ALL permission. Default: this cluster's backup. */
@@ -172,11 +173,16 @@ export interface RestoreOptions {
   readonly validateOnly?: boolean | undefined
   /**
    * Skips the records of missing and corrupt objects, also in a running restore. `listDataLosses` reports them. If it is
-   * omitted rather than false, a cluster restore that lacks only packs begins and waits for them.
+   * omitted rather than false, a cluster restore that lacks only records that it downloads begins and waits for them.
    */
   readonly acceptLoss?: boolean | undefined
   /** The topics whose tiered records are downloaded, instead of being served from the old archive. */
   readonly downloadedTopics?: readonly string[] | undefined
+  /**
+   * Turns tiering on for the topics that have segments in the backup, so that they serve without downloading them. This
+   * cluster needs a bucket, to which it copies them in the background.
+   */
+  readonly tiered?: boolean | undefined
 }
 
 export interface RestoreTopicOptions extends Pick<RestoreOptions, 'atMs' | 'validateOnly' | 'acceptLoss'> {

@@ -11,11 +11,11 @@ import { deferred } from '../../../src/base/async.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { isControl } from '../../../src/records/batch.ts'
 import { batchesIn, markerAt, recordsOf } from '../../../src/records/record.ts'
-import { readBatches } from '../../support/backup-chains.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
-import { fill, restoreScenario, TIERED, type RestoreScenario } from './restore-scenario.ts'
+import { fill, PACKED, restoreScenario, TIERED, type RestoreScenario } from './restore-scenario.ts'
 import { numbered, produce } from './scenario-records.ts'
 import { STORE_FAULTS, type SimObjectStore, type StoreRequest } from './sim-object-store.ts'
+import { BucketContents } from './swarm/bucket/bucket-contents.ts'
 
 const COMPACTED = {
   'cleanup.policy': 'compact',
@@ -63,7 +63,8 @@ function entryOf({ image, partitions }: RestorePoint, topic: string, partition =
 /** Returns the start of each value, and COMMIT or ABORT for each marker. */
 async function stored(store: SimObjectStore, topic: string, partition = 0, point?: RestorePoint): Promise<string[]> {
   const found: string[] = []
-  for await (const bytes of readBatches(sourceOf(store), entryOf(point ?? (await newest(store)), topic, partition))) {
+  const read = point ?? (await newest(store))
+  for (const bytes of await new BucketContents(store).batchesOf(read, entryOf(read, topic, partition))) {
     for (const at of batchesIn(bytes)) {
       if (isControl(bytes, at)) found.push(markerAt(bytes, at)!.type)
       else
@@ -339,9 +340,13 @@ describe('the backup', function () {
   it('keeps the progress of a long first upload across a crash', () =>
     restoreScenario({ brokers: 1, brokerConfig: PATIENT }, async (scenario) => {
       const { backUp, cluster, store, until, weir } = scenario
-      await weir.admin.createTopic({ name: 't', partitions: 1, configs: { 'remote.backup.enable': 'false' } })
+      await weir.admin.createTopic({
+        name: 't',
+        partitions: 1,
+        configs: { ...PACKED, 'remote.backup.enable': 'false' }
+      })
       const producer = weir.producer({ compression: 'none' })
-      for (const value of numbered('v', 45)) await producer.send({ topic: 't', value: value.padEnd(1e6) })
+      for (const value of numbered('v', 45)) await producer.send({ topic: 't', key: value, value: value.padEnd(1e6) })
       await backUp()
       const heal = store.inject({ kind: 'slow', affects: putOf('.pack'), delayMs: 31_000 })
       await weir.admin.alterConfigs({ scope: 'topic', name: 't' }, { unset: ['remote.backup.enable'] })
@@ -359,12 +364,12 @@ describe('the backup', function () {
     restoreScenario(
       { brokers: 1, brokerConfig: { 'remote.upload.interval.ms': '200', 'remote.backup.retention.ms': '1000' } },
       async ({ backUp, store, until, weir }) => {
-        for (const name of ['large', 'small']) await weir.admin.createTopic({ name, partitions: 1 })
+        for (const name of ['large', 'small']) await weir.admin.createTopic({ name, partitions: 1, configs: PACKED })
         const producer = weir.producer({ compression: 'none' })
         for (const value of numbered('v', 36)) {
           await Promise.all([
-            producer.send({ topic: 'small', value }),
-            producer.send({ topic: 'large', value: value.padEnd(270_000) })
+            producer.send({ topic: 'small', key: value, value }),
+            producer.send({ topic: 'large', key: value, value: value.padEnd(270_000) })
           ])
           await backUp()
         }
@@ -394,7 +399,7 @@ describe('the backup', function () {
         await weir.admin.deleteTopic('t', { purge: true })
         await world.sleep(9_000)
         expect(await stored(store, 't', 0, await readPoint(sourceOf(store), markers(store)[0]!))).to.deep.equal(['a'])
-        await until(() => packs(store).length === 0)
+        await until(() => !store.urls().some((url) => /\.(pack|part)$/.test(url)))
       }
     ))
 

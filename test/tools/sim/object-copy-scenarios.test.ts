@@ -9,12 +9,12 @@ import {
   contents,
   fill,
   localStart,
+  PACKED,
   restore,
   restoreScenario,
   TIERED,
   type RestoreScenario
 } from './restore-scenario.ts'
-import { produce } from './scenario-records.ts'
 
 const ONE = { brokers: 1 }
 const KINDS = ['backup-round', 'backup-metadata', 'backup-index', 'backup-page', 'manifest-node', 'segment-index']
@@ -22,11 +22,12 @@ const KINDS = ['backup-round', 'backup-metadata', 'backup-index', 'backup-page',
 /** Resolves with the records of a tiered topic, and of one whose chain has a page. */
 async function load(old: RestoreScenario): Promise<string[][]> {
   await old.weir.admin.createTopic({ name: 't', partitions: 1, configs: TIERED })
-  await old.weir.admin.createTopic({ name: 'p', partitions: 1 })
+  await old.weir.admin.createTopic({ name: 'p', partitions: 1, configs: PACKED })
   await fill(old.weir, 't', 32)
   await old.until(() => localStart(old, 't') > 25)
+  const producer = old.weir.producer({ compression: 'none' })
   for (let count = 0; count < 18; count++) {
-    await produce(old.weir, 'p', [String(count).padEnd(70_000)])
+    await producer.send({ topic: 'p', key: String(count), value: String(count).padEnd(70_000) })
     await old.backUp()
   }
   return [await contents(old.weir, 't'), await contents(old.weir, 'p')]

@@ -8,14 +8,13 @@ import { readPoint } from '../../../src/archive/backup/point.ts'
 import { noop } from '../../../src/base/async.ts'
 import { isFiltered } from '../../../src/metadata/filtered-topics.ts'
 import { topicByName } from '../../../src/metadata/image.ts'
-import { baseOffset, batchBytes } from '../../../src/records/batch.ts'
-import { batchesIn } from '../../../src/records/record.ts'
-import { readBatches } from '../../support/backup-chains.ts'
+import { baseOffset, lastOffset } from '../../../src/records/batch.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
 import {
   contents,
   fill,
   localStart,
+  PACKED,
   restore,
   restoreScenario,
   TIERED,
@@ -58,11 +57,11 @@ async function neededBytes(store: SimObjectStore, points = markers(store)): Prom
   const source = new BucketContents(store)
   const sizes = new Map<string, number>()
   for (const key of points) {
-    for (const entry of (await readPoint(source, key)).partitions.values()) {
-      for await (const bytes of readBatches(source, entry)) {
-        for (const at of batchesIn(bytes))
-          sizes.set(`${partitionKey(entry)}@${baseOffset(bytes, at)}`, batchBytes(bytes, at))
-      }
+    const point = await readPoint(source, key)
+    for (const entry of point.partitions.values()) {
+      for (const batch of await source.batchesOf(point, entry))
+        if (lastOffset(batch) >= entry.logStartOffset)
+          sizes.set(`${partitionKey(entry)}@${baseOffset(batch)}`, batch.length)
     }
   }
   return [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0)
@@ -234,10 +233,10 @@ describe('the packs of a backup', function () {
     it(`are repaired after a bit flips in ${what}`, () =>
       packScenario(async (scenario) => {
         const { backUp, store, until, weir } = scenario
-        await weir.admin.createTopic({ name: 't', partitions: 1 })
+        await weir.admin.createTopic({ name: 't', partitions: 1, configs: PACKED })
         const producer = weir.producer(PLAIN)
         for (const value of numbered('v', 18)) {
-          await producer.send({ topic: 't', value: value.padEnd(270_000) })
+          await producer.send({ topic: 't', key: value, value: value.padEnd(270_000) })
           await backUp()
         }
         const bytes = storedBytes(store)

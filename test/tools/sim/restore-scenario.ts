@@ -11,6 +11,9 @@ import {
 
 export const TIERED = { 'remote.storage.enable': 'true', 'segment.bytes': '1024', 'local.retention.bytes': '1' }
 
+/** A topic whose backup has no segments. Its records need keys. */
+export const PACKED = { 'cleanup.policy': 'compact,delete' }
+
 export interface RestoreScenario extends BucketScenario {
   /** Waits until the backup has everything that is committed. The default cluster is the first. */
   readonly backUp: (side?: BucketCluster) => Promise<void>

@@ -292,9 +292,10 @@ describe('retention of a tiered topic', () => {
     'empties the tier when tiering is turned off, and can start again',
     scenario(async ({ objects, offload, read, send, set, until }) => {
       await offload(VALUES)
+      const tiered = objects()
       await set(DISABLE)
       await send(MORE)
-      await until(() => objects().length === 0)
+      await until(() => !objects().some((key) => tiered.includes(key)))
       await set(ENABLE)
       await offload()
       expect(await read()).to.deep.equal(MORE)

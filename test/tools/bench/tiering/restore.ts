@@ -1,4 +1,4 @@
-// Measures `weir cluster restore` from a directory into one broker. No topic is tiered, so all records are downloaded.
+// Measures `weir cluster restore` of topics that are not tiered from a directory into one broker, with and without `--tiered`.
 
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -32,6 +32,14 @@ export function restoreFromBackup(clients: KafkaClients): Promise<Row[]> {
       await runCli(cluster, 'cluster', 'backup', 'status', '--wait', '20m')
       return (performance.now() - startMs) / 1_000
     })
+    // With a bucket of its own, this cluster does not look like the successor of the first.
+    const tiered = await withBucket('directory', (own) =>
+      withWeir(clients, 1, own.brokerConfig, async (_side, cluster) => {
+        const { seconds } = await timeRestore(cluster, url, '--tiered')
+        await checkRestored(cluster, topics)
+        return seconds
+      })
+    )
     return withWeir(clients, 1, brokerConfig, async (_side, cluster): Promise<Row[]> => {
       const idleMib = peakRssMib(cluster)
       const { firstSeconds, seconds } = await timeRestore(cluster, url)
@@ -39,6 +47,7 @@ export function restoreFromBackup(clients: KafkaClients): Promise<Row[]> {
       return [
         { label: `restore of ${size}, s`, value: seconds, against: ['produce and back up', writeSeconds] },
         { label: 'until the first partition serves, s', value: firstSeconds, against: ['whole restore', seconds] },
+        { label: 'until all serve with --tiered, s', value: tiered, against: ['whole restore', seconds] },
         { label: 'peak RSS of its broker, MiB', value: peakRssMib(cluster), against: ['before', idleMib] }
       ]
     })
@@ -46,7 +55,7 @@ export function restoreFromBackup(clients: KafkaClients): Promise<Row[]> {
 }
 
 /** Both times include the command's verification. */
-async function timeRestore(cluster: LocalCluster, url: string): Promise<{ firstSeconds: number; seconds: number }> {
+async function timeRestore(cluster: LocalCluster, url: string, ...flags: string[]) {
   const weir = await connect({ bootstrap: cluster.bootstrap })
   const startMs = performance.now()
   const elapsed = () => (performance.now() - startMs) / 1_000
@@ -54,7 +63,7 @@ async function timeRestore(cluster: LocalCluster, url: string): Promise<{ firstS
     while ((await weir.admin.describeRestore()).restoredPartitions === 0) await sleep(POLL_MS)
   }
   try {
-    const restored = runCli(cluster, 'cluster', 'restore', '--from', url, '--yes').then(elapsed)
+    const restored = runCli(cluster, 'cluster', 'restore', '--from', url, '--yes', ...flags).then(elapsed)
     return { firstSeconds: await Promise.race([awaitFirst().then(elapsed), restored]), seconds: await restored }
   } finally {
     await weir.close()

@@ -1,7 +1,7 @@
 // Computes what retention and compaction would remove from a partition without holds, and looks for it on the disks.
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
-import { recoveredSequence, tierHeadOf } from '../../../../src/metadata/remote.ts'
+import { finalHead, recoveredSequence, tierHeadOf } from '../../../../src/metadata/remote.ts'
 import { batchBytes, checkBatch, isTransactional } from '../../../../src/records/batch.ts'
 import { recordsOf } from '../../../../src/records/record.ts'
 import { offsetFileName, offsetsOfFiles } from '../../../../src/storage/file-names.ts'
@@ -39,7 +39,7 @@ export function expiredEnd(swarm: Swarm, log: CommittedLog, { config, log: local
 }
 
 function remoteSegments({ cluster }: Swarm, { identity }: CommittedLog) {
-  const { root, sequence } = tierHeadOf(cluster.image!, identity.topicId, identity.partition)
+  const { root, sequence } = finalHead(tierHeadOf(cluster.image!, identity.topicId, identity.partition))
   // The objects of a head from a metadata backup may have been swept.
   if (sequence < recoveredSequence(cluster.image!)) return []
   return new BucketContents(cluster.network.objectStore).segments(root).map(({ blocks, startOffset }) => ({

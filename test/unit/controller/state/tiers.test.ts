@@ -10,7 +10,8 @@ import {
   NO_TIER,
   recoveredSequence,
   tierHeadOf,
-  type HeadProposal
+  type HeadProposal,
+  type TierHead
 } from '../../../../src/metadata/remote.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
 import { nameOf, StateCluster } from './cluster.ts'
@@ -91,6 +92,18 @@ describe('the head of a tier', () => {
     expect(cluster.commit(NEXT, 1, 'b')).to.equal('INVALID_REQUEST')
     expect(tierHeadOf(cluster.image, cluster.topicId(), 0)).to.equal(HEAD)
     expect([cluster.commit(NEXT), cluster.commit(NEXT)]).to.deep.equal(['', 'INVALID_UPDATE_VERSION'])
+  })
+
+  it('becomes backup-only only once it is empty, and final only while tiering is on', () => {
+    const cluster = new TierCluster().tiered()
+    const commit = (sequence: number, head: Partial<TierHead>) =>
+      cluster.commit({ baseSequence: sequence - 1, head: { ...HEAD, sequence, ...head } })
+    expect(commit(2, { isBackupOnly: true })).to.equal('INVALID_REQUEST')
+    expect(cluster.set(DISABLE) + commit(2, { root: undefined }) + commit(3, { isBackupOnly: true })).to.equal('')
+    const restored = decodeSnapshot(encodeSnapshot(cluster.image), 1_000)
+    expect(tierHeadOf(restored, cluster.topicId(), 0)).to.deep.equal({ ...HEAD, sequence: 3, isBackupOnly: true })
+    expect(commit(4, {})).to.equal('POLICY_VIOLATION')
+    expect(cluster.set(ENABLE) + commit(4, {})).to.equal('')
   })
 
   it('survives a snapshot and a restart of the feed', () => {

@@ -116,6 +116,14 @@ describe('weir cluster restore', () => {
     expect(out).to.include('without the damaged records').and.include('weir loss list')
   })
 
+  it('reads only the packs before a restore with --tiered', async () => {
+    const { started } = await restore('--yes --tiered --accept-loss', (options) => {
+      expect(options).to.include({ depth: 'packs' })
+      return Promise.resolve(DAMAGED)
+    })
+    expect(started[0]).to.include({ tiered: true })
+  })
+
   it('follows a running restore without verifying it again', async () => {
     const { code } = await restore('--yes', () => expect.fail('verified'), 'running')
     expect(code).to.equal(0)

@@ -96,7 +96,8 @@ function recoverySamples(random: () => number) {
       state: flag() ? 'metadata' : 'done',
       steps: int(),
       epochBase: offset(),
-      ...(flag() && { options: { acceptsLoss: flag(), downloadedTopics: [text()] } })
+      ...(flag() && { options: { acceptsLoss: flag(), downloadedTopics: [text()] } }),
+      ...(flag() && { isTiered: true })
     }),
     topicRestore: () => ({ topicId: text(), leaderEpoch: int(), startOffsets: [offset()], endOffsets: [offset()] }),
     topicSource: () => ({
@@ -143,6 +144,10 @@ function recoverySamples(random: () => number) {
       ...maybe({ nextSequence: offset() })
     }),
     tierHead: () => {
+      const root = flag() ? { key: text(), bytes: int(), crc: offset() } : undefined
+      return { topicId: text(), partition: int(), head: { ...NO_TIER, sequence: offset(), root, endOffset: offset() } }
+    },
+    backupHead: () => {
       const root = flag() ? { key: text(), bytes: int(), crc: offset() } : undefined
       return { topicId: text(), partition: int(), head: { ...NO_TIER, sequence: offset(), root, endOffset: offset() } }
     },
@@ -408,6 +413,7 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'archive', id: 'a', url: 's3://bucket', state: 'current', generation: 0 },
   { kind: 'tierHead', topicId: 't1', partition: 1, head: { ...NO_TIER, sequence: 1 } },
   { kind: 'tierHead', topicId: 't0', partition: 0, head: { ...NO_TIER, sequence: 2 } },
+  { kind: 'backupHead', topicId: 't1', partition: 0, head: { ...NO_TIER, sequence: 3 } },
   { kind: 'purgeTier', topicId: 't0', metadataOffset: 7 },
   { kind: 'removeTier', topicId: 't0' },
   {

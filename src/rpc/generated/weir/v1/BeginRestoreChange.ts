@@ -18,8 +18,10 @@ export interface BeginRestoreChange {
   'host'?: (string);
   'acceptsLoss'?: (boolean);
   'downloadedTopics'?: (string)[];
+  'isTiered'?: (boolean);
   '_host'?: "host";
   '_acceptsLoss'?: "acceptsLoss";
+  '_isTiered'?: "isTiered";
 }
 
 export interface BeginRestoreChange__Output {
@@ -37,6 +39,8 @@ export interface BeginRestoreChange__Output {
   'host'?: (string);
   'acceptsLoss'?: (boolean);
   'downloadedTopics': (string)[];
+  'isTiered'?: (boolean);
   '_host'?: "host";
   '_acceptsLoss'?: "acceptsLoss";
+  '_isTiered'?: "isTiered";
 }

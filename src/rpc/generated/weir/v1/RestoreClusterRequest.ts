@@ -10,8 +10,10 @@ export interface RestoreClusterRequest {
   'dryRun'?: (boolean);
   'acceptLoss'?: (boolean);
   'downloadedTopics'?: (string)[];
+  'tiered'?: (boolean);
   '_atMs'?: "atMs";
   '_acceptLoss'?: "acceptLoss";
+  '_tiered'?: "tiered";
 }
 
 export interface RestoreClusterRequest__Output {
@@ -22,6 +24,8 @@ export interface RestoreClusterRequest__Output {
   'dryRun': (boolean);
   'acceptLoss'?: (boolean);
   'downloadedTopics': (string)[];
+  'tiered'?: (boolean);
   '_atMs'?: "atMs";
   '_acceptLoss'?: "acceptLoss";
+  '_tiered'?: "tiered";
 }

@@ -18,6 +18,8 @@ export interface TierProposal {
   'bytes'?: (number | string | Long);
   'maxTimestamp'?: (number | string | Long);
   'discardedOffset'?: (number | string | Long);
+  'isBackupOnly'?: (boolean);
+  '_isBackupOnly'?: "isBackupOnly";
 }
 
 export interface TierProposal__Output {
@@ -36,4 +38,6 @@ export interface TierProposal__Output {
   'bytes': (number);
   'maxTimestamp': (number);
   'discardedOffset': (number);
+  'isBackupOnly'?: (boolean);
+  '_isBackupOnly'?: "isBackupOnly";
 }

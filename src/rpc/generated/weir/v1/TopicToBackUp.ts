@@ -12,6 +12,8 @@ export interface TopicToBackUp {
   'tierStarts'?: (number | string | Long)[];
   'tierEnds'?: (number | string | Long)[];
   'copyCut'?: (_weir_v1_CopyCut | null);
+  'backupOnly'?: (boolean)[];
+  'tierEpochs'?: (number)[];
 }
 
 export interface TopicToBackUp__Output {
@@ -23,4 +25,6 @@ export interface TopicToBackUp__Output {
   'tierStarts': (number)[];
   'tierEnds': (number)[];
   'copyCut': (_weir_v1_CopyCut__Output | null);
+  'backupOnly': (boolean)[];
+  'tierEpochs': (number)[];
 }

@@ -1,13 +1,17 @@
 // Reads the simulated bucket for the checkers, without faults and without virtual time passing.
 
+import type { Chain, PartitionBackup } from '../../../../../src/archive/backup/partition-index.ts'
+import type { RestorePoint } from '../../../../../src/archive/backup/point.ts'
 import type { Bucket } from '../../../../../src/archive/bucket.ts'
 import { decodeObject } from '../../../../../src/archive/envelope.ts'
 import { partKey } from '../../../../../src/archive/keys.ts'
 import { MANIFEST_NODE } from '../../../../../src/archive/manifest-node.ts'
 import { verifyBytes, type ObjectRef } from '../../../../../src/archive/object-ref.ts'
 import { SEGMENT_INDEX, type SegmentIndex } from '../../../../../src/archive/segment-index.ts'
-import { batchBytes } from '../../../../../src/records/batch.ts'
+import { tierHeadOf } from '../../../../../src/metadata/remote.ts'
+import { batchBytes, lastOffset } from '../../../../../src/records/batch.ts'
 import { batchesIn } from '../../../../../src/records/record.ts'
+import { readBatches } from '../../../../support/backup-chains.ts'
 import type { SimObjectStore } from '../../sim-object-store.ts'
 import { BUCKET_URLS } from './bucket-plan.ts'
 
@@ -35,6 +39,20 @@ export class BucketContents {
     if (root === undefined) return []
     const node = decodeObject(MANIFEST_NODE, verifyBytes(this.#object(root.key), root))
     return node.flatMap(({ level, ref }) => (level > 0 ? this.segments(ref) : this.#segment(ref.key)))
+  }
+
+  async chainBatches(chain: Chain): Promise<Uint8Array[]> {
+    const batches: Uint8Array[] = []
+    for await (const bytes of readBatches(this, chain)) batches.push(...splitBatches(bytes))
+    return batches
+  }
+
+  /** Returns the batches that a point has of one partition, from its segments and its chain. */
+  async batchesOf({ image }: RestorePoint, backup: PartitionBackup): Promise<Uint8Array[]> {
+    const { baseOffset, logStartOffset, partition, topicId } = backup
+    const segments = this.segments(baseOffset > logStartOffset ? tierHeadOf(image, topicId, partition).root : undefined)
+    const batches = segments.flatMap((one) => one.batches).filter((batch) => lastOffset(batch) < baseOffset)
+    return [...batches, ...(await this.chainBatches(backup))]
   }
 
   #segment(key: string): RemoteSegment {

@@ -153,8 +153,14 @@ export class BucketRun {
       if (config['remote.backup.enable'] && !points.some(({ cuts }) => cuts.get(log)?.endOffset === log.endOffset)) {
         return `no restore point has ${log.name} up to ${log.endOffset}`
       }
-      const { endOffset, root } = tierHeadOf(cluster.image!, topicId, partition)
-      if (!config['remote.storage.enable'] && root !== undefined) return `${log.name} still has a tier`
+      const { endOffset, isBackupOnly, root } = tierHeadOf(cluster.image!, topicId, partition)
+      const isKept = isBackupOnly
+        ? !config['remote.storage.enable'] &&
+          config['remote.backup.enable'] &&
+          !config['cleanup.policy'].includes('compact')
+        : config['remote.storage.enable']
+      if (!isKept && root !== undefined)
+        return `${log.name} still has ${isBackupOnly ? 'a backup-only head' : 'a tier'}`
       const borrowed = this.#tiers.keysOf(log).find((key) => archiveIdOf(key) !== currentArchive(cluster.image!)?.id)
       if (borrowed !== undefined) return `${log.name} still needs an earlier archive for ${borrowed}`
       const isDue =

@@ -1,22 +1,14 @@
 // Reads every restore point as soon as it is published, and checks it against the histories of the partitions.
 
 import { parseMarkerKey, sequenceOfBackupKey } from '../../../../../src/archive/backup/keys.ts'
-import {
-  chainsOf,
-  INDEX_FORMAT,
-  partitionKey,
-  type Chain,
-  type PartitionBackup
-} from '../../../../../src/archive/backup/partition-index.ts'
+import { chainsOf, INDEX_FORMAT, partitionKey } from '../../../../../src/archive/backup/partition-index.ts'
 import { readPoint, type RestorePoint } from '../../../../../src/archive/backup/point.ts'
 import { readSliced } from '../../../../../src/archive/backup/slices.ts'
 import { archiveIdOf } from '../../../../../src/archive/keys.ts'
 import { getOrCreate } from '../../../../../src/base/maps.ts'
 import { isMirrored } from '../../../../../src/metadata/mirror.ts'
-import { tierHeadOf } from '../../../../../src/metadata/remote.ts'
-import { isControl, isTransactional, lastOffset, producerId, recordCount } from '../../../../../src/records/batch.ts'
+import { isControl, isTransactional, producerId, recordCount } from '../../../../../src/records/batch.ts'
 import { markerAt, recordsOf } from '../../../../../src/records/record.ts'
-import { readBatches } from '../../../../support/backup-chains.ts'
 import type { CommittedLog } from '../../checkers/committed-log.ts'
 import {
   findCutDifference,
@@ -27,7 +19,7 @@ import {
 } from '../../checkers/log-cuts.ts'
 import { contentOf } from '../records.ts'
 import type { Swarm } from '../swarm.ts'
-import { BucketContents, splitBatches } from './bucket-contents.ts'
+import { BucketContents } from './bucket-contents.ts'
 
 export interface CheckedPoint extends RestorePoint {
   readonly markerKey: string
@@ -92,7 +84,7 @@ export class PointObserver {
     await readProgress(contents, point)
     const cuts = new Map<CommittedLog, LogCut>()
     for (const backup of point.partitions.values()) {
-      const [batches, log] = [await batchesOf(contents, point, backup), recorder.logOf(backup)]
+      const [batches, log] = [await contents.batchesOf(point, backup), recorder.logOf(backup)]
       if (log === undefined || backup.isExcluded) continue
       cuts.set(log, backup)
       this.#checkAge(point, log, backup)
@@ -155,27 +147,8 @@ function rangeOf({ endOffset, isStale, logStartOffset }: LogCut): string {
 async function readProgress(contents: BucketContents, { indexes }: RestorePoint): Promise<void> {
   for (const index of indexes) {
     for await (const entries of readSliced(contents, INDEX_FORMAT, index))
-      for (const chain of entries.flatMap(chainsOf)) await chainBatches(contents, chain)
+      for (const chain of entries.flatMap(chainsOf)) await contents.chainBatches(chain)
   }
-}
-
-async function chainBatches(contents: BucketContents, chain: Chain): Promise<Uint8Array[]> {
-  const batches: Uint8Array[] = []
-  for await (const bytes of readBatches(contents, chain)) batches.push(...splitBatches(bytes))
-  return batches
-}
-
-async function batchesOf(
-  contents: BucketContents,
-  { image }: RestorePoint,
-  backup: PartitionBackup
-): Promise<Uint8Array[]> {
-  const { baseOffset, logStartOffset, partition, topicId } = backup
-  const segments = contents.segments(
-    baseOffset > logStartOffset ? tierHeadOf(image, topicId, partition).root : undefined
-  )
-  const batches = segments.flatMap((one) => one.batches).filter((batch) => lastOffset(batch) < baseOffset)
-  return [...batches, ...(await chainBatches(contents, backup))]
 }
 
 /** Treats a transaction without a marker as aborted. */

@@ -101,12 +101,17 @@ export class RestoreRun {
 
   async #restore(operator: Operator): Promise<void> {
     const { archiveId, sequence, timeMs } = this.#point
+    const { plan, world } = this.#target
+    const tiered =
+      Boolean(plan.brokerConfig['remote.storage.url']) && plan.script.randomFor('tiered restore').below(2) === 0
+    if (tiered) world.coverage.reached('bucket: a restore turns tiering on')
     await operator.retryUntilSuccess(async () => {
       const { point } = await operator.admin.restoreCluster({
         from: BUCKET_URL,
         archiveId,
         atMs: timeMs,
-        topics: this.#selected
+        topics: this.#selected,
+        tiered
       })
       if (point.sequence !== sequence)
         this.#fail(`point ${point.sequence} is selected by the time of point ${sequence}`)

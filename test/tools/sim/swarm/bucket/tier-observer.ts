@@ -2,6 +2,7 @@
 
 import {
   changedHeads,
+  finalHead,
   isTieringEnabled,
   NO_REMOTE,
   recoveredSequence,
@@ -16,7 +17,7 @@ import { BucketContents, type RemoteSegment } from './bucket-contents.ts'
 
 export class TierObserver {
   readonly #swarm: Swarm
-  /** The objects that the latest head of each partition reaches, and the highest end of any of its heads. */
+  /** The objects that the latest head of each partition reaches, and the highest end of any of its final heads. */
   readonly #tiers = new Map<CommittedLog, { readonly keys: ReadonlySet<string>; readonly endOffset: number }>()
   readonly #checkedSegments = new Set<string>()
   #remote = NO_REMOTE
@@ -68,16 +69,19 @@ export class TierObserver {
     }
   }
 
-  #checkHead(log: CommittedLog, { endOffset, root, sequence, startOffset }: TierHead): void {
+  #checkHead(log: CommittedLog, head: TierHead): void {
+    const { endOffset, isBackupOnly, root, sequence, startOffset } = head
     const { cluster, world } = this.#swarm
     world.trace.keep(
       world.nowMs,
       'quorum',
       log.name,
-      `tier ${sequence}: ${root ? `${startOffset} to ${endOffset}` : 'empty'}`
+      `${isBackupOnly ? 'backup head' : 'tier'} ${sequence}: ${root ? `${startOffset} to ${endOffset}` : 'empty'}`
     )
     const contents = new BucketContents(cluster.network.objectStore)
-    this.#tiers.set(log, { keys: contents.keys, endOffset: Math.max(endOffset, this.#tiers.get(log)?.endOffset ?? 0) })
+    const finalEnd = Math.max(finalHead(head).endOffset, this.#tiers.get(log)?.endOffset ?? 0)
+    this.#tiers.set(log, { keys: contents.keys, endOffset: finalEnd })
+    if (isBackupOnly && root !== undefined) world.coverage.reached('bucket: a topic that is not tiered has segments')
     try {
       const segments = contents.segments(root)
       if (root !== undefined && Math.max(startOffset, segments[0]!.startOffset) > log.startOffset) {
@@ -93,7 +97,8 @@ export class TierObserver {
     this.#checkedSegments.add(key)
     for (const batch of batches.filter((one) => lastOffset(one) >= log.startOffset)) {
       const offset = baseOffset(batch)
-      const committed = this.#swarm.recorder.batchAt(log, offset)
+      // A mirror's history can begin within its first batch.
+      const committed = this.#swarm.recorder.batchAt(log, lastOffset(batch))
       if (
         committed === undefined ||
         Buffer.compare(

@@ -1,0 +1,47 @@
+// The rules for backup-only heads, which put the segments of a topic that is not tiered into the bucket. No replica
+// relies on such a head, so it can be replaced by an empty one at any time. The backup then uses packs instead.
+
+import { archiveIdOf } from '../../src/archive/keys.ts'
+import { getOrCreate } from '../../src/base/maps.ts'
+import { clusterLayers, mayBeCompacted, topicLayers } from '../../src/config/resolver.ts'
+import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
+import { isFiltered } from '../../src/metadata/filtered-topics.ts'
+import { NO_CONFIGS, type MetadataImage } from '../../src/metadata/image.ts'
+import { BACKUP_HEAD_LEVEL, currentArchive, type TierHead } from '../../src/metadata/remote.ts'
+import { isRestoring } from '../../src/metadata/restore.ts'
+import type { PartitionLog } from '../log/partition-log.ts'
+import { isExcluded } from './excluded-topics.ts'
+
+const verdicts = new WeakMap<MetadataImage, Map<string, boolean>>()
+
+/** False if the backup must be able to rewrite the topic's batches, or must not have them. */
+export function backsUpSegments(image: MetadataImage, topicId: string): boolean {
+  const known = getOrCreate(verdicts, image, () => new Map<string, boolean>())
+  return getOrCreate(known, topicId, () => {
+    const topic = image.topics.get(topicId)
+    if (topic === undefined || image.featureLevel < BACKUP_HEAD_LEVEL || isRestoring(image)) return false
+    if (isInternalTopic(image, topic.name) || isExcluded(image, topic) || isFiltered(image, topic)) return false
+    return !mayBeCompacted(topicLayers(false, image.configs.topics.get(topicId) ?? NO_CONFIGS, clusterLayers(image)))
+  })
+}
+
+/** True if the metadata shows that no further restore point will use the segments of a backup-only head. */
+export function isObsolete(image: MetadataImage, topicId: string, { isBackupOnly, root }: TierHead): boolean {
+  if (isBackupOnly !== true || root === undefined) return false
+  // A deleted topic may return.
+  const isUnwanted = image.topics.has(topicId) && !backsUpSegments(image, topicId)
+  return isUnwanted || archiveIdOf(root.key) !== currentArchive(image)?.id
+}
+
+/** True if every batch of the log is on this disk, as it was written. */
+export function isWhole({ compaction, localLogStartOffset, logStartOffset }: PartitionLog): boolean {
+  return Math.max(localLogStartOffset, compaction.appliedOffset) <= logStartOffset
+}
+
+/** True if the log is the head's records, followed by others. An unclean election or compaction can end that. */
+export function continuesHead(
+  log: PartitionLog,
+  head: Pick<TierHead, 'startOffset' | 'endOffset' | 'lastEpoch'>
+): boolean {
+  return isWhole(log) && head.startOffset <= log.logStartOffset && log.tier.contains(head)
+}
