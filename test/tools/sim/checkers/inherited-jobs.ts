@@ -34,6 +34,7 @@ export function inheritRestoredJobs(
     job.lastRequeuedMs = old.lastRequeuedMs
     job.lastRetriedMs = old.lastRetriedMs
     if (old.firstLetterMs < cutMs) job.lastLetterMs = old.firstLetterMs
+    if (old.withoutCopySinceMs < cutMs) job.withoutCopySinceMs = old.withoutCopySinceMs
     if (old.acceptedMs < cutMs) job.acceptedMs = old.acceptedMs
   }
 }

@@ -11,7 +11,6 @@ export const BEYOND_RUN_MS = 600_000
 export class JobCensus {
   readonly #jobs: JobHistories
   readonly #dueTimes: DueTimes
-  readonly #withoutCopy = new Set<JobHistory>()
 
   constructor(jobs: JobHistories, dueTimes: DueTimes) {
     this.#jobs = jobs
@@ -23,7 +22,7 @@ export class JobCensus {
     const job = this.#jobs.of(log, offset)
     job.lastLetterMs = this.#jobs.nowMs()
     job.firstLetterMs = Math.min(job.firstLetterMs, job.lastLetterMs)
-    if (!hasCopy) this.#withoutCopy.add(job)
+    if (!hasCopy) job.withoutCopySinceMs = Math.min(job.withoutCopySinceMs, job.lastLetterMs)
   }
 
   /** Reports a complete listing of the dead jobs, and of those that are scheduled beyond the run. */
@@ -48,7 +47,7 @@ export class JobCensus {
     if (this.#jobs.recordAt(log, record.offset) === undefined) return undefined
     const hasRecord = this.#jobs.isRequired(log, record)
     // A redrive removes and reports a job that has neither a record nor a copy.
-    if (job.lastRequeuedMs >= 0) return hasRecord || !this.#withoutCopy.has(job) ? 'redriven' : undefined
+    if (job.lastRequeuedMs >= 0) return hasRecord || job.withoutCopySinceMs === Infinity ? 'redriven' : undefined
     if (job.lastLetterMs >= 0) return 'dead'
     const isScheduled = this.#dueTimes.remainingMs(log, record.offset) > BEYOND_RUN_MS
     return isScheduled && hasRecord ? 'scheduled' : undefined

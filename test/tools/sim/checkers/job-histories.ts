@@ -30,6 +30,8 @@ export class JobHistory {
   /** The last time at which a leader appended a letter, which need not have been replicated. */
   lastLetterMs = -1
   firstLetterMs = Infinity
+  /** The first time at which a letter was appended without a copy, because the record had been deleted. */
+  withoutCopySinceMs = Infinity
   /** The first time at which an accept or a cancellation was sent. */
   firstFinishMs = Infinity
   /** The accepts that may have taken effect. */

@@ -312,6 +312,22 @@ describe('queue checkers', () => {
       expectFailure(/^Q3: .*t-0@0/)
     })
 
+    it('expect a redriven job without a record to run, unless its letter had no copy at the cut', () => {
+      die(0, false)
+      die(1)
+      die(2)
+      const cutMs = ++nowMs
+      die(2, false)
+      log.startOffset = 3
+      move((source, target) => inheritRestoredJobs(source, target, { cutMs, deletedEnd: 0, publishedMs: cutMs }))
+      for (const offset of [0, 1, 2]) checkers.history.requeued(log, offset)
+      expect(checkers.census.missing()).to.match(/^Q8: a redriven job has vanished: a1/)
+      accept(1)
+      expect(checkers.census.missing()).to.match(/^Q8: a redriven job has vanished: b2/)
+      accept(2)
+      expect(checkers.census.missing()).to.equal(undefined)
+    })
+
     it('let a mirrored queue repeat only the jobs after its first unfinished one', () => {
       finish(0)
       finish(2)
