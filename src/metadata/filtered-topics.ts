@@ -16,9 +16,14 @@ export function isLetterTopic(image: MetadataImage, name: string): boolean {
   return isDeadJobsTopic(image, name) || getOrCreate(namedTopics, groups, list).has(name)
 }
 
+/** Like `isLetterTopic`, but also true for a topic that a group no longer names. */
+export function mayHaveLetters(image: MetadataImage, topic: Pick<TopicImage, 'name' | 'hadLetters'>): boolean {
+  return topic.hadLetters === true || isLetterTopic(image, topic.name)
+}
+
 /** True if the backup may redact the topic's batches, so it must not upload its segments as they are. */
 export function isFiltered(image: MetadataImage, topic: Pick<TopicImage, 'name' | 'hadLetters'>): boolean {
-  return topic.name === OFFSETS_TOPIC || topic.hadLetters === true || isLetterTopic(image, topic.name)
+  return topic.name === OFFSETS_TOPIC || mayHaveLetters(image, topic)
 }
 
 /**

@@ -5,10 +5,10 @@ import type { RestorePoint } from '../../../src/archive/backup/point.ts'
 import { WeirError } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
 import { NODE } from '../../../src/base/principal.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { mayHaveLetters } from '../../../src/metadata/filtered-topics.ts'
+import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import { isMirrored } from '../../../src/metadata/mirror.ts'
-import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type { BackupProblem, LogChange } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { BackupDependencies } from './dependencies.ts'
@@ -61,7 +61,7 @@ export async function planPartialPoint(
     const old = previous?.image.topics.get(topic.id)
     return {
       name: partitionName(topic.name, partition),
-      role: roleOf(image, topic.name),
+      role: roleOf(image, topic),
       hasFailed: failed.has(key),
       mirror:
         isCleared || wasStale || old === undefined || isMirrored(old)
@@ -131,10 +131,10 @@ export async function inspectAtLeaders(
   return found
 }
 
-function roleOf(image: MetadataImage, topic: string): PartitionFacts['role'] {
-  if (topic === TRANSACTIONS_TOPIC) return 'transactions'
-  if (topic === OFFSETS_TOPIC) return 'groups'
-  return DEAD_JOBS_NAMES.some((name) => name === topic) && isInternalTopic(image, topic) ? 'dead-jobs' : 'records'
+function roleOf(image: MetadataImage, topic: TopicImage): PartitionFacts['role'] {
+  if (topic.name === TRANSACTIONS_TOPIC) return 'transactions'
+  if (topic.name === OFFSETS_TOPIC) return 'groups'
+  return mayHaveLetters(image, topic) ? 'dead-jobs' : 'records'
 }
 
 export function emptyEntry({ partition, topic }: SelectedPartition): PartitionBackup {

@@ -2,7 +2,9 @@
 
 import { expect } from 'chai'
 
+import { noop } from '../../../src/base/async.ts'
 import type { Weir } from '../../../src/client/types.ts'
+import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/keys.ts'
 import { NO_LAST_POINT } from '../../../src/metadata/backup.ts'
 import {
   contents,
@@ -121,6 +123,33 @@ describe('the progress of the backup', function () {
       expect(records.map(({ offset }) => offset)).to.deep.equal([2])
       expect(await work(scenario, restored, 1)).to.deep.equal(['next'])
     }))
+
+  for (const isNamed of [true, false]) {
+    it(`has no dead job whose letter is missing from a stale${isNamed ? '' : ', former'} dead-letter topic`, () =>
+      restoreScenario({}, async (scenario) => {
+        const { backUp, cluster, store, until, weir, world } = scenario
+        const queue = { scope: 'group', name: 'q' } as const
+        const rejectJob = async (side: Weir) => {
+          await side.admin.alterConfigs(queue, { set: { [DEAD_LETTER_TOPIC_KEY]: 'scratch' } })
+          const worker = side.worker({ group: 'q', topics: ['a'] }, (job) => job.reject('no'))
+          await until(async () => (await side.admin.describeQueue('q').catch(noop))?.dead === 1)
+          await worker.close()
+        }
+        await createTopics(weir, ['a'])
+        await produce(weir, 'a', ['job'])
+        await backUp()
+        const heal = store.inject({ kind: 'denied' })
+        await rejectJob(weir)
+        if (!isNamed) await weir.admin.alterConfigs(queue, { unset: [DEAD_LETTER_TOPIC_KEY] })
+        cluster.leaderOf('scratch').kill()
+        heal()
+        await world.sleep(12_000)
+        expect(await staleTopics(weir)).to.include('scratch')
+        const restored = await rescue(scenario)
+        await rejectJob(restored)
+        expect(await values(restored, 'scratch')).to.deep.equal(['job'])
+      }))
+  }
 
   it('leaves out whatever transactions connect with a stale partition, until it recovers', () =>
     restoreScenario({}, async (scenario) => {
