@@ -1,17 +1,20 @@
 // Removes what other topics contain of the jobs of selected topics: dead letters, and the errors of handlers,
 // which often quote the job.
 
-import { isControl, producerId } from '../../src/records/batch.ts'
-import { emptiedBatch, replaceValues } from '../../src/records/filter-batch.ts'
+import { deleteHorizonMs, isControl, producerId } from '../../src/records/batch.ts'
+import { emptiedBatch, filterBatch, replaceValues } from '../../src/records/filter-batch.ts'
+import { RecordWalker } from '../../src/records/record.ts'
 import { recordCodec } from '../group/group-record-codec.ts'
 import { decodeDeliveryState, encodeDeliveryState, PageKind } from '../group/share/delivery-state.ts'
 import type { RecompressBatch } from '../replica/produce/batch-recompression.ts'
-import { commonSourceOf, sourceTopicIdOf } from './dead/letter-format.ts'
+import { contentOf, isLetterBatch, sourcesOf } from './dead/letter-format.ts'
 import { withCodec } from './dead/letter-topics.ts'
 import { isKnownJob, RECORD_DELETED } from './record-runs.ts'
 import { ParkedPage, Turn } from './schedule/parked-page.ts'
 
 type IsKept = (topicId: string) => boolean
+/** See `sourcesOf`. */
+type IsLetterKept = (sources: readonly string[]) => boolean
 
 /** An empty reason would mean that the offset may never have had a job. */
 const OMITTED = '(not backed up)'
@@ -24,22 +27,34 @@ const ANY_INSTANT = { wallMs: 0, monotonicMs: 0 }
 export async function redactLetters(
   recompress: RecompressBatch,
   batch: Uint8Array,
-  isKept: IsKept
+  isKept: IsLetterKept
 ): Promise<Uint8Array> {
-  const topicId = sourceTopicIdOf(await withCodec(recompress, batch, 'none'))
-  return topicId === undefined || isKept(topicId) ? batch : emptiedBatch(batch, 0)
+  return dropLetters(await withCodec(recompress, batch, 'none'), isKept) ?? batch
 }
 
 /** `batch` is from a named dead-letter topic, to which clients can write too. Rejects with WeirError. */
 export async function redactNamedLetters(
   recompress: RecompressBatch,
   batch: Uint8Array,
-  isKept: IsKept
+  isKept: IsLetterKept
 ): Promise<Uint8Array> {
   // Brokers write letters without a producer id.
   if (producerId(batch) >= 0 || isControl(batch)) return batch
-  const topicId = commonSourceOf(await withCodec(recompress, batch, 'none'))
-  return topicId === undefined || isKept(topicId) ? batch : emptiedBatch(batch, 0)
+  const plain = await withCodec(recompress, batch, 'none')
+  return (isLetterBatch(plain) ? dropLetters(plain, isKept) : undefined) ?? batch
+}
+
+/** Returns undefined if the uncompressed batch keeps all its records. */
+function dropLetters(batch: Uint8Array, isKept: IsLetterKept): Uint8Array | undefined {
+  const dropped = new Set<number>()
+  for (const record = new RecordWalker(batch, 0); record.next(); )
+    if (!isKept(sourcesOf(contentOf(record)))) dropped.add(record.offset)
+  if (dropped.size === 0) return undefined
+  const filter = {
+    keeps: ({ offset }: { offset: number }) => !dropped.has(offset),
+    horizonMs: deleteHorizonMs(batch, 0)
+  }
+  return filterBatch(batch, 0, filter) ?? emptiedBatch(batch, 0)
 }
 
 /** `batch` is from `__consumer_offsets`. Throws WeirError. */

@@ -2,7 +2,7 @@
 
 import { concat } from '../../../src/base/bytes.ts'
 import { isDeadJobsTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { isBackupDisabled, isFiltered } from '../../../src/metadata/filtered-topics.ts'
+import { isBackupDisabled, isFiltered, mayHaveLetters } from '../../../src/metadata/filtered-topics.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { batchBytes } from '../../../src/records/batch.ts'
@@ -12,15 +12,20 @@ import { isExcluded } from '../excluded-topics.ts'
 
 /** Returns a batch without the content of the topics that are not kept. Fails with WeirError. */
 type Redact = (batch: Uint8Array, isKept: (topicId: string) => boolean) => Uint8Array | Promise<Uint8Array>
-/** Whether a chain has the content of each topic, keyed by topic id. */
+/** Like `Redact`. The sources of a letter are its topic, and then those of the letters that it contains. */
+type RedactLetters = (batch: Uint8Array, isKept: (sources: readonly string[]) => boolean) => Promise<Uint8Array>
+/** Whether a chain has the content of each topic, keyed by topic id. See also `INNER`. */
 export type JobSources = ReadonlyMap<string, boolean>
 
 /** Whether the content of a topic is backed up. Undefined means that it is, and that this cannot change. */
 type SourceRule = (topicId: string) => boolean | undefined
 
+/** Precedes the id of a topic whose letter is the job of another letter. It follows the rule of a named topic. */
+const INNER = '/'
+
 export interface Redactions {
-  readonly redactLetters: Redact
-  readonly redactNamedLetters: Redact
+  readonly redactLetters: RedactLetters
+  readonly redactNamedLetters: RedactLetters
   readonly redactQueueState: Redact
 }
 
@@ -34,9 +39,25 @@ export function createJobFilter(
   if (!images.some((image) => isFiltered(image, image.topics.get(topicId) ?? { name }))) return undefined
   if (name === OFFSETS_TOPIC)
     return new JobFilter(redactions.redactQueueState, (id) => isBackedUp(images, id), previous)
-  return images.some((image) => isDeadJobsTopic(image, name))
-    ? new JobFilter(redactions.redactLetters, (id) => isBackedUp(images, id), previous)
-    : new JobFilter(redactions.redactNamedLetters, (id) => keepsNamedLetters(images, id), previous)
+  const [redact, rule] = images.some((image) => isDeadJobsTopic(image, name))
+    ? [redactions.redactLetters, isBackedUp]
+    : [redactions.redactNamedLetters, keepsNamedLetters]
+  return new JobFilter(
+    (batch, isKept) => redact(batch, (sources) => keysOf(images, sources).every(isKept)),
+    (key) => (key.startsWith(INNER) ? keepsNamedLetters(images, key.slice(INNER.length)) : rule(images, key)),
+    previous
+  )
+}
+
+/** A letter that a client has forwarded to an ordinary topic follows the setting of that topic alone. */
+function keysOf(images: readonly MetadataImage[], sources: readonly string[]): string[] {
+  const isOrdinary = (id: string) =>
+    images.every((image) => {
+      const topic = image.topics.get(id) ?? image.deletedTopics.get(id)?.topic
+      return topic !== undefined && !mayHaveLetters(image, topic)
+    })
+  const count = sources.findIndex(isOrdinary) + 1 || sources.length
+  return sources.slice(0, count).map((id, at) => (at === 0 ? id : INNER + id))
 }
 
 function isBackedUp(images: readonly MetadataImage[], topicId: string): boolean {

@@ -3,6 +3,7 @@
 
 import { bufferOf, ByteWriter, concat } from '../../../src/base/bytes.ts'
 import { BATCH_HEADER_BYTES, writeBatchHeader } from '../../../src/records/batch.ts'
+import { RecordCursor } from '../../../src/records/record-cursor.ts'
 import { readHeaders, RecordWalker } from '../../../src/records/record.ts'
 
 /** The headers of every letter, in order. Kafka has the first six. */
@@ -10,7 +11,10 @@ const BASIC = ['topic', 'partition', 'offset', 'group', 'delivery.count', 'messa
 /** The headers of a letter whose job is in the index of its share partition. */
 const INDEXED = [...BASIC, 'worker', 'timestamp', 'content'] as const
 const PREFIX = '__dlq.errors.'
+const SOURCE_KEY = Buffer.from(`${PREFIX}topic.id`)
 const PART_PREFIX = 'part:'
+/** It fits seven topic ids. A client can put anything into the headers from which they come. */
+const PART_KEY_CHARS_MAX = 256
 
 export type LetterHeaders = Partial<Record<(typeof INDEXED)[number], string>>
 
@@ -74,32 +78,44 @@ export function fromLetter(record: RecordWalker): { readonly content: Content; r
   return { content: { ...contentOf(record), headerCount: record.headerCount - added.length, headerBytes }, headers }
 }
 
-/** Returns a part of a split letter. */
-export function toPart(sourceTopicId: string, value: Uint8Array): Content {
-  return { ...NO_CONTENT, key: Buffer.from(PART_PREFIX + sourceTopicId), value }
+/** Returns a part of the split letter of `original`. */
+export function toPart(sourceTopicId: string, original: Content, value: Uint8Array): Content {
+  const key = PART_PREFIX + [sourceTopicId, ...sourcesInHeaders(original)].join()
+  return { ...NO_CONTENT, key: Buffer.from(key.slice(0, PART_KEY_CHARS_MAX)), value }
 }
 
 /**
- * Returns the id of the topic whose jobs are in an uncompressed batch of the internal topic. It is undefined for a chunk
- * of an index, and for a part that release 0.4 wrote.
+ * Returns the id of the topic from which a letter or part comes. If the job was itself a letter, the ids of its sources
+ * follow. The result is empty for a chunk of an index, and for a part that release 0.4 wrote.
  */
-export function sourceTopicIdOf(batch: Uint8Array): string | undefined {
-  const record = new RecordWalker(batch, 0)
-  if (!record.next()) return undefined
-  if (record.headerCount > 0) return fromLetter(record).headers['topic.id']
+export function sourcesOf(record: Content): readonly string[] {
+  if (record.headerCount > 0) return sourcesInHeaders(record)
   const key = record.key === null ? '' : bufferOf(record.key).toString()
-  return key.startsWith(PART_PREFIX) ? key.slice(PART_PREFIX.length) : undefined
+  return key.startsWith(PART_PREFIX) ? key.slice(PART_PREFIX.length).split(',') : []
 }
 
-/** Returns the id of a topic if every record of an uncompressed batch is a letter from it, as in a broker's batch. */
-export function commonSourceOf(batch: Uint8Array): string | undefined {
+function sourcesInHeaders({ headerBytes, headerCount }: Content): readonly string[] {
+  const bytes = bufferOf(headerBytes)
+  const cursor = new RecordCursor(bytes, 0, bytes.length)
+  const ids: string[] = []
+  for (let left = headerCount; left > 0; left--) {
+    const keyBytes = cursor.skipBytes('a header key', false)
+    const isSource = keyBytes === SOURCE_KEY.length && SOURCE_KEY.compare(bytes, cursor.at - keyBytes, cursor.at) === 0
+    const valueBytes = cursor.skipBytes('a header value', true)
+    if (isSource && valueBytes > 0) ids.push(bytes.toString('utf8', cursor.at - valueBytes, cursor.at))
+  }
+  return [...new Set(ids.toReversed())]
+}
+
+/** True if all records of an uncompressed batch are letters from one topic, as in a broker's batch. */
+export function isLetterBatch(batch: Uint8Array): boolean {
   let topicId: string | undefined
   for (const record = new RecordWalker(batch, 0); record.next(); ) {
     const { headers } = fromLetter(record)
     topicId ??= headers['topic.id']
-    if (headers['topic.id'] !== topicId || BASIC.some((name) => headers[name] === undefined)) return undefined
+    if (headers['topic.id'] !== topicId || BASIC.some((name) => headers[name] === undefined)) return false
   }
-  return topicId
+  return true
 }
 
 /** Builds an uncompressed batch whose records have consecutive offsets and the same timestamp. */

@@ -192,7 +192,8 @@ export class LetterTopics {
     const size = Math.max(Math.min(target.bytesMax, CACHE.batchBytes), DEAD_LETTER_ALLOWANCE_BYTES / 2)
     const offsets = []
     for (let at = 0; at < whole.length; at += size) {
-      offsets.push(await this.append(target, batchOf([toPart(source.topicId, whole.subarray(at, at + size))], nowMs)))
+      const part = toPart(source.topicId, content, whole.subarray(at, at + size))
+      offsets.push(await this.append(target, batchOf([part], nowMs)))
     }
     return { ...NO_CONTENT, value: Buffer.from(offsets.join()) }
   }

@@ -304,6 +304,45 @@ describe('the backup of a named dead-letter topic', function () {
       expect(runs).to.have.members(['job of later', 'job of always'])
     }))
 
+  for (const target of ['second', undefined]) {
+    it(`keeps an excluded job out of ${target ? 'another one' : 'the internal topic'} if its letter dies too`, () =>
+      packScenario(async (scenario) => {
+        const { backUp, store, until, weir } = scenario
+        const { admin } = weir
+        for (const [at, name] of ['never', 'later', 'public', 'letters', 'second'].entries())
+          await admin.createTopic({ name, partitions: 1, configs: at < 2 ? EXCLUDED : {} })
+        await rejectJobs(scenario, ['never', 'later', 'public'], NAMED)
+        const options = { topics: ['letters'], group: 'q2', concurrency: 3, ...(target && { deadLetterTopic: target }) }
+        const worker = weir.worker(options, (job) => job.reject('no'))
+        await until(async () => (await admin.describeQueue('q2').catch(noop))?.dead === 3)
+        await worker.close()
+        await backUp()
+        expect(packsWith(store, 'job of never')).to.deep.equal([])
+        expect(packsWith(store, 'job of later')).to.deep.equal([])
+        // The second letters are now the only copies for their queue.
+        await admin.trimPartition({ topic: 'letters', partition: 0 }, 3)
+        await admin.alterConfigs({ scope: 'topic', name: 'later' }, { unset: ['remote.backup.enable'] })
+        const next = await restored(scenario)
+        const { jobs } = await next.admin.listJobs('q2', { state: 'dead' })
+        const values = jobs.flatMap(({ content }) => (content?.value ? Buffer.from(content.value).toString() : []))
+        expect(values).to.have.members(['job of later', 'job of public'])
+      }))
+  }
+
+  it('keeps the letter of an excluded job that a client has forwarded to a topic that is backed up', () =>
+    packScenario(async (scenario) => {
+      const { until, weir } = scenario
+      await weir.admin.createTopic({ name: 'secret', partitions: 1, configs: EXCLUDED })
+      for (const name of ['letters', 'public']) await weir.admin.createTopic({ name, partitions: 1 })
+      await rejectJobs(scenario, ['secret'], NAMED)
+      for await (const { headers, value } of weir.consumer({ topics: ['letters'], from: 'start', until: 'end' }))
+        await weir.producer().send({ topic: 'public', headers, value })
+      const worker = weir.worker({ topics: ['public'], group: 'q2', ...NAMED }, (job) => job.reject('no'))
+      await until(async () => (await contents(weir, 'letters')).length === 2)
+      await worker.close()
+      expect(await contents(await restored(scenario), 'letters')).to.deep.equal(['letters-0@1=job of secret'])
+    }))
+
   for (const purge of [false, true]) {
     it(`follows the last setting of a ${purge ? 'purged' : 'deleted'} topic`, () =>
       packScenario(async (scenario) => {

@@ -5,14 +5,14 @@ import { expect } from 'chai'
 import { recordCodec } from '../../../../broker/group/group-record-codec.ts'
 import { encodeDeliveryState, stateStartingAt } from '../../../../broker/group/share/delivery-state.ts'
 import { JobFilter } from '../../../../broker/remote/backup/job-filter.ts'
-import { batchOf, NO_CONTENT, toLetter, toPart } from '../../../../broker/share/dead/letter-format.ts'
+import { batchOf, NO_CONTENT, sourcesOf, toLetter, toPart } from '../../../../broker/share/dead/letter-format.ts'
 import { redactLetters, redactNamedLetters, redactQueueState } from '../../../../broker/share/redaction.ts'
 import { NO_HISTORY, ParkedPage, Turn, Wait } from '../../../../broker/share/schedule/parked-page.ts'
 import { recompressInline } from '../../../../broker/wiring/compression-thread.ts'
 import { concat } from '../../../../src/base/bytes.ts'
 import { baseOffset, headerOf, recordCount, writeBatchHeader } from '../../../../src/records/batch.ts'
 import { buildBatch } from '../../../../src/records/builder.ts'
-import { batchesIn } from '../../../../src/records/record.ts'
+import { batchesIn, recordsOf } from '../../../../src/records/record.ts'
 
 describe('the backup of dead jobs', () => {
   it('empties the compressed letters and the parts of a purged topic, and keeps the chunks of an index', async () => {
@@ -20,11 +20,11 @@ describe('the backup of dead jobs', () => {
     const letter = toLetter({ ...NO_CONTENT, value }, { 'topic.id': 'id', content: 'copied' })
     const batches = [
       await recompressInline(batchOf([letter], 1, 0), 'gzip'),
-      batchOf([toPart('id', value)], 1, 1),
+      batchOf([toPart('id', NO_CONTENT, value)], 1, 1),
       batchOf([{ ...NO_CONTENT, key: Buffer.from('id,0,1,q'), value: Buffer.from('[]') }], 1, 2)
     ]
     const filter = new JobFilter(
-      (...call) => redactLetters(recompressInline, ...call),
+      (batch, isKept) => redactLetters(recompressInline, batch, (sources) => sources.every(isKept)),
       () => false,
       undefined
     )
@@ -37,11 +37,19 @@ describe('the backup of dead jobs', () => {
 describe('the backup of a named dead-letter topic', () => {
   const record = { ...NO_CONTENT, value: Buffer.from('secret') }
   const letterOf = (topicId: string) => toLetter(record, { 'topic.id': topicId })
-  const redact = (batch: Uint8Array) => redactNamedLetters(recompressInline, batch, (topicId) => topicId !== 'excluded')
+  const redact = (batch: Uint8Array) =>
+    redactNamedLetters(recompressInline, batch, (sources) => !sources.includes('excluded'))
 
   it('empties a compressed batch of letters', async () => {
     const batch = await recompressInline(batchOf([letterOf('excluded'), letterOf('excluded')], 1), 'gzip')
     expect(recordCount(await redact(batch))).to.equal(0)
+  })
+
+  it('drops only the letters and parts that contain the letter of an excluded topic', async () => {
+    const nested = ['other', 'excluded', 'other'].map((id) => toLetter(letterOf(id), { 'topic.id': 'letters' }))
+    const redacted = await redact(await recompressInline(batchOf(nested, 1), 'gzip'))
+    expect(Array.from(recordsOf(redacted, 0), ({ offset }) => offset)).to.deep.equal([0, 2])
+    expect(sourcesOf(toPart('second', nested[1]!, record.value))).to.deep.equal(['second', 'letters', 'excluded'])
   })
 
   it('keeps every batch that a broker cannot have written', async () => {
@@ -53,7 +61,7 @@ describe('the backup of a named dead-letter topic', () => {
       batchOf([letterOf('excluded'), record], 1),
       batchOf([record, letterOf('excluded')], 1),
       batchOf([letterOf('excluded'), letterOf('other')], 1),
-      batchOf([toPart('excluded', record.value)], 1),
+      batchOf([toPart('excluded', NO_CONTENT, record.value)], 1),
       buildBatch([{ key: null, value: record.value, headers, timestamp: 1 }])
     ])
       expect(await redact(batch)).to.equal(batch)
