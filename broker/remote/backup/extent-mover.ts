@@ -46,6 +46,8 @@ export class ExtentMover {
   resumeOffset = Infinity
   /** The start of the first extent that cannot be replaced on its own. The chain needs a rewrite from there. */
   rewriteOffset = Infinity
+  /** The start of the first extent that stays because the log cannot be read. */
+  unreadOffset = Infinity
   readonly #chain: Chain
   readonly #move: Move
   readonly #log: LocalLog
@@ -131,7 +133,10 @@ export class ExtentMover {
       return move.kind === 'trim' && trimBatches(stored, move.beforeOffset, this.#log.onUntrimmed) === stored
         ? undefined
         : trimBatches(stored, from, this.#log.onUntrimmed)
-    if (local === 'unreadable') return undefined
+    if (local === 'unreadable') {
+      this.unreadOffset = Math.min(this.unreadOffset, from)
+      return undefined
+    }
     // A compacted range may lack a tombstone that the extents before it need.
     if (local !== 'different' && !this.#log.isCompacted) return local
     this.#rewriteFrom(from)

@@ -87,6 +87,15 @@ export class JobFilter {
     this.sources = new Map(this.hasChanged ? [] : previous)
   }
 
+  /** The sources whose content was left out since the last change. */
+  get omitted(): string[] {
+    return [...this.sources].flatMap(([source, isKept]) => (isKept ? [] : source))
+  }
+
+  keeps(source: string): boolean {
+    return this.#rule(source) !== false
+  }
+
   /** Returns a copy without the content of other topics, and releases the buffer of `bytes`. */
   async apply(bytes: Uint8Array): Promise<Uint8Array> {
     const batches: Uint8Array[] = []

@@ -1,6 +1,7 @@
 // Continues the backup of one partition in one round.
 
 import { chainEnd, type Chain, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
+import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import type { OnUntrimmed } from '../../../src/records/filter-batch.ts'
 import type { CopyCut } from '../../../src/rpc/messages.ts'
 import {
@@ -18,6 +19,8 @@ import { planErasure, type ErasureRound, type ErasureState } from './erasure.ts'
 import { ExtentMover, type Move, type UploadPass } from './extent-mover.ts'
 import type { JobFilter } from './job-filter.ts'
 import type { PartitionCut } from './local-cut.ts'
+
+const LACKS_LETTERS = 'the dead letters of a topic that is backed up again are still being uploaded'
 
 export interface UploadPlan {
   readonly isExcluded: boolean
@@ -81,13 +84,28 @@ export class PartitionUpload {
 
   /** Why a point must not have this upload, which still counts as progress. It is empty if it may. */
   get obstacle(): string {
+    return this.#omittedSources?.some((source) => this.#plan.filter!.keeps(source)) ? LACKS_LETTERS : this.#copyObstacle
+  }
+
+  get #copyObstacle(): string {
     // The local writes to a promoted topic must not wait for a mirror.
     return this.#maySplit && this.cut.leader.copies?.isMirrored === true ? (this.#plan.copyCut?.obstacle ?? '') : ''
   }
 
   get #withheldSinceMs(): number | undefined {
     if (!this.#maySplit) return undefined
-    return this.#plan.previous?.withheldSinceMs ?? (this.obstacle === '' ? undefined : this.#plan.wallMs)
+    return this.#plan.previous?.withheldSinceMs ?? (this.#copyObstacle === '' ? undefined : this.#plan.wallMs)
+  }
+
+  /** It is the previous list itself if nothing has changed. Queue state marks its omitted errors, so it needs none. */
+  get #omittedSources(): readonly string[] | undefined {
+    const { filter, hasBoundaries, previous } = this.#plan
+    if (filter === undefined || !hasBoundaries || this.cut.partition.topic === OFFSETS_TOPIC) return undefined
+    const before = previous?.omittedSources ?? []
+    const isRefreshing = this.#rewrite !== undefined || this.erasure.moves.some(({ kind }) => kind === 'refresh')
+    const sources = new Set([...(isRefreshing ? before : []), ...filter.omitted])
+    if (sources.size === 0) return undefined
+    return sources.size === before.length && before.every((source) => sources.has(source)) ? before : [...sources]
   }
 
   get remainingBytes(): number {
@@ -112,6 +130,7 @@ export class PartitionUpload {
       isExcluded,
       maySplitTransaction: this.#maySplit || undefined,
       withheldSinceMs: this.#withheldSinceMs,
+      omittedSources: this.#omittedSources,
       ...this.#chain,
       extents: isSame ? previous.extents : extents,
       rewrite: this.#rewrite
@@ -137,7 +156,7 @@ export class PartitionUpload {
     await this.#continueRewrite(pass)
   }
 
-  /** Frees the packs that have deleted data. No restore point waits for it. */
+  /** Frees the packs that have deleted data. A restore point waits only for a refresh that adds dead letters. */
   async erase(pass: UploadPass): Promise<void> {
     await this.#continueRewrite(pass)
     const moves: Move[] = []
@@ -146,6 +165,7 @@ export class PartitionUpload {
       if (fromOffset < Infinity) moves.push({ ...move, fromOffset })
     }
     this.erasure = { ...this.erasure, moves }
+    if (this.obstacle === LACKS_LETTERS) await this.#continueRewrite(pass)
   }
 
   /** Resolves with the offset at which to continue, or with Infinity. */
@@ -157,7 +177,9 @@ export class PartitionUpload {
       const extents = this.#chain.extents.filter(({ endOffset }) => endOffset <= mover.rewriteOffset)
       this.#rewrite ??= validPart({ ...this.#chain, extents }, this.#source)
     }
-    return mover.resumeOffset
+    // A finished refresh vouches that the chain lacks only the letters that it has omitted itself.
+    const mayLackLetters = move.kind === 'refresh' && this.#plan.previous?.omittedSources !== undefined
+    return Math.min(mover.resumeOffset, mayLackLetters ? mover.unreadOffset : Infinity)
   }
 
   async #continueRewrite(pass: UploadPass): Promise<void> {

@@ -36,6 +36,8 @@ export interface PartitionBackup extends Chain {
   readonly maySplitTransaction?: true | undefined
   /** The Unix time at which that first kept it out of a point. It needs feature level 4. */
   readonly withheldSinceMs?: number | undefined
+  /** The sources whose dead letters the chains may lack, as the backup's filter names them. It needs feature level 4. */
+  readonly omittedSources?: readonly string[] | undefined
 }
 
 const EXCLUDED = 1
@@ -43,6 +45,7 @@ const HAS_REWRITE = 2
 const STALE = 4
 const MAY_SPLIT = 8
 const WITHHELD = 16
+const HAS_OMITTED = 32
 
 /** One slice of an index; see `encodeSliced`. */
 export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
@@ -57,7 +60,8 @@ export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
           (one.rewrite ? HAS_REWRITE : 0) |
           (one.isStale ? STALE : 0) |
           (one.maySplitTransaction ? MAY_SPLIT : 0) |
-          (one.withheldSinceMs === undefined ? 0 : WITHHELD)
+          (one.withheldSinceMs === undefined ? 0 : WITHHELD) |
+          (one.omittedSources ? HAS_OMITTED : 0)
       )
       writer.string(one.topicId === topicId ? '' : one.topicId)
       topicId = one.topicId
@@ -67,6 +71,7 @@ export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
       writer.varint(one.lastEpoch)
       writer.varlong(one.purgedOffset)
       if (one.withheldSinceMs !== undefined) writer.varlong(one.withheldSinceMs)
+      if (one.omittedSources) writeList(writer, one.omittedSources, (source) => writer.string(source))
       for (const chain of chainsOf(one)) {
         writer.varlong(chain.baseOffset)
         writer.varlong(chain.appliedOffset)
@@ -89,6 +94,7 @@ export const INDEX_FORMAT: ObjectFormat<readonly PartitionBackup[]> = {
         lastEpoch: reader.varint(),
         purgedOffset: reader.varlong(),
         ...((flags & WITHHELD) !== 0 && { withheldSinceMs: reader.varlong() }),
+        ...((flags & HAS_OMITTED) !== 0 && { omittedSources: readList(reader, () => reader.string()) }),
         isExcluded: (flags & EXCLUDED) !== 0,
         ...((flags & STALE) !== 0 && { isStale: true }),
         ...((flags & MAY_SPLIT) !== 0 && { maySplitTransaction: true as const }),

@@ -61,6 +61,7 @@ export const SAMPLES = [
       lastEpoch: 1,
       purgedOffset: -1,
       isExcluded: false,
+      omittedSources: ['a'],
       rewrite: CHAIN
     }
   ]),

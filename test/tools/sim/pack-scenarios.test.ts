@@ -6,7 +6,7 @@ import { parseMarkerKey } from '../../../src/archive/backup/keys.ts'
 import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
 import { readPoint } from '../../../src/archive/backup/point.ts'
 import { noop } from '../../../src/base/async.ts'
-import { isFiltered } from '../../../src/metadata/filtered-topics.ts'
+import { isBackupDisabled, isFiltered } from '../../../src/metadata/filtered-topics.ts'
 import { topicByName } from '../../../src/metadata/image.ts'
 import { baseOffset, lastOffset } from '../../../src/records/batch.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
@@ -303,6 +303,43 @@ describe('the backup of a named dead-letter topic', function () {
       })
       expect(runs).to.have.members(['job of later', 'job of always'])
     }))
+
+  for (const restarts of [false, true]) {
+    it(`is stale until it has the letters of a topic that is included again${restarts ? ', after a restart' : ''}`, () =>
+      packScenario(async (scenario) => {
+        const { backUp, cluster, store, until, weir } = scenario
+        await weir.admin.createTopic({ name: 'secret', partitions: 1, configs: EXCLUDED })
+        await weir.admin.createTopic({ name: 'letters', partitions: 1 })
+        // These extents become a page, whose slow download uses up the spare time of a round.
+        for (let round = 0; round < 20; round++) {
+          await weir.producer(PLAIN).send({ topic: 'letters', value: 'x'.repeat(70_000) })
+          await backUp()
+        }
+        await rejectJobs(scenario, ['secret'], NAMED)
+        store.inject({ kind: 'slow', delayMs: INTERVAL_MS, affects: ({ operation }) => operation === 'get' })
+        if (restarts) cluster.brokers[0]!.kill()
+        const included = weir.admin.alterConfigs(
+          { scope: 'topic', name: 'secret' },
+          { unset: ['remote.backup.enable'] }
+        )
+        if (restarts) cluster.brokers[0]!.start()
+        await included
+        await until(() => cluster.isFullyUp)
+        await backUp()
+        const source = new BucketContents(store)
+        const outcomes = new Set<string>()
+        for (const key of markers(store)) {
+          const point = await readPoint(source, key)
+          const { image, partitions } = point
+          const [secret, topicId] = ['secret', 'letters'].map((name) => image.topicIdByName.get(name))
+          if (topicId === undefined || isBackupDisabled(image, secret!) === true) continue
+          const entry = partitions.get(partitionKey({ topicId, partition: 0 }))!
+          const hasLetter = Buffer.concat(await source.batchesOf(point, entry)).includes('job of secret')
+          outcomes.add(hasLetter ? 'whole' : entry.isStale ? 'stale' : 'lacks the letter')
+        }
+        expect([...outcomes].filter((one) => one !== 'stale')).to.deep.equal(['whole'])
+      }, 80_000))
+  }
 
   for (const target of ['second', undefined]) {
     it(`keeps an excluded job out of ${target ? 'another one' : 'the internal topic'} if its letter dies too`, () =>
