@@ -22,7 +22,11 @@ const RESPONSE_TIMEOUT_MS = 60_000
 const OPEN_TRANSACTION = ['Transactions/InitProducerId', 'Data/Produce']
 /** Sequences that are not used for setup, but depend on a specific sample value or an earlier response. */
 const OTHER_SEQUENCES: Record<string, string[][]> = {
-  kafka: [['InitProducerId', 'AddPartitionsToTxn', 'EndTxn']],
+  kafka: [
+    ['InitProducerId', 'AddPartitionsToTxn', 'EndTxn'],
+    ['Schemas/ListSubjects'],
+    ['AlterShareGroupOffsets', 'Queues/ExportQueueStates']
+  ],
   'broker-grpc': [
     [...OPEN_TRANSACTION, 'Transactions/EndTransaction'],
     [...OPEN_TRANSACTION, 'Transactions/AbortTransaction'],

@@ -4,6 +4,7 @@ import { ErrorCode } from '../../../../src/base/error-code.ts'
 import { readResponse, writeRequest, type Api } from '../../../../src/kafka/api.ts'
 import { ELEMENTS_MAX } from '../../../../src/kafka/message-codec.ts'
 import { saslAuthenticate, saslHandshake } from '../../../../src/kafka/messages/cluster-messages.ts'
+import { tunnel } from '../../../../src/kafka/messages/tunnel-messages.ts'
 import type { Sent, Shape } from '../../../../src/kafka/schema.ts'
 import { APIS } from '../../../unit/src/kafka/apis.ts'
 import type { FuzzStep } from '../step.ts'
@@ -13,18 +14,22 @@ import type { FuzzEndpoint, Protocol, FuzzReply, Session } from '../protocol.ts'
 import { FramedConnection, hasError } from './connection.ts'
 import { PASSWORD, USER } from './credentials.ts'
 import { KafkaEncoder, kafkaFields } from './kafka-encoding.ts'
+import { TUNNEL_CALLS } from './tunnel.ts'
 
 const CLIENT_ID: FuzzField = { ...text('clientId', 'fuzz'), optional: true, isShared: true }
 const UNKNOWN_TAG: FuzzField = { name: 'unknownTag', kind: 'integer', bits: 64, id: 99, optional: true, isShared: true }
 
 export const KAFKA: Protocol = {
-  messages: APIS.map((api) => ({
-    name: api.name,
-    versions: Array.from({ length: api.last - api.first + 1 }, (_, index) => [
-      CLIENT_ID,
-      ...body(api, api.first + index)
-    ])
-  })),
+  messages: [
+    ...APIS.map((api) => ({
+      name: api.name,
+      versions: Array.from({ length: api.last - api.first + 1 }, (_, index) => [
+        CLIENT_ID,
+        ...body(api, api.first + index)
+      ])
+    })),
+    ...TUNNEL_CALLS.map(({ fields, name }) => ({ name, versions: [[CLIENT_ID, ...fields, UNKNOWN_TAG]] }))
+  ],
   openings: [
     ['JoinGroup', 'JoinGroup'],
     ['JoinGroup', 'JoinGroup', 'SyncGroup'],
@@ -74,7 +79,8 @@ export class KafkaSession implements Session {
   }
 
   async send(step: FuzzStep, request: FuzzStruct): Promise<FuzzReply> {
-    const api = APIS.find(({ name }) => name === step.message)!
+    const tunneled = TUNNEL_CALLS.find(({ name }) => name === step.message)
+    const api: Api = tunneled ? tunnel : APIS.find(({ name }) => name === step.message)!
     const version = api.last - step.age
     const header = new KafkaEncoder(false)
     header.out.int16(api.key)
@@ -84,13 +90,14 @@ export class KafkaSession implements Session {
     if (version >= api.flexibleFrom) header.out.uvarint(0)
     const encoder = new KafkaEncoder(version >= api.flexibleFrom)
     encoder.out.bytes(header.out.finish())
-    encoder.struct(body(api, version), request)
+    encoder.struct(body(api, version), tunneled?.wrap(request) ?? request)
     const frame = await this.exchange(step, encoder.out.finish())
     // Corruption may have changed the API key or version, and therefore the layout of the response.
     if (frame === undefined || step.corruptions.length > 0)
       return { outcome: frame === undefined ? 'closed' : 'rejected' }
     if (frame.payload === undefined) return { outcome: 'accepted' }
     const { response } = readResponse(api, version, frame.payload)
+    if (tunneled && !hasError(response)) return tunneled.reply(response)
     // After a handshake the connection expects SASL messages, which protocols/sasl.ts sends.
     if (api.key === saslHandshake.key) this.#isSynchronized = false
     return { outcome: hasError(response) ? 'rejected' : 'accepted', response: withNextEpoch(request, response) }
