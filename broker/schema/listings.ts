@@ -60,7 +60,10 @@ async function summarize(scope: RequestScope): Promise<RegistrySummary> {
     if (hasHidden) break
   }
   const followedClusterId = schemaMirrorOf(image())?.sourceClusterId ?? ''
-  return { hasHidden, configuredSubjects, followedClusterId, replacedClusterId: image().schemaPredecessor ?? '' }
+  const replacedClusterId = image().schemaPredecessor ?? ''
+  const globalConfig = access.isAuthorized(principal, 'describeRegistry') ? state.configs.get(GLOBAL) : undefined
+  const globalConfigFields = Object.keys(globalConfig ?? {})
+  return { hasHidden, configuredSubjects, followedClusterId, replacedClusterId, globalConfigFields }
 }
 
 export async function listVersions(

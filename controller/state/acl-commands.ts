@@ -5,6 +5,7 @@ import { StringMap } from '../../src/base/string-map.ts'
 import { aclKey, isKafkaAcl, matchesAcl, type Acl, type AclFilter } from '../../src/metadata/acl.ts'
 import { checkFeatureLevel, SUBJECT_ACL_LEVEL } from '../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
+import { ALL_ACLS_LEVEL } from '../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
@@ -15,6 +16,7 @@ const COMPARISONS_MAX = 10_000_000
 export interface CreateAcls {
   readonly kind: 'createAcls'
   readonly acls: readonly Acl[]
+  readonly isForMirror?: true
 }
 export interface DeleteAcls {
   readonly kind: 'deleteAcls'
@@ -24,12 +26,18 @@ export interface DeleteAcls {
 }
 
 /** Creates ACLs. The reply has one item per ACL: null on success, or the error. */
-export function createAcls(image: MetadataImage, { acls }: CreateAcls): CommandResult<readonly (Fault | null)[]> {
+export function createAcls(
+  image: MetadataImage,
+  { acls, isForMirror }: CreateAcls
+): CommandResult<readonly (Fault | null)[]> {
   const added = new Map<string, Acl>()
+  /** The record is repeated for an ACL that a mirror has copied, so that it stays when the source revokes it. */
+  const claimed = new Map<string, Acl>()
   const unsupported = checkFeatureLevel(image, SUBJECT_ACL_LEVEL, 'an ACL on a subject')
   const reply = acls.map((acl) => {
     if (acl.resourceType === 'SUBJECT' && unsupported !== undefined) return unsupported
     const key = aclKey(acl)
+    if (isForMirror !== true && image.featureLevel >= ALL_ACLS_LEVEL && isCopied(image, key)) claimed.set(key, acl)
     if (image.acls.has(key) || added.has(key)) return null
     if (image.acls.size + added.size >= ACLS_MAX) {
       return fault(
@@ -43,8 +51,12 @@ export function createAcls(image: MetadataImage, { acls }: CreateAcls): CommandR
   })
   return accept(
     reply,
-    [...added.values()].map((acl): MetadataRecord => ({ kind: 'acl', ...acl }))
+    [...added.values(), ...claimed.values()].map((acl): MetadataRecord => ({ kind: 'acl', ...acl }))
   )
+}
+
+function isCopied({ mirrors, orphanedAcls }: MetadataImage, key: string): boolean {
+  return orphanedAcls?.has(key) === true || [...mirrors.values()].some(({ copiedAcls }) => copiedAcls.has(key))
 }
 
 /** Deletes the ACLs that match any filter. The reply lists the deleted ACLs for each filter. */

@@ -11,6 +11,7 @@ export const BY_DURATION =
 
 export const DEAD_LETTER_TOPIC_KEY = 'errors.deadletterqueue.topic.name'
 export const WORKER_OPTIONS_KEY = 'share.worker.options'
+export const COPIED_SETTINGS_KEY = 'share.mirror.copied'
 
 export const GROUP_KEYS = {
   'consumer.heartbeat.interval.ms': {
@@ -84,6 +85,18 @@ export const GROUP_KEYS = {
     workerDefault: 'read_committed',
     dynamic: true,
     doc: 'With `read_committed`, a share group receives no records of open or aborted transactions'
+  },
+  [COPIED_SETTINGS_KEY]: {
+    type: 'text',
+    default: '',
+    form: /^(?=.{0,4000}$)(?:\d+(?:,[a-z.]+=[^,]*)*)?$/,
+    expected: "a mirror's id and comma-separated NAME=VALUE pairs, of at most 4000 characters in total",
+    dynamic: true,
+    internal: true,
+    featureLevel: 4,
+    doc:
+      'The settings that a mirror has last copied. Brokers record them, so that the mirror does not undo a change ' +
+      'that was made in this cluster'
   },
   'share.ordering': {
     type: 'enum',

@@ -489,12 +489,22 @@ const SCHEMAS: Schemas = {
   },
   mirrorManager: { number: 28, version: 0, level: 3, fields: { name: text, brokerId: int, epoch: offset } },
   promotedName: { number: 29, version: 0, level: 3, fields: { name: text, topic: text } },
-  copiedAcl: { number: 30, version: 0, level: 3, fields: { name: text, aclKey: longText } },
-  removeMirror: { number: 31, version: 0, level: 3, fields: { name: text } },
+  copiedAcl: {
+    number: 30,
+    version: 0,
+    level: ({ name }) => (name === '' ? 4 : 3),
+    fields: { name: text, aclKey: longText }
+  },
+  removeMirror: {
+    number: 31,
+    version: 0,
+    level: ({ orphansAcls }) => (orphansAcls === undefined ? 3 : 4),
+    fields: { name: text, orphansAcls: extended(flag) }
+  },
   topicMirror: {
     number: 32,
     version: 0,
-    level: ({ purgeMarks }) => (purgeMarks === undefined ? 3 : 4),
+    level: ({ promotedEnds, purgeMarks }) => ((promotedEnds ?? purgeMarks) === undefined ? 3 : 4),
     fields: {
       topicId,
       name: text,
@@ -506,7 +516,8 @@ const SCHEMAS: Schemas = {
       promotedEpochs: ids,
       promotedEnd: optional(offset),
       wasForced: optional(flag),
-      purgeMarks: extended(ids)
+      purgeMarks: extended(ids),
+      promotedEnds: extended(listOf(offset), 2)
     }
   },
   archive: {

@@ -108,7 +108,7 @@ export class MetadataDelta {
   constructor(base: MetadataImage) {
     this.base = base
     this.#moves = new MoveQueueDraft(base.moveQueue)
-    this.#mirrors = new MirrorsDraft(base.mirrors)
+    this.#mirrors = new MirrorsDraft(base.mirrors, base.orphanedAcls)
     this.#remote = new RemoteDraft(base.remote)
     this.#backup = base.backup
     this.#clusterId = base.clusterId
@@ -269,6 +269,7 @@ export class MetadataDelta {
       configs: this.#applyConfigs(),
       users: patched(this.base.users, emptyAsRemoved(this.#users)),
       acls: patched(this.base.acls, this.#acls),
+      ...(this.#mirrors.orphanedAcls.size > 0 && { orphanedAcls: this.#mirrors.orphanedAcls }),
       quotas: patched(this.base.quotas, emptyAsRemoved(this.#quotas)),
       deletedTopicNames: withDeletedNames(this.base.deletedTopicNames, this.#deletedNames),
       ...(purgedExcludedIds.size > 0 && { purgedExcludedIds }),
@@ -507,7 +508,7 @@ export class MetadataDelta {
       case 'acl': {
         const { kind: _kind, ...acl } = record
         this.#acls.set(aclKey(acl), acl)
-        return
+        return this.#mirrors.forgetAcl(aclKey(acl))
       }
       case 'removeAcl':
         this.#acls.set(aclKey(record), undefined)
@@ -651,12 +652,13 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
     yield* userDifference(name, base.users.get(name), next.users.get(name))
   }
   for (const [key, acl] of base.acls) if (!next.acls.has(key)) yield { kind: 'removeAcl', ...acl }
-  for (const [key, acl] of next.acls) if (!base.acls.has(key)) yield { kind: 'acl', ...acl }
+  for (const [key, acl] of next.acls)
+    if (!base.acls.has(key) || base.orphanedAcls?.has(key) === true) yield { kind: 'acl', ...acl }
   for (const entity of new Set([...base.quotas.keys(), ...next.quotas.keys()])) {
     yield* quotaDifference(entity, base.quotas.get(entity), next.quotas.get(entity))
   }
   for (const name of base.mirrors.keys()) yield { kind: 'removeMirror', name }
-  yield* mirrorRecords(next.mirrors)
+  yield* mirrorRecords(next.mirrors, next.orphanedAcls)
   yield* remoteDifference(base.remote, next.remote)
   if (base.backup !== next.backup) yield backupRecord(next.backup)
   // Evicted requests need no record. `apply` enforces the size limits itself, so it evicts exactly the requests that

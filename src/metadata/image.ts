@@ -141,6 +141,8 @@ export interface MetadataImage {
   readonly users: ReadonlyMap<string, UserCredentials>
   /** All ACLs, keyed by `aclKey`. */
   readonly acls: ReadonlyMap<string, Acl>
+  /** The keys of the ACLs that deleted mirrors have copied. A mirror whose source has the same ACL adopts it. */
+  readonly orphanedAcls?: ReadonlySet<string>
   /** The quota values of each entity that has any, keyed by quota name. */
   readonly quotas: ReadonlyMap<QuotaEntityKey, ConfigEntries>
   /** The lowest producer id that has not been allocated yet. */
@@ -308,7 +310,7 @@ function liveRecords(image: MetadataImage): MetadataRecord[] {
   for (const [entity, limits] of sorted(image.quotas, byText)) {
     for (const [key, value] of sorted(limits, byText)) records.push({ kind: 'quota', entity, key, value })
   }
-  for (const record of mirrorRecords(image.mirrors)) records.push(record)
+  for (const record of mirrorRecords(image.mirrors, image.orphanedAcls)) records.push(record)
   for (const record of remoteRecords(image.remote)) records.push(record)
   if (image.backup !== undefined) records.push(backupRecord(image.backup))
   for (const [requestId, completed] of image.requests) records.push({ kind: 'request', requestId, ...completed })

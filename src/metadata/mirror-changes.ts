@@ -52,8 +52,11 @@ export interface MirrorChanges {
     readonly patch?: MirrorPatch
     readonly registry?: MirrorRegistry
   }
-  /** Replaces `awaitsSchemas` with `SOURCE_REGISTRY`. The manager is not restarted. */
-  readonly followSchemas: { readonly managerEpoch: number }
+  /**
+   * For a mirror with `awaitsSchemas`, the step `lock` sets `SOURCE_REGISTRY`, `unlock` undoes that, and `follow` clears
+   * `awaitsSchemas`. The manager is not restarted.
+   */
+  readonly followSchemas: { readonly managerEpoch: number; readonly step: string }
   readonly setPaused: { readonly paused: boolean }
   readonly remove: { readonly deleteTopics: boolean }
   /** Creates the copies that do not exist, and adds partitions and settings to those that do. Has per-topic errors. */
@@ -78,6 +81,8 @@ export interface MirrorChanges {
     readonly topicIds: readonly string[]
     /** The `TopicMirror.promotedEnd` of each listed topic, or -1. */
     readonly ends: readonly number[]
+    /** The `TopicMirror.promotedEnds` of each listed topic. They are empty if unknown. */
+    readonly partitionEnds: readonly { readonly offsets: readonly number[] }[]
     /** Also promotes stopped topics. */
     readonly force: boolean
     /** Also promotes the mirror itself. Fails if the mirror has a topic that is not listed. */

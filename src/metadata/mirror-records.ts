@@ -9,6 +9,7 @@ import type { MetadataRecord, MirrorChangeRecord, MirrorRecord } from './records
 type Mirrors = ReadonlyMap<string, MirrorImage>
 
 const NO_MANAGER = { brokerId: -1, epoch: 0 }
+const NO_ACLS: ReadonlySet<string> = new Set()
 
 export function mirrorRecord(mirror: MirrorDefinition): MirrorRecord {
   const { awaitsSchemas, id, name, registry, settings, source, sourceClusterId, sourceVersion, state } = mirror
@@ -32,7 +33,8 @@ export function mirrorRecord(mirror: MirrorDefinition): MirrorRecord {
 }
 
 /** Yields the records that rebuild `mirrors`, in a deterministic order. */
-export function* mirrorRecords(mirrors: Mirrors): Generator<MetadataRecord> {
+export function* mirrorRecords(mirrors: Mirrors, orphanedAcls = NO_ACLS): Generator<MetadataRecord> {
+  for (const aclKey of [...orphanedAcls].sort(byText)) yield { kind: 'copiedAcl', name: '', aclKey }
   for (const name of [...mirrors.keys()].sort(byText)) {
     const mirror = mirrors.get(name)!
     yield mirrorRecord(mirror)
@@ -55,9 +57,16 @@ export class MirrorsDraft {
   readonly #base: Mirrors
   #changed: Map<string, MirrorImage> | undefined
   #copies: Map<ReadonlySet<string>, Set<string>> | undefined
+  readonly #baseOrphans: ReadonlySet<string>
+  #orphans: Set<string> | undefined
 
-  constructor(base: Mirrors) {
+  constructor(base: Mirrors, orphanedAcls = NO_ACLS) {
     this.#base = base
+    this.#baseOrphans = orphanedAcls
+  }
+
+  get orphanedAcls(): ReadonlySet<string> {
+    return this.#orphans ?? this.#baseOrphans
   }
 
   get mirrors(): Mirrors {
@@ -74,18 +83,34 @@ export class MirrorsDraft {
       this.#writable().set(name, { manager, promotedNames, copiedAcls, ...definition, secrets })
       return
     }
+    if (record.kind === 'copiedAcl') {
+      if (name === '') return void this.#writableOrphans().add(record.aclKey)
+      this.#forgetOrphan(record.aclKey)
+    }
     assert(old !== undefined, () => `mirror ${name} does not exist`)
-    if (record.kind === 'removeMirror') this.#writable().delete(name)
-    else if (record.kind === 'promotedName') this.#writableSet(old, 'promotedNames').add(record.topic)
+    if (record.kind === 'removeMirror') {
+      for (const key of record.orphansAcls === true ? old.copiedAcls : []) this.#writableOrphans().add(key)
+      this.#writable().delete(name)
+    } else if (record.kind === 'promotedName') this.#writableSet(old, 'promotedNames').add(record.topic)
     else if (record.kind === 'copiedAcl') this.#writableSet(old, 'copiedAcls').add(record.aclKey)
     else this.#writable().set(name, { ...old, manager: { brokerId: record.brokerId, epoch: record.epoch } })
   }
 
-  /** An ACL that is removed and later created by hand no longer belongs to a mirror. */
+  /** An ACL that is removed, or added again, no longer belongs to a mirror. */
   forgetAcl(key: string): void {
+    this.#forgetOrphan(key)
     for (const mirror of this.mirrors.values()) {
       if (mirror.copiedAcls.has(key)) this.#writableSet(mirror, 'copiedAcls').delete(key)
     }
+  }
+
+  #forgetOrphan(key: string): void {
+    if (this.orphanedAcls.has(key)) this.#writableOrphans().delete(key)
+  }
+
+  #writableOrphans(): Set<string> {
+    this.#orphans ??= new Set(this.#baseOrphans)
+    return this.#orphans
   }
 
   #writable(): Map<string, MirrorImage> {

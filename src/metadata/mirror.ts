@@ -6,7 +6,9 @@ import { fault, type Fault } from '../base/error-code.ts'
 export const MIRROR_LEVEL = 3
 /** The feature level that adds `TopicMirror.purgeMarks`. */
 export const PURGE_MARK_LEVEL = 4
-/** The feature level that adds `MirrorDefinition.mayCopyAllAcls`. */
+/** The feature level that adds `TopicMirror.promotedEnds`. */
+export const PROMOTED_ENDS_LEVEL = 4
+/** The feature level that adds `MirrorDefinition.mayCopyAllAcls` and `MetadataImage.orphanedAcls`. */
 export const ALL_ACLS_LEVEL = 4
 
 export const SOURCE_MECHANISMS = ['', 'PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const
@@ -105,7 +107,8 @@ export interface MirrorDefinition {
   readonly registry?: MirrorRegistry | undefined
   /**
    * Set instead of `registry` while a standby waits until it can follow `SOURCE_REGISTRY`, as when that is still empty.
-   * Meanwhile this cluster's registry is writable. Needs feature level 4.
+   * Meanwhile this cluster's registry is writable. Set beside `registry`, it means that the registry has been locked,
+   * and that the manager has yet to confirm that following would replace nothing. Needs feature level 4.
    */
   readonly awaitsSchemas?: boolean | undefined
   /**
@@ -117,6 +120,14 @@ export interface MirrorDefinition {
   readonly followsByDefault?: boolean | undefined
 }
 
+/** True if this cluster's registry is a replica, rather than only locked. */
+export function isFollowing({
+  awaitsSchemas,
+  registry
+}: Pick<MirrorDefinition, 'awaitsSchemas' | 'registry'>): boolean {
+  return registry !== undefined && awaitsSchemas !== true
+}
+
 export function hasSecrets({ registry, secrets }: Pick<MirrorDefinition, 'registry' | 'secrets'>): boolean {
   return [secrets, registry?.secrets ?? NO_SECRETS].some((all) => Object.values(all).some(Boolean))
 }
@@ -125,7 +136,7 @@ export interface MirrorImage extends MirrorDefinition {
   readonly manager: MirrorManager
   /** The topics that this mirror has promoted. It never copies them again, even after they are deleted. */
   readonly promotedNames: ReadonlySet<string>
-  /** The `aclKey` of each ACL that this mirror has created below feature level 4. It is kept only for release 0.4. */
+  /** The `aclKey` of each ACL that this mirror has created or adopted, and no operator has added. It removes no others. */
   readonly copiedAcls: ReadonlySet<string>
 }
 
@@ -152,6 +163,8 @@ export interface TopicMirror {
   readonly promotedEpochs: readonly number[]
   /** The sum of the partitions' committed end offsets just before the promotion, if it is known. */
   readonly promotedEnd?: number
+  /** The terms of `promotedEnd`, by partition. Needs `PROMOTED_ENDS_LEVEL`. */
+  readonly promotedEnds?: readonly number[]
   /** True if the promotion was forced, so that the last commits of groups may be missing. */
   readonly wasForced?: boolean
   /** For each partition, a number that only increases, so that a delayed request has no effect. See `isUnchecked`. */

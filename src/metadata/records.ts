@@ -391,9 +391,10 @@ export type MirrorChangeRecord =
   | MirrorRecord
   | ({ readonly kind: 'mirrorManager'; readonly name: string } & MirrorManager)
   | { readonly kind: 'promotedName'; readonly name: string; readonly topic: string }
-  /** Only release 0.4 uses this. It removes no ACL that lacks such a record. */
+  /** Adds to `MirrorImage.copiedAcls`, or with an empty name to `MetadataImage.orphanedAcls`, which needs level 4. */
   | { readonly kind: 'copiedAcl'; readonly name: string; readonly aclKey: string }
-  | { readonly kind: 'removeMirror'; readonly name: string }
+  /** With `orphansAcls`, which needs feature level 4, the mirror's `copiedAcls` become `MetadataImage.orphanedAcls`. */
+  | { readonly kind: 'removeMirror'; readonly name: string; readonly orphansAcls?: boolean | undefined }
 
 /** Sets `MetadataImage.schemaPredecessor`. Needs feature level 4. */
 export interface SchemaPredecessorRecord {

@@ -36,7 +36,7 @@ async function compareEnds(source: KafkaSource, promoted: readonly TopicImage[])
   const { topics } = await source.metadata(promoted.map(({ name }) => name))
   const allEnds = await readOffsets(source, [...topics.values()], 'end')
   return promoted.flatMap(({ mirror, name }) => {
-    const { promotedEnd, sourceTopicId } = mirror!
+    const { promotedEnd, promotedEnds, sourceTopicId } = mirror!
     const original = topics.get(name)
     if (original === undefined || original.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return []
     if (original.errorCode !== 0) return unchecked(errorName(original.errorCode), name)
@@ -44,11 +44,23 @@ async function compareEnds(source: KafkaSource, promoted: readonly TopicImage[])
     const ends = allEnds.get(name)!
     if (!ends.ok) return unchecked(ends.fault.message, name)
     // A forgotten producer can re-create a deleted topic.
-    const copied = sourceTopicId === '' || sourceTopicId === original.topicId ? promotedEnd : 0
-    const late = ends.value.reduce((sum, end) => sum + end, 0) - copied
-    const text = `the source has up to ${late} offsets that the promotion did not include; stop its producers, and save them`
-    return late > 0 ? problem('late', text, { topic: name }) : []
+    const isOriginal = sourceTopicId === '' || sourceTopicId === original.topicId
+    const late = ends.value.reduce((sum, end) => sum + end, 0) - (isOriginal ? promotedEnd : 0)
+    if (late <= 0) return []
+    const copied = isOriginal ? promotedEnds : []
+    const where = copied === undefined ? '' : ` (${rangesText(name, copied, ends.value)})`
+    const text = `the source has up to ${late} offsets that the promotion did not include${where}`
+    return problem('late', `${text}; stop its producers, and save them`, { topic: name })
   })
+}
+
+/** The source may have more partitions than were copied. */
+function rangesText(topic: string, copied: readonly number[], ends: readonly number[]): string {
+  const ranges = ends.flatMap((end, partition) => {
+    const first = copied[partition] ?? 0
+    return end > first ? `${topic}:${partition} from ${first} to ${end - 1}` : []
+  })
+  return ranges.join(', ')
 }
 
 function unchecked(reason: string, topic = ''): MirrorProblem {

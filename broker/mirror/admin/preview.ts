@@ -28,7 +28,7 @@ const TIERED = "some records are only in the source's remote tier, so its size i
 export async function preview(
   deps: MirrorDependencies,
   source: KafkaSource,
-  { awaitsSchemas, name, registry, settings }: Pick<MirrorImage, 'awaitsSchemas' | 'name' | 'registry' | 'settings'>,
+  { name, registry, settings }: Pick<MirrorImage, 'name' | 'registry' | 'settings'>,
   schemas: Promise<SchemaFindings>,
   deadlineMs: number
 ): Promise<CreateMirrorResponse> {
@@ -37,7 +37,6 @@ export async function preview(
     name,
     settings,
     registry,
-    awaitsSchemas,
     mayCopyAllAcls: image.featureLevel >= ALL_ACLS_LEVEL,
     state: 'active',
     promotedNames: new Set<string>()

@@ -1,6 +1,7 @@
 // Promotes copies, unless a problem or a difference between the clusters prevents it.
 
 import { ErrorCode, valueOf, weirError } from '../../../src/base/error-code.ts'
+import { command } from '../../../src/base/shell-word.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { MirrorImage } from '../../../src/metadata/mirror.ts'
 import { PROMOTION_SKIPS_MAX, schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
@@ -70,14 +71,17 @@ export async function promote(
     ...(force ? problems : []),
     ...remaining,
     ...checked.warnings.filter(({ code }) => code !== 'setting'),
+    ...(names !== undefined && copies.length > 0 ? followingWarnings(mirror) : []),
     ...idWarnings(image())
   ]
   const response = { promoted: false, topics, blockers: force ? [] : problems, warnings }
   if (dryRun || response.blockers.length > 0) return response
   if (signal.aborted) throw weirError('REQUEST_TIMED_OUT', 'the request ended before the promotion', 'retry')
   const topicIds = copies.map(({ id }) => id)
-  const ends = checked.topics.filter(({ copy }) => copy !== undefined).map(endOf)
-  const change = { managerEpoch: mirror.manager.epoch, topicIds, ends, force, finish: names === undefined }
+  const partitionEnds = checked.topics.flatMap((topic) => (topic.copy === undefined ? [] : { offsets: endsOf(topic) }))
+  const ends = partitionEnds.map(({ offsets }) => sumOf(offsets))
+  const finish = names === undefined
+  const change = { managerEpoch: mirror.manager.epoch, topicIds, ends, partitionEnds, force, finish }
   for (const { message } of force ? problems : []) {
     logger.warn('forcing the promotion of a copy that may be incomplete', { mirror: name, reason: message })
   }
@@ -93,13 +97,27 @@ export async function promote(
   return { ...response, promoted: true }
 }
 
+/** The mirror continues after the promotion of some topics, but no longer copies schemas unless it was asked to. */
+function followingWarnings({ awaitsSchemas, followsByDefault, name }: MirrorImage): MirrorProblem[] {
+  if (awaitsSchemas !== true && followsByDefault !== true) return []
+  const text =
+    "from this promotion on, this cluster's registry is writable, and the source's new schemas are not copied"
+  const remedy = `run ${command('mirror update', name, '--schema-registry source')} before you register any here`
+  return [schemaProblem(`${text}; if the other topics need them, ${remedy}`)]
+}
+
 function idWarnings(image: MetadataImage): MirrorProblem[] {
   if ((image.schemaIdSkips ?? 0) < PROMOTION_SKIPS_MAX || schemaMirrorOf(image) !== undefined) return []
   const text = `ids have reached the limit of ${PROMOTION_SKIPS_MAX} skips, so new ones may repeat the source's`
   return [schemaProblem(`${text}; run \`weir schema import\` before registering schemas here`)]
 }
 
-function endOf({ partitions }: MeasuredTopic): number {
-  const end = partitions.reduce((sum, one) => sum + (one?.highWatermark ?? NaN), 0)
-  return Number.isSafeInteger(end) ? end : -1
+/** Returns an empty list if an end is unknown. */
+function endsOf({ partitions }: MeasuredTopic): readonly number[] {
+  return partitions.includes(undefined) ? [] : partitions.map((one) => one!.highWatermark)
+}
+
+function sumOf(ends: readonly number[]): number {
+  const sum = ends.reduce((total, end) => total + end, 0)
+  return ends.length > 0 && Number.isSafeInteger(sum) ? sum : -1
 }

@@ -92,7 +92,8 @@ async function observeCopies(inquiry: Inquiry, schemas: Promise<SchemaFindings>)
   const isLagging = measured.topics.some((topic) => lagOf(topic) !== 0)
   const relevant = groups.filter(({ isActive, state }) => state !== 'behind' || !(isActive || isLagging))
   const problems = [...measured.problems, ...groupProblems({ fault, groups: relevant })]
-  // The groups that were just found need their ACLs.
+  // The groups that were just found need their ACLs, and so do the subjects if following is about to start.
+  if (manager.mirror().settings.copyAcls && manager.mirror().awaitsSchemas === true) await schemas
   if (manager.mirror().settings.copyAcls && !isLagging) problems.push(...(await syncTopics(inquiry)).problems)
   const comparing = manager.compareShared(sidesOf(inquiry, measured, { fault, groups }, schemas))
   const compared = await inTime({ ...inquiry, deadlineMs: inquiry.deadlineMs + COMPARISON_GRACE_MS }, comparing)

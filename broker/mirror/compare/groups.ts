@@ -14,6 +14,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { GROUPS_PER_REQUEST, listSourceGroups } from '../groups/source-groups.ts'
 import { readSourceOffsets, type SourceOffset } from '../groups/source-offsets.ts'
+import { mayRead } from '../groups/source-subscriptions.ts'
 import { difference, type Difference, type Sides } from './difference.ts'
 
 const COORDINATOR_CALL = { principal: NODE, timeoutMs: 5_000 }
@@ -31,12 +32,18 @@ export async function compareGroups(sides: Sides): Promise<readonly Difference[]
     (one) => copies.has(one.topicId) && matchesFilter(sides.mirror.settings.groups, one.group)
   )
   if (local.length === 0) return []
-  const atSource = await readSource(sides, new StringSet(local.map(({ group }) => group)))
+  const { atSource, located } = await readSource(sides, new StringSet(local.map(({ group }) => group)))
   const hidden = await findHidden(
     sides,
     [...new StringSet(local.map(({ group }) => group))].filter((group) => !atSource.has(group))
   )
   const active = new StringSet(sides.groups.flatMap(({ group, isActive }) => (isActive ? group : [])))
+  // The members of a moved group at the source may read only its other topics.
+  const unread = new Set<MirroredGroupTopic>()
+  for (const here of local.filter(({ group, hasMoved }) => hasMoved && active.has(group))) {
+    const group = located.get(here.group)
+    if (group && !(await mayRead(sides.source, group, [copies.get(here.topicId)!.name]))) unread.add(here)
+  }
   return local.flatMap((here) => {
     const { ends, name } = copies.get(here.topicId)!
     if (hidden.has(here.group)) {
@@ -48,7 +55,7 @@ export async function compareGroups(sides: Sides): Promise<readonly Difference[]
       // No record will ever be read for an offset beyond the end.
       offset: Math.min(one.offset, ends?.[one.partition] ?? Infinity)
     }))
-    return compareGroup(name, here, there, active.has(here.group)) ?? []
+    return compareGroup(name, here, there, active.has(here.group) && !unread.has(here)) ?? []
   })
 }
 
@@ -101,7 +108,7 @@ async function listLocal({ deps, mirror }: Sides): Promise<readonly MirroredGrou
   return responses.flatMap((one) => valueOf(one).groups)
 }
 
-/** Resolves with the offsets by group and topic. */
+/** `atSource` has the offsets by group and topic. */
 async function readSource({ mirror, source }: Sides, names: StringSet) {
   const listed = await listSourceGroups(source, mirror.settings.groups)
   throwIf(listed.fault)
@@ -120,7 +127,7 @@ async function readSource({ mirror, source }: Sides, names: StringSet) {
       }
     })
   )
-  return offsets
+  return { atSource: offsets, located: new StringMap(wanted.map((one) => [one.group, one])) }
 }
 
 /** The source omits the groups that the mirror may not describe from its lists. Any of its brokers denies them by name. */

@@ -42,7 +42,7 @@ export function compareQueueTopic(queue: ComparedQueue, pairs: readonly Partitio
   const differences: Difference[] = []
   const add = (effect: Effect, text: string, isAdvisory = false) =>
     differences.push(difference(effect, `queue:${group}`, `queue ${group}: ${text}`, { topic, group, isAdvisory }))
-  const hasMoved = pairs.some(({ local }) => local.topicId !== '' && !local.isCopy)
+  const hasMoved = isMoved(pairs)
   if (pairs.every(({ position }) => position === undefined)) {
     const jobs = pairs.reduce(
       (sum, { end, local }) => sum + (local.state ? countUnfinishedBefore(local, end) + local.state.deadLetters : 0),
@@ -55,8 +55,15 @@ export function compareQueueTopic(queue: ComparedQueue, pairs: readonly Partitio
   }
   const counts = pairs.map(countPair)
   const total = (name: keyof Counts) => counts.reduce((sum, one) => sum + one[name], 0)
-  if (total('uncopiedDead') > 0)
-    add('lose', `${total('uncopiedDead')} dead jobs cannot be copied; redrive or save them at the source`, true)
+  if (total('uncopiedDead') > 0) {
+    const text = `${total('uncopiedDead')} dead jobs cannot be copied; redrive or save them at the source`
+    // If job states are copied, the operator expects to find every dead job here.
+    add(
+      'lose',
+      text,
+      pairs.every(({ source }) => source === undefined)
+    )
+  }
   // A copy follows a running queue with a delay, and a promotion waits for the workers to stop.
   if (!hasMoved && isActive) return differences
   if (total('uncopiedFinished') > 0) {
@@ -80,6 +87,10 @@ export function compareQueueTopic(queue: ComparedQueue, pairs: readonly Partitio
   if (total('skipped') > 0 && (!hasMoved || hasRunOn(pairs, counts)))
     add('lose', `up to ${total('skipped')} jobs that the source has not finished would not run: ${why}`)
   return differences
+}
+
+export function isMoved(pairs: readonly PartitionPair[]): boolean {
+  return pairs.some(({ local }) => local.topicId !== '' && !local.isCopy)
 }
 
 /** True if the source has finished jobs since the last copy. */

@@ -20,6 +20,7 @@ import {
   type SourceGroup
 } from '../groups/source-groups.ts'
 import { readSourceOffsets, type SourceOffset } from '../groups/source-offsets.ts'
+import { mayRead } from '../groups/source-subscriptions.ts'
 import { readOffsets } from '../manager/source-offsets.ts'
 import { canCopyJobs } from '../queues/job-copier.ts'
 import {
@@ -31,7 +32,7 @@ import {
   type Snapshot
 } from '../queues/snapshots.ts'
 import { difference, type Difference, type Sides } from './difference.ts'
-import { compareQueueTopic, type PartitionPair } from './queue-differences.ts'
+import { compareQueueTopic, isMoved, type PartitionPair } from './queue-differences.ts'
 
 /** A queue's use of one topic. */
 interface Use {
@@ -107,7 +108,8 @@ async function compareUses(
     await readSourceSnapshots(source, uses[0]!.atSource?.brokerId ?? -1, seeded, hasTime)
   )
   const differences: Difference[] = []
-  for (const [{ group, isActive, offsets, topic }, partitions] of groupByKey(all, ({ use }) => use)) {
+  for (const [use, partitions] of groupByKey(all, (one) => one.use)) {
+    const { atSource, group, offsets, topic } = use
     const denied = partitions.map((one) => sources.get(one)).find(isDenied)
     if (denied?.ok === false) {
       differences.push(unknown(group, denied.fault.message, topic))
@@ -123,6 +125,8 @@ async function compareUses(
         source: isExact ? complete(sources.get(one)) : undefined
       }
     })
+    // The queue's workers at the source may read only its other topics.
+    const isActive = use.isActive && (!isMoved(pairs) || !atSource || (await mayRead(source, atSource, [topic])))
     differences.push(...compareQueueTopic({ group, topic, isPlanned, isActive }, pairs))
     await yieldToEventLoop(deps.timers)
   }

@@ -19,7 +19,13 @@ import { advanceDrained } from './drained-queues.ts'
 import { failureOf, offsetsToStore, progressOf } from './group-plan.ts'
 import type { GroupProgress, GroupReport } from './group-report.ts'
 import { completeRound, storeGroups, type GroupStoreDependencies } from './group-store.ts'
-import { copyQueueSettings, isKafkaGroup, readQueueSettings, type QueueSettingsDependencies } from './queue-settings.ts'
+import {
+  copyQueueSettings,
+  isKafkaGroup,
+  readQueueSettings,
+  releaseQueueSettings,
+  type QueueSettingsDependencies
+} from './queue-settings.ts'
 import { findSourceCoordinator, GROUPS_PER_REQUEST, listSourceGroups, type SourceGroup } from './source-groups.ts'
 import { mayHaveOffset, readSourceOffsets } from './source-offsets.ts'
 import { mayRead } from './source-subscriptions.ts'
@@ -39,6 +45,7 @@ export interface GroupCopyOptions {
 
 interface RunningRound {
   readonly id: CopyRound
+  readonly mirrorId: number
   readonly source: KafkaSource
   /** By name. */
   readonly topics: ReadonlyMap<string, TopicImage>
@@ -81,6 +88,7 @@ export class GroupCopier {
     )
     const round: RunningRound = {
       id: { mirror, managerEpoch, metadataOffset: image.offset, startedMs: Math.floor(this.#deps.clock.monotonicMs()) },
+      mirrorId: image.mirrors.get(mirror)?.id ?? -1,
       source,
       topics: new Map(copies.map((topic) => [topic.name, topic])),
       groups: [],
@@ -185,11 +193,12 @@ export class GroupCopier {
     })
     round.hasOmitted ||= plans.some(({ offsets, read }) => offsets.length < read.length)
     const outcomes = await storeGroups(this.#deps, id, plans)
-    const settingErrors = await Promise.all(
-      plans.map(async ({ group, isQueue, offsets }, at) => {
+    const settingResults = await Promise.all(
+      plans.map(async ({ group, isQueue, offsets, settings: original }, at) => {
         const outcome = outcomes[at]!
-        const isUnused = isQueue && offsets.length > 0 && outcome.ok && !outcome.value.isInUse
-        return isUnused ? await copyQueueSettings(this.#deps, group, plans[at]!.settings!) : undefined
+        if (!isQueue || offsets.length === 0 || !outcome.ok) return undefined
+        if (!outcome.value.isInUse) return copyQueueSettings(this.#deps, round.mirrorId, group, original!)
+        return outcome.value.movedTopicIds.length > 0 ? releaseQueueSettings(this.#deps, group) : undefined
       })
     )
     const withJobs = plans.flatMap(({ group, read }, at) => {
@@ -201,11 +210,11 @@ export class GroupCopier {
     })
     const jobProblems = await this.#jobs.copy(round, groups[0]!.brokerId, withJobs)
     const reports = plans.map((plan, at) => {
-      const [outcome, error] = [outcomes[at]!, settingErrors[at]]
+      const [outcome, copied] = [outcomes[at]!, settingResults[at]]
       if (!outcome.ok) return failureOf(plan, outcome.fault, plan.read)
-      if (error !== undefined) return failureOf(plan, error, plan.read)
+      if (copied?.ok === false) return failureOf(plan, copied.fault, plan.read)
       const moved = new Set(outcome.value.movedTopicIds)
-      const progress = progressOf(plan, plan.read, ends, (topic) => moved.has(topics.get(topic)!.id))
+      const progress = progressOf(plan, plan.read, ends, (topic) => moved.has(topics.get(topic)!.id), copied?.value)
       return progress.state === 'failed' ? progress : { ...progress, ...jobProblems.get(plan.group) }
     })
     return [...unread, ...reports]

@@ -35,7 +35,8 @@ export function progressOf(
   source: SourceGroup,
   offsets: readonly SourceOffset[],
   ends: CopiedEnds,
-  hasMoved: (topic: string) => boolean
+  hasMoved: (topic: string) => boolean,
+  settingsWarning?: string
 ): GroupProgress {
   const { group, isActive, isQueue } = source
   const common = { group, isQueue, isActive, topics: topicsOf(offsets) }
@@ -51,6 +52,7 @@ export function progressOf(
     ...(source.type === 'streams'
       ? ['Weir does not support group.protocol=streams, so restart the application with group.protocol=classic']
       : []),
+    ...(settingsWarning === undefined ? [] : [settingsWarning]),
     ...(dead === 0
       ? []
       : [`its dead jobs (${dead}) are not copied into the queue, so redrive or save them at the source`]),

@@ -4,6 +4,7 @@ import { sleep } from '../../../src/base/async.ts'
 import { err, errFrom, ErrorCode, ok, type Result } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
 import { NODE } from '../../../src/base/principal.ts'
+import { splitBySize } from '../../../src/base/split-by-size.ts'
 import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { partitionOfId } from '../../../src/metadata/partition-of-id.ts'
@@ -53,7 +54,7 @@ export async function storeGroups(
   groups: readonly GroupToStore[]
 ): Promise<readonly Result<CopyOutcome>[]> {
   const parts = groups.map(({ group, isKafkaGroup, isQueue, keepsStates, offsets: all }) =>
-    split(all, (one) => bytesOf(group, [one]), PART_BYTES).map(
+    splitBySize(all, (one) => bytesOf(group, [one]), PART_BYTES).map(
       (offsets): GroupPart => ({ group, isKafkaGroup, isQueue, keepsStates, offsets, result: NO_COORDINATOR })
     )
   )
@@ -100,7 +101,7 @@ async function send(deps: GroupStoreDependencies, round: CopyRound, parts: reado
   })
   const sendTo = async ([leader, all]: [number, GroupPart[]]) => {
     if (leader < 0) return
-    for (const sent of split(all, ({ group, offsets }) => bytesOf(group, offsets), REQUEST_BYTES)) {
+    for (const sent of splitBySize(all, ({ group, offsets }) => bytesOf(group, offsets), REQUEST_BYTES)) {
       const request = { ...round, groups: sent.map(toWire), isComplete: false }
       const response = await resultOf(deps.brokerCalls.call(leader, methods.replica.copyGroups, request, CALLER))
       if (!response.ok) {
@@ -123,19 +124,4 @@ async function send(deps: GroupStoreDependencies, round: CopyRound, parts: reado
 
 function bytesOf(group: string, offsets: readonly PlannedOffset[]): number {
   return offsets.reduce((sum, { metadata }) => sum + RECORD_BYTES + 3 * (group.length + metadata.length), 0)
-}
-
-function split<T>(items: readonly T[], sizeOf: (item: T) => number, sizeMax: number): T[][] {
-  const parts: T[][] = []
-  let room = 0
-  for (const item of items) {
-    const size = sizeOf(item)
-    if (size > room) {
-      parts.push([])
-      room = sizeMax
-    }
-    parts.at(-1)!.push(item)
-    room -= size
-  }
-  return parts
 }

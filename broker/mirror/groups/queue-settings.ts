@@ -3,13 +3,14 @@
 import { errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
 import { wireResource } from '../../../src/config/admin-resources.ts'
-import { GROUP_KEYS, lookup, parseValue } from '../../../src/config/keys.ts'
+import { COPIED_SETTINGS_KEY, GROUP_KEYS, lookup } from '../../../src/config/keys.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
 import { describeConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { NO_CONFIGS, type MetadataImage } from '../../../src/metadata/image.ts'
 import { faultOf } from '../../../src/rpc/status-codec.ts'
 import { resultOf, type AdminCalls } from '../../cluster/admin-calls.ts'
+import { isSameValue, planSettings, type SettingPlan } from './setting-plan.ts'
 import { sourceFault } from './source-groups.ts'
 
 export interface QueueSettingsDependencies {
@@ -57,43 +58,55 @@ export function isKafkaGroup(settings: SourceSettings | undefined): boolean {
   return find(WEIR_ONLY_KEY) === undefined || (hold?.value === 'false' && hold.configSource !== DYNAMIC_GROUP_CONFIG)
 }
 
+/** Resolves with a warning if settings have been changed in this cluster. */
 export async function copyQueueSettings(
   deps: QueueSettingsDependencies,
+  mirrorId: number,
   queue: string,
   settings: SourceSettings
-): Promise<Fault | undefined> {
-  if (!settings.ok) return settings.fault
+): Promise<Result<string | undefined>> {
+  if (!settings.ok) return settings
+  const { configs, featureLevel } = deps.image()
   // A worker queue holds its jobs by default, even if the first member of its copy is a Kafka consumer.
   const isHold = (name: string, value: string) =>
-    name === 'share.hold.enable' && value === 'true' && deps.image().featureLevel >= QUEUE_HOLD_LEVEL
-  const entries = settings.value.flatMap(({ configSource, name, value }) =>
-    value !== null && (configSource === DYNAMIC_GROUP_CONFIG || isHold(name, value)) && lookup(GROUP_KEYS, name)
-      ? [{ key: name, value }]
-      : []
+    name === 'share.hold.enable' && value === 'true' && featureLevel >= QUEUE_HOLD_LEVEL
+  const isCopied = (name: string) => name !== COPIED_SETTINGS_KEY && lookup(GROUP_KEYS, name) !== undefined
+  const source = new Map(
+    settings.value.flatMap(({ configSource, name, value }) =>
+      value !== null && (configSource === DYNAMIC_GROUP_CONFIG || isHold(name, value)) && isCopied(name)
+        ? [[name, value] as const]
+        : []
+    )
   )
-  return await replaceSettings(deps, queue, entries)
+  const stored = configs.groups.get(queue) ?? NO_CONFIGS
+  const canRecord = featureLevel >= GROUP_KEYS[COPIED_SETTINGS_KEY].featureLevel
+  const plan: SettingPlan = canRecord ? planSettings(queue, mirrorId, source, stored) : { settings: source }
+  const set = [...plan.settings].filter(([key]) => !isSameValue(key, plan.settings, stored))
+  const unset = [...stored.keys()].filter((key) => !plan.settings.has(key))
+  const error = await alterSettings(deps, queue, set, unset)
+  // A queue without settings needs only the record, and must not fail at the limits on groups that have settings.
+  return error === undefined || source.size + stored.size === 0 ? ok(plan.warning) : errFrom(error)
 }
 
-async function replaceSettings(
+/** Once a queue is used here, its settings are this cluster's. If it is deleted and copied again, they are all replaced. */
+export async function releaseQueueSettings(deps: QueueSettingsDependencies, queue: string): Promise<Result<undefined>> {
+  if (deps.image().configs.groups.get(queue)?.has(COPIED_SETTINGS_KEY) !== true) return ok(undefined)
+  const error = await alterSettings(deps, queue, [], [COPIED_SETTINGS_KEY])
+  return error === undefined ? ok(undefined) : errFrom(error)
+}
+
+async function alterSettings(
   deps: QueueSettingsDependencies,
   name: string,
-  entries: readonly { readonly key: string; readonly value: string }[]
+  entries: readonly (readonly [string, string])[],
+  unset: readonly string[]
 ): Promise<Fault | undefined> {
-  const stored = deps.image().configs.groups.get(name) ?? NO_CONFIGS
-  const set = entries.filter(
-    ({ key, value }) => !stored.has(key) || parsed(key, stored.get(key)!) !== parsed(key, value)
-  )
-  const unset = [...stored.keys()].filter((key) => !entries.some((entry) => entry.key === key))
-  if (set.length + unset.length === 0) return undefined
+  if (entries.length + unset.length === 0) return undefined
+  const set = entries.map(([key, value]) => ({ key, value }))
   const resources = [{ resource: wireResource({ scope: 'group', name }), set, unset }]
   const altered = await resultOf(
     deps.adminCalls.alterConfigs({ resources, validateOnly: false, requestId: '' }, CALLER)
   )
   const error = altered.ok ? faultOf(altered.value.resources[0]!.status) : altered.fault
   return error && { ...error, message: `failed to copy the queue's settings: ${error.message}` }
-}
-
-function parsed(key: string, text: string): unknown {
-  const result = parseValue(key, lookup(GROUP_KEYS, key)!, text)
-  return result.ok ? result.value : text
 }

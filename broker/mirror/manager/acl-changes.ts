@@ -1,5 +1,5 @@
-// Decides which ACLs a mirror adds and removes. Nothing records who created an ACL, so one that the source lacks may be
-// the operator's. It is removed only if the mirror has seen the source lose it. The comparison reports the others.
+// Decides which ACLs a mirror adds and removes. It removes only those that it has created or adopted, because any other
+// may be the operator's. The comparison reports those.
 
 import type { Acl } from '../../../src/metadata/acl.ts'
 import { aclScopeOf, coveredNames, isGrant, isLiteral, planAcls, type AclPlan, type CopiedNames } from './acl-plan.ts'
@@ -10,27 +10,31 @@ export interface AclChanges {
   readonly plan: AclPlan
   /** These preserve the access to this cluster's own topics, so they must be added before anything is removed. */
   readonly kept: readonly Acl[]
+  /** This includes the ACLs to adopt. */
   readonly add: readonly Acl[]
   readonly remove: readonly Acl[]
 }
 
-/** `earlier` has the ACLs that previous rounds have planned, by `aclKey`. */
+/** `copied` is the mirror's `copiedAcls`. */
 export function aclChangesOf(
   deps: Pick<MirrorDependencies, 'accessSettings' | 'image'>,
   mirror: Parameters<typeof aclScopeOf>[1],
   source: SourceAcls,
   { groups, topics }: CopiedNames,
-  earlier: ReadonlyMap<string, Acl> = new Map()
+  copied: ReadonlySet<string> = new Set()
 ): AclChanges {
+  const { acls, orphanedAcls } = deps.image()
   const hasPromoted = mirror.promotedNames.size > 0
   // A group keeps its ACLs when a round misses it.
-  const earlierGroups = [...earlier.values()].filter((acl) => acl.resourceType === 'GROUP' && isLiteral(acl))
+  const earlierGroups = [...copied]
+    .flatMap((key) => acls.get(key) ?? [])
+    .filter((acl) => acl.resourceType === 'GROUP' && isLiteral(acl))
   const followed = hasPromoted ? groups : new Set([...groups, ...earlierGroups.map((acl) => acl.resourceName)])
   const scope = aclScopeOf(deps, mirror, source, { topics, groups: followed })
   const { existing, ownTopics } = scope
   const plan = planAcls(source.acls, scope)
   const isRevoked = (key: string, acl: Acl) =>
-    earlier.has(key) &&
+    copied.has(key) &&
     !isOn('TOPIC', ownTopics, acl) &&
     (!hasPromoted || acl.resourceType === 'TOPIC' || isOn('GROUP', groups, acl)) &&
     // A DENY stays while the plan is incomplete, since its replacement may be what is missing.
@@ -45,7 +49,7 @@ export function aclChangesOf(
       .flatMap((acl) =>
         coveredNames(acl, ownTopics).map((resourceName): Acl => ({ ...acl, patternType: 'LITERAL', resourceName }))
       ),
-    add: [...plan.acls].filter(([key]) => !existing.has(key)).map(([, acl]) => acl),
+    add: [...plan.acls].filter(([key]) => !existing.has(key) || orphanedAcls?.has(key) === true).map(([, acl]) => acl),
     remove
   }
 }

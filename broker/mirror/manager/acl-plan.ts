@@ -5,7 +5,7 @@ import { getOrCreate } from '../../../src/base/maps.ts'
 import { aclKey, aclOf, WILDCARD, type Acl } from '../../../src/metadata/acl.ts'
 import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { isMirrored, type MirrorImage } from '../../../src/metadata/mirror.ts'
+import { isFollowing, isMirrored, type MirrorImage } from '../../../src/metadata/mirror.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { aclCommands } from './acl-advice.ts'
 import { localPrincipalsOf, type LocalPrincipals } from './certificate-names.ts'
@@ -48,7 +48,7 @@ export function aclScopeOf(
   { isWeir }: SourceAcls,
   names: CopiedNames
 ): AclScope {
-  const [image, { awaitsSchemas, mayCopyAllAcls, name, promotedNames, registry }] = [currentImage(), mirror]
+  const [image, { mayCopyAllAcls, name, promotedNames }] = [currentImage(), mirror]
   const own = [...image.topics.values()]
     .filter((topic) => !isInternalTopic(image, topic.name) && !(topic.mirror?.name === name && isMirrored(topic)))
     .map((topic) => topic.name)
@@ -57,11 +57,10 @@ export function aclScopeOf(
   const isWhole = isAlone && !hasFilters(mirror)
   // Kafka's ACLs on the cluster are left to the operator, because they would let its administrators control this one.
   const hasAllTypes = isWeir && mayCopyAllAcls === true
-  const hasSourceSubjects = registry !== undefined || (isWhole && awaitsSchemas === true)
   const types = [
     ...(isWhole ? CLIENT_TYPES : []),
     ...(hasAllTypes && isWhole ? ['CLUSTER'] : []),
-    ...(hasAllTypes && hasSourceSubjects ? ['SUBJECT'] : [])
+    ...(hasAllTypes && isFollowing(mirror) ? ['SUBJECT'] : [])
   ]
   return {
     ...names,

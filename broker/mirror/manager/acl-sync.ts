@@ -19,8 +19,6 @@ export type GroupTopics = ReadonlyMap<string, readonly string[]>
 
 /** Serves the successive managers of one mirror on one broker. */
 export class AclSync {
-  /** The ACLs of the latest plan, and those of earlier plans that are still here. */
-  #planned: ReadonlyMap<string, Acl> = new Map()
   #notices: readonly MirrorProblem[] = []
 
   /** `upcoming` names the topics that are about to be created. They get their restrictions before they get any record. */
@@ -44,8 +42,7 @@ export class AclSync {
       topics: new Set([...copies, ...[...upcoming].filter((topic) => !image.topicIdByName.has(topic))]),
       groups: new Set([...groups].filter(([, used]) => used.some((topic) => copies.has(topic))).map(([group]) => group))
     }
-    const { add, kept, plan, remove } = aclChangesOf(deps, mirror, source, names, this.#planned)
-    this.#planned = new Map([...[...this.#planned].filter(([key]) => image.acls.has(key)), ...plan.acls])
+    const { add, kept, plan, remove } = aclChangesOf(deps, mirror, source, names, mirror.copiedAcls)
     // The notices come first, because a failed call may still have taken effect.
     const notices = aclCommands(remove.filter(isAdministration)).map((command) =>
       problem('acls', `an administrator's ACL was removed at the source and here; to restore it, run \`${command}\``)

@@ -9,7 +9,7 @@ import { MirrorManager } from './mirror-manager.ts'
 export class MirrorManagers {
   readonly #deps: MirrorDependencies
   readonly #managers = new Map<string, MirrorManager>()
-  /** By mirror id. They outlast a manager, so that a revocation during a pause or an update is followed. */
+  /** By mirror id. They outlast a manager, so that a pause or an update does not clear their notices. */
   #aclSyncs = new Map<number, AclSync>()
   #isClosed = false
 

@@ -39,7 +39,7 @@ export function countUnfinishedBefore(snapshot: Snapshot, end: number): number {
   return totalSize(jobsOf(snapshot, end, NO_SNAPSHOT).unfinished)
 }
 
-/** Counts the dead jobs that the index does not list. A mirror cannot copy them. */
+/** Counts the dead jobs that no page lists: they predate the index, or exceed its memory. A mirror cannot copy them. */
 export function countUnlistedDead(snapshot: Snapshot): number {
   return Math.max((snapshot.state?.deadLetters ?? 0) - listedDead(snapshot).length, 0)
 }

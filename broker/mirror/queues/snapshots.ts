@@ -4,6 +4,7 @@
 import { err, errFrom, ok, valueOf, type Result } from '../../../src/base/error-code.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
 import { NODE } from '../../../src/base/principal.ts'
+import { splitBySize } from '../../../src/base/split-by-size.ts'
 import type { TopicPartition } from '../../../src/base/topic-partition.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
@@ -107,7 +108,7 @@ async function readAll(
     const asked = open.map((at) => ({ at, query: wireQuery(queries[at]!, valueOf(results[at]!), pass === 0) }))
     open = []
     let failure: Result<never> | undefined
-    for (const part of splitQueries(asked)) {
+    for (const part of splitBySize(asked, ({ query }) => bytesOf(query), REQUEST_BYTES)) {
       const response = failure ?? (await resultOf(call({ partitions: part.map(({ query }) => query) })))
       if (!response.ok) failure = response
       for (const [index, { at }] of part.entries()) {
@@ -125,19 +126,8 @@ function wireQuery({ group, partition, topic }: SnapshotQuery, known: Snapshot, 
   return { group, topic, partition, digest: known.digest, isProbe, pageDigests: isProbe ? [] : [...known.pages.keys()] }
 }
 
-function splitQueries<T extends { readonly query: KnownQueueState }>(asked: readonly T[]): readonly (readonly T[])[] {
-  const parts: T[][] = []
-  let room = 0
-  for (const one of asked) {
-    const bytes = QUERY_BYTES + 3 * one.query.group.length + DIGEST_BYTES * one.query.pageDigests.length
-    if (bytes > room) {
-      parts.push([])
-      room = REQUEST_BYTES
-    }
-    parts.at(-1)!.push(one)
-    room -= bytes
-  }
-  return parts
+function bytesOf({ group, pageDigests }: KnownQueueState): number {
+  return QUERY_BYTES + 3 * group.length + DIGEST_BYTES * pageDigests.length
 }
 
 function apply(known: Snapshot, exported: ExportedQueueState | undefined): Result<Snapshot> {

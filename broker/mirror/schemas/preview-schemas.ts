@@ -6,6 +6,7 @@ import { printable } from '../../../src/base/printable.ts'
 import { TUNNEL_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { KafkaSource, SourceConfig } from '../../../src/kafka-client/kafka-source.ts'
 import {
+  isFollowing,
   selectsAllTopics,
   SOURCE_REGISTRY,
   type MirrorDefinition,
@@ -51,7 +52,8 @@ export async function previewSchemas(
     )
   }
   const clash = clashOf(deps, read.value)
-  if (clash === undefined || deps.image().mirrors.get(config.name)?.registry?.url === registry.url)
+  const mirror = deps.image().mirrors.get(config.name)
+  if (clash === undefined || (mirror && isFollowing(mirror) && mirror.registry!.url === registry.url))
     return forecastOf(read.value)
   throw weirError(
     'POLICY_VIOLATION',
@@ -75,10 +77,10 @@ export async function planSchemas(
 
 /**
  * Following makes this cluster's registry a read-only replica. A standby therefore starts only if there is something
- * that it can copy, and if nothing here would be locked or replaced.
+ * that it can copy, and if nothing here would be locked or replaced. `name` is that of an existing mirror.
  */
-export async function planStandby(deps: MirrorDependencies, source: KafkaSource): Promise<SchemaPlan> {
-  if (schemaMirrorOf(deps.image()) !== undefined) return NOT_FOLLOWED
+export async function planStandby(deps: MirrorDependencies, source: KafkaSource, name?: string): Promise<SchemaPlan> {
+  if ((schemaMirrorOf(deps.image())?.name ?? name) !== name) return NOT_FOLLOWED
   if ((await readRevision(callerOf(source))) === 0) return AWAITED
   const summary = await readSummary(callerOf(source))
   if (summary?.hasHidden !== false || summary.followedClusterId === deps.image().clusterId) return AWAITED
@@ -90,6 +92,9 @@ export async function planStandby(deps: MirrorDependencies, source: KafkaSource)
   })
   const clash = clashOf(deps, pass)
   if (clash !== undefined) return declined(`this cluster has other schemas: ${clash}`)
+  const [revived] = pass.run.revivedSubjects
+  if (revived !== undefined && !isFailback(deps, pass))
+    return declined(`a version of subject ${JSON.stringify(revived)} is soft-deleted here, but not at the source`)
   const configs = await passConfigs(deps, pass)
   // The global configuration has a permission of its own.
   if (configs.result.problems.some(({ subject }) => subject === '')) return AWAITED

@@ -41,7 +41,7 @@ export async function passConfigs(
   // A built-in registry can list its configurations, which saves requests, and finds those of subjects without versions.
   const own = summary && (await readSummary(callRegistry))
   const configured = summary && [...summary.configuredSubjects, ...(own?.configuredSubjects ?? [])]
-  const run = new CopyRun(options)
+  const run = new CopyRun({ ...options, targetGlobalFields: own?.globalConfigFields })
   await copyConfigs(run, { local, subjects: new Set((configured ?? [...subjects]).filter(isSelected)) })
   return run
 }

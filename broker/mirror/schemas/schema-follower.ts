@@ -7,10 +7,8 @@ import { isRetriable, weirError, WeirError } from '../../../src/base/error-code.
 import { durationText } from '../../../src/base/quantities.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import { SOURCE_REGISTRY } from '../../../src/metadata/mirror.ts'
-import { CONTROLLER_CALL, type ManagedMirror } from '../manager/managed-mirror.ts'
 import { NO_FINDINGS } from '../manager/problems.ts'
 import { Rounds } from '../manager/rounds.ts'
-import { planStandby } from './preview-schemas.ts'
 import { passConfigs, passVersions } from './registry-pass.ts'
 import {
   findingsOf,
@@ -27,6 +25,7 @@ import {
   readRevision,
   type SourceRegistry
 } from './source-registry.ts'
+import { startFollowing, type Standby } from './standby-start.ts'
 
 const ROUND_PAUSE_MS = 1_000
 const COMPARISON_PAUSE_MS = 30_000
@@ -44,7 +43,8 @@ const ID_MAX = 2 ** 31 - 1
 export class SchemaFollower {
   /** The result of the latest round. */
   findings: SchemaFindings = NO_FINDINGS
-  readonly #managed: ManagedMirror
+  readonly #managed: Standby
+  readonly #name: string
   readonly #rounds: Rounds<SchemaFindings>
   readonly #probes: Rounds<void>
   readonly #equivalents = new Map<string, string>()
@@ -53,7 +53,6 @@ export class SchemaFollower {
   #source: SourceRegistry | undefined
   /** The revision of a built-in registry at the latest probe. */
   #revision = 0
-  #isFollowing = false
   #isRequested = false
   /** True if the next round must compare the versions. */
   #isStale = false
@@ -70,8 +69,9 @@ export class SchemaFollower {
   #promotionStartMs = -Infinity
   #retryUntilMs = -Infinity
 
-  constructor(managed: ManagedMirror, boundary: ErrorBoundary) {
+  constructor(managed: Standby, boundary: ErrorBoundary) {
     this.#managed = managed
+    this.#name = managed.mirror().name
     this.#rounds = new Rounds(managed.deps.clock, boundary, ROUND_PAUSE_MS, () => this.#round())
     this.#probes = new Rounds(managed.deps.clock, boundary, ROUND_PAUSE_MS, () => this.#probe())
     this.#rounds.start()
@@ -128,7 +128,8 @@ export class SchemaFollower {
       const { hint = 'retry', message } = error.fault()
       const text = hint === 'retry' ? message : `${message}; ${hint}`
       // The comparison of the clusters reports what a mirror that does not follow cannot read.
-      this.findings = this.#isFollowing ? { problems: [schemaProblem(text, !isTransient)], warnings: [] } : NO_FINDINGS
+      const isLocked = this.#managed.deps.image().mirrors.get(this.#name)?.registry !== undefined
+      this.findings = isLocked ? { problems: [schemaProblem(text, !isTransient)], warnings: [] } : NO_FINDINGS
       this.#isStale = true
     }
     const reason = this.findings.problems[0]?.message
@@ -148,6 +149,7 @@ export class SchemaFollower {
     this.#isRequested = this.#isStale = false
     const source = (this.#source ??= await this.#open())
     if (source === undefined) {
+      this.findings = NO_FINDINGS
       this.#promotionStartMs = -Infinity
       return this.#scheduleAfter(startMs)
     }
@@ -175,13 +177,9 @@ export class SchemaFollower {
 
   /** Resolves with undefined if a standby cannot start to follow yet. */
   async #open(): Promise<SourceRegistry | undefined> {
-    const { deps, source } = this.#managed
-    const { manager, name, registry: followed } = this.#managed.mirror()
-    const registry = followed ?? (await planStandby(deps, source)).registry
-    if (registry === undefined) return undefined
-    if (followed === undefined) await deps.calls.followSchemas(name, { managerEpoch: manager.epoch }, CONTROLLER_CALL)
-    this.#isFollowing = true
-    return openSourceRegistry(source, registry, this.#closing.signal)
+    if (this.#managed.mirror().awaitsSchemas === true && !(await startFollowing(this.#managed))) return undefined
+    const { registry } = this.#managed.mirror()
+    return registry && openSourceRegistry(this.#managed.source, registry, this.#closing.signal)
   }
 
   async #probe(): Promise<void> {

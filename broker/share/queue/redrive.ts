@@ -1,10 +1,11 @@
 // Sends a queue's dead jobs back to it. Nothing is written to the source topic: the leader of each partition makes the
 // offsets available to this one group again.
 
-import { fault, throwIf, valueOf, weirError } from '../../../src/base/error-code.ts'
+import { fault, throwIf, valueOf, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { NODE, type Principal } from '../../../src/base/principal.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import { topicByName } from '../../../src/metadata/image.ts'
+import { mirroredTopicFault } from '../../../src/metadata/mirror.ts'
 import type { RedriveQueueRequest, RedriveQueueResponse } from '../../../src/rpc/messages.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
@@ -44,6 +45,8 @@ export class Redrives {
       const caller = { principal: NODE, timeoutMs: Math.ceil(timeoutMs / 3) }
       const { ranges, ...result } = await this.#run(request, { queue, topic, isBusy }, caller)
       const { redriven, skipped } = result
+      const omitted = ranges.length === 0 ? this.#omittedJobsFault(stored) : undefined
+      if (!request.cursor) throwIf(omitted)
       if (redriven + skipped.length > 0) {
         const change = { deadLetterTopic: topic.name, redriven, skipped: skipped.length }
         access.audit(principal, {
@@ -55,6 +58,7 @@ export class Redrives {
       }
       return {
         ...result,
+        ...(omitted && { status: statusOf(omitted) }),
         deadLetterTopic: topic.name,
         cursor: ranges.length === 0 ? null : { topicId: topic.id, ranges }
       }
@@ -89,6 +93,14 @@ export class Redrives {
     const faults = partitions.map((one) => copiedJobsFault(this.#deps.image(), groupId, one))
     if (!faults.includes(undefined)) throwIf(faults[0])
     return { groupId, partitions: partitions.filter((_, at) => faults[at] === undefined) }
+  }
+
+  /** Returns the error with which a redrive ends if it has left out dead jobs. */
+  #omittedJobsFault({ groupId, partitions }: QueueStates): Fault | undefined {
+    const copies = partitions.filter(({ isCopy, state }) => isCopy === true && (state?.deadLetters ?? 0) > 0)
+    const error = copies[0] && mirroredTopicFault(this.#deps.image().topics.get(copies[0].topicId))
+    const count = copies.reduce((sum, { state }) => sum + state!.deadLetters, 0)
+    return error && { ...error, message: `${count} dead jobs of queue ${groupId} were not redriven: ${error.message}` }
   }
 
   /** Returns the dead-letter topic, if `principal` may read it and all topics of the queue. */

@@ -34,8 +34,6 @@ import { markPartition, promote, resumeTopics, stopTopics } from './topic-states
 
 const MIRRORS_MAX = 32
 const CLUSTER_ID_CHARS_MAX = 255
-/** Below this feature level, the cluster may have nodes of release 0.4, which need `copiedAcl` records. */
-const UNOWNED_ACL_LEVEL = 4
 
 export function alterMirror(image: MetadataImage, command: AlterMirror): MirrorResult {
   const invalid =
@@ -62,7 +60,7 @@ function dispatch(image: MetadataImage, command: AlterMirror): MirrorResult {
     case 'update':
       return update(context, change)
     case 'followSchemas':
-      return followSchemas(context)
+      return followSchemas(context, change)
     case 'setPaused':
       return setPaused(context, change)
     case 'syncTopics':
@@ -94,7 +92,7 @@ function checkManager({ command: { brokerId, change }, mirror: { manager, name }
 }
 
 function create(image: MetadataImage, name: string, change: MirrorChanges['create']): MirrorResult {
-  const { awaitsSchemas, followsByDefault, registry } = initialFollowing(image, change)
+  const { awaitsSchemas, registry } = initialFollowing(image, change)
   const invalid =
     checkMirrorName(name) ??
     checkMirrorConnection(image, change) ??
@@ -114,7 +112,7 @@ function create(image: MetadataImage, name: string, change: MirrorChanges['creat
   if (image.mirrors.size >= MIRRORS_MAX) {
     return err('POLICY_VIOLATION', `the cluster has reached the limit of ${MIRRORS_MAX} mirrors`, 'delete a mirror')
   }
-  const others = registry ? startFollowing(image) : skipAtCreation(image)
+  const others = registry === undefined ? skipAtCreation(image) : awaitsSchemas === true ? [] : startFollowing(image)
   return accept(
     [],
     [
@@ -122,7 +120,6 @@ function create(image: MetadataImage, name: string, change: MirrorChanges['creat
         ...change,
         awaitsSchemas,
         mayCopyAllAcls: image.featureLevel >= ALL_ACLS_LEVEL,
-        followsByDefault,
         registry,
         name,
         id: image.offset + 1,
@@ -146,7 +143,7 @@ function update(context: MirrorContext, change: MirrorChanges['update']): Mirror
   if (invalid !== undefined) return errFrom(invalid)
   const { secrets, source } = connection ?? mirror
   const sourceVersion = mirror.sourceVersion + Number((connection ?? change.registry) !== undefined)
-  const others = registry === undefined ? stopFollowing(context) : startFollowing(image)
+  const others = registry === undefined ? stopFollowing(context) : change.registry ? startFollowing(image) : []
   const following = change.registry && { ...NOT_FOLLOWING, registry }
   return accept([], [...others, mirrorRecord({ ...mirror, source, secrets, sourceVersion, settings, ...following })])
 }
@@ -170,24 +167,26 @@ function remove(context: MirrorContext, change: MirrorChanges['remove']): Mirror
     )
   }
   const { records } = valueOf(deleteTopics(image, { kind: 'deleteTopics', names, grace }))
-  return accept([], [...records, ...stopFollowing(context), { kind: 'removeMirror', name }])
+  const orphansAcls = context.mirror.copiedAcls.size > 0 && image.featureLevel >= ALL_ACLS_LEVEL
+  const removal: MetadataRecord = { kind: 'removeMirror', name, ...(orphansAcls && { orphansAcls }) }
+  return accept([], [...records, ...stopFollowing(context), removal])
 }
 
 function syncAcls({ image, mirror }: MirrorContext, change: MirrorChanges['syncAcls']): MirrorResult {
-  const { name, promotedNames, settings } = mirror
+  const { copiedAcls, name, promotedNames, settings } = mirror
   if (!settings.copyAcls) return err('INVALID_REQUEST', `mirror ${name} does not copy ACLs`)
   if ((change.promotedCount ?? promotedNames.size) !== promotedNames.size) {
     return err('INVALID_UPDATE_VERSION', 'a topic was promoted while the ACLs were being copied', 'retry')
   }
   const parsed = change.add.map(aclOf)
   const acls = parsed.flatMap((acl) => (acl.ok ? [acl.value] : []))
-  const created = valueOf(createAcls(image, { kind: 'createAcls', acls }))
+  const created = valueOf(createAcls(image, { kind: 'createAcls', acls, isForMirror: true }))
   const records: MetadataRecord[] = [...created.records]
-  for (const record of image.featureLevel < UNOWNED_ACL_LEVEL ? created.records : []) {
-    if (record.kind === 'acl') records.push({ kind: 'copiedAcl', name, aclKey: aclKey(record) })
-  }
+  const createdKeys = created.records.flatMap((record) => (record.kind === 'acl' ? aclKey(record) : []))
+  const adoptedKeys = acls.map(aclKey).filter((key) => image.orphanedAcls?.has(key) === true)
+  for (const key of new Set([...createdKeys, ...adoptedKeys])) records.push({ kind: 'copiedAcl', name, aclKey: key })
   for (const key of new Set(change.remove.map(aclKey))) {
-    if (image.acls.has(key)) records.push({ kind: 'removeAcl', ...image.acls.get(key)! })
+    if (copiedAcls.has(key) && image.acls.has(key)) records.push({ kind: 'removeAcl', ...image.acls.get(key)! })
   }
   let next = 0
   return accept(

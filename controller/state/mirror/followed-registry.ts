@@ -3,9 +3,15 @@
 import { err, errFrom, fault, type Fault } from '../../../src/base/error-code.ts'
 import { checkFeatureLevel, TUNNEL_LEVEL } from '../../../src/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { MirrorChanges } from '../../../src/metadata/mirror-changes.ts'
 import { checkMirrorRegistry } from '../../../src/metadata/mirror-checks.ts'
 import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
-import { SOURCE_REGISTRY, type MirrorDefinition, type MirrorRegistry } from '../../../src/metadata/mirror.ts'
+import {
+  isFollowing,
+  SOURCE_REGISTRY,
+  type MirrorDefinition,
+  type MirrorRegistry
+} from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import {
   findWritableTopic,
@@ -40,22 +46,32 @@ export const NOT_FOLLOWING: Following = { awaitsSchemas: false, followsByDefault
 /** Following by default never makes a creation fail, even if another mirror has just started to follow. */
 export function initialFollowing(image: MetadataImage, { awaitsSchemas, registry }: Following): Following {
   if (awaitsSchemas !== true) return { registry }
-  return schemaMirrorOf(image) === undefined && image.featureLevel >= TUNNEL_LEVEL
-    ? { registry, awaitsSchemas: registry === undefined, followsByDefault: registry !== undefined }
-    : {}
+  return schemaMirrorOf(image) === undefined && image.featureLevel >= TUNNEL_LEVEL ? { registry, awaitsSchemas } : {}
 }
 
-export function followSchemas({ image, mirror }: MirrorContext): MirrorResult {
-  if (mirror.registry?.url === SOURCE_REGISTRY.url) return accept([], [])
-  if (mirror.awaitsSchemas !== true) return err('NOT_COORDINATOR', `mirror ${mirror.name} has changed`, 'retry')
-  const invalid = checkCanFollow(image, mirror.name, SOURCE_REGISTRY)
-  if (invalid !== undefined) return errFrom(invalid)
+/** Each step can be repeated. */
+export function followSchemas(
+  { image, mirror }: MirrorContext,
+  { step }: MirrorChanges['followSchemas']
+): MirrorResult {
+  const changed = err('NOT_COORDINATOR', `mirror ${mirror.name} has changed`, 'retry')
+  if (mirror.awaitsSchemas !== true)
+    return step === 'follow' && mirror.followsByDefault === true ? accept([], []) : changed
+  if (step === 'lock') {
+    const invalid = checkCanFollow(image, mirror.name, SOURCE_REGISTRY)
+    return invalid === undefined
+      ? accept([], [mirrorRecord({ ...mirror, registry: SOURCE_REGISTRY })])
+      : errFrom(invalid)
+  }
+  if (step === 'unlock') {
+    // A mirror that was created with the lock has not skipped any ids yet.
+    const skips = (image.schemaIdSkips ?? 0) === 0 ? [skipSchemaIds(image)] : []
+    return accept([], [...skips, mirrorRecord({ ...mirror, registry: undefined })])
+  }
+  if (step !== 'follow' || mirror.registry === undefined) return changed
   return accept(
     [],
-    [
-      ...startFollowing(image),
-      mirrorRecord({ ...mirror, awaitsSchemas: false, followsByDefault: true, registry: SOURCE_REGISTRY })
-    ]
+    [...startFollowing(image), mirrorRecord({ ...mirror, awaitsSchemas: false, followsByDefault: true })]
   )
 }
 
@@ -69,7 +85,7 @@ export function startFollowing({ schemaPredecessor = '' }: MetadataImage): Metad
  */
 export function succeedSource({ image, mirror }: MirrorContext, isForced: boolean): MetadataRecord[] {
   const wasReady = isForced && mirror.awaitsSchemas === true && findWritableTopic(image) === undefined
-  const isStandby = mirror.registry !== undefined || wasReady
+  const isStandby = isFollowing(mirror) || wasReady
   return isStandby && image.featureLevel >= TUNNEL_LEVEL
     ? [{ kind: 'schemaPredecessor', clusterId: mirror.sourceClusterId }]
     : []

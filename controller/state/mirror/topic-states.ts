@@ -6,7 +6,12 @@ import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
 import type { TopicImage } from '../../../src/metadata/image.ts'
 import type { MirrorChanges, TopicStop } from '../../../src/metadata/mirror-changes.ts'
 import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
-import { mirroredTopics, PURGE_MARK_LEVEL, type TopicMirror } from '../../../src/metadata/mirror.ts'
+import {
+  mirroredTopics,
+  PROMOTED_ENDS_LEVEL,
+  PURGE_MARK_LEVEL,
+  type TopicMirror
+} from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { accept } from '../command-result.ts'
 import { renewLeaderEpoch } from '../leaders/elector.ts'
@@ -110,16 +115,16 @@ export function resumeTopics(context: MirrorContext, { topics }: MirrorChanges['
 
 export function promote(
   context: MirrorContext,
-  { ends, finish, force, topicIds }: MirrorChanges['promote']
+  { ends, finish, force, partitionEnds, topicIds }: MirrorChanges['promote']
 ): MirrorResult {
   const { image, mirror } = context
   const unknown = topicIds.find((id) => copyOf(context, id) === undefined)
   if (unknown !== undefined) return errFrom(unknownCopy(context, unknown))
-  const listed = new Map(topicIds.map((id, index) => [id, ends[index] ?? -1]))
+  const listed = new Map(topicIds.map((id, index) => [id, index]))
   const records: MetadataRecord[] = []
   for (const topic of mirroredTopics(image, mirror.name)) {
-    const promotedEnd = listed.get(topic.id)
-    if (promotedEnd === undefined) {
+    const index = listed.get(topic.id)
+    if (index === undefined) {
       if (!finish) continue
       return err('INVALID_UPDATE_VERSION', `topic ${topic.name} was added during the promotion`, 'promote again')
     }
@@ -130,12 +135,15 @@ export function promote(
         'resume or delete it, or promote it as it is with --force'
       )
     }
+    const [promotedEnd, promotedEnds] = [ends[index] ?? -1, partitionEnds[index]?.offsets ?? []]
+    const hasEnds = promotedEnds.length === topic.partitions.length && promotedEnds.every((end) => end >= 0)
     const promotedEpochs = topic.partitions.map(({ leaderEpoch }) => leaderEpoch + 1)
     records.push(
       stateRecord(topic, {
         state: 'promoted',
         promotedEpochs,
         ...(promotedEnd >= 0 && { promotedEnd }),
+        ...(hasEnds && image.featureLevel >= PROMOTED_ENDS_LEVEL && { promotedEnds }),
         ...(force && { wasForced: true })
       }),
       { kind: 'promotedName', name: mirror.name, topic: topic.name },

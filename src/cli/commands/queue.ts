@@ -2,11 +2,12 @@
 
 import type { Command } from 'commander'
 
+import { WeirError } from '../../base/error-code.ts'
 import { countUnfinished, releaseText, replayText } from '../../base/job-state.ts'
 import { groupByKey } from '../../base/maps.ts'
 import { jobsOfQueue } from '../../client/admin/queue-admin.ts'
 import { command, count } from '../../client/diagnosis/wording.ts'
-import type { Admin, GroupReset, UnfinishedJobs } from '../../client/types.ts'
+import type { Admin, GroupReset, QueueDescription, UnfinishedJobs } from '../../client/types.ts'
 import {
   errorDocument,
   option,
@@ -182,12 +183,39 @@ async function remove(run: CommandRun, name: string, { yes }: Confirmable): Prom
   const unfinished = countUnfinished(queue)
   const records = `${count(unfinished, 'unfinished record')} and ${count(queue.dead, 'dead job')}`
   const release = unfinished === 0 ? '' : `without the queue, ${releaseText(unfinished)}; `
-  const effects = `${release}if its workers restart, ${replayText(queue.replayedIfDeleted)}`
+  const mirror = await findCopyingMirror(admin, queue)
+  const effects =
+    mirror === undefined
+      ? `${release}if its workers restart, ${replayText(queue.replayedIfDeleted)}`
+      : `mirror ${mirror} copies it again, so it loses only what has happened to it in this cluster`
   if (!(await run.confirm(`this deletes queue ${name}, which has ${records}; ${effects}`, yes))) return
   await admin.deleteQueue(name)
-  await run.print({ group: name, unfinished, replayed: queue.replayedIfDeleted }, () => `deleted queue ${name}\n`)
+  await run.print(
+    { group: name, unfinished, replayed: queue.replayedIfDeleted, mirror },
+    () => `deleted queue ${name}\n`
+  )
   run.note(effects)
-  if (!queue.paused) return
+  if (!queue.paused || mirror !== undefined) return
   const unset = command('config alter group', name, '--unset share.paused')
   run.note(`its settings remain, so a new queue with this name is paused until you run ${unset}`)
+}
+
+/** Resolves with the mirror that would copy the whole queue again. If that is uncertain, it resolves with undefined. */
+async function findCopyingMirror(admin: Admin, { group, topics }: QueueDescription): Promise<string | undefined> {
+  try {
+    const names = new Set<string | undefined>()
+    for (const topic of topics) {
+      const { mirror } = await admin.describeTopic(topic)
+      if (mirror?.state !== 'copying' || names.add(mirror.name).size > 1) return undefined
+    }
+    const [name] = names
+    if (name === undefined) return undefined
+    const { groups, problems } = await admin.describeMirror(name)
+    const isCopied = groups.some((one) => one.group === group && one.isQueue && one.state !== 'failed')
+    // While the source cannot be read, the status shows the groups of an earlier round.
+    return isCopied && !problems.some(({ code }) => code === 'source') ? name : undefined
+  } catch (error) {
+    if (error instanceof WeirError) return undefined
+    throw error
+  }
 }

@@ -1,6 +1,6 @@
 // The admin operations for queues. A request can go to any broker, which forwards it to the group coordinator.
 
-import { weirError, WeirError } from '../../base/error-code.ts'
+import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
 import type { QueueSummary as WireSummary, RedriveCursor } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
@@ -118,6 +118,8 @@ export async function redriveQueue(
       expiredOffsets += step.expiredOffsets
       skippedLetters.push(...step.skipped.slice(0, SKIPPED_LISTED_MAX - skippedLetters.length))
       options.onProgress?.({ ...progress })
+      const last = cursor === null ? errorOf(step.status) : undefined
+      if (last?.code === ErrorCode.POLICY_VIOLATION) throw last
       if (hasProgress) progressMs = cluster.nowMs
       else if (cluster.nowMs - progressMs < stallMs) await cluster.lifetime.sleep(STALL_RETRY_MS)
       else

@@ -215,6 +215,7 @@ import type { ProduceRequest as _weir_v1_ProduceRequest, ProduceRequest__Output 
 import type { ProduceResponse as _weir_v1_ProduceResponse, ProduceResponse__Output as _weir_v1_ProduceResponse__Output } from './weir/v1/ProduceResponse.ts';
 import type { ProduceResult as _weir_v1_ProduceResult, ProduceResult__Output as _weir_v1_ProduceResult__Output } from './weir/v1/ProduceResult.ts';
 import type { PromoteTopicsChange as _weir_v1_PromoteTopicsChange, PromoteTopicsChange__Output as _weir_v1_PromoteTopicsChange__Output } from './weir/v1/PromoteTopicsChange.ts';
+import type { PromotedTopicEnds as _weir_v1_PromotedTopicEnds, PromotedTopicEnds__Output as _weir_v1_PromotedTopicEnds__Output } from './weir/v1/PromotedTopicEnds.ts';
 import type { PurgeDeletedTopicRequest as _weir_v1_PurgeDeletedTopicRequest, PurgeDeletedTopicRequest__Output as _weir_v1_PurgeDeletedTopicRequest__Output } from './weir/v1/PurgeDeletedTopicRequest.ts';
 import type { PurgeDeletedTopicResponse as _weir_v1_PurgeDeletedTopicResponse, PurgeDeletedTopicResponse__Output as _weir_v1_PurgeDeletedTopicResponse__Output } from './weir/v1/PurgeDeletedTopicResponse.ts';
 import type { QuorumVoter as _weir_v1_QuorumVoter, QuorumVoter__Output as _weir_v1_QuorumVoter__Output } from './weir/v1/QuorumVoter.ts';
@@ -523,6 +524,7 @@ export interface ProtoGrpcType {
       ProduceResponse: MessageTypeDefinition<_weir_v1_ProduceResponse, _weir_v1_ProduceResponse__Output>
       ProduceResult: MessageTypeDefinition<_weir_v1_ProduceResult, _weir_v1_ProduceResult__Output>
       PromoteTopicsChange: MessageTypeDefinition<_weir_v1_PromoteTopicsChange, _weir_v1_PromoteTopicsChange__Output>
+      PromotedTopicEnds: MessageTypeDefinition<_weir_v1_PromotedTopicEnds, _weir_v1_PromotedTopicEnds__Output>
       PurgeDeletedTopicRequest: MessageTypeDefinition<_weir_v1_PurgeDeletedTopicRequest, _weir_v1_PurgeDeletedTopicRequest__Output>
       PurgeDeletedTopicResponse: MessageTypeDefinition<_weir_v1_PurgeDeletedTopicResponse, _weir_v1_PurgeDeletedTopicResponse__Output>
       QuorumVoter: MessageTypeDefinition<_weir_v1_QuorumVoter, _weir_v1_QuorumVoter__Output>

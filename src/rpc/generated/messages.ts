@@ -381,6 +381,7 @@ export type ProduceResult = Message<import('./weir/v1/ProduceResult.ts').Produce
 export type PromoteMirrorRequest = Message<import('./weir/v1/PromoteMirrorRequest.ts').PromoteMirrorRequest__Output>
 export type PromoteMirrorResponse = Message<import('./weir/v1/PromoteMirrorResponse.ts').PromoteMirrorResponse__Output>
 export type PromoteTopicsChange = Message<import('./weir/v1/PromoteTopicsChange.ts').PromoteTopicsChange__Output>
+export type PromotedTopicEnds = Message<import('./weir/v1/PromotedTopicEnds.ts').PromotedTopicEnds__Output>
 export type PublishRequest = Message<import('./weir/v1/PublishRequest.ts').PublishRequest__Output>
 export type PublishResponse = Message<import('./weir/v1/PublishResponse.ts').PublishResponse__Output>
 export type PublishedBatch = Message<import('./weir/v1/PublishedBatch.ts').PublishedBatch__Output>

@@ -135,7 +135,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/mirror/schemas/preview-schemas.ts',
-        find: 'if (schemaMirrorOf(deps.image()) !== undefined) return NOT_FOLLOWED if ((await readRevision',
+        find: 'if ((schemaMirrorOf(deps.image())?.name ?? name) !== name) return NOT_FOLLOWED if ((await readRevision',
         replace: 'return NOT_FOLLOWED; if ((await readRevision'
       },
       { file: 'broker/mirror/compare/comparison.ts', find: 'schemas: compareSchemas', replace: '' }

@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import type { MirrorProblem } from '../../../src/client/admin/mirror-types.ts'
+import { avro } from '../../system/schemas/sample-registry.ts'
 import { mirrorScenario, type MirrorScenario } from './mirror-scenario.ts'
 
 const WAIT = { timeoutMs: 60_000 }
@@ -44,6 +45,10 @@ async function migration({ from, source, target }: MirrorScenario, copyAcls = tr
 
 describe('simulated mirrors: access', () => {
   const BOTH = { source: secured(), target: secured() }
+  const WITH_REGISTRY = {
+    ...secured(),
+    brokerConfig: secured({ 'schema.registry.listen': '127.0.0.1:8081' }).brokerConfig
+  }
   const KAFKA_NAMES = secured({ 'ssl.principal.mapping.rules': 'DEFAULT' })
 
   it('keeps out a certificate user who has another name here', () =>
@@ -84,6 +89,43 @@ describe('simulated mirrors: access', () => {
       expect(await objections()).to.deep.equal(['expose access:topic:t!'])
       await admin.removeAcls({ principal: 'User:bob' })
       expect(await objections()).to.deep.equal([])
+    }))
+
+  for (const when of ['before', 'after']) {
+    it(`keeps a grant that the operator has added ${when} its copying, when the source revokes its own`, () =>
+      mirrorScenario(BOTH, async (scenario) => {
+        const { admin, create, may, objections, original, status } = await migration(scenario)
+        const own = [{ ...READ, principal: 'User:own' }]
+        await original.addAcls([...own, { ...READ, principal: 'User:bob' }])
+        if (when === 'before') await admin.addAcls(own)
+        await create()
+        if (when === 'after') await admin.addAcls(own)
+        await original.removeAcls({ resourceName: 't' })
+        await status()
+        expect([await may('own'), await may('bob')]).to.deep.equal([true, false])
+        expect(await objections()).to.deep.equal(['expose access:topic:t!'])
+      }))
+  }
+
+  it('follows a revocation that the source makes while the manager is replaced', () =>
+    mirrorScenario(BOTH, async (scenario) => {
+      const { create, may, original } = await migration(scenario)
+      await original.addAcls([{ ...READ, principal: 'User:bob' }])
+      const { managerId } = await create()
+      scenario.target.cluster.brokers.find(({ id }) => id === managerId)!.kill()
+      await original.removeAcls({ principal: 'User:bob' })
+      await scenario.until(async () => !(await may('bob').catch(() => true)))
+    }))
+
+  it("copies no ACLs on subjects while it only awaits the source's registry", () =>
+    mirrorScenario({ source: WITH_REGISTRY, target: WITH_REGISTRY }, async (scenario) => {
+      const { create, differences, may, original } = await migration(scenario)
+      const onSubjects = { ...READ, resourceType: 'SUBJECT', resourceName: '*' }
+      await original.addAcls([{ ...onSubjects, principal: 'User:a' }])
+      await scenario.target.weir.schemas.register('own', avro('Own'))
+      await create()
+      expect(await may('a', { ...onSubjects, resourceName: 'own' })).to.equal(false)
+      expect(await differences()).to.deep.equal(['deny access:subjects'])
     }))
 
   it("keeps the operator's own grant on a copy, and promotes once it is accepted", () =>
@@ -144,8 +186,9 @@ describe('simulated mirrors: access', () => {
     }))
 
   it('gives a standby every kind of ACL, and follows their revocation', () =>
-    mirrorScenario(BOTH, async (scenario) => {
+    mirrorScenario({ source: WITH_REGISTRY, target: secured() }, async (scenario) => {
       const { admin, create, differences, original, predicted } = await migration(scenario)
+      await scenario.source.weir.schemas.register('t-value', avro('T'))
       const types = ['TOPIC', 'GROUP', 'TRANSACTIONAL_ID', 'SUBJECT']
       const prefix = { principal: 'User:a', operation: 'ALL', patternType: 'PREFIXED', resourceName: 't' }
       await original.addAcls([

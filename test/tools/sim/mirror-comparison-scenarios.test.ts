@@ -91,6 +91,16 @@ describe('simulated mirrors: comparing groups', () => {
       expect(await refusals()).to.deep.equal([])
     }))
 
+  it('shows no difference for a moved group whose members at the source read only another topic', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { admin } = await startMirror(scenario, ['t', 'new'])
+      await commit(scenario.target.weir, 20)
+      const consumer = scenario.source.weir.consumer({ group: 'g', topics: ['new'], from: 'start' })
+      await consumer[Symbol.asyncIterator]().next()
+      expect(differencesOf((await admin.describeMirror('m')).warnings)).to.deep.equal([])
+      await consumer.close()
+    }))
+
   it('refuses the copy of a group that the source has deleted, unless it is excluded', () =>
     mirrorScenario({}, async (scenario) => {
       const { admin, refusals } = await startMirror(scenario)

@@ -4,7 +4,9 @@ import { expect } from 'chai'
 
 import type { JobState } from '../../../src/base/job-state.ts'
 import { seededRandom } from '../../../src/base/seeded-random.ts'
+import { addQueue } from '../../../src/cli/commands/queue.ts'
 import type { ActiveJob, MirrorProblem, Weir, WorkerOptions } from '../../../src/client/types.ts'
+import { FakeWeir, run } from '../../unit/src/cli/fake-process.ts'
 import { mirrorScenario, type MirrorScenario, type MirrorSide } from './mirror-scenario.ts'
 
 const WAIT = { timeoutMs: 60_000 }
@@ -292,8 +294,15 @@ describe('simulated mirrors: job states', () => {
       for (const change of changes) {
         expect(await change().then(() => 'changed', String)).to.include('cannot change the jobs of queue q: topic t')
       }
-      await work(scenario, target, undefined, { topics: ['u'] })
-      expect(await admin.redriveQueue('q')).to.include({ redriven: 0 })
+      const producer = source.weir.producer()
+      await producer.send({ topic: 'u', value: 'bad' })
+      await producer.close()
+      await work(scenario, target, rejectBad, { topics: ['u'] })
+      const { error, redriven } = await admin.redriveQueue('q')
+      expect(redriven).to.equal(1)
+      expect(String(error)).to.include('3 dead jobs of queue q were not redriven: topic t')
+      expect(await work(scenario, target, undefined, { topics: ['u'] })).to.deep.equal(['bad'])
+      expect(await admin.redriveQueue('q').then(() => 'redriven', String)).to.include('3 dead jobs')
       await work(scenario, target)
       for (const change of changes) await change()
       expect(await work(scenario, target)).to.have.members(['bad1', 'bad2'])
@@ -371,8 +380,38 @@ describe('simulated mirrors: differences of queues', () => {
       await world.sleep(5_000)
       const { blockers } = await target.weir.admin.promoteMirror('m', { topics: ['t'], validateOnly: true })
       expect(blockers).to.deep.equal([])
+      expect(summaryOf((await target.weir.admin.describeMirror('m')).warnings)).to.deep.equal([])
       await worker.close()
     }))
+
+  it('do not make `weir queue delete` warn of a replay, unless the queue would not be copied again', async () => {
+    const questions: (() => Promise<string>)[] = []
+    await mirrorScenario({}, async (scenario) => {
+      const { admin } = scenario.target.weir
+      await startQueue(scenario)
+      const question = async () => {
+        // The command itself runs on real time, so it gets recorded responses.
+        const [queue, topic] = [await admin.describeQueue('q'), await admin.describeTopic('t')]
+        const status = await admin.describeMirror('m')
+        const weir = new FakeWeir({
+          describeQueue: () => Promise.resolve(queue),
+          describeTopic: () => Promise.resolve(topic),
+          describeMirror: () => Promise.resolve(status)
+        })
+        return () => run([addQueue], ['queue', 'delete', 'q'], { weir }).then(({ err }) => err)
+      }
+      questions.push(await question())
+      const reconnect = scenario.separate()
+      questions.push(await question())
+      reconnect()
+      await scenario.source.weir.admin.deleteQueue('q')
+      await admin.waitForMirror('m', WAIT)
+      questions.push(await question())
+    })
+    const [copied, ...lost] = await Promise.all(questions.map((ask) => ask()))
+    expect(copied).to.include('mirror m copies it again').and.not.to.include('run again')
+    for (const text of lost) expect(text).to.include('will run again')
+  })
 
   it('name a queue that was deleted at the source', () =>
     mirrorScenario({}, async (scenario) => {

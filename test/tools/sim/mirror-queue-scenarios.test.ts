@@ -44,6 +44,7 @@ describe('simulated mirrors: queues', () => {
       expect(settings()).to.deep.equal({
         'share.delivery.count.limit': '20',
         'share.hold.enable': 'true',
+        'share.mirror.copied': `${target.cluster.image!.mirrors.get('m')!.id},share.delivery.count.limit=20,share.hold.enable=true,share.ordering=key`,
         'share.ordering': 'key',
         'share.worker.options': 'share.delivery.count.limit=20,share.ordering=key'
       })
@@ -54,6 +55,39 @@ describe('simulated mirrors: queues', () => {
       await until(() => done.includes('delayed'))
       await standby.close()
       expect(done).to.deep.equal(['first', 'last', 'delayed'])
+    }))
+
+  it('keep a setting that was changed on the standby, and follow the others', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { source, target, world } = scenario
+      const [original, { admin }] = [source.weir.admin, target.weir]
+      const warnings = async () => (await admin.waitForMirror('m', WAIT)).warnings.map(({ message }) => message).join()
+      const setting = (key: string) => target.cluster.image!.configs.groups.get('q')?.get(key)
+      await mirrorJobs(scenario)
+      await original.resetQueue('q', 'start', { partitions: [{ topic: 't', partition: 0 }], execute: true })
+      await original.alterConfigs(QUEUE, { set: { 'share.delivery.count.limit': '7' } })
+      expect(await warnings()).to.equal('')
+      await admin.pauseQueue('q')
+      await admin.alterConfigs(QUEUE, { unset: ['share.delivery.count.limit'] })
+      await original.pauseQueue('q')
+      await warnings()
+      await original.resumeQueue('q')
+      await original.alterConfigs(QUEUE, { set: { 'share.ordering': 'key', 'share.delivery.count.limit': '8' } })
+      await admin.updateMirror('m', { bytesPerSecond: 1_000_000 })
+      const warning = await warnings()
+      const keys = ['share.paused', 'share.delivery.count.limit', 'share.ordering']
+      expect(keys.map(setting)).to.deep.equal(['true', undefined, 'key'])
+      expect(warning).to.include('config alter group q --set share.delivery.count.limit=7 --unset share.paused')
+
+      await admin.alterConfigs(QUEUE, { set: { 'share.delivery.count.limit': '7' }, unset: ['share.paused'] })
+      expect([await warnings(), setting('share.delivery.count.limit')]).to.deep.equal(['', '8'])
+
+      const trial = target.weir.worker({ ...WORKER, attempts: 3 }, () => undefined)
+      await world.sleep(5_000)
+      await trial.close()
+      expect(setting('share.delivery.count.limit')).to.equal('3')
+      await admin.deleteQueue('q')
+      expect([await warnings(), setting('share.delivery.count.limit')]).to.deep.equal(['', '8'])
     }))
 
   it('still get new settings after a copy was deleted and copied again', () =>

@@ -77,6 +77,30 @@ describe('simulated mirrors: schemas', () => {
     }))
 
   for (const isAwaited of [false, true]) {
+    it(`keep a schema that is registered just before following starts ${isAwaited ? 'later' : 'at once'}`, () =>
+      mirrorScenario(
+        { ...BOTH, target: { ...REGISTRY, controllerConfig: { 'broker.session.timeout.ms': '20000' } } },
+        async ({ source, target, world }) => {
+          const { cluster, weir } = target
+          await weir.schemas.setMode('READWRITE')
+          if (isAwaited) await follow(target, source, 'm').then(() => followedUrl(target, 'm'))
+          await source.weir.schemas.register('a', avro('A'))
+          // The decision to follow waits for the controller, but no broker is fenced.
+          const rejoin = cluster.split(['mc1'], ['mb1', 'mb2', 'mb3'])
+          const created = isAwaited ? undefined : follow(target, source, 'm')
+          await world.sleep(3_500)
+          await weir.schemas.register('own', avro('Own'))
+          rejoin()
+          const isLocked = () => cluster.image!.mirrors.get('m')?.registry !== undefined
+          expect(await world.until(isLocked, 5_000, 1), 'the race has taken place').to.equal(true)
+          await created
+          await world.sleep(20_000)
+          expect(await weir.schemas.listSubjects()).to.deep.equal(['own'])
+          expect(await followedUrl(target, 'm')).to.equal(undefined)
+          expect((await weir.schemas.register('more', avro('More'))).id).to.be.above(1_000_000)
+        }
+      ))
+
     it(`are no longer ${isAwaited ? 'awaited' : 'followed'} by default once a topic is promoted`, () =>
       mirrorScenario(BOTH, async ({ source, target, world }) => {
         const [original, { admin, schemas }] = [source.weir.schemas, target.weir]
@@ -84,7 +108,10 @@ describe('simulated mirrors: schemas', () => {
         if (!isAwaited) await original.register('orders-value', avro('Order'))
         await follow(target, source, 'm')
         expect(await followedUrl(target, 'm')).to.equal(isAwaited ? undefined : 'source')
-        await admin.promoteMirror('m', { topics: ['orders'], ...FORCED })
+        for (const options of [{ validateOnly: true }, FORCED]) {
+          const { warnings } = await admin.promoteMirror('m', { topics: ['orders'], ...options })
+          expect(JSON.stringify(warnings)).to.include('weir mirror update m --schema-registry source')
+        }
         if (!isAwaited) await original.deleteSubject('orders-value')
         const unseen = await original.register('users-value', avro('User'))
         await world.sleep(5_000)
@@ -102,7 +129,8 @@ describe('simulated mirrors: schemas', () => {
       await follow(target, source, 'm')
       await target.weir.admin.updateMirror('m', { schemaRegistry: { url: 'source' } })
       await followedUrl(target, 'm')
-      await target.weir.admin.promoteMirror('m', { topics: ['orders'], ...FORCED })
+      const { warnings } = await target.weir.admin.promoteMirror('m', { topics: ['orders'], ...FORCED })
+      expect(JSON.stringify(warnings)).not.to.include('--schema-registry source')
       expect(await followedUrl(target, 'm')).to.equal('source')
     }))
 
@@ -116,6 +144,24 @@ describe('simulated mirrors: schemas', () => {
         expect(await target.weir.schemas.getConfig(scope)).to.include({ compatibility: 'FULL' })
       }))
   }
+
+  it('do not replace a global level that was set to its default here', () =>
+    mirrorScenario(BOTH, async ({ source, target }) => {
+      await source.weir.schemas.setConfig({ compatibility: 'NONE' })
+      await target.weir.schemas.setConfig({ compatibility: 'BACKWARD' })
+      await follow(target, source, 'm')
+      expect(await followedUrl(target, 'm')).to.equal(undefined)
+      expect(await target.weir.schemas.getConfig()).to.include({ compatibility: 'BACKWARD' })
+    }))
+
+  it('do not revive a version that was soft-deleted here', () =>
+    mirrorScenario(BOTH, async ({ source, target }) => {
+      for (const { weir } of [source, target]) await weir.schemas.register('a', avro('A'))
+      await target.weir.schemas.deleteSubject('a')
+      const { warnings } = await follow(target, source, 'm')
+      expect([await followedUrl(target, 'm'), await target.weir.schemas.listSubjects()]).to.deep.equal([undefined, []])
+      expect(JSON.stringify(warnings)).to.include('soft-deleted here')
+    }))
 
   it('fail back, with their configuration, only once the old cluster has no topics of its own', () =>
     mirrorScenario(BOTH, async ({ from, source, target }) => {

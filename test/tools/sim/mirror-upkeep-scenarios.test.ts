@@ -41,6 +41,25 @@ describe('simulated mirrors: upkeep', () => {
       expect(await register(target, 'string')).to.be.above(afterImport + 1_000_000)
     }))
 
+  it('names the offsets of the records that the source has received after a promotion', () =>
+    mirrorScenario({}, async ({ from, source, target }) => {
+      const { admin } = target.weir
+      const send = async ({ weir }: typeof source, partitions: readonly number[]) => {
+        const producer = weir.producer()
+        for (const partition of partitions) await producer.send({ topic: 't', partition, value: 'v' })
+        await producer.close()
+      }
+      await source.weir.admin.createTopic({ name: 't', partitions: 3 })
+      await send(source, [0, 0, 1, 2])
+      await admin.createMirror({ name: 'm', source: { bootstrap: from } })
+      await admin.waitForMirror('m', { timeoutMs: 60_000 })
+      await admin.promoteMirror('m')
+      await send(target, [0, 1])
+      await send(source, [0, 0, 0, 2])
+      const [late] = (await admin.describeMirror('m')).warnings
+      expect(late!.message).to.include('up to 4 offsets').and.to.include('(t:0 from 2 to 4, t:2 from 1 to 1)')
+    }))
+
   it('warns of deleted keys during and after a forced promotion', () =>
     mirrorScenario({}, async ({ from, source, target, until, world }) => {
       const { admin } = target.weir

@@ -57,8 +57,9 @@ async function copyConfig(run: CopyRun, subject: string, isKept: boolean): Promi
       `the global ${values.join(', ')} is not copied, because the target has schemas of its own`
     )
   }
-  if (changed.some((field) => copy[field] !== undefined && copy[field] !== defaults?.[field]))
-    run.overwrittenConfigs.add(subject)
+  const isSet = (field: (typeof changed)[number]) =>
+    subject === '' ? run.options.targetGlobalFields?.includes(field) === true : copy[field] !== undefined
+  if (changed.some(isSet)) run.overwrittenConfigs.add(subject)
   const lacked = dryRun ? ruleSets.filter((field) => changed.includes(field)) : []
   if (lacked.length > 0)
     run.postpone(

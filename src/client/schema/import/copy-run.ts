@@ -19,6 +19,8 @@ export interface CopyOptions extends ImportOptions {
    * may lack schemas that only the target has.
    */
   readonly isPeer?: boolean
+  /** The fields that are set in the target's global configuration. A response does not tell them from defaults. */
+  readonly targetGlobalFields?: readonly string[] | undefined
   /** Called before each registration. */
   readonly prepareTarget?: () => Promise<void>
   /** Yields to the event loop. Versions that are the same need no request, so comparing many would block a broker. */
@@ -53,6 +55,8 @@ export class CopyRun {
   readonly droppedRules = new Set<ImportProblem>()
   /** The subjects in whose configuration the run replaces or removes a value that the target has set. */
   readonly overwrittenConfigs = new Set<string>()
+  /** The subjects in which the run makes a soft-deleted version of the target live again. */
+  readonly revivedSubjects = new Set<string>()
   /** What a dry run would have changed. It keeps the first change of each kind to each subject. */
   readonly pending = new Map<string, PendingChange>()
 

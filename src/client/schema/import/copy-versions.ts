@@ -127,6 +127,7 @@ class VersionCopier {
     const isHidden = existing?.isDeleted === true && !isDeleted
     const staysHidden = isHidden && !run.options.isReplica
     if (staysHidden) run.warn('local', original, 'it stays soft-deleted in the target')
+    else if (isHidden && existing.id === id) run.revivedSubjects.add(original.subject)
     // Release 0.4 imported neither contracts nor GUIDs.
     const lacking = existing?.id === id ? lackedBy(existing, original) : undefined
     if (existing?.id === id && isHidden === staysHidden && (lacking === undefined || !this.#hasContracts)) {

@@ -1,4 +1,4 @@
-// Tests the differences of a queue whose source shows only its first unfinished offset and its lag.
+// Tests the differences of a queue whose source does not show all of its jobs.
 
 import { expect } from 'chai'
 
@@ -46,5 +46,15 @@ describe('the differences of a queue with a Kafka source', () => {
     expect(compare(movedTo(11), { offset: 60, lag: 40 })).to.deep.equal(['repeat 49 refused'])
     expect(compare(movedTo(50), { offset: 20, lag: 80 })).to.deep.equal(['lose 30 refused'])
     expect(compare(movedTo(50), {}, { ...QUEUE, isActive: true })).to.deep.equal(['repeat refused'])
+  })
+})
+
+describe('the differences of a queue with a Weir source', () => {
+  it('refuse a promotion while the source counts dead jobs that its index lacks', () => {
+    const source = { ...copyAt(100), state: stateStartingAt(100, 3) }
+    const position = { topic: 't', partition: 0, offset: 100, lag: 0, metadata: '', errorCode: 0 }
+    const [found, ...more] = compareQueueTopic(QUEUE, [{ end: 100, local: copyAt(100), source, position }])
+    expect(found).to.include({ name: 'queue:q', effect: 'lose', needsAction: true })
+    expect(more).to.deep.equal([])
   })
 })

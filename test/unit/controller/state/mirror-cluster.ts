@@ -69,6 +69,7 @@ export class MirrorCluster extends StateCluster {
       topicIds,
       force: false,
       ends: [],
+      partitionEnds: [],
       finish: false,
       ...more
     })

@@ -5,11 +5,13 @@ import { expect } from 'chai'
 import { changesOf } from '../../../../controller/history/changes.ts'
 import { sentenceOf } from '../../../../controller/history/sentences.ts'
 import { planRestore } from '../../../../controller/quorum/quorum-restore.ts'
+import { imageAfter } from '../../../../controller/state/config-commands.ts'
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
 import { noop } from '../../../../src/base/async.ts'
 import { aclKey } from '../../../../src/metadata/acl.ts'
 import { decodeRecord, encodeJoined, encodeRecord } from '../../../../src/metadata/codec.ts'
-import { recordsOf } from '../../../../src/metadata/image.ts'
+import { MetadataDelta } from '../../../../src/metadata/delta.ts'
+import { EMPTY_IMAGE, recordsOf } from '../../../../src/metadata/image.ts'
 import { checkMirrorConnection } from '../../../../src/metadata/mirror-checks.ts'
 import { matchesFilter } from '../../../../src/metadata/mirror-filter.ts'
 import { mirrorRecord, withoutMirrorSecrets } from '../../../../src/metadata/mirror-records.ts'
@@ -257,14 +259,42 @@ describe('the manager of a mirror', () => {
     const cluster = MirrorCluster.with(sourceTopic('t'))
     const [old, added] = ['old', 'added'].map((name) => ({ ...READS, principal: `User:${name}` }))
     const change = { action: 'syncAcls', managerEpoch: cluster.managerEpoch, promotedCount: 0 } as const
-    cluster.run({ kind: 'createAcls', acls: [old!] })
+    cluster.alter({ ...change, add: [old!], remove: [] })
     expect(cluster.alter({ ...change, add: [{ ...READS, principal: '' }, added!], remove: [old!] })).to.equal(
       'INVALID_REQUEST,'
     )
-    expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['acl', 'removeAcl'])
+    expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['acl', 'copiedAcl', 'removeAcl'])
     cluster.promote(['t'])
     expect(cluster.alter({ ...change, add: [], remove: [added!] })).to.equal('INVALID_UPDATE_VERSION')
     expect([...cluster.image.acls.values()]).to.deep.equal([added])
+  })
+
+  it("adopts the ACLs of a deleted mirror, also from a snapshot, but never removes an operator's", () => {
+    const cluster = MirrorCluster.with()
+    const acls = ['adopted', 'claimed', 'unknown'].map((name) => ({ ...READS, principal: `User:${name}` }))
+    const sync = (add: typeof acls, remove: typeof acls) =>
+      cluster.alter({ action: 'syncAcls', managerEpoch: cluster.managerEpoch, add, remove })
+    sync(acls, [])
+    cluster.alter({ action: 'remove', deleteTopics: false })
+    const orphaned = cluster.image
+    expect([...orphaned.orphanedAcls!]).to.deep.equal(acls.map(aclKey))
+    cluster.run({ kind: 'createAcls', acls: [acls[1]!] })
+    cluster.alter(CREATE)
+    sync(acls.slice(0, 2), [])
+    const { image } = cluster
+    const loaded = imageAfter(EMPTY_IMAGE, recordsOf(image))
+    for (const { mirrors, orphanedAcls } of [
+      image,
+      loaded,
+      MetadataDelta.between(orphaned, image).apply(image.offset)
+    ]) {
+      expect([[...mirrors.get('m')!.copiedAcls], [...orphanedAcls!]]).to.deep.equal([
+        [aclKey(acls[0]!)],
+        [aclKey(acls[2]!)]
+      ])
+    }
+    sync([], acls)
+    expect([...cluster.image.acls.values()]).to.deep.equal(acls.slice(1))
   })
 
   it('marks its ACLs for the nodes of release 0.4, in snapshots too', () => {

@@ -18,6 +18,7 @@ describe('weir queue', () => {
       'countUnfinishedJobs',
       'listQueues',
       'describeQueue',
+      'describeTopic',
       'resetQueue',
       'redriveQueue',
       'deleteQueue',

@@ -192,7 +192,8 @@ function mirrorSamples(random: () => number) {
       ...maybe({ stop: { code: text(), reason: text() } }),
       generation: int(),
       promotedEpochs: ids(),
-      ...maybe({ promotedEnd: offset() })
+      ...maybe({ promotedEnd: offset() }),
+      ...maybe({ promotedEnds: [offset(), offset()] })
     })
   } satisfies Partial<Bodies>
 }

@@ -4,8 +4,10 @@ import type { Long } from '@grpc/proto-loader';
 
 export interface FollowSchemasChange {
   'managerEpoch'?: (number | string | Long);
+  'step'?: (string);
 }
 
 export interface FollowSchemasChange__Output {
   'managerEpoch': (number);
+  'step': (string);
 }

@@ -6,6 +6,7 @@ export interface RegistrySummary {
   'configuredSubjects'?: (string)[];
   'followedClusterId'?: (string);
   'replacedClusterId'?: (string);
+  'globalConfigFields'?: (string)[];
 }
 
 export interface RegistrySummary__Output {
@@ -13,4 +14,5 @@ export interface RegistrySummary__Output {
   'configuredSubjects': (string)[];
   'followedClusterId': (string);
   'replacedClusterId': (string);
+  'globalConfigFields': (string)[];
 }
