@@ -84,6 +84,15 @@ export class Queue {
     return this.#queue.checkers.losses
   }
 
+  /** True if the first job from `offset` on is unfinished or blocks its key, so that the log cannot start later. */
+  holdsAt(log: CommittedLog, offset: number): boolean {
+    const { jobs } = this.#queue.checkers
+    const first = [...log.records.values()].find((record) => record.offset >= offset && jobs.isRequired(log, record))
+    if (first === undefined) return false
+    const mayBlockKey = this.#plan.blocksOnDead && jobs.of(log, first.offset).lastLetterMs >= 0
+    return mayBlockKey || jobs.needsRecord(log, first)
+  }
+
   /** True if the partition with the delivery state, or one with dead letters, has lost committed records. */
   get hasLostState(): boolean {
     const location = coordinatorPartition(this.#swarm.cluster.image!, OFFSETS_TOPIC, GROUP)

@@ -166,8 +166,10 @@ export class MirrorRun {
     const copied = this.#target.leaderOf(pair.copy)
     if (original === undefined || copied === undefined) return `${pair.copy.name} or its source has no leader`
     const setting = COMPARED_SETTINGS.find((name) => String(original.config[name]) !== String(copied.config[name]))
-    const isTrimmed = copied.log.logStartOffset >= original.log.logStartOffset
-    const other = setting ?? (isTrimmed ? undefined : 'log start')
+    const start = copied.log.logStartOffset
+    const isTrimmed = start >= original.log.logStartOffset || this.#checked.queue?.holdsAt(pair.copy, start) === true
+    const holds = () => copied.log.cleanup.plan.holds.map(({ kind, name, offset }) => `${kind} ${name}@${offset}`)
+    const other = setting ?? (isTrimmed ? undefined : `log start, with the holds ${holds().join(', ')}`)
     return pair.findDifference() ?? (other && `the copy of ${pair.copy.name} has a different ${other}`)
   }
 
