@@ -7,7 +7,15 @@ import { clusterLayers, mayBeCompacted, topicLayers } from '../../src/config/res
 import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
 import { isFiltered } from '../../src/metadata/filtered-topics.ts'
 import { NO_CONFIGS, type MetadataImage } from '../../src/metadata/image.ts'
-import { BACKUP_HEAD_LEVEL, currentArchive, type TierHead } from '../../src/metadata/remote.ts'
+import {
+  BACKUP_HEAD_LEVEL,
+  changedHeads,
+  currentArchive,
+  finalHead,
+  NO_TIER,
+  tierHeadOf,
+  type TierHead
+} from '../../src/metadata/remote.ts'
 import { isRestoring } from '../../src/metadata/restore.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { isExcluded } from './excluded-topics.ts'
@@ -38,10 +46,29 @@ export function isWhole({ compaction, localLogStartOffset, logStartOffset }: Par
   return Math.max(localLogStartOffset, compaction.appliedOffset) <= logStartOffset
 }
 
-/** True if the log is the head's records, followed by others. An unclean election or compaction can end that. */
+/** True if the log has the records and outcomes of a backup-only head. An unclean election or compaction can end that. */
 export function continuesHead(
   log: PartitionLog,
-  head: Pick<TierHead, 'startOffset' | 'endOffset' | 'lastEpoch'>
+  { basis, startOffset }: Pick<TierHead, 'startOffset' | 'basis'>
 ): boolean {
-  return isWhole(log) && head.startOffset <= log.logStartOffset && log.tier.contains(head)
+  return isWhole(log) && startOffset <= log.logStartOffset && basis !== undefined && log.tier.contains(basis)
+}
+
+/**
+ * Returns `image` with the backup-only heads of `before`. A head that was committed during a cut may reach beyond it,
+ * and unlike a tier, the log still has the records after the earlier one.
+ */
+export function withEarlierHeads(image: MetadataImage, before: MetadataImage): MetadataImage {
+  const heads = new Map(image.remote.heads)
+  let isChanged = false
+  for (const { head, partition, topicId } of changedHeads(before.remote, image.remote)) {
+    const earlier = tierHeadOf(before, topicId, partition)
+    if (!head.isBackupOnly || finalHead(earlier).root !== undefined) continue
+    const ofTopic = new Map(heads.get(topicId))
+    if (earlier === NO_TIER) ofTopic.delete(partition)
+    else ofTopic.set(partition, earlier)
+    heads.set(topicId, ofTopic)
+    isChanged = true
+  }
+  return isChanged ? { ...image, remote: { ...image.remote, heads } } : image
 }

@@ -15,7 +15,8 @@ import { selectTopics } from './restore/restored-topics.ts'
 export const DAMAGE_MAX = 1_000
 const EARLIER_POINTS_MAX = 16
 
-export interface PointCheck extends Pick<Walk, 'copies' | 'depth' | 'downloads' | 'pace' | 'pause' | 'verified'> {
+export interface PointCheck
+  extends Pick<Walk, 'copies' | 'depth' | 'downloads' | 'pace' | 'pause' | 'skipsBackupOnly' | 'verified'> {
   /** The bucket that has the point. */
   readonly bucket: Bucket
   /** `image` is the point's metadata, which has the URLs of the other archives. */

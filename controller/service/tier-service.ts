@@ -48,12 +48,9 @@ function proposalOf(proposal: TierProposal): HeadProposal {
     throw weirError('INVALID_REQUEST', `the head of partition ${partition} is invalid`)
   }
   const root = rootKey === '' ? undefined : { key: rootKey, bytes: rootBytes, crc: rootCrc }
-  return {
-    topicId,
-    partition,
-    leaderEpoch,
-    baseSequence,
-    isRecovered,
-    head: { ...numbers, root, ...(proposal.isBackupOnly === true && { isBackupOnly: true }) }
-  }
+  const basis = { endOffset: proposal.basisEndOffset ?? endOffset, lastEpoch: proposal.basisLastEpoch ?? lastEpoch }
+  if (!Number.isSafeInteger(basis.endOffset))
+    throw weirError('INVALID_REQUEST', `the basis of partition ${partition} is invalid`)
+  const backupOnly = proposal.isBackupOnly === true && ({ isBackupOnly: true, ...(root && { basis }) } as const)
+  return { topicId, partition, leaderEpoch, baseSequence, isRecovered, head: { ...numbers, root, ...backupOnly } }
 }

@@ -5,7 +5,8 @@ import { ObjectStoreError, type ObjectRange } from '../ports.ts'
 import type { Bucket } from './bucket.ts'
 import { originalKey, otherKey } from './copies.ts'
 import { isNewerFormat } from './envelope.ts'
-import { archiveIdOf } from './keys.ts'
+import { archiveIdOf, partKey } from './keys.ts'
+import type { ManifestEntry } from './manifest-node.ts'
 import { verifyBytes, type ObjectSource } from './object-ref.ts'
 
 /** An object, and the records that need it. Unknown numbers are -1, and an unknown topic id is empty. */
@@ -66,6 +67,8 @@ export interface Walk {
   readonly topicIds?: ReadonlySet<string>
   /** Selects packs and tier objects to leave out, together with what they refer to. */
   skips?(key: string): boolean
+  /** Leaves out the segments of backup-only heads. */
+  readonly skipsBackupOnly?: boolean
   /** The keys whose content is checked at any depth. */
   readonly suspects?: ReadonlySet<string>
   /** Lets the walks of one check share the sizes of objects, keyed by directory. */
@@ -148,6 +151,25 @@ export class ObjectChecks implements ObjectSource {
     }
     yield needed
     return value
+  }
+
+  /**
+   * Returns the sizes of a segment's index and parts, keyed by their keys, if a check of existence finds them complete
+   * in the listing. Otherwise the index must be read.
+   */
+  async findListed({ bytes, ref }: ManifestEntry): Promise<ReadonlyMap<string, number> | undefined> {
+    if (this.walk.depth !== 'existence') return undefined
+    const sizes = new Map([[ref.key, ref.bytes]])
+    for (let left = bytes; left !== 0; ) {
+      const key = partKey(ref.key, sizes.size - 1)
+      const listed = await this.#listedBytes(key)
+      if (listed <= 0 || listed > left) return undefined
+      sizes.set(key, listed)
+      left -= listed
+    }
+    const indexes = [ref.key, otherKey(ref.key)!]
+    for (const key of indexes) if ((await this.#listedBytes(key)) !== ref.bytes) return undefined
+    return [...indexes, ...sizes.keys()].some((key) => this.walk.suspects?.has(key)) ? undefined : sizes
   }
 
   /** Yields the ranges with their damage. Those of one object cost one request, unless it is corrupt. */

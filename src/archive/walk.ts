@@ -3,6 +3,7 @@
 //
 // An object is also missing if the bucket is not mounted or the point has expired. The caller must rule that out.
 
+import { interleave } from '../base/interleave.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { tierHeadOf } from '../metadata/remote.ts'
 import { PAGE_FORMAT, type Extent } from './backup/extent.ts'
@@ -21,6 +22,7 @@ export type { Damage, Needed, ObjectSpan, Walk } from './object-checks.ts'
 
 /** Extents are checked in groups of this size, so that those of a shared pack need one request. */
 const PENDING_EXTENTS_MAX = 4_096
+const CONCURRENT_TIERS = 16
 
 type Span = Omit<ObjectSpan, 'key'>
 const NO_SPAN: Span = { topicId: '', partition: -1, fromOffset: -1, toOffset: -1 }
@@ -45,10 +47,11 @@ export async function* walkPoint(walk: Walk, key: string): AsyncGenerator<Needed
   const contents = yield* walkIndexes(checks, key)
   const restored = restoredEntries(contents).map((entry) => ({ ...entry, rewrite: undefined }))
   yield* walkChains(checks, restored)
-  for (const { from, isBackupOnly, root, to } of tiersOf(contents)) {
-    const isBorrowed = walk.depth === 'packs' || (walk.depth === 'downloads' && !isBackupOnly)
-    yield* walkTier(isBorrowed ? { ...walk, depth: 'existence' } : walk, root, from, to)
-  }
+  const tiers = tiersOf(contents).filter(({ isBackupOnly }) => !(isBackupOnly && walk.skipsBackupOnly))
+  yield* interleave(tiers, CONCURRENT_TIERS, (tier) => {
+    const isBorrowed = walk.depth === 'packs' || (walk.depth === 'downloads' && !tier.isBackupOnly)
+    return walkTier(isBorrowed ? { ...walk, depth: 'existence' } : walk, tier)
+  })
 }
 
 /** Yields the backup objects of a round, including the progress that only later rounds need. It leaves out the tiers. */
@@ -60,9 +63,14 @@ export async function* walkRound(walk: Walk, key: string): AsyncGenerator<Needed
 }
 
 /** Yields what the offsets from `from` to before `to` need, in offset order. */
-export function walkTier(walk: Walk, root: ObjectRef, from: number, to: number): AsyncGenerator<Needed> {
+export function walkTier(walk: Walk, { from, isBackupOnly, root, to }: TierRange): AsyncGenerator<Needed> {
   const { partition, topicId } = parseTierKey(root.key) ?? NO_SPAN
-  return walkNode(new ObjectChecks(walk), root, { topicId, partition, fromOffset: from, toOffset: to })
+  return walkNode(
+    new ObjectChecks(walk),
+    root,
+    { topicId, partition, fromOffset: from, toOffset: to },
+    isBackupOnly === true
+  )
 }
 
 /** Returns the tiers that a restore of the round reads. */
@@ -135,17 +143,28 @@ async function* walkChains(checks: ObjectChecks, entries: readonly PartitionBack
   yield* checks.check(pending)
 }
 
-async function* walkNode(checks: ObjectChecks, ref: ObjectRef, within: Span): AsyncGenerator<Needed> {
+/** `trustsListing` saves a request for each segment, of which a backup-only head has many. */
+async function* walkNode(
+  checks: ObjectChecks,
+  ref: ObjectRef,
+  within: Span,
+  trustsListing: boolean
+): AsyncGenerator<Needed> {
   if (checks.walk.skips?.(ref.key)) return
   const node = yield* checks.read(wholeObject(ref, within), () => readNode(checks, ref))
   if (node === undefined) return
   const fromOffset = Math.max(within.fromOffset, node[0]!.startOffset)
-  for (const [entry, span] of overlapping(node, { ...within, fromOffset }))
-    yield* (entry.level === 0 ? walkSegment : walkNode)(checks, entry.ref, span)
+  for (const [entry, span] of overlapping(node, { ...within, fromOffset })) {
+    if (entry.level > 0) yield* walkNode(checks, entry.ref, span, trustsListing)
+    else if (!checks.walk.skips?.(entry.ref.key)) {
+      const listed = trustsListing ? await checks.findListed(entry) : undefined
+      if (listed === undefined) yield* walkSegment(checks, entry.ref, span)
+      else for (const [key, bytes] of listed) yield wholeObject({ key, bytes }, span)
+    }
+  }
 }
 
 async function* walkSegment(checks: ObjectChecks, ref: ObjectRef, within: Span): AsyncGenerator<Needed> {
-  if (checks.walk.skips?.(ref.key)) return
   const index = yield* checks.read(wholeObject(ref, within), () => readSegmentIndex(checks, ref))
   const blocks = [...overlapping(index?.blocks ?? [], within)]
   yield* checks.check(

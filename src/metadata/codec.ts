@@ -226,7 +226,7 @@ const backupUpkeep = struct<BackupUpkeep>({
   scanCursor: text,
   scanStartMs: offset
 })
-const tierHead = struct<Omit<TierHead, 'isBackupOnly'>>({
+const tierHead = struct<Omit<TierHead, 'isBackupOnly' | 'basis'>>({
   sequence: offset,
   root: optional(objectRef),
   startOffset: offset,
@@ -532,7 +532,17 @@ const SCHEMAS: Schemas = {
       nextSequence: optional(offset)
     }
   },
-  backupHead: { number: 55, version: 0, level: 4, fields: { topicId, partition: int, head: tierHead } },
+  backupHead: {
+    number: 55,
+    version: 0,
+    level: 4,
+    fields: {
+      topicId,
+      partition: int,
+      head: tierHead,
+      basis: optional(struct<NonNullable<TierHead['basis']>>({ endOffset: offset, lastEpoch: int }))
+    }
+  },
   tierHead: { number: 39, version: 0, level: 3, fields: { topicId, partition: int, head: tierHead } },
   purgeTier: { number: 40, version: 0, level: 3, fields: { topicId, metadataOffset: offset } },
   removeTier: { number: 41, version: 0, level: 3, fields: { topicId } },

@@ -4,8 +4,13 @@ import { byNumber, byText } from '../base/compare.ts'
 import { getOrCreate } from '../base/maps.ts'
 import type { Archive, RemoteImage, RemoteRecord, TierHead } from './remote.ts'
 
-export function headRecord(topicId: string, partition: number, { isBackupOnly, ...head }: TierHead): RemoteRecord {
-  return { kind: isBackupOnly ? 'backupHead' : 'tierHead', topicId, partition, head }
+export function headRecord(
+  topicId: string,
+  partition: number,
+  { basis, isBackupOnly, ...head }: TierHead
+): RemoteRecord {
+  const fields = { topicId, partition, head }
+  return isBackupOnly ? { kind: 'backupHead', ...fields, ...(basis && { basis }) } : { kind: 'tierHead', ...fields }
 }
 
 /** Yields the records that rebuild `remote`, in a deterministic order. */
@@ -64,7 +69,10 @@ export class RemoteDraft {
     this.#copies ??= new Map()
     if (record.kind === 'tierHead' || record.kind === 'backupHead') {
       const copy = getOrCreate(this.#copies, topicId, () => new Map(heads.get(topicId)))
-      const head: TierHead = record.kind === 'tierHead' ? record.head : { ...record.head, isBackupOnly: true }
+      const head: TierHead =
+        record.kind === 'tierHead'
+          ? record.head
+          : { ...record.head, isBackupOnly: true, ...(record.basis && { basis: record.basis }) }
       heads.set(topicId, copy.set(record.partition, head))
       return
     }

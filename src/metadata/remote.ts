@@ -51,6 +51,8 @@ export interface TierHead {
   readonly discardedOffset: number
   /** Set if only restore points use the segments. The head is not final then, and says nothing about any replica. */
   readonly isBackupOnly?: true | undefined
+  /** The committed end of the log that backup-only segments came from. It covers the markers of their transactions. */
+  readonly basis?: { readonly endOffset: number; readonly lastEpoch: number } | undefined
 }
 
 /** The state of a partition that has no committed head. */
@@ -92,7 +94,12 @@ export type RemoteRecord =
   | ({ readonly kind: 'archive' } & Archive)
   | { readonly kind: 'tierHead'; readonly topicId: string; readonly partition: number; readonly head: TierHead }
   /** Sets a head with `isBackupOnly`. Needs feature level 4. */
-  | { readonly kind: 'backupHead'; readonly topicId: string; readonly partition: number; readonly head: TierHead }
+  | ({
+      readonly kind: 'backupHead'
+      readonly topicId: string
+      readonly partition: number
+      readonly head: TierHead
+    } & Pick<TierHead, 'basis'>)
   | { readonly kind: 'purgeTier'; readonly topicId: string; readonly metadataOffset: number }
   | { readonly kind: 'removeTier'; readonly topicId: string }
 

@@ -133,7 +133,7 @@ export class ContentScan {
       const { endOffset, root, startOffset } = head
       if (root === undefined || name < lastName || isObsolete(this.#deps.image(), topicId, head)) continue
       const from = Math.max(startOffset, name === lastName ? Number(lastOffset) : 0)
-      for await (const needed of walkTier(walk, root, from, endOffset)) {
+      for await (const needed of walkTier(walk, { root, from, to: endOffset })) {
         if (needed.key.endsWith('.part')) progress.cursor = `${name} ${needed.toOffset}`
         yield needed
       }

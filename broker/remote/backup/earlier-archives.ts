@@ -1,7 +1,13 @@
 // Decides from the verifier's findings which earlier archives are still needed. In doubt, an archive is needed.
 
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { changedHeads, currentArchive, NO_REMOTE, recoveredSequence } from '../../../src/metadata/remote.ts'
+import {
+  changedHeads,
+  currentArchive,
+  NO_REMOTE,
+  recoveredSequence,
+  type TierHead
+} from '../../../src/metadata/remote.ts'
 import { isRestoring } from '../../../src/metadata/restore.ts'
 import type { BackupProblem, DescribeBackupResponse } from '../../../src/rpc/messages.ts'
 import type { BackupDependencies } from './dependencies.ts'
@@ -20,7 +26,8 @@ export function unusedArchives(
   const isRecovering = [...changedHeads(NO_REMOTE, floor.remote)].some(({ head }) => head.sequence < recovered)
   const used = usedArchives(findings)
   // A floor from before a restore does not show which borrowed tiers the points after it have.
-  if (image.remote.heads.size + image.remote.purgedTiers.size > 0)
+  const mayHaveBorrowed = ({ head }: { readonly head: TierHead }) => !head.isBackupOnly || head.discardedOffset > 0
+  if (image.remote.purgedTiers.size > 0 || [...changedHeads(NO_REMOTE, image.remote)].some(mayHaveBorrowed))
     for (const id of image.remote.archives.keys()) if (!floor.remote.archives.has(id)) used.add(id)
   const unused = [...image.remote.archives.values()].filter(
     ({ id, state }) => !used.has(id) && state !== 'current' && !(isRecovering && state === 'rolled-back')

@@ -36,6 +36,8 @@ export interface PartitionCut {
   /** The high watermark, or -1 if the leader did not know it. */
   endOffset: number
   lastEpoch: number
+  /** The last stable offset when the end was noted. */
+  stableOffset: number
 }
 
 /** Moves the cut of a mirrored partition forward to an offset that its leader has reported as committed. */
@@ -80,7 +82,8 @@ export class LocalCut {
       pin,
       logStartOffset: log.logStartOffset,
       endOffset: -1,
-      lastEpoch: -1
+      lastEpoch: -1,
+      stableOffset: -1
     }
     this.partitions.set(partitionKey({ topicId, partition: index }), cut)
   }
@@ -104,6 +107,7 @@ export class LocalCut {
       // No transaction coordinator waits for these markers.
       if (log.highWatermark < leader.missedMarkersEnd) continue
       cut.endOffset = log.highWatermark
+      cut.stableOffset = log.lastStableOffset
       cut.lastEpoch = log.epochs.epochAt(cut.endOffset - 1)
     }
   }

@@ -31,6 +31,7 @@ import { ObjectStoreError } from '../../../src/ports.ts'
 import type { BackupProblem, UploadBackupResponse } from '../../../src/rpc/messages.ts'
 import type { WritableArchive } from '../archives.ts'
 import { copiesMarkers } from '../copy-repair.ts'
+import { withEarlierHeads } from '../backup-segments.ts'
 import { Attempt } from './attempt.ts'
 import { unlessLost, type BackupDependencies } from './dependencies.ts'
 import { MirrorCuts } from './mirror-cuts.ts'
@@ -125,7 +126,7 @@ export class Rounds {
     const attempt = new Attempt(this.#deps, leaders, before.offset, mayBePartial)
     try {
       const timeMs = Math.floor(clock.wallMs())
-      const image = await attempt.cut()
+      const image = withEarlierHeads(await attempt.cut(), before)
       const readProgress = (keys: readonly string[]) => this.#readProgress(archive, previousKey, keys)
       const { bounded, cuts: copyCuts } = await this.mirrors.find({ attempt, image, readProgress })
       const target = { ...next, timeMs, endTimeMs: Math.floor(clock.wallMs()) + 1 }

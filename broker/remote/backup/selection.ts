@@ -87,8 +87,8 @@ export function assignTopic(
       leaderEpochs: partitions.map((index) => topic.partitions[index]!.leaderEpoch),
       tierStarts: heads.map(({ startOffset }) => startOffset),
       tierEnds: heads.map(({ endOffset }) => endOffset),
-      tierEpochs: heads.map(({ lastEpoch }) => lastEpoch),
-      backupOnly: heads.map(({ isBackupOnly }) => isBackupOnly === true)
+      basisEnds: heads.map(({ basis }) => basis?.endOffset ?? -1),
+      basisEpochs: heads.map(({ basis }) => basis?.lastEpoch ?? -1)
     })
   }
 }

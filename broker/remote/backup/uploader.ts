@@ -10,7 +10,7 @@ import { weirError } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { currentBackup } from '../../../src/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { NO_TIER } from '../../../src/metadata/remote.ts'
+import { NO_TIER, tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
 import type {
   BackupDamage,
   BackupProblem,
@@ -36,6 +36,7 @@ const SLICE_BYTES = 512 * 1024
 const SLICE_READS = 32
 
 type Entries = ReadonlyMap<string, PartitionBackup>
+type HeadRange = Pick<TierHead, 'startOffset' | 'endOffset'>
 type Assignment = ReturnType<typeof assignmentsOf>[number]
 
 export interface UploaderDependencies extends BackupDependencies, Redactions {
@@ -77,7 +78,7 @@ export class Uploader {
     await forEachYielding(timers, assignments, 1, (assigned) => {
       const { copyCut, isExcluded, key } = assigned
       const head = usedHead(cut.partitions.get(key), assigned)
-      const found = checkCut(cut.partitions.get(key), assigned, head)
+      const found = checkCut(cut.partitions.get(key), assigned, head, beforeCut)
       if (typeof found !== 'string') {
         extendCut(found, copyCut?.ends[assigned.partition] ?? 0)
         const smallMax = SMALL_EXTENTS + (random.uint32() % SMALL_EXTENTS)
@@ -239,31 +240,33 @@ function assignmentsOf({ topics }: UploadBackupRequest) {
       copyCut,
       isExcluded,
       leaderEpoch: leaderEpochs[at] ?? -1,
-      isBackupOnly: heads.backupOnly[at] === true,
       head: {
         startOffset: heads.tierStarts[at] ?? 0,
         endOffset: heads.tierEnds[at] ?? 0,
-        lastEpoch: heads.tierEpochs[at] ?? -1
+        basis: { endOffset: heads.basisEnds[at] ?? -1, lastEpoch: heads.basisEpochs[at] ?? -1 }
       }
     }))
   )
 }
 
 /** The chain covers the whole log until the leader has replaced a backup-only head that its log does not continue. */
-function usedHead(cut: PartitionCut | undefined, { head, isBackupOnly }: Assignment): Assignment['head'] {
-  return isBackupOnly && cut !== undefined && !continuesHead(cut.partition.log, head) ? NO_TIER : head
+function usedHead(cut: PartitionCut | undefined, { head }: Assignment): HeadRange {
+  return head.basis.endOffset >= 0 && cut !== undefined && !continuesHead(cut.partition.log, head) ? NO_TIER : head
 }
 
 /** Returns the cut if it agrees with the metadata that was read after it, or else the reason. */
 function checkCut(
   cut: PartitionCut | undefined,
   assigned: Assignment,
-  head: Assignment['head']
+  head: HeadRange,
+  beforeCut: MetadataImage
 ): PartitionCut | string {
   if (cut?.leaderEpoch !== assigned.leaderEpoch || cut.partition.leader !== cut.leader)
     return 'the leader has changed or is not ready'
   if (cut.endOffset < 0) return 'the new leader is waiting for its replicas to confirm the high watermark'
-  return head.startOffset > cut.logStartOffset || head.endOffset > cut.endOffset
+  // A later segment could have a transaction as committed that is still open in the point.
+  const decidedEnd = Math.max(cut.stableOffset, tierHeadOf(beforeCut, assigned.topicId, assigned.partition).endOffset)
+  return head.startOffset > cut.logStartOffset || head.endOffset > Math.min(decidedEnd, cut.endOffset)
     ? 'the remote tier changed during the round'
     : cut
 }

@@ -79,9 +79,9 @@ export class VerificationPass {
     this.#walk = walk
     this.#image = image
     for (const { head, topicId } of changedHeads(NO_REMOTE, image.remote)) {
-      const { endOffset: to, root, startOffset: from } = head
+      const { endOffset: to, isBackupOnly, root, startOffset: from } = head
       if (root !== undefined && !isObsolete(image, topicId, head))
-        this.#addTier({ root, from, to }, image.topics.has(topicId) ? 'current' : 'older')
+        this.#addTier({ root, from, to, isBackupOnly }, image.topics.has(topicId) ? 'current' : 'older')
     }
   }
 
@@ -144,7 +144,8 @@ export class VerificationPass {
     const listings = new Map<string, ReadonlyMap<string, number>>()
     // The versions of a manifest share most of their objects.
     const checked = new Set<string>()
-    for (const { age, from, marker, root, to } of tiers) {
+    for (const tier of tiers) {
+      const { age, from, marker } = tier
       const skips = (key: string) => {
         if (checked.has(key)) return true
         found.archiveIds[age].add(archiveIdOf(key))
@@ -157,7 +158,7 @@ export class VerificationPass {
         return isUnreadable
       }
       const before = found.damage.older.length
-      await this.#collect(walkTier({ ...this.#walk, listings, skips }, root, from, to), found, age)
+      await this.#collect(walkTier({ ...this.#walk, listings, skips }, tier), found, age)
       if (marker !== undefined && found.damage.older.length > before) found.olderPoints.add(marker)
     }
     return found

@@ -32,7 +32,9 @@ export interface CheckedPoint {
 
 /** Rejects with a WeirError that names the damage and an intact point, unless the loss can be and is accepted. */
 export async function checkPoint(preflight: Preflight, listed: ListedPoint): Promise<CheckedPoint> {
-  const check = { ...preflight, depth: 'existence', pace: () => Promise.resolve() } as const
+  // A request that waits for them anyway must not time out over the segments of thousands of partitions.
+  const skipsBackupOnly = preflight.waitsForDownloads === true && preflight.isTiered !== true
+  const check = { ...preflight, skipsBackupOnly, depth: 'existence', pace: () => Promise.resolve() } as const
   const found = await findDamage(check, listed).catch(asDamage)
   const isUnreadable = found instanceof ObjectStoreError
   if (

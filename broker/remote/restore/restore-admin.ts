@@ -215,6 +215,13 @@ export class RestoreAdmin {
   }
 
   #checkTiering(): Fault | undefined {
+    const { restore } = this.#deps.image()
+    if (restore !== undefined && !restore.isTiered)
+      return fault(
+        'INVALID_REQUEST',
+        "this cluster's restore has begun without --tiered",
+        'repeat it without that option, or restore into a new cluster'
+      )
     if (this.#deps.archives.url !== '')
       return checkFeatureLevel(this.#deps.image(), TOPIC_RESTORE_LEVEL, 'a tiered restore')
     return fault(

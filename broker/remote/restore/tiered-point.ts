@@ -15,7 +15,10 @@ export function asTiered<Point extends Pick<RestorePoint, 'image'>>(point: Point
   for (const [topicId, ofTopic] of remote.heads) {
     const hasSegments = [...ofTopic.values()].some(({ isBackupOnly, root }) => isBackupOnly && root !== undefined)
     if (!hasSegments || !backsUpSegments(point.image, topicId)) continue
-    heads.set(topicId, new Map(Array.from(ofTopic, ([index, { isBackupOnly: _flag, ...head }]) => [index, head])))
+    heads.set(
+      topicId,
+      new Map(Array.from(ofTopic, ([index, { basis: _basis, isBackupOnly: _flag, ...head }]) => [index, head]))
+    )
     if (isTieringEnabled(topics.get(topicId))) continue
     const kept = [...(topics.get(topicId) ?? [])].filter(([key]) => !DORMANT_SETTING.test(key))
     topics.set(topicId, new Map(kept).set('remote.storage.enable', 'true'))

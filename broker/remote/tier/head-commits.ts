@@ -74,6 +74,14 @@ export class HeadCommits {
   }
 }
 
-function wireProposal({ head: { root, ...head }, ...proposal }: HeadProposal): TierProposal {
-  return { ...proposal, ...head, rootKey: root?.key ?? '', rootBytes: root?.bytes ?? 0, rootCrc: root?.crc ?? 0 }
+function wireProposal({ head: { basis, root, ...head }, ...proposal }: HeadProposal): TierProposal {
+  const ofBasis = basis && { basisEndOffset: basis.endOffset, basisLastEpoch: basis.lastEpoch }
+  return {
+    ...proposal,
+    ...head,
+    ...ofBasis,
+    rootKey: root?.key ?? '',
+    rootBytes: root?.bytes ?? 0,
+    rootCrc: root?.crc ?? 0
+  }
 }

@@ -60,7 +60,7 @@ export class LedTier {
     this.partition = partition
     this.#leader = partition.leader!
     this.#leaderEpoch = partition.leaderEpoch
-    this.#tail = new BackupTail(partition.log)
+    this.#tail = new BackupTail(partition)
     this.replacements = new TierReplacements(deps, partition.log, () => this.#uploadedEnd)
     const action = partition.log.retention.isTiered ? 'update a remote tier' : 'upload segments to the backup'
     this.fault = new TaskFault(deps, action, { topic: partition.topic, partition: partition.index })
@@ -210,7 +210,7 @@ export class LedTier {
     if (base === NO_TIER || this.#isDiscarded || this.#isOutdated(base)) return empty
     // Turning tiering on uploads nothing again.
     if (base.isBackupOnly && isTiered)
-      return base.endOffset <= log.highWatermark ? { ...base, sequence, isBackupOnly } : undefined
+      return base.endOffset <= log.highWatermark ? { ...base, sequence, isBackupOnly, basis: undefined } : undefined
     // The due records may follow a change of settings that keeps them out of the bucket.
     if (isBackupOnly && this.#uploadable.length > 0)
       await this.#deps.slots.uploads.run(0, () => this.#deps.currentImage())
@@ -241,7 +241,8 @@ export class LedTier {
     assert(append.length === 0 || top?.endOffset === append.at(-1)!.endOffset, 'a head must end with its last upload')
     if (top === undefined) return empty
     const { bytes, endOffset, lastEpoch, maxTimestamp, ref: root } = top
-    return { ...base, sequence, root, startOffset, endOffset, lastEpoch, bytes, maxTimestamp, isBackupOnly }
+    const basis = isBackupOnly && { endOffset: log.highWatermark, lastEpoch: log.epochs.epochAt(log.highWatermark - 1) }
+    return { ...base, sequence, root, startOffset, endOffset, lastEpoch, bytes, maxTimestamp, isBackupOnly, basis }
   }
 
   #destination(sink: Destination['sink'], target: TierTarget): Destination {

@@ -29,7 +29,7 @@ export function tierConfirmation(
       const copies = archives.writable && copyRepair(context, archives.writable)
       const walk = { copies, suspects, bucketOf: () => bucket, depth, pace: () => Promise.resolve() }
       const found: Damage[] = []
-      for await (const { damage } of walkTier(walk, root, from, to)) if (damage !== undefined) found.push(damage)
+      for await (const { damage } of walkTier(walk, { root, from, to })) if (damage !== undefined) found.push(damage)
       return found
     }
     // One intact copy is enough for a repair, so only the leader downloads the batches.

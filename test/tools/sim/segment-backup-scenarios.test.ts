@@ -26,7 +26,11 @@ function headOf({ cluster: { image } }: BucketCluster) {
 }
 
 /** Creates the topic `t` with 30 records, and waits until a restore point has most of them in segments. */
-async function withSegments(scenario: RestoreScenario, configs = {}, replicationFactor = 3): Promise<void> {
+async function withSegments(
+  scenario: RestoreScenario,
+  configs = {},
+  replicationFactor = scenario.cluster.brokers.length
+): Promise<void> {
   const { backUp, until, weir } = scenario
   await weir.admin.createTopic({
     name: 't',
@@ -39,12 +43,21 @@ async function withSegments(scenario: RestoreScenario, configs = {}, replication
   await backUp()
 }
 
-/** Returns how many bytes of `t` the newest point has in packs. */
-async function packedBytes({ cluster, store }: RestoreScenario): Promise<number> {
+function replicasOf({ cluster }: BucketCluster) {
+  const leader = cluster.leaderOf('t')
+  const { replicas } = cluster.image!.topics.get(cluster.image!.topicIdByName.get('t')!)!.partitions[0]!
+  return { leader, follower: cluster.brokers.find((one) => one !== leader && replicas.includes(one.id))! }
+}
+
+async function newestEntry({ cluster, store }: RestoreScenario) {
   const markers = store.urls().flatMap((url) => parseMarkerKey(url.slice(BUCKET_URL.length + 1))?.key ?? [])
   const { partitions } = await readPoint(new BucketContents(store), markers.at(-1)!)
   const topicId = cluster.image!.topicIdByName.get('t')!
-  return batchBytesOf(partitions.get(partitionKey({ topicId, partition: 0 }))!.extents)
+  return partitions.get(partitionKey({ topicId, partition: 0 }))!
+}
+
+async function packedBytes(scenario: RestoreScenario): Promise<number> {
+  return batchBytesOf((await newestEntry(scenario)).extents)
 }
 
 async function sendMebibytes({ weir }: BucketCluster, count: number): Promise<void> {
@@ -75,9 +88,8 @@ describe('the segments of a topic that is not tiered', function () {
       expect(await packedBytes(scenario)).to.be.below(7_000)
       await fill(scenario.weir, 't', 200)
       await scenario.until(() => headOf(scenario).endOffset > 220)
-      await fill(scenario.weir, 't', 1)
       await scenario.backUp()
-      await scenario.world.sleep(3_000)
+      expect(await packedBytes(scenario)).to.be.below(50_000)
       expect(headOf(scenario).isBackupOnly).to.equal(true)
       expect(await scenario.weir.admin.describeTier('t')).to.deep.equal([])
       await expectRestorable(scenario)
@@ -95,13 +107,15 @@ describe('the segments of a topic that is not tiered', function () {
       expect(await packedBytes(scenario)).to.be.below(1.1 * MIB)
     }))
 
-  it('include a small tail after one retention period, unless the topic expires sooner', () =>
+  it('include a shorter tail after one retention period, unless it is tiny or expires sooner', () =>
     restoreScenario({ brokers: 1, brokerConfig: SHORT_RETENTION }, async (scenario) => {
       const { cluster, weir, world } = scenario
       await weir.admin.createTopic({ name: 't', partitions: 1 })
       const configs = { ...SMALL_SEGMENTS, 'retention.ms': String(RETENTION_MS - 1) }
       await weir.admin.createTopic({ name: 'brief', partitions: 1, configs })
-      await produce(weir, 't', ['a'])
+      await sendMebibytes(scenario, 1)
+      await weir.admin.createTopic({ name: 'tiny', partitions: 1 })
+      await produce(weir, 'tiny', ['a'])
       await fill(weir, 'brief', 30)
       await world.sleep(RETENTION_MS / 2)
       expect(await packedBytes(scenario)).to.be.above(0)
@@ -132,11 +146,9 @@ describe('the segments of a topic that is not tiered', function () {
 
   it('follow the new branch after an unclean election', () =>
     restoreScenario({}, async (scenario) => {
-      const { backUp, cluster, until, weir } = scenario
+      const { backUp, until, weir } = scenario
       await withSegments(scenario, { 'min.insync.replicas': '1', 'unclean.leader.election.enable': 'true' }, 2)
-      const leader = cluster.leaderOf('t')
-      const { replicas } = cluster.image!.topics.get(cluster.image!.topicIdByName.get('t')!)!.partitions[0]!
-      const follower = cluster.brokers.find((one) => one !== leader && replicas.includes(one.id))!
+      const { follower, leader } = replicasOf(scenario)
       follower.kill()
       for (const value of numbered('dead', 12)) await produce(weir, 't', [value.padEnd(200)])
       await until(() => headOf(scenario).endOffset > 35)
@@ -147,6 +159,85 @@ describe('the segments of a topic that is not tiered', function () {
       await until(() => headOf(scenario).endOffset > 50)
       expect((await contents(weir, 't')).join()).to.not.include('dead')
       await expectRestorable(scenario)
+    }))
+
+  for (const use of ['a tiered restore', 'tiering'] as const) {
+    it(`do not show ${use} a transaction as committed whose marker an unclean election has lost`, () =>
+      restoreScenario({}, async (scenario) => {
+        const { until, weir, world } = scenario
+        const configs = { ...SMALL_SEGMENTS, 'min.insync.replicas': '1', 'unclean.leader.election.enable': 'true' }
+        await weir.admin.createTopic({ name: 't', partitions: 1, replicationFactor: 2, configs })
+        const { follower, leader } = replicasOf(scenario)
+        const producer = weir.producer({ transactionalId: 'x', compression: 'none' })
+        await producer.transaction(async (one) => {
+          for (const value of numbered('open', 10)) await one.send({ topic: 't', value: value.padEnd(200) })
+          follower.kill()
+          await world.sleep(8_000)
+        })
+        await until(() => headOf(scenario).endOffset >= 6)
+        leader.kill()
+        follower.start()
+        await produce(weir, 't', ['after'])
+        leader.start()
+        const aborted = producer.transaction(async (one) => {
+          await one.send({ topic: 't', value: 'aborted' })
+          throw new Error('abort')
+        })
+        await aborted.catch(String)
+        await world.sleep(20_000)
+        let reader = weir
+        if (use === 'tiering') {
+          await weir.admin.alterConfigs(TOPIC, {
+            set: { 'remote.storage.enable': 'true', 'local.retention.bytes': '1' }
+          })
+          await until(() => localStart(scenario, 't') > 0)
+        } else {
+          await scenario.destroy()
+          reader = (await scenario.addCluster('r', { brokers: 1 })).weir
+          await restore(reader, { tiered: true })
+        }
+        expect(await contents(reader, 't')).to.deep.equal(['t-0@10=after'])
+      }))
+  }
+
+  for (const isTiered of [false, true]) {
+    it(`end before the open transactions of a slow cut${isTiered ? ', as do those of a tier' : ''}`, () =>
+      restoreScenario({}, async (scenario) => {
+        const { backUp, cluster, weir, world } = scenario
+        const configs = { ...SMALL_SEGMENTS, 'remote.storage.enable': String(isTiered) }
+        await weir.admin.createTopic({ name: 't', partitions: 1, configs })
+        await weir.admin.createTopic({ name: 'spread', partitions: 6 })
+        await backUp()
+        const slow = cluster.brokers.slice(1).find((one) => one !== cluster.leaderOf('t'))!
+        cluster.network.links.slow(slow.name, 'b1', 700)
+        const producer = weir.producer({ transactionalId: 'x', compression: 'none' })
+        for (let count = 0; count < 30; count++) {
+          // Each transaction takes four offsets.
+          await producer.transaction(async (one) => {
+            for (const value of numbered('v', 3)) await one.send({ topic: 't', value: value.padEnd(600) })
+            await world.sleep(1_500)
+          })
+          const { baseOffset, endOffset, isStale } = await newestEntry(scenario)
+          expect(baseOffset).to.be.at.most(endOffset - (endOffset % 4))
+          if (!isTiered) expect(isStale).to.not.equal(true)
+        }
+        expect((await newestEntry(scenario)).baseOffset).to.be.above(0)
+      }))
+  }
+
+  it('cost a check of existence two requests for each partition', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      const { addCluster, destroy, store, until, weir } = scenario
+      await withSegments(scenario, {}, 1)
+      await fill(weir, 't', 200)
+      await until(() => headOf(scenario).endOffset > 220)
+      await destroy()
+      const { admin } = (await addCluster('r', { brokers: 1 })).weir
+      const requested: string[] = []
+      store.pageSize = 1_000
+      store.inject({ kind: 'denied', affects: ({ url }) => url.includes('/tier/') && requested.push(url) < 0 })
+      expect((await admin.verifyBackup({ from: BUCKET_URL })).intact).to.equal(true)
+      expect(requested.filter((url) => !url.endsWith('.copy'))).to.have.length(2)
     }))
 
   it('become its tier without another upload', () =>
@@ -190,7 +281,7 @@ describe('the segments of a topic that is not tiered', function () {
       const { store, until, weir, world } = scenario
       await weir.admin.createTopic({ name: 't', partitions: 1 })
       const producer = weir.producer({ compression: 'none' })
-      for (const value of ['secret', 'kept']) await producer.send({ topic: 't', value })
+      for (const value of ['secret', 'kept']) await producer.send({ topic: 't', value: value.padEnd(MIB / 2) })
       await until(() => headOf(scenario).endOffset === 2)
       await weir.admin.trimPartition({ topic: 't', partition: 0 }, 1)
       await world.sleep(2 * RETENTION_MS)
@@ -267,6 +358,22 @@ describe('a restore of segments', function () {
       await world.sleep(2_000)
       expect(await contents(next.weir, 't')).to.deep.equal([...expected, 't-0@61=new'].sort())
       expect(localStart(next, 't')).to.equal(borrowedEnd).and.be.above(40)
+    }))
+
+  it('needs no earlier archive after a download, and rejects a later change to `tiered`', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      const { addCluster, backUp, destroy, until } = scenario
+      await withSegments(scenario)
+      await destroy()
+      const next = await addCluster('r', { brokers: 1, brokerConfig: { 'remote.verify.requests.per.hour': '1000000' } })
+      await backUp(next)
+      await restore(next.weir)
+      expect(await restore(next.weir, { tiered: true }).catch(String)).to.include('without --tiered')
+      await until(() => headOf(next).root !== undefined)
+      await scenario.world.sleep(120_000)
+      expect((await next.weir.admin.describeBackup()).earlierArchives.map(({ needed }) => needed)).to.deep.equal([
+        false
+      ])
     }))
 
   it('rejects `tiered` in a cluster without a bucket', () =>

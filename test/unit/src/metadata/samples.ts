@@ -147,10 +147,12 @@ function recoverySamples(random: () => number) {
       const root = flag() ? { key: text(), bytes: int(), crc: offset() } : undefined
       return { topicId: text(), partition: int(), head: { ...NO_TIER, sequence: offset(), root, endOffset: offset() } }
     },
-    backupHead: () => {
-      const root = flag() ? { key: text(), bytes: int(), crc: offset() } : undefined
-      return { topicId: text(), partition: int(), head: { ...NO_TIER, sequence: offset(), root, endOffset: offset() } }
-    },
+    backupHead: () => ({
+      topicId: text(),
+      partition: int(),
+      head: { ...NO_TIER, sequence: offset(), endOffset: offset() },
+      ...maybe({ basis: { endOffset: offset(), lastEpoch: int() } })
+    }),
     purgeTier: () => ({ topicId: text(), metadataOffset: offset() }),
     removeTier: () => ({ topicId: text() }),
     backup: () => {

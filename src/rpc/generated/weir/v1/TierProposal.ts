@@ -19,7 +19,11 @@ export interface TierProposal {
   'maxTimestamp'?: (number | string | Long);
   'discardedOffset'?: (number | string | Long);
   'isBackupOnly'?: (boolean);
+  'basisEndOffset'?: (number | string | Long);
+  'basisLastEpoch'?: (number);
   '_isBackupOnly'?: "isBackupOnly";
+  '_basisEndOffset'?: "basisEndOffset";
+  '_basisLastEpoch'?: "basisLastEpoch";
 }
 
 export interface TierProposal__Output {
@@ -39,5 +43,9 @@ export interface TierProposal__Output {
   'maxTimestamp': (number);
   'discardedOffset': (number);
   'isBackupOnly'?: (boolean);
+  'basisEndOffset'?: (number);
+  'basisLastEpoch'?: (number);
   '_isBackupOnly'?: "isBackupOnly";
+  '_basisEndOffset'?: "basisEndOffset";
+  '_basisLastEpoch'?: "basisLastEpoch";
 }

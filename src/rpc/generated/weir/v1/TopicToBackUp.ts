@@ -12,8 +12,8 @@ export interface TopicToBackUp {
   'tierStarts'?: (number | string | Long)[];
   'tierEnds'?: (number | string | Long)[];
   'copyCut'?: (_weir_v1_CopyCut | null);
-  'backupOnly'?: (boolean)[];
-  'tierEpochs'?: (number)[];
+  'basisEnds'?: (number | string | Long)[];
+  'basisEpochs'?: (number)[];
 }
 
 export interface TopicToBackUp__Output {
@@ -25,6 +25,6 @@ export interface TopicToBackUp__Output {
   'tierStarts': (number)[];
   'tierEnds': (number)[];
   'copyCut': (_weir_v1_CopyCut__Output | null);
-  'backupOnly': (boolean)[];
-  'tierEpochs': (number)[];
+  'basisEnds': (number)[];
+  'basisEpochs': (number)[];
 }
