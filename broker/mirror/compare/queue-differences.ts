@@ -55,15 +55,8 @@ export function compareQueueTopic(queue: ComparedQueue, pairs: readonly Partitio
   }
   const counts = pairs.map(countPair)
   const total = (name: keyof Counts) => counts.reduce((sum, one) => sum + one[name], 0)
-  if (total('uncopiedDead') > 0) {
-    const text = `${total('uncopiedDead')} dead jobs cannot be copied; redrive or save them at the source`
-    // If job states are copied, the operator expects to find every dead job here.
-    add(
-      'lose',
-      text,
-      pairs.every(({ source }) => source === undefined)
-    )
-  }
+  if (total('uncopiedDead') > 0)
+    add('lose', `${total('uncopiedDead')} dead jobs cannot be copied; redrive or save them at the source`, true)
   // A copy follows a running queue with a delay, and a promotion waits for the workers to stop.
   if (!hasMoved && isActive) return differences
   if (total('uncopiedFinished') > 0) {

@@ -50,11 +50,11 @@ describe('the differences of a queue with a Kafka source', () => {
 })
 
 describe('the differences of a queue with a Weir source', () => {
-  it('refuse a promotion while the source counts dead jobs that its index lacks', () => {
+  it('warn, as release 0.4 did, of dead jobs that the source counts but its index lacks', () => {
     const source = { ...copyAt(100), state: stateStartingAt(100, 3) }
     const position = { topic: 't', partition: 0, offset: 100, lag: 0, metadata: '', errorCode: 0 }
     const [found, ...more] = compareQueueTopic(QUEUE, [{ end: 100, local: copyAt(100), source, position }])
-    expect(found).to.include({ name: 'queue:q', effect: 'lose', needsAction: true })
+    expect(found).to.include({ name: 'queue:q', effect: 'lose', needsAction: false })
     expect(more).to.deep.equal([])
   })
 })
