@@ -8,6 +8,7 @@ import { isTieringEnabled } from './remote.ts'
 import { OFFSETS_TOPIC } from './topic-name.ts'
 
 const namedTopics = new WeakMap<object, ReadonlySet<string | undefined>>()
+const copyIds = new WeakMap<MetadataImage, ReadonlyMap<string, string>>()
 
 /** True for the internal topic of dead jobs, and for a group's dead-letter topic. */
 export function isLetterTopic(image: MetadataImage, name: string): boolean {
@@ -35,6 +36,15 @@ export function isBackupDisabled(image: MetadataImage, topicId: string): boolean
   if (isPurged(image, topicId)) return purgedExcludedIds?.has(topicId) === true ? true : undefined
   const settings = topics.has(topicId) ? configs.topics.get(topicId) : deletedTopics.get(topicId)!.configs
   return settings?.get('remote.backup.enable') === 'false'
+}
+
+/** A mirrored letter names its topic by the id in the source cluster. Any other id is returned unchanged. */
+export function localTopicId(image: MetadataImage, topicId: string): string {
+  const list = () => {
+    const topics = [...Array.from(image.deletedTopics.values(), ({ topic }) => topic), ...image.topics.values()]
+    return new Map(topics.flatMap(({ id, mirror }) => (mirror ? [[mirror.sourceTopicId, id] as const] : [])))
+  }
+  return image.topics.has(topicId) ? topicId : (getOrCreate(copyIds, image, list).get(topicId) ?? topicId)
 }
 
 /** Returns the tiered dead-letter topics. A tier has the segments as they are, with the letters of every topic. */

@@ -2,7 +2,7 @@
 
 import { concat } from '../../../src/base/bytes.ts'
 import { isDeadJobsTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { isBackupDisabled, isFiltered, mayHaveLetters } from '../../../src/metadata/filtered-topics.ts'
+import { isBackupDisabled, isFiltered, localTopicId, mayHaveLetters } from '../../../src/metadata/filtered-topics.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { batchBytes } from '../../../src/records/batch.ts'
@@ -38,7 +38,11 @@ export function createJobFilter(
 ): JobFilter | undefined {
   if (!images.some((image) => isFiltered(image, image.topics.get(topicId) ?? { name }))) return undefined
   if (name === OFFSETS_TOPIC)
-    return new JobFilter(redactions.redactQueueState, (id) => isBackedUp(images, id), previous)
+    return new JobFilter(
+      redactions.redactQueueState,
+      (id) => isBackedUp(images, id) && !mayQuoteExcluded(images, id),
+      previous
+    )
   const [redact, rule] = images.some((image) => isDeadJobsTopic(image, name))
     ? [redactions.redactLetters, isBackedUp]
     : [redactions.redactNamedLetters, keepsNamedLetters]
@@ -67,9 +71,19 @@ function isBackedUp(images: readonly MetadataImage[], topicId: string): boolean 
   })
 }
 
+/** The errors of a queue that reads a dead-letter topic do not say whose job they quote. */
+function mayQuoteExcluded(images: readonly MetadataImage[], topicId: string): boolean {
+  return images.every((image) => {
+    const topic = image.topics.get(topicId)
+    if (topic === undefined || !mayHaveLetters(image, topic)) return false
+    const ids = [...image.topics.keys(), ...image.deletedTopics.keys(), ...(image.purgedExcludedIds ?? [])]
+    return ids.some((id) => isBackupDisabled(image, id) === true)
+  })
+}
+
 /** A named topic belongs to its users, so deleting a topic that was backed up does not remove its letters. */
 function keepsNamedLetters(images: readonly MetadataImage[], topicId: string): boolean | undefined {
-  const known = images.flatMap((image) => isBackupDisabled(image, topicId) ?? [])
+  const known = images.flatMap((image) => isBackupDisabled(image, localTopicId(image, topicId)) ?? [])
   return known.length === 0 ? undefined : known.includes(false)
 }
 

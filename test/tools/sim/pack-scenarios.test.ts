@@ -366,6 +366,35 @@ describe('the backup of a named dead-letter topic', function () {
       }))
   }
 
+  it('lacks the errors of a queue that reads it, which may quote an excluded job', () =>
+    packScenario(async (scenario) => {
+      const { backUp, store, until, weir } = scenario
+      await weir.admin.createTopic({ name: 'secret', partitions: 1, configs: EXCLUDED })
+      await weir.admin.createTopic({ name: 'letters', partitions: 1 })
+      await rejectJobs(scenario, ['secret'], NAMED)
+      const worker = weir.worker({ topics: ['letters'], group: 'q2', backoff: { delayMs: 60_000 } }, (job) => {
+        throw new Error(`cannot handle ${job.text()}`)
+      })
+      await until(async () => (await weir.admin.describeQueue('q2').catch(noop))?.waiting === 1)
+      await worker.close()
+      await backUp()
+      expect(packsWith(store, 'job of secret')).to.deep.equal([])
+    }))
+
+  it('lacks the letters of an excluded topic on a standby too', () =>
+    packScenario(async (scenario) => {
+      const { addCluster, backUp, until, weir } = scenario
+      const source = await addCluster('s', { brokers: 1, brokerConfig: { 'remote.storage.url': '' } })
+      for (const name of ['secret', 'public', 'letters']) await source.weir.admin.createTopic({ name, partitions: 1 })
+      await rejectJobs({ ...scenario, ...source }, ['secret', 'public'], NAMED)
+      await weir.admin.createMirror({ name: 'm', source: { bootstrap: [source.cluster.brokers[0]!.kafkaAddress] } })
+      await until(async () => (await contents(weir, 'letters').catch(noop))?.length === 2)
+      await backUp()
+      await weir.admin.alterConfigs({ scope: 'topic', name: 'secret' }, { set: EXCLUDED })
+      await expectErased(scenario, 'job of secret', 2)
+      expect(await contents(await restored(scenario), 'letters')).to.have.length(1)
+    }))
+
   it('keeps the letter of an excluded job that a client has forwarded to a topic that is backed up', () =>
     packScenario(async (scenario) => {
       const { until, weir } = scenario
