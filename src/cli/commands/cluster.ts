@@ -21,7 +21,9 @@ interface HealthOptions {
 }
 
 export function addCluster(program: Command, cli: CommandLine): void {
-  const cluster = program.command('cluster').description('show cluster information and health')
+  const cluster = program
+    .command('cluster')
+    .description('check the health of the cluster, inspect its backup, and restore, balance or upgrade it')
   cluster.command('info').description('show the cluster id, controllers and brokers').action(cli.action(info))
   cluster
     .command('health')

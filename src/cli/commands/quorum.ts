@@ -13,7 +13,9 @@ import { keyValueTable, table } from '../output/table.ts'
 const controllerId = integer(1, 2 ** 31 - 1)
 
 export function addQuorum(program: Command, cli: CommandLine): void {
-  const quorum = program.command('quorum').description('manage the controller quorum')
+  const quorum = program
+    .command('quorum')
+    .description('manage the controller quorum, and back up or recover its metadata')
   quorum
     .command('status')
     .description('show the Raft leader, the current term, and how far each controller lags behind')

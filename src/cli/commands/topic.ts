@@ -33,7 +33,7 @@ interface TrimOptions extends TopicDeleteOptions {
 }
 
 export function addTopic(program: Command, cli: CommandLine): void {
-  const topic = program.command('topic').description('manage topics')
+  const topic = program.command('topic').description('create, change, delete and restore topics')
   topic
     .command('create')
     .argument('<names...>')

@@ -1,4 +1,5 @@
-// Runs each example program of the README and of two guides against a test cluster, with only the addresses changed.
+// Runs each example of the README, of `weir --help` and of two guides against a test cluster, with only the addresses
+// changed.
 
 import { expect } from 'chai'
 import { spawn, type ChildProcessByStdio } from 'node:child_process'
@@ -6,11 +7,13 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
+import { pathToFileURL } from 'node:url'
 
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { compile, packageScratch } from '../compat/compile.ts'
 import { repoRoot } from '../../support/paths.ts'
 import { PROCESS_TIMEOUT_MS } from '../../support/timeouts.ts'
+import { findUnknownArguments } from './examples.ts'
 import { codeBlocks } from './markdown.ts'
 import { read } from './pages.ts'
 
@@ -22,7 +25,10 @@ describe('README examples @slow', () => {
 
   before(async () => {
     scratch = packageScratch()
-    cluster = await startCluster()
+    cluster = await startCluster({
+      bucket: pathToFileURL(join(scratch.path, 'bucket')).href,
+      brokerConfig: { 'remote.upload.interval.ms': '1000' }
+    })
     await run('sh', ['-ec', /^.* ln -sf .*$/m.exec(read('README.md'))![0]])
   })
 
@@ -73,6 +79,16 @@ describe('README examples @slow', () => {
       const out = await run('sh', ['-ec', text!])
       expect(out.match(/good morning/g), out).to.have.length(times)
     }
+  })
+
+  it('runs the examples of `weir --help`', async () => {
+    const examples = (await run('weir', ['--help'])).split('\nExamples:\n')[1]!
+    const [up, ...lines] = examples.replaceAll('greetings', 'help').match(/^ {4}.*$/gm)!
+    // The test cluster stands in for the first command.
+    expect(up).to.match(/^ +weir up /)
+    expect(findUnknownArguments(up.trim().split(' ').slice(1))).to.deep.equal([])
+    await run('sh', ['-ec', lines.join('\n')])
+    expect(await run('weir', ['consume', 'help-restored', '--from', 'start', '--until', 'end'])).to.contain('hello')
   })
 
   it('runs the worker of the queue guide', async () => {

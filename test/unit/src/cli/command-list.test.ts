@@ -1,4 +1,4 @@
-// Tests which command modules are loaded for a given command line.
+// Tests which command modules are loaded for a given command line, and how `weir --help` presents them.
 
 import { expect } from 'chai'
 import { Command } from 'commander'
@@ -7,6 +7,7 @@ import { allCommands, commandsFor } from '../../../../src/cli/command-list.ts'
 import { CommandLine } from '../../../../src/cli/command-run.ts'
 import { processIo } from '../../../../src/cli/process-io.ts'
 import type { AddCommand } from '../../../../src/cli/run-command-line.ts'
+import { run } from './fake-process.ts'
 
 function namesOf(commands: readonly AddCommand[]): readonly string[] {
   const program = new Command()
@@ -31,5 +32,22 @@ describe('command loading', () => {
     for (const args of [[], ['--help'], ['help', 'topic'], ['produec', 'topic'], ['__proto__'], ['--format']]) {
       expect(await loaded(...args), args.join(' ')).to.deep.equal(all)
     }
+  })
+})
+
+describe('weir --help', () => {
+  it('lists every command under a task, and ends with examples', async () => {
+    const { code, out } = await run(await allCommands(), ['--help'])
+    expect(code).to.equal(0)
+    const headings = out.match(/^\S.*:$/gm)!
+    expect(headings).to.include('Run nodes:').and.not.include('Commands:')
+    expect(headings.at(-1)).to.equal('Examples:')
+    for (const name of [...namesOf(await allCommands()), 'help']) expect(out).to.match(new RegExp(`^  ${name} `, 'm'))
+    expect(out).to.contain('weir cluster backup').and.to.contain('weir topic restore')
+  })
+
+  it('keeps its headings and examples out of the help of a command', async () => {
+    const { out } = await run(await allCommands(), ['help', 'quorum'])
+    expect(out.match(/^\S.*:$/gm)).to.deep.equal(['Options:', 'Global Options:', 'Commands:'])
   })
 })
