@@ -59,7 +59,9 @@ async function summarize(scope: RequestScope): Promise<RegistrySummary> {
     hasHidden ||= !access.isAuthorized(principal, 'readSubject', subject)
     if (hasHidden) break
   }
-  const followedClusterId = schemaMirrorOf(image())?.sourceClusterId ?? ''
+  const follower = schemaMirrorOf(image())
+  // An empty id means that the registry is not locked, but a source may have no cluster id.
+  const followedClusterId = follower === undefined ? '' : follower.sourceClusterId || 'unknown'
   const replacedClusterId = image().schemaPredecessor ?? ''
   const globalConfig = access.isAuthorized(principal, 'describeRegistry') ? state.configs.get(GLOBAL) : undefined
   const globalConfigFields = Object.keys(globalConfig ?? {})

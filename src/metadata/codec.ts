@@ -443,8 +443,9 @@ const SCHEMAS: Schemas = {
   mirror: {
     number: 27,
     version: 0,
-    level: ({ awaitsSchemas, mayCopyAllAcls, registry, saslExtensions }) =>
-      (awaitsSchemas ?? mayCopyAllAcls ?? saslExtensions) === undefined && registry?.url !== SOURCE_REGISTRY.url
+    level: ({ awaitsSchemas, checksRegistry, mayCopyAllAcls, registry, saslExtensions }) =>
+      (awaitsSchemas ?? checksRegistry ?? mayCopyAllAcls ?? saslExtensions) === undefined &&
+      registry?.url !== SOURCE_REGISTRY.url
         ? 3
         : 4,
     fields: {
@@ -484,7 +485,8 @@ const SCHEMAS: Schemas = {
       saslExtensions: extended(longText, 2),
       awaitsSchemas: extended(flag, 3),
       mayCopyAllAcls: extended(flag, 4),
-      followsByDefault: extended(flag, 5)
+      followsByDefault: extended(flag, 5),
+      checksRegistry: extended(flag, 6)
     }
   },
   mirrorManager: { number: 28, version: 0, level: 3, fields: { name: text, brokerId: int, epoch: offset } },

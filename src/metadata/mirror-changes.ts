@@ -54,9 +54,13 @@ export interface MirrorChanges {
   }
   /**
    * For a mirror with `awaitsSchemas`, the step `lock` sets `SOURCE_REGISTRY`, `unlock` undoes that, and `follow` clears
-   * `awaitsSchemas`. The manager is not restarted.
+   * `awaitsSchemas`. The step `confirm` clears `checksRegistry`, if `sourceVersion` is current. The manager is not restarted.
    */
-  readonly followSchemas: { readonly managerEpoch: number; readonly step: string }
+  readonly followSchemas: {
+    readonly managerEpoch: number
+    readonly step: string
+    readonly sourceVersion?: number | undefined
+  }
   readonly setPaused: { readonly paused: boolean }
   readonly remove: { readonly deleteTopics: boolean }
   /** Creates the copies that do not exist, and adds partitions and settings to those that do. Has per-topic errors. */

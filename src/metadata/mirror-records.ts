@@ -28,6 +28,7 @@ export function mirrorRecord(mirror: MirrorDefinition): MirrorRecord {
     ...(awaitsSchemas === true && { awaitsSchemas }),
     ...(mirror.mayCopyAllAcls === true && { mayCopyAllAcls: true }),
     ...(mirror.followsByDefault === true && { followsByDefault: true }),
+    ...(mirror.checksRegistry === true && { checksRegistry: true }),
     ...(extensions && { saslExtensions: extensions })
   }
 }

@@ -118,14 +118,20 @@ export interface MirrorDefinition {
   readonly mayCopyAllAcls?: boolean | undefined
   /** Set beside `registry` if the operator has not asked for it. The first promotion then ends following. */
   readonly followsByDefault?: boolean | undefined
+  /**
+   * Set beside a `registry` that the operator has asked for. This cluster's registry is locked, and the manager has yet
+   * to confirm that it has no schemas of its own. Needs feature level 4.
+   */
+  readonly checksRegistry?: boolean | undefined
 }
 
 /** True if this cluster's registry is a replica, rather than only locked. */
 export function isFollowing({
   awaitsSchemas,
+  checksRegistry,
   registry
-}: Pick<MirrorDefinition, 'awaitsSchemas' | 'registry'>): boolean {
-  return registry !== undefined && awaitsSchemas !== true
+}: Pick<MirrorDefinition, 'awaitsSchemas' | 'checksRegistry' | 'registry'>): boolean {
+  return registry !== undefined && awaitsSchemas !== true && checksRegistry !== true
 }
 
 export function hasSecrets({ registry, secrets }: Pick<MirrorDefinition, 'registry' | 'secrets'>): boolean {

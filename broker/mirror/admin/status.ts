@@ -4,7 +4,7 @@ import type { Access } from '../../../src/access/authorizer.ts'
 import { groupByKey } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import { mirroredTopics, type MirrorImage } from '../../../src/metadata/mirror.ts'
+import { isFollowing, mirroredTopics, type MirrorImage } from '../../../src/metadata/mirror.ts'
 import type {
   DescribeMirrorResponse,
   MirrorListing,
@@ -93,7 +93,7 @@ async function observeCopies(inquiry: Inquiry, schemas: Promise<SchemaFindings>)
   const relevant = groups.filter(({ isActive, state }) => state !== 'behind' || !(isActive || isLagging))
   const problems = [...measured.problems, ...groupProblems({ fault, groups: relevant })]
   // The groups that were just found need their ACLs, and so do the subjects if following is about to start.
-  if (manager.mirror().settings.copyAcls && manager.mirror().awaitsSchemas === true) await schemas
+  if (manager.mirror().settings.copyAcls && !isFollowing(manager.mirror())) await schemas
   if (manager.mirror().settings.copyAcls && !isLagging) problems.push(...(await syncTopics(inquiry)).problems)
   const comparing = manager.compareShared(sidesOf(inquiry, measured, { fault, groups }, schemas))
   const compared = await inTime({ ...inquiry, deadlineMs: inquiry.deadlineMs + COMPARISON_GRACE_MS }, comparing)

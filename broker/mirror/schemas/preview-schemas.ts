@@ -18,7 +18,7 @@ import type { MirrorDependencies } from '../manager/managed-mirror.ts'
 import { NO_FINDINGS } from '../manager/problems.ts'
 import { passConfigs, passVersions, type RegistryPass } from './registry-pass.ts'
 import { findingsOf, hiddenDifferences, schemaProblem, withFindings, type SchemaFindings } from './schema-findings.ts'
-import { callerOf, openSourceRegistry, readRevision, readSummary } from './source-registry.ts'
+import { callerOf, openSourceRegistry, readRevision, readSummary, type SourceRegistry } from './source-registry.ts'
 
 export interface SchemaPlan extends Pick<MirrorDefinition, 'awaitsSchemas' | 'registry'> {
   readonly findings: SchemaFindings
@@ -37,8 +37,7 @@ export async function previewSchemas(
   // It connects on first use, so an external registry leaves it idle.
   const source = deps.openSource(config)
   const opened = await openSourceRegistry(source, registry)
-  const pass = passVersions(deps, opened, { isReplica: opened.call !== undefined, dryRun: true })
-  const read = await resultOf(inTime(deps, pass, waitMs)).finally(() => {
+  const read = await resultOf(inTime(deps, compareNamed(deps, opened), waitMs)).finally(() => {
     opened.close()
     source.close()
   })
@@ -60,6 +59,11 @@ export async function previewSchemas(
     `${refusal}, because this cluster has other schemas: ${printable(clash)}`,
     'use a cluster with an empty registry, or copy what does not conflict with `weir schema import`'
   )
+}
+
+/** Compares this cluster's registry with one that the operator has named. */
+export function compareNamed(deps: MirrorDependencies, opened: SourceRegistry): Promise<RegistryPass> {
+  return passVersions(deps, opened, { isReplica: opened.call !== undefined, dryRun: true })
 }
 
 /** Decides what a new mirror that names no registry does. Only a standby follows one: a mirror of a whole Weir cluster. */
@@ -121,7 +125,7 @@ function inTime<T>({ timers }: MirrorDependencies, pass: Promise<T>, waitMs: num
 }
 
 /** In a failback, the versions that only this cluster has are those that never reached its standby, or were deleted there. */
-function clashOf(deps: MirrorDependencies, pass: RegistryPass): string | undefined {
+export function clashOf(deps: MirrorDependencies, pass: RegistryPass): string | undefined {
   const [local] = pass.local
   const conflict = pass.run.result.problems.find(({ code }) => code === 'conflict')?.message
   if (conflict !== undefined || local === undefined || isFailback(deps, pass)) return conflict

@@ -25,7 +25,7 @@ import {
   readRevision,
   type SourceRegistry
 } from './source-registry.ts'
-import { startFollowing, type Standby } from './standby-start.ts'
+import { confirmFollowing, startFollowing, type Standby } from './standby-start.ts'
 
 const ROUND_PAUSE_MS = 1_000
 const COMPARISON_PAUSE_MS = 30_000
@@ -148,8 +148,10 @@ export class SchemaFollower {
     if (!isRequested && !isDue && !this.#isStale) return
     this.#isRequested = this.#isStale = false
     const source = (this.#source ??= await this.#open())
-    if (source === undefined) {
-      this.findings = NO_FINDINGS
+    const isUnconfirmed = source !== undefined && this.#managed.mirror().checksRegistry === true
+    const obstacle = isUnconfirmed ? await confirmFollowing(this.#managed, source) : undefined
+    if (source === undefined || obstacle !== undefined) {
+      this.findings = obstacle ? { problems: [obstacle], warnings: [] } : NO_FINDINGS
       this.#promotionStartMs = -Infinity
       return this.#scheduleAfter(startMs)
     }

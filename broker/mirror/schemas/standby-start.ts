@@ -1,11 +1,15 @@
-// Starts a standby's following of its source's registry. Clients can write to this cluster's registry while it is being
+// Starts a mirror's following of a schema registry. Clients can write to this cluster's registry while it is being
 // compared, so the decision counts only if it still holds once the registry is locked.
 
 import { sleep } from '../../../src/base/async.ts'
 import { weirError } from '../../../src/base/error-code.ts'
+import { printable } from '../../../src/base/printable.ts'
+import { command } from '../../../src/base/shell-word.ts'
+import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { CONTROLLER_CALL, type ManagedMirror, type MirrorDependencies } from '../manager/managed-mirror.ts'
-import { planStandby } from './preview-schemas.ts'
-import { readSummary } from './source-registry.ts'
+import { clashOf, compareNamed, planStandby } from './preview-schemas.ts'
+import { schemaProblem } from './schema-findings.ts'
+import { readSummary, type SourceRegistry } from './source-registry.ts'
 
 const LOCK_POLL_MS = 50
 const LOCK_WAIT_MS = 2_000
@@ -34,6 +38,21 @@ export async function startFollowing(managed: Standby): Promise<boolean> {
   for (const { message } of canFollow ? [] : plan.findings.warnings)
     deps.logger.warn('mirror is not following the schema registry after all', { mirror: name, reason: message })
   return canFollow
+}
+
+/** Confirms a registry that the operator has named, or resolves with the obstacle. This cluster's then stays locked. */
+export async function confirmFollowing(managed: Standby, opened: SourceRegistry): Promise<MirrorProblem | undefined> {
+  const { deps } = managed
+  const { manager, name, settings, sourceVersion } = managed.mirror()
+  await awaitLock(deps)
+  const clash = clashOf(deps, await compareNamed(deps, opened))
+  if (clash !== undefined) {
+    const remedy = `to make this registry writable again, run ${command('mirror update', name, '--no-schema-registry')}`
+    return schemaProblem(`not followed, because this cluster has other schemas: ${printable(clash)}; ${remedy}`, true)
+  }
+  await deps.calls.followSchemas(name, { managerEpoch: manager.epoch, sourceVersion, step: 'confirm' }, CONTROLLER_CALL)
+  if (settings.copyAcls) await managed.syncTopics()
+  return undefined
 }
 
 /** The registry's coordinator rejects changes once its own metadata has the lock. */

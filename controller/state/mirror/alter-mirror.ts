@@ -13,7 +13,13 @@ import {
 } from '../../../src/metadata/mirror-checks.ts'
 import { applyPatch } from '../../../src/metadata/mirror-patch.ts'
 import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
-import { ALL_ACLS_LEVEL, MIRROR_LEVEL, mirroredTopics, unknownMirror } from '../../../src/metadata/mirror.ts'
+import {
+  ALL_ACLS_LEVEL,
+  isFollowing,
+  MIRROR_LEVEL,
+  mirroredTopics,
+  unknownMirror
+} from '../../../src/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { createAcls } from '../acl-commands.ts'
 import { checkBrokerEpoch } from '../broker-epoch.ts'
@@ -23,7 +29,7 @@ import {
   checkCanFollow,
   followSchemas,
   initialFollowing,
-  NOT_FOLLOWING,
+  namedFollowing,
   skipAtCreation,
   startFollowing,
   stopFollowing
@@ -92,7 +98,8 @@ function checkManager({ command: { brokerId, change }, mirror: { manager, name }
 }
 
 function create(image: MetadataImage, name: string, change: MirrorChanges['create']): MirrorResult {
-  const { awaitsSchemas, registry } = initialFollowing(image, change)
+  const following = initialFollowing(image, change)
+  const { awaitsSchemas, checksRegistry, registry } = following
   const invalid =
     checkMirrorName(name) ??
     checkMirrorConnection(image, change) ??
@@ -112,13 +119,14 @@ function create(image: MetadataImage, name: string, change: MirrorChanges['creat
   if (image.mirrors.size >= MIRRORS_MAX) {
     return err('POLICY_VIOLATION', `the cluster has reached the limit of ${MIRRORS_MAX} mirrors`, 'delete a mirror')
   }
-  const others = registry === undefined ? skipAtCreation(image) : awaitsSchemas === true ? [] : startFollowing(image)
+  const others = registry === undefined ? skipAtCreation(image) : isFollowing(following) ? startFollowing(image) : []
   return accept(
     [],
     [
       mirrorRecord({
         ...change,
         awaitsSchemas,
+        checksRegistry,
         mayCopyAllAcls: image.featureLevel >= ALL_ACLS_LEVEL,
         registry,
         name,
@@ -143,8 +151,9 @@ function update(context: MirrorContext, change: MirrorChanges['update']): Mirror
   if (invalid !== undefined) return errFrom(invalid)
   const { secrets, source } = connection ?? mirror
   const sourceVersion = mirror.sourceVersion + Number((connection ?? change.registry) !== undefined)
-  const others = registry === undefined ? stopFollowing(context) : change.registry ? startFollowing(image) : []
-  const following = change.registry && { ...NOT_FOLLOWING, registry }
+  const following = change.registry && namedFollowing(image, registry, mirror)
+  const starts = following !== undefined && isFollowing(following)
+  const others = registry === undefined ? stopFollowing(context) : starts ? startFollowing(image) : []
   return accept([], [...others, mirrorRecord({ ...mirror, source, secrets, sourceVersion, settings, ...following })])
 }
 

@@ -39,22 +39,45 @@ export function checkCanFollow(image: MetadataImage, name: string, registry: Mir
   )
 }
 
-type Following = Pick<MirrorDefinition, 'awaitsSchemas' | 'followsByDefault' | 'registry'>
+type Following = Pick<MirrorDefinition, 'awaitsSchemas' | 'checksRegistry' | 'followsByDefault' | 'registry'>
 
-export const NOT_FOLLOWING: Following = { awaitsSchemas: false, followsByDefault: false, registry: undefined }
+export const NOT_FOLLOWING: Following = {
+  awaitsSchemas: false,
+  checksRegistry: false,
+  followsByDefault: false,
+  registry: undefined
+}
+
+/** Clients may have written since the command compared the registries, unless this one was already a replica of it. */
+export function namedFollowing(
+  image: MetadataImage,
+  registry: MirrorRegistry | undefined,
+  old: Following = {}
+): Following {
+  const continues = isFollowing(old) && old.registry!.url === registry?.url
+  return {
+    ...NOT_FOLLOWING,
+    registry,
+    checksRegistry: registry !== undefined && !continues && image.featureLevel >= TUNNEL_LEVEL
+  }
+}
 
 /** Following by default never makes a creation fail, even if another mirror has just started to follow. */
 export function initialFollowing(image: MetadataImage, { awaitsSchemas, registry }: Following): Following {
-  if (awaitsSchemas !== true) return { registry }
+  if (awaitsSchemas !== true) return namedFollowing(image, registry)
   return schemaMirrorOf(image) === undefined && image.featureLevel >= TUNNEL_LEVEL ? { registry, awaitsSchemas } : {}
 }
 
 /** Each step can be repeated. */
 export function followSchemas(
   { image, mirror }: MirrorContext,
-  { step }: MirrorChanges['followSchemas']
+  { sourceVersion, step }: MirrorChanges['followSchemas']
 ): MirrorResult {
   const changed = err('NOT_COORDINATOR', `mirror ${mirror.name} has changed`, 'retry')
+  if (step === 'confirm') {
+    if (sourceVersion !== mirror.sourceVersion || mirror.registry === undefined) return changed
+    return accept([], [...startFollowing(image), mirrorRecord({ ...mirror, checksRegistry: false })])
+  }
   if (mirror.awaitsSchemas !== true)
     return step === 'follow' && mirror.followsByDefault === true ? accept([], []) : changed
   if (step === 'lock') {
@@ -84,7 +107,8 @@ export function startFollowing({ schemaPredecessor = '' }: MetadataImage): Metad
  * A standby that has never followed counts only in a disaster, which may have struck before the first schema arrived.
  */
 export function succeedSource({ image, mirror }: MirrorContext, isForced: boolean): MetadataRecord[] {
-  const wasReady = isForced && mirror.awaitsSchemas === true && findWritableTopic(image) === undefined
+  const wasWaiting = mirror.awaitsSchemas === true || mirror.checksRegistry === true
+  const wasReady = isForced && wasWaiting && findWritableTopic(image) === undefined
   const isStandby = isFollowing(mirror) || wasReady
   return isStandby && image.featureLevel >= TUNNEL_LEVEL
     ? [{ kind: 'schemaPredecessor', clusterId: mirror.sourceClusterId }]

@@ -122,6 +122,38 @@ describe('simulated mirrors: schemas', () => {
       }))
   }
 
+  for (const isUpdate of [false, true]) {
+    it(`keep a schema that is registered while ${isUpdate ? 'an update' : 'the creation'} names a registry`, () =>
+      mirrorScenario(
+        { ...BOTH, target: { ...REGISTRY, controllerConfig: { 'broker.session.timeout.ms': '20000' } } },
+        async ({ from, source, target, world }) => {
+          const { admin, schemas } = target.weir
+          const mirror = { name: 'm', source: { bootstrap: from } }
+          const named = { schemaRegistry: { url: 'source' } }
+          await schemas.setMode('READWRITE')
+          if (isUpdate) await admin.createMirror({ ...mirror, schemaRegistry: false })
+          await source.weir.schemas.register('a', avro('A'))
+          // The command has compared the registries, and waits for the controller.
+          const rejoin = target.cluster.split(['mc1'], ['mb1', 'mb2', 'mb3'])
+          const changed = isUpdate ? admin.updateMirror('m', named) : admin.createMirror({ ...mirror, ...named })
+          await world.sleep(3_500)
+          await schemas.register('own', avro('Own'))
+          rejoin()
+          await changed
+          await world.sleep(20_000)
+          expect(await schemas.listSubjects()).to.deep.equal(['own'])
+          const { problems } = await admin.describeMirror('m')
+          const urgent = problems.filter(({ needsAction }) => needsAction).map(({ message }) => message)
+          expect(urgent.join()).to.include('has other schemas').and.include('update m --no-schema-registry')
+
+          await admin.updateMirror('m', { schemaRegistry: false })
+          await world.sleep(1_000)
+          await schemas.register('more', avro('More'))
+          expect(await schemas.listSubjects()).to.deep.equal(['more', 'own'])
+        }
+      ))
+  }
+
   it('are still followed after the promotion of a topic if the operator has asked for them', () =>
     mirrorScenario(BOTH, async ({ source, target }) => {
       await createTopics(source, 'orders', 'users')

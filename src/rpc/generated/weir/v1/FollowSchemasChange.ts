@@ -5,9 +5,13 @@ import type { Long } from '@grpc/proto-loader';
 export interface FollowSchemasChange {
   'managerEpoch'?: (number | string | Long);
   'step'?: (string);
+  'sourceVersion'?: (number);
+  '_sourceVersion'?: "sourceVersion";
 }
 
 export interface FollowSchemasChange__Output {
   'managerEpoch': (number);
   'step': (string);
+  'sourceVersion'?: (number);
+  '_sourceVersion'?: "sourceVersion";
 }
