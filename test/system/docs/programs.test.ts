@@ -99,12 +99,12 @@ describe('README examples @slow', () => {
     expect(out).to.equal('sending to alice@example.com, attempt 1\n')
   })
 
-  it('runs the SDK, kafkajs and test cluster examples', async () => {
-    const [sdk, sdkGroup, testing, ...more] = programs('ts')
-    const [kafka, kafkaGroup, ...others] = programs('js')
+  it('runs the SDK, kafkajs, worker and test cluster examples', async () => {
+    const [sdk, testing, ...more] = programs('ts')
+    const [kafka, kafkaGroup, worker, ...others] = programs('js')
     expect([...more, ...others], 'README examples that this test does not cover').to.deep.equal([])
     const schemas = programs('ts', 'docs/sdk.md').find((text) => text.includes('weir/schemas'))
-    for (const [name, text] of Object.entries({ sdk, sdkGroup, testing, schemas })) {
+    for (const [name, text] of Object.entries({ sdk, testing, schemas })) {
       writeFileSync(join(scratch.path, `${name}.ts`), text!)
     }
     expect(compile(scratch.path)).to.deep.equal([])
@@ -112,14 +112,14 @@ describe('README examples @slow', () => {
       run(process.execPath, [join(scratch.path, name)], isDone)
     expect(await node('out/schemas.js')).to.equal('{ id: 9007199254740993n }\n')
     const hasRecord = (out: string) => out.includes(RECORD)
-    for (const [name, text] of Object.entries({ kafka, kafkaGroup })) {
+    for (const [name, text] of Object.entries({ kafka, kafkaGroup, worker })) {
       writeFileSync(join(scratch.path, `${name}.js`), text!)
     }
     for (const times of [1, 2]) {
       expect((await node('out/sdk.js')).match(/OAK/g)).to.have.length(2 * times - 1)
-      await node('out/sdkGroup.js', hasRecord)
       await node('kafka.js')
       await node('kafkaGroup.js', hasRecord)
+      expect(await node('worker.js', (out) => out.includes('\n'))).to.match(/^billing alice, attempt \d\n/)
       expect(await node('out/testing.js')).to.equal("[ 'before', 'after' ]\n")
     }
   })
