@@ -1,4 +1,4 @@
-// Checks the invariants of a partition log (see "Log offsets" in docs/internals/architecture.md). They hold whenever
+// Checks the invariants of a partition log (see "Log offsets" in docs/internals/partition-log.md). They hold whenever
 // the log is open and no operation holds its lock.
 
 import { assert } from '../../src/base/assert.ts'

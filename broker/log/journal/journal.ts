@@ -1,7 +1,7 @@
 // A broker's write-ahead journal. One write makes the appends of many logs durable. Their segment files are synced
 // later, at a checkpoint, and after a crash a replay restores what the files have lost.
 //
-// Invariants (see "The journal" in docs/internals/architecture.md):
+// Invariants (see "The journal" in docs/internals/partition-log.md):
 //   J1  An entry counts as flushed only when its frame is durable.
 //   J2  An entry stays live until its segment file is synced, by the log or by a replay.
 //   J3  A log is truncated, rewritten, recovered or created only after its earlier entries are durably obsolete.
