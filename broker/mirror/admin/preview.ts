@@ -9,6 +9,7 @@ import type { CreateMirrorResponse } from '../../../src/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { compare, listDifferences } from '../compare/comparison.ts'
 import type { Sides } from '../compare/difference.ts'
+import { previewQueueSettings } from '../groups/queue-settings.ts'
 import { listSourceGroups } from '../groups/source-groups.ts'
 import { aclChangesOf } from '../manager/acl-changes.ts'
 import { NO_AUTHORIZER, type AclPlan, type CopiedNames } from '../manager/acl-plan.ts'
@@ -64,9 +65,17 @@ export async function preview(
   const acls = settings.copyAcls ? await previewAcls(deps, source, mirror, names) : undefined
   const problems = [...(acls?.problems ?? []), ...(listed.fault ? [problemOf('groups', listed.fault)] : [])]
   const hidden = await findHidden(source, mirror, catalog, sizes)
+  const queues = listed.groups.flatMap(({ group, isQueue }) => (isQueue ? group : []))
+  const replaced = await previewQueueSettings(image, source, queues)
   const sides = { deps, source, mirror, topics: selected, groups: listed.groups, schemas, deadlineMs }
   const differences = listDifferences(await compare({ ...sides, isPlanned: true, isWhole: true }))
-  const warnings = [...differences, ...unusedPatterns(mirror, selected), ...hidden, ...(acls?.warnings ?? [])]
+  const warnings = [
+    ...differences,
+    ...unusedPatterns(mirror, selected),
+    ...hidden,
+    ...replaced,
+    ...(acls?.warnings ?? [])
+  ]
   if (settings.replicationFactor > image.brokers.size) {
     const text = `the replication factor ${settings.replicationFactor} exceeds the ${image.brokers.size} brokers here`
     problems.push(problem('rejected', text, { needsAction: true }))

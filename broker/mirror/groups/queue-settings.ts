@@ -2,16 +2,19 @@
 
 import { errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
+import { command, shellWord } from '../../../src/base/shell-word.ts'
 import { wireResource } from '../../../src/config/admin-resources.ts'
 import { COPIED_SETTINGS_KEY, GROUP_KEYS, lookup } from '../../../src/config/keys.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
 import { describeConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { NO_CONFIGS, type MetadataImage } from '../../../src/metadata/image.ts'
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
+import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { faultOf } from '../../../src/rpc/status-codec.ts'
 import { resultOf, type AdminCalls } from '../../cluster/admin-calls.ts'
-import { isSameValue, planSettings, type SettingPlan } from './setting-plan.ts'
-import { sourceFault } from './source-groups.ts'
+import { problem } from '../manager/problems.ts'
+import { isSameValue, planSettings, replacedSettings, type SettingPlan } from './setting-plan.ts'
+import { GROUPS_PER_REQUEST, sourceFault } from './source-groups.ts'
 
 export interface QueueSettingsDependencies {
   readonly adminCalls: Pick<AdminCalls, 'alterConfigs'>
@@ -26,9 +29,13 @@ const WEIR_ONLY_KEY = 'share.retry.backoff.max.ms'
 const CALLER = { principal: NODE, timeoutMs: 5_000 }
 const OMITTED = fault('UNKNOWN_SERVER_ERROR', "the source omitted the queue's settings from its response")
 
-type SourceSettings = Result<
-  readonly { readonly name: string; readonly value: string | null; readonly configSource: number }[]
->
+interface SourceSetting {
+  readonly name: string
+  readonly value: string | null
+  readonly configSource: number
+}
+
+type SourceSettings = Result<readonly SourceSetting[]>
 
 export async function readQueueSettings(
   source: KafkaSource,
@@ -67,17 +74,7 @@ export async function copyQueueSettings(
 ): Promise<Result<string | undefined>> {
   if (!settings.ok) return settings
   const { configs, featureLevel } = deps.image()
-  // A worker queue holds its jobs by default, even if the first member of its copy is a Kafka consumer.
-  const isHold = (name: string, value: string) =>
-    name === 'share.hold.enable' && value === 'true' && featureLevel >= QUEUE_HOLD_LEVEL
-  const isCopied = (name: string) => name !== COPIED_SETTINGS_KEY && lookup(GROUP_KEYS, name) !== undefined
-  const source = new Map(
-    settings.value.flatMap(({ configSource, name, value }) =>
-      value !== null && (configSource === DYNAMIC_GROUP_CONFIG || isHold(name, value)) && isCopied(name)
-        ? [[name, value] as const]
-        : []
-    )
-  )
+  const source = copiedSettings(settings.value, featureLevel)
   const stored = configs.groups.get(queue) ?? NO_CONFIGS
   const canRecord = featureLevel >= GROUP_KEYS[COPIED_SETTINGS_KEY].featureLevel
   const plan: SettingPlan = canRecord ? planSettings(queue, mirrorId, source, stored) : { settings: source }
@@ -86,6 +83,46 @@ export async function copyQueueSettings(
   const error = await alterSettings(deps, queue, set, unset)
   // A queue without settings needs only the record, and must not fail at the limits on groups that have settings.
   return error === undefined || source.size + stored.size === 0 ? ok(plan.warning) : errFrom(error)
+}
+
+/** Warns of the settings in this cluster that the first copies of `queues` would replace. */
+export async function previewQueueSettings(
+  { configs, featureLevel }: MetadataImage,
+  source: KafkaSource,
+  queues: readonly string[]
+): Promise<MirrorProblem[]> {
+  const configured = queues.filter((queue) => configs.groups.has(queue))
+  const awaited = featureLevel >= GROUP_KEYS[COPIED_SETTINGS_KEY].featureLevel ? 'its first copy' : 'the promotion'
+  const warnings: MirrorProblem[] = []
+  for (let at = 0; at < configured.length; at += GROUPS_PER_REQUEST) {
+    const some = configured.slice(at, at + GROUPS_PER_REQUEST)
+    for (const [index, read] of (await readQueueSettings(source, some)).entries()) {
+      const group = some[index]!
+      const copied = read.ok ? copiedSettings(read.value, featureLevel) : NO_CONFIGS
+      const options = replacedSettings(copied, configs.groups.get(group)!).map(
+        (pair) => `--set ${shellWord(pair.join('='))}`
+      )
+      if (options.length === 0) continue
+      const remedy = `to keep them, wait for ${awaited}, and run ${command('config alter group', group, options.join(' '))}`
+      const text = `copying the queue ${read.ok ? 'replaces' : 'may replace'} settings that are stored here; ${remedy}`
+      warnings.push(problem('setting', text, { group }))
+    }
+  }
+  return warnings
+}
+
+function copiedSettings(described: readonly SourceSetting[], featureLevel: number): ConfigEntries {
+  // A worker queue holds its jobs by default, even if the first member of its copy is a Kafka consumer.
+  const isHold = (name: string, value: string) =>
+    name === 'share.hold.enable' && value === 'true' && featureLevel >= QUEUE_HOLD_LEVEL
+  const isCopied = (name: string) => name !== COPIED_SETTINGS_KEY && lookup(GROUP_KEYS, name) !== undefined
+  return new Map(
+    described.flatMap(({ configSource, name, value }) =>
+      value !== null && (configSource === DYNAMIC_GROUP_CONFIG || isHold(name, value)) && isCopied(name)
+        ? [[name, value] as const]
+        : []
+    )
+  )
 }
 
 /** Once a queue is used here, its settings are this cluster's. If it is deleted and copied again, they are all replaced. */

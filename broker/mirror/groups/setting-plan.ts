@@ -40,6 +40,14 @@ export function planSettings(
   return { settings, warning: `changes that were made here to ${changed.join(', ')} override the source; ${remedy}` }
 }
 
+/** Returns the settings that a queue's first copy would replace or remove. */
+export function replacedSettings(source: ConfigEntries, stored: ConfigEntries): (readonly [string, string])[] {
+  return [...stored.keys()]
+    .filter((key) => !RECORDS.has(key) && !isSameValue(key, source, stored))
+    .sort()
+    .map((key) => [key, stored.get(key)!])
+}
+
 export function isSameValue(key: string, a: ConfigEntries, b: ConfigEntries): boolean {
   return parsed(key, a.get(key)) === parsed(key, b.get(key))
 }

@@ -90,6 +90,30 @@ describe('simulated mirrors: queues', () => {
       expect([await warnings(), setting('share.delivery.count.limit')]).to.deep.equal(['', '8'])
     }))
 
+  it('warn at the creation of the settings here that their first copy replaces', () =>
+    mirrorScenario({}, async ({ from, source, target }) => {
+      const [original, { admin }] = [source.weir.admin, target.weir]
+      await original.createTopic({ name: 't', partitions: 1 })
+      await original.resetQueue('q', 'start', { partitions: [{ topic: 't', partition: 0 }], execute: true })
+      await original.alterConfigs(QUEUE, { set: { 'share.delivery.count.limit': '7', 'share.ordering': 'key' } })
+      const set = { 'share.delivery.count.limit': '3', 'share.ordering': 'key', 'share.paused': 'true' }
+      for (const name of ['q', 'other']) await admin.alterConfigs({ ...QUEUE, name }, { set })
+      const create = async (validateOnly: boolean) => {
+        const { warnings } = await admin.createMirror({ name: 'm', source: { bootstrap: from }, validateOnly })
+        return warnings.map(({ message }) => message)
+      }
+      for (const validateOnly of [true, false]) {
+        expect(await create(validateOnly)).to.deep.equal([
+          'group q: copying the queue replaces settings that are stored here; to keep them, wait for its first copy, ' +
+            'and run `weir config alter group q --set share.delivery.count.limit=3 --set share.paused=true`'
+        ])
+      }
+      await admin.waitForMirror('m', WAIT)
+      expect(target.cluster.image!.configs.groups.get('q')!.get('share.delivery.count.limit')).to.equal('7')
+      await admin.deleteMirror('m', { deleteTopics: true })
+      expect(await create(true)).to.deep.equal([])
+    }))
+
   it('still get new settings after a copy was deleted and copied again', () =>
     mirrorScenario({}, async (scenario) => {
       const { source, target, until } = scenario
