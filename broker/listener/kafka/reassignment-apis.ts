@@ -17,6 +17,7 @@ import { handler, type ApiHandler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
 import { faultResponse } from './error-responses.ts'
 import { pacedHandler } from './paced-handler.ts'
+import { groupByTopic, mapPartitions } from './paced-lists.ts'
 
 /** A broker id that never exists, used to make the controller reject an assignment. */
 const INVALID_BROKER_ID = -1
@@ -28,19 +29,24 @@ export function reassignmentHandlers(
   barrier: MetadataBarrier
 ): readonly ApiHandler[] {
   return [
-    handler(alterPartitionReassignments, async (request, { client }) => {
+    pacedHandler(alterPartitionReassignments, async (request, { client }, mapPaced) => {
       const { topics, timeoutMs, allowReplicationFactorChange } = request
       // In the Kafka protocol, a null replica list cancels a reassignment. Weir's controller uses an empty list for
       // that purpose. Kafka treats an empty list as invalid, so replace an empty list with an invalid broker id.
-      const moves = topics.flatMap(({ name: topic, partitions }) =>
-        partitions.map(({ partitionIndex, replicas }) => ({
+      const moves = await mapPartitions(
+        topics,
+        ({ partitions }) => partitions,
+        ({ partitionIndex, replicas }, { name: topic }) => ({
           topic,
           partition: partitionIndex,
           replicas: replicas?.length === 0 ? [INVALID_BROKER_ID] : [...(replicas ?? [])]
-        }))
+        }),
+        mapPaced
       )
       if (!allowReplicationFactorChange) await barrier.catchUp(client.principal)
-      const errors = allowReplicationFactorChange ? [] : moves.map((move) => checkReplicationFactor(image(), move))
+      const errors = allowReplicationFactorChange
+        ? []
+        : await mapPaced(moves, (move) => checkReplicationFactor(image(), move))
       // Call the controller even if no move remains, because it authorizes the request.
       const allowed = moves.filter((_, at) => errors[at] === undefined)
       const started = await resultOf(
@@ -48,19 +54,19 @@ export function reassignmentHandlers(
       )
       if (!started.ok) return faultResponse(alterPartitionReassignments, request, started.fault)
       let next = 0
-      const results = moves.map((move, at) => ({
-        ...move,
-        status: errors[at] ?? started.value.partitions[next++]!.status
-      }))
-      const responses = byTopic(results, ({ partition, status }) => ({
-        partitionIndex: partition,
-        ...errorFields(status)
-      }))
+      const responses = await groupByTopic(
+        moves,
+        ({ partition }, at) => ({
+          partitionIndex: partition,
+          ...errorFields(errors[at] ?? started.value.partitions[next++]!.status)
+        }),
+        mapPaced
+      )
       return {
         errorCode: 0,
         errorMessage: null,
         allowReplicationFactorChange,
-        responses: responses.map(([name, partitions]) => ({ name, partitions }))
+        responses: await mapPaced(responses, ([name, partitions]) => ({ name, partitions }))
       }
     }),
     handler(unregisterBroker, async (request, { client }) => {
