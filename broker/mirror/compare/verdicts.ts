@@ -51,6 +51,8 @@ export class Verdicts {
   /** The source's certificate users who have other principals here. */
   readonly renamed = new Map<string, readonly string[]>()
   readonly #renamedTo: ReadonlySet<string>
+  /** True if certificates that the source tells apart are known to share names here. */
+  readonly #hasNamesakes: boolean
   readonly #source: SourceAccess
   readonly #here: AccessSettings
   readonly #mapPaced: MapPaced
@@ -86,6 +88,11 @@ export class Verdicts {
       if (local.length !== 1 || local[0] !== principal) this.renamed.set(principal, local)
     }
     this.#renamedTo = new Set([...this.renamed.values()].flat())
+    // Other rules than the default may give the same names as this cluster's, although their text differs.
+    const usesSubjects =
+      source.mappingRules?.every((rules) => rules === 'DEFAULT') === true && !hasSameNames(source, here)
+    this.#hasNamesakes =
+      here.acceptsCertificates && (this.renamed.size > 0 || (usesSubjects && here.mappingRules === ''))
   }
 
   async compare(type: ProtectedResource, name: string): Promise<Outcome> {
@@ -95,7 +102,14 @@ export class Verdicts {
     if (source.some((acl) => this.#unsupported.has(acl))) return 'unsupported'
     if (source.length === 0 && this.#source.allowsIfNoAclFound === undefined) return 'default'
     const [sourceKey, hereKey] = [this.#keyOf(source), this.#keyOf(here)]
-    if (sourceKey === hereKey && source.length > 0 && this.renamed.size === 0 && this.#isEnforced) return []
+    if (
+      sourceKey === hereKey &&
+      source.length > 0 &&
+      this.renamed.size === 0 &&
+      !this.#hasNamesakes &&
+      this.#isEnforced
+    )
+      return []
     const key = `${type} ${sourceKey} ${hereKey}`
     const outcome = this.#outcomes.get(key) ?? (await this.#evaluate(type, source, here))
     this.#outcomes.set(key, outcome)
@@ -152,7 +166,7 @@ export class Verdicts {
       if (local === undefined) return isSuperUser(source) ? [] : [{ source, here: source }]
       return local.length === 0 ? [{ source, here: undefined }] : local.map((here) => ({ source, here }))
     })
-    if (this.renamed.size === 0 || !this.#here.acceptsCertificates) return clients
+    if (!this.#hasNamesakes) return clients
     // The source may have certificates that its ACLs do not name, and any of them may have a named user's name here.
     const namesakes = clients.filter(({ here, source }) => here === source && source !== OTHERS)
     return [...clients, ...namesakes.map(({ here }) => ({ source: OTHERS, here }))]

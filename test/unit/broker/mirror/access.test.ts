@@ -218,6 +218,17 @@ describe('mirror access: the comparison', () => {
     expect((await migration.compare())[0]).to.include({ name: 'access:certificates', needsAction: true })
   })
 
+  it("refuses to give a password user's access to certificates with that common name", async () => {
+    const migration = new Migration({ mappingRules: '' })
+    migration.acls = [{ ...READ, resourceName: 'pay', principal: 'User:bob' }]
+    await migration.copy()
+    expect((await migration.compare())[0]).to.include({
+      name: 'access:certificates',
+      effect: 'expose',
+      needsAction: true
+    })
+  })
+
   it('does not know about ACLs that it may not read or cannot evaluate', async () => {
     const migration = new Migration()
     migration.acls = [{ ...READ, principal: 'Group:ops' }]
