@@ -80,12 +80,17 @@ export class QueueAudit {
     ledger.settledAt(log, origin.offset)
   }
 
-  /** True for a restored letter whose original was not restored, because its topic was left out or cut earlier. */
+  /** True for a letter whose original was not restored, because its topic was left out or cut earlier. */
   #isOrphan(letter: ConsumedRecord, origin: JobPosition & { readonly topicId: string }): boolean {
     const { cluster, recorder } = this.#swarm
     const isRestored = (topic: TopicImage | undefined, { offset, partition }: JobPosition) =>
       offset < (topic?.restored?.endOffsets[partition] ?? 0)
-    if (!isRestored(topicByName(cluster.image!, DEAD_LETTER_TOPIC), letter)) return false
+    if (!isRestored(topicByName(cluster.image!, DEAD_LETTER_TOPIC), letter)) {
+      // A job that was dying at the point gets its letter here, and an excluded topic has no record to copy.
+      const startOffset = cluster.image!.topics.get(origin.topicId)?.restored?.startOffsets[origin.partition] ?? 0
+      const isLeftOut = origin.offset < startOffset && recorder.logOf(origin)?.records.get(origin.offset) === undefined
+      return isLeftOut && letter.key === null && letter.value === null
+    }
     // A letter whose record is withheld has only the id of its topic.
     if (!isRestored(cluster.image!.topics.get(origin.topicId), origin)) return true
     const record = recorder.logOf(origin)?.records.get(origin.offset)
