@@ -40,6 +40,11 @@ export function buildLogConfig(topic: TopicConfig, broker: BrokerConfig): LogCon
   }
 }
 
+/** Lost settings look like disabled tiering, so only the explicit confirmation discards a tier. */
+export function isTierDiscarded(topic: TopicConfig, isCleanupPaused: boolean): boolean {
+  return !topic['remote.storage.enable'] && topic['remote.log.delete.on.disable'] && !isCleanupPaused
+}
+
 function localLimits(topic: TopicConfig): RetentionLimits {
   if (topic['remote.log.copy.disable']) return NO_LIMITS
   const limit = (unit: 'ms' | 'bytes') => {

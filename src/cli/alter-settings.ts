@@ -42,7 +42,13 @@ export async function alterSettings(
   if (!run.json) for (const message of warnings) run.io.note(`warning: ${message}\n`)
   // Scripts may parse the text on stdout, and cannot answer a prompt.
   if (preview instanceof WeirError) run.io.note(`cannot tell what this change deletes: ${preview.message}\n`)
-  else if (preview !== undefined && !run.json) run.io.note(retentionText(preview, dryRun, 'queue.hold.enable' in set))
+  else if (preview !== undefined && !run.json)
+    run.io.note(retentionText(preview, dryRun, causeOf([...Object.keys(set), ...unset])))
+}
+
+function causeOf(keys: readonly string[]): string {
+  if (keys.some((key) => key.startsWith('remote.') && affectsRetention(key))) return 'this change'
+  return keys.includes('queue.hold.enable') ? 'the retention' : 'the shorter retention'
 }
 
 /** Returns undefined if the change does not concern retention. An error is returned, so that it prevents no change. */

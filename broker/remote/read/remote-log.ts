@@ -283,8 +283,8 @@ function withAdvice(
   const key = root && parseTierKey(root.key)
   if (!key || !(error instanceof ObjectStoreError) || (error.code !== 'missing' && error.code !== 'corrupt'))
     return error
-  const advice =
-    objectEnd === undefined ? 'turn tiering off, which keeps only the local records' : trimAdvice(key, objectEnd)
+  const end = objectEnd && Math.min(objectEnd, blockEnd)
+  const advice = end === undefined ? 'turn tiering off, which keeps only the local records' : trimAdvice(key, end)
   const message = `${error.message}; if the object cannot be put back, ${advice}`
-  return new UnreadableObjectError(error.code, message, objectEnd && Math.min(objectEnd, blockEnd))
+  return new UnreadableObjectError(error.code, message, end)
 }

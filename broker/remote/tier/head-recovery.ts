@@ -10,17 +10,15 @@ import { ObjectStoreError } from '../../../src/ports.ts'
 import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
 import type { LeaderPreparation, PreparationRun } from '../../replica/leader-preparations.ts'
 import type { Partition } from '../../replica/partition.ts'
+import { isTierDiscarded } from '../../replica/topic-log-config.ts'
 import type { TierContext } from './tier-context.ts'
 
 /** Followers may have stored a few more heads than the leader, and they ignore a head with a lower sequence. */
 const SEQUENCE_MARGIN = 1_000
 const CONCURRENT_RESTARTS = 16
 
-/** Lost settings look like disabled tiering, so only the explicit confirmation discards a tier. */
 export function isDiscarded(context: TierContext, { config }: Partition): boolean {
-  return (
-    !config['remote.storage.enable'] && config['remote.log.delete.on.disable'] && !context.config['log.cleanup.paused']
-  )
+  return isTierDiscarded(config, context.config['log.cleanup.paused'])
 }
 
 /** True if the partition may have had a later head than the one in the metadata. */

@@ -1,5 +1,5 @@
-// Computes what this broker would delete after a configuration change that shortens the retention or turns off the
-// holds of queues.
+// Computes what this broker would delete after a configuration change that shortens the retention, discards a tier, or
+// turns off the holds of queues.
 
 import { authorizeConfigs } from '../../../src/access/config-access.ts'
 import { Semaphore } from '../../../src/base/async.ts'
@@ -21,7 +21,10 @@ import { CONCURRENT_LOOKUPS_MAX } from '../fetch/read-pacer.ts'
 import type { LookupDependencies } from '../lookup.ts'
 import type { Partition } from '../partition.ts'
 import { TopicConfigs } from '../topic-configs.ts'
+import { isTierDiscarded } from '../topic-log-config.ts'
 import { reportHolds, visibleHolds } from './hold-report.ts'
+
+type Deletion = Omit<ReplicaRetention, 'partition' | 'topic'>
 
 export interface RetentionPreviewDependencies extends LookupDependencies {
   readonly config: BrokerConfig
@@ -48,29 +51,51 @@ export async function previewRetention(
     configs.updateDefaults(version)
     return ({ index, topicId }: Partition) => {
       const { holds = [], retentionBytes, retentionMs } = configs.logOf(topicId, index, version)
-      return { holds, retentionBytes, retentionMs, holdsJobs: configs.of(topicId, version).topic['queue.hold.enable'] }
+      const { topic } = configs.of(topicId, version)
+      const discardsTier = isTierDiscarded(topic, isPaused(holds))
+      return { holds, retentionBytes, retentionMs, discardsTier, holdsJobs: topic['queue.hold.enable'] }
     }
   }
   const [current, next] = [retentionIn(image), retentionIn(withChange(image, resource, request))]
   const releasesJobs = (partition: Partition) => current(partition).holdsJobs && !next(partition).holdsJobs
+  const discardsRecords = (partition: Partition) =>
+    partition.log.logStartOffset < partition.log.localLogStartOffset &&
+    next(partition).discardsTier &&
+    !current(partition).discardsTier
   const slots = new Semaphore(CONCURRENT_LOOKUPS_MAX)
   const previews = replicas
     .partitions()
     .filter(({ topic }) => request.topic === '' || topic === request.topic)
     .filter(
       (partition) =>
-        releasesJobs(partition) || isShorter(unlessPaused(next(partition)), unlessPaused(current(partition)))
+        releasesJobs(partition) ||
+        discardsRecords(partition) ||
+        isShorter(unlessPaused(next(partition)), unlessPaused(current(partition)))
     )
     .map(async (partition) => {
       const { index, topic } = partition
       const deletion = await slots.run(() => previewDeletion(partition, next(partition), releasesJobs(partition)))
-      return { topic, partition: index, ...deletion, holds: visibleHolds(access, principal, deletion.holds) }
+      const total = discardsRecords(partition) ? withDiscardedTier(partition, deletion) : deletion
+      return { topic, partition: index, ...total, holds: visibleHolds(access, principal, deletion.holds) }
     })
   return Promise.all(previews)
 }
 
+function isPaused(holds: Required<CleanupSettings>['holds']): boolean {
+  return holds.some(({ kind }) => kind === 'paused')
+}
+
 function unlessPaused(settings: Required<CleanupSettings>): RetentionLimits {
-  return settings.holds.some(({ kind }) => kind === 'paused') ? NO_LIMITS : settings
+  return isPaused(settings.holds) ? NO_LIMITS : settings
+}
+
+/** No hold keeps the records that are only in the bucket. Their size is an estimate. */
+function withDiscardedTier({ log }: Partition, deletion: Deletion): Deletion {
+  const { localLogStartOffset: end, logStartOffset: start } = log
+  if ((deletion.logStartOffset ?? start) >= end) return deletion
+  const { bytes, endOffset, startOffset } = log.tier.head!
+  const sizeBytes = Math.round((bytes * (end - start)) / Math.max(endOffset - startOffset, end - start))
+  return { ...deletion, records: end - start, sizeBytes, logStartOffset: end }
 }
 
 /** Resolves with what `settings` would delete in addition to the current ones. */
@@ -78,7 +103,7 @@ async function previewDeletion(
   { index, leader, log, topic }: Partition,
   settings: CleanupSettings,
   releasesJobs: boolean
-): Promise<Omit<ReplicaRetention, 'partition' | 'topic'>> {
+): Promise<Deletion> {
   try {
     const [before, after] = await Promise.all([
       log.cleanup.preview(),

@@ -10,7 +10,7 @@ import { table } from './table.ts'
 const ROWS_MAX = 20
 
 /** Returns an empty string if no retention is shortened. */
-export function retentionText(preview: RetentionPreview, isDryRun: boolean, changesHolds = false): string {
+export function retentionText(preview: RetentionPreview, isDryRun: boolean, cause = 'the shorter retention'): string {
   const jobs = preview.unfinishedJobs && jobCountText(preview.unfinishedJobs, 'the records that cleanup removes')
   const holds = preview.topics.flatMap((topic) => topic.holds ?? []).sort((a, b) => b.sizeBytes - a.sizeBytes)
   const lines = [
@@ -18,7 +18,6 @@ export function retentionText(preview: RetentionPreview, isDryRun: boolean, chan
     ...holds.slice(0, ROWS_MAX).flatMap(({ message, nextStep }) => [message, `  ${nextStep}`]),
     ...(holds.length > ROWS_MAX ? [`and ${holds.length - ROWS_MAX} more holds`] : [])
   ]
-  const cause = changesHolds ? 'the retention' : 'the shorter retention'
   return deletionText(preview, isDryRun, cause) + lines.map((line) => `${printable(line)}\n`).join('')
 }
 

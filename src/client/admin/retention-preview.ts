@@ -25,9 +25,8 @@ const REQUEST_ERRORS: ReadonlySet<number> = new Set([
 
 /** Returns true for the settings that determine what retention deletes. */
 export function affectsRetention(key: string): boolean {
-  return (
-    key === 'queue.hold.enable' || key === GROUP_HOLD || /^(log\.)?(retention\.\w+|cleanup\.(policy|paused))$/.test(key)
-  )
+  const others = ['queue.hold.enable', GROUP_HOLD, 'remote.storage.enable', 'remote.log.delete.on.disable']
+  return others.includes(key) || /^(log\.)?(retention\.\w+|cleanup\.(policy|paused))$/.test(key)
 }
 
 export async function previewRetention(

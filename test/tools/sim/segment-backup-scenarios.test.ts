@@ -376,6 +376,26 @@ describe('a restore of segments', function () {
       ])
     }))
 
+  it('counts the history that turning tiering off deletes, also once cleanup resumes', () =>
+    restoreScenario({ brokers: 1 }, async (scenario) => {
+      await withSegments(scenario, { 'retention.ms': '-1' })
+      await scenario.destroy()
+      const next = await scenario.addCluster('r', { brokers: 1 })
+      const { admin } = next.weir
+      await restore(next.weir, { tiered: true })
+      const records = localStart(next, 't')
+      const set = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' }
+      const deleted = async (...change: Parameters<typeof admin.previewRetention>) =>
+        (await admin.previewRetention(...change)).topics.reduce((sum, one) => sum + one.records, 0)
+      await admin.alterConfigs(TOPIC, { set })
+      expect(await deleted(CLUSTER, { unset: ['log.cleanup.paused'] }))
+        .to.equal(records)
+        .and.be.above(20)
+      await admin.alterConfigs(TOPIC, { set: { 'remote.storage.enable': 'true' } })
+      await admin.alterConfigs(CLUSTER, { unset: ['log.cleanup.paused'] })
+      expect(await deleted(TOPIC, { set })).to.equal(records)
+    }))
+
   it('rejects `tiered` in a cluster without a bucket', () =>
     restoreScenario({}, async (scenario) => {
       await withSegments(scenario)
