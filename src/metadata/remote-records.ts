@@ -4,13 +4,10 @@ import { byNumber, byText } from '../base/compare.ts'
 import { getOrCreate } from '../base/maps.ts'
 import type { Archive, RemoteImage, RemoteRecord, TierHead } from './remote.ts'
 
-export function headRecord(
-  topicId: string,
-  partition: number,
-  { basis, isBackupOnly, ...head }: TierHead
-): RemoteRecord {
-  const fields = { topicId, partition, head }
-  return isBackupOnly ? { kind: 'backupHead', ...fields, ...(basis && { basis }) } : { kind: 'tierHead', ...fields }
+export function headRecord(topicId: string, partition: number, head: TierHead): RemoteRecord {
+  if (!head.isBackupOnly) return { kind: 'tierHead', topicId, partition, head }
+  const { basis, isBackupOnly: _flag, ...stored } = head
+  return { kind: 'backupHead', topicId, partition, head: stored, ...(basis && { basis }) }
 }
 
 /** Yields the records that rebuild `remote`, in a deterministic order. */
