@@ -1,25 +1,26 @@
 // Removes what other topics contain of the jobs of selected topics: dead letters, and the errors of handlers,
 // which often quote the job.
 
-import { deleteHorizonMs, isControl, producerId } from '../../src/records/batch.ts'
+import { deleteHorizonMs, headerOf, isControl, producerId, writeBatchHeader } from '../../src/records/batch.ts'
 import { emptiedBatch, filterBatch, replaceValues } from '../../src/records/filter-batch.ts'
 import { RecordWalker } from '../../src/records/record.ts'
 import { recordCodec } from '../group/group-record-codec.ts'
 import { decodeDeliveryState, encodeDeliveryState, PageKind } from '../group/share/delivery-state.ts'
 import type { RecompressBatch } from '../replica/produce/batch-recompression.ts'
-import { contentOf, isLetterBatch, sourcesOf } from './dead/letter-format.ts'
+import { contentOf, isLetterBatch, messageOf, sourcesOf } from './dead/letter-format.ts'
 import { withCodec } from './dead/letter-topics.ts'
 import { isKnownJob, RECORD_DELETED } from './record-runs.ts'
 import { ParkedPage, Turn } from './schedule/parked-page.ts'
 
 type IsKept = (topicId: string) => boolean
 /** See `sourcesOf`. */
-type IsLetterKept = (sources: readonly string[]) => boolean
+type IsLetterKept = (sources: readonly string[], part?: 'error') => boolean
 
 /** An empty reason would mean that the offset may never have had a job. */
 const OMITTED = '(not backed up)'
 /** Replaces bytes that may quote a job but cannot be decoded. Empty bytes would be valid, and hide the fault. */
 const UNDECODABLE = Uint8Array.of(0xff)
+const MASK = '*'.charCodeAt(0)
 /** Stored due times are unchanged if a page is decoded and encoded at the same instant. */
 const ANY_INSTANT = { wallMs: 0, monotonicMs: 0 }
 
@@ -44,12 +45,29 @@ export async function redactNamedLetters(
   return (isLetterBatch(plain) ? dropLetters(plain, isKept) : undefined) ?? batch
 }
 
-/** Returns undefined if the uncompressed batch keeps all its records. */
-function dropLetters(batch: Uint8Array, isKept: IsLetterKept): Uint8Array | undefined {
+/** A letter without a copy does not name the sources of its job, which its error may still quote. */
+function maskErrors(batch: Uint8Array, isKept: IsLetterKept): Uint8Array {
+  let masked: Uint8Array | undefined
+  for (const record = new RecordWalker(batch, 0); record.next(); ) {
+    if (record.key !== null || record.value !== null) continue
+    const content = contentOf(record)
+    const message = messageOf(content)
+    if (message === undefined || isKept(sourcesOf(content), 'error')) continue
+    const at = message.byteOffset - batch.byteOffset
+    masked ??= new Uint8Array(batch)
+    masked.fill(MASK, at, at + message.length)
+  }
+  if (masked !== undefined) writeBatchHeader(masked, 0, headerOf(batch, 0))
+  return masked ?? batch
+}
+
+/** Returns undefined if the uncompressed batch stays as it is. */
+function dropLetters(plain: Uint8Array, isKept: IsLetterKept): Uint8Array | undefined {
+  const batch = maskErrors(plain, isKept)
   const dropped = new Set<number>()
   for (const record = new RecordWalker(batch, 0); record.next(); )
     if (!isKept(sourcesOf(contentOf(record)))) dropped.add(record.offset)
-  if (dropped.size === 0) return undefined
+  if (dropped.size === 0) return batch === plain ? undefined : batch
   const filter = {
     keeps: ({ offset }: { offset: number }) => !dropped.has(offset),
     horizonMs: deleteHorizonMs(batch, 0)

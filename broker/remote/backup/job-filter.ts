@@ -13,7 +13,10 @@ import { isExcluded } from '../excluded-topics.ts'
 /** Returns a batch without the content of the topics that are not kept. Fails with WeirError. */
 type Redact = (batch: Uint8Array, isKept: (topicId: string) => boolean) => Uint8Array | Promise<Uint8Array>
 /** Like `Redact`. The sources of a letter are its topic, and then those of the letters that it contains. */
-type RedactLetters = (batch: Uint8Array, isKept: (sources: readonly string[]) => boolean) => Promise<Uint8Array>
+type RedactLetters = (
+  batch: Uint8Array,
+  isKept: (sources: readonly string[], part?: 'error') => boolean
+) => Promise<Uint8Array>
 /** Whether a chain has the content of each topic, keyed by topic id. See also `INNER`. */
 export type JobSources = ReadonlyMap<string, boolean>
 
@@ -22,6 +25,8 @@ type SourceRule = (topicId: string) => boolean | undefined
 
 /** Precedes the id of a topic whose letter is the job of another letter. It follows the rule of a named topic. */
 const INNER = '/'
+/** Precedes the id of a topic to stand for the errors in its letters that have no copy. */
+const ERRORS = '!'
 
 export interface Redactions {
   readonly redactLetters: RedactLetters
@@ -47,8 +52,12 @@ export function createJobFilter(
     ? [redactions.redactLetters, isBackedUp]
     : [redactions.redactNamedLetters, keepsNamedLetters]
   return new JobFilter(
-    (batch, isKept) => redact(batch, (sources) => keysOf(images, sources).every(isKept)),
-    (key) => (key.startsWith(INNER) ? keepsNamedLetters(images, key.slice(INNER.length)) : rule(images, key)),
+    (batch, isKept) =>
+      redact(batch, (sources, part) => (part ? [ERRORS + (sources[0] ?? '')] : keysOf(images, sources)).every(isKept)),
+    (key) => {
+      if (key.startsWith(ERRORS)) return keepsErrors(images, key.slice(ERRORS.length))
+      return key.startsWith(INNER) ? keepsNamedLetters(images, key.slice(INNER.length)) : rule(images, key)
+    },
     previous
   )
 }
@@ -79,6 +88,11 @@ function mayQuoteExcluded(images: readonly MetadataImage[], topicId: string): bo
     const ids = [...image.topics.keys(), ...image.deletedTopics.keys(), ...(image.purgedExcludedIds ?? [])]
     return ids.some((id) => isBackupDisabled(image, id) === true)
   })
+}
+
+function keepsErrors(images: readonly MetadataImage[], topicId: string): boolean | undefined {
+  const topic = images.at(-1)!.topics.get(topicId)
+  return topic && mayHaveLetters(images.at(-1)!, topic) ? !mayQuoteExcluded(images, topicId) : undefined
 }
 
 /** A named topic belongs to its users, so deleting a topic that was backed up does not remove its letters. */

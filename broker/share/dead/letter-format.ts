@@ -12,6 +12,7 @@ const BASIC = ['topic', 'partition', 'offset', 'group', 'delivery.count', 'messa
 const INDEXED = [...BASIC, 'worker', 'timestamp', 'content'] as const
 const PREFIX = '__dlq.errors.'
 const SOURCE_KEY = Buffer.from(`${PREFIX}topic.id`)
+const MESSAGE_KEY = Buffer.from(`${PREFIX}message`)
 const PART_PREFIX = 'part:'
 /** It fits seven topic ids. A client can put anything into the headers from which they come. */
 const PART_KEY_CHARS_MAX = 256
@@ -105,6 +106,19 @@ function sourcesInHeaders({ headerBytes, headerCount }: Content): readonly strin
     if (isSource && valueBytes > 0) ids.push(bytes.toString('utf8', cursor.at - valueBytes, cursor.at))
   }
   return [...new Set(ids.toReversed())]
+}
+
+/** Returns a view of the handler's error in a letter. The original record may be a letter, so the last one counts. */
+export function messageOf({ headerBytes, headerCount }: Content): Uint8Array | undefined {
+  const cursor = new RecordCursor(headerBytes, 0, headerBytes.length)
+  let message: Uint8Array | undefined
+  for (let left = headerCount; left > 0; left--) {
+    const keyBytes = cursor.skipBytes('a header key', false)
+    const isMessage = MESSAGE_KEY.equals(headerBytes.subarray(cursor.at - keyBytes, cursor.at))
+    const valueBytes = cursor.skipBytes('a header value', true)
+    if (isMessage) message = headerBytes.subarray(cursor.at - Math.max(valueBytes, 0), cursor.at)
+  }
+  return message
 }
 
 /** True if all records of an uncompressed batch are letters from one topic, as in a broker's batch. */

@@ -381,6 +381,25 @@ describe('the backup of a named dead-letter topic', function () {
       expect(packsWith(store, 'job of secret')).to.deep.equal([])
     }))
 
+  it('masks the error in a letter without a copy, if its job was a letter', () =>
+    packScenario(async (scenario) => {
+      const { backUp, store, until, weir } = scenario
+      await weir.admin.createTopic({ name: 'secret', partitions: 1, configs: EXCLUDED })
+      for (const name of ['letters', 'second']) await weir.admin.createTopic({ name, partitions: 1 })
+      await rejectJobs(scenario, ['secret'], NAMED)
+      const worker = weir.worker({ topics: ['letters'], group: 'q2', deadLetterTopic: 'second' }, async (job) => {
+        const set = { 'errors.deadletterqueue.copy.record.enable': 'false' }
+        await weir.admin.alterConfigs({ scope: 'group', name: 'q2' }, { set })
+        await scenario.world.sleep(1_000)
+        job.reject(`cannot run ${job.text()}`)
+      })
+      await until(async () => (await contents(weir, 'second')).length === 1)
+      await worker.close()
+      await backUp()
+      expect(packsWith(store, 'job of secret')).to.deep.equal([])
+      expect(await contents(await restored(scenario), 'second')).to.deep.equal(['second-0@0=null'])
+    }))
+
   it('lacks the letters of an excluded topic on a standby too', () =>
     packScenario(async (scenario) => {
       const { addCluster, backUp, until, weir } = scenario
