@@ -3,6 +3,7 @@
 // The state in memory is never rolled back. A failed update is repeated until it succeeds or the coordinator reports that
 // another copy has been opened. One update is in progress at a time.
 
+import { splitBySize } from '../../src/base/split-by-size.ts'
 import { backoffMs, deferred, sleep, type Deferred } from '../../src/base/async.ts'
 import { ErrorCode, fault, type Fault } from '../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
@@ -216,16 +217,5 @@ export function newOwner(random: Random): number {
 
 /** Splits the pages into parts that each fit in a batch, together with a state. */
 export function splitPages(pages: readonly SharePage[], groupId: string): readonly (readonly SharePage[])[] {
-  const parts: SharePage[][] = []
-  let room = 0
-  for (const page of pages) {
-    const bytes = recordBytesOf(groupId, page.content.length)
-    if (bytes > room) {
-      parts.push([])
-      room = SHARE_BATCH_BYTES
-    }
-    parts.at(-1)!.push(page)
-    room -= bytes
-  }
-  return parts
+  return splitBySize(pages, (page) => recordBytesOf(groupId, page.content.length), SHARE_BATCH_BYTES)
 }

@@ -1,5 +1,6 @@
 // Keeps the responses of Data.Fetch and Data.FetchStream within the message size that gRPC libraries accept by default.
 
+import { splitBySize } from '../../../src/base/split-by-size.ts'
 import type { Fault } from '../../../src/base/error-code.ts'
 import { baseOffset, batchBytes } from '../../../src/records/batch.ts'
 import { batchesIn } from '../../../src/records/record.ts'
@@ -36,17 +37,10 @@ export function limitBatches(result: FetchResult, from: number, maxBytes: number
 
 /** Groups results, in order, into stream messages. Only a message with a single result can exceed the default limit. */
 export function splitIntoMessages(results: readonly (FetchResult & WithEncodedRecords)[]): FetchResult[][] {
-  const messages: FetchResult[][] = []
-  let left = 0
-  for (const result of results) {
-    const { batches, encodedRecords, status, topic } = result
-    const bytes = overheadBytes(topic, faultOf(status)) + batches.length + (encodedRecords?.length ?? 0)
-    if (bytes > left) {
-      messages.push([])
-      left = RESPONSE_BYTES_DEFAULT
-    }
-    messages.at(-1)!.push(result)
-    left -= bytes
-  }
-  return messages
+  return splitBySize(
+    results,
+    ({ batches, encodedRecords, status, topic }) =>
+      overheadBytes(topic, faultOf(status)) + batches.length + (encodedRecords?.length ?? 0),
+    RESPONSE_BYTES_DEFAULT
+  )
 }
