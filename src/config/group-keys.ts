@@ -12,6 +12,7 @@ export const BY_DURATION =
 export const DEAD_LETTER_TOPIC_KEY = 'errors.deadletterqueue.topic.name'
 export const WORKER_OPTIONS_KEY = 'share.worker.options'
 export const COPIED_SETTINGS_KEY = 'share.mirror.copied'
+export const REPLACED_SETTINGS_KEY = 'share.mirror.replaced'
 
 export const GROUP_KEYS = {
   'consumer.heartbeat.interval.ms': {
@@ -97,6 +98,16 @@ export const GROUP_KEYS = {
     doc:
       'The settings that a mirror has last copied. Brokers record them, so that the mirror does not undo a change ' +
       'that was made in this cluster'
+  },
+  [REPLACED_SETTINGS_KEY]: {
+    type: 'text',
+    default: '',
+    form: /^(?=.{0,4000}$)(?:[a-z.]+=[^,]*(?:,[a-z.]+=[^,]*)*)?$/,
+    expected: 'comma-separated NAME=VALUE pairs, of at most 4000 characters in total',
+    dynamic: true,
+    internal: true,
+    featureLevel: 4,
+    doc: 'The values of this cluster that a mirror has replaced. The mirror warns of them until this is unset'
   },
   'share.ordering': {
     type: 'enum',

@@ -6,6 +6,7 @@ export { BROKER_KEYS, type BrokerConfig } from './broker-keys.ts'
 export { CONTROLLER_KEYS, type ControllerConfig } from './controller-keys.ts'
 export {
   COPIED_SETTINGS_KEY,
+  REPLACED_SETTINGS_KEY,
   DEAD_LETTER_TOPIC_KEY,
   GROUP_KEYS,
   GROUP_RANGES,

@@ -168,9 +168,11 @@ export function groupProblems({ fault, groups }: GroupReport): MirrorProblem[] {
 }
 
 export function groupWarnings({ groups }: Pick<GroupReport, 'groups'>): MirrorProblem[] {
-  return groups
-    .filter(({ reason, state }) => state === 'copied' && reason !== '')
-    .map(({ group, reason }) => problem('groups', reason, { group }))
+  return groups.flatMap(({ group, reason, settingsWarning = '', state }) =>
+    [state === 'copied' ? reason : '', settingsWarning]
+      .filter((text) => text !== '')
+      .map((text) => problem('groups', text, { group }))
+  )
 }
 
 /** True if the mirror is paused or its source cannot be read, so that groups cannot be copied either. */

@@ -20,10 +20,9 @@ import { failureOf, offsetsToStore, progressOf } from './group-plan.ts'
 import type { GroupProgress, GroupReport } from './group-report.ts'
 import { completeRound, storeGroups, type GroupStoreDependencies } from './group-store.ts'
 import {
-  copyQueueSettings,
   isKafkaGroup,
+  QueueSettingsCopier,
   readQueueSettings,
-  releaseQueueSettings,
   type QueueSettingsDependencies
 } from './queue-settings.ts'
 import { findSourceCoordinator, GROUPS_PER_REQUEST, listSourceGroups, type SourceGroup } from './source-groups.ts'
@@ -66,6 +65,7 @@ export class GroupCopier {
   readonly #rounds = new SerialQueue()
   readonly #commits = new CommitWatch()
   readonly #jobs: JobCopier
+  readonly #settings: QueueSettingsCopier
   /** The latest report on each group. */
   #known = new StringMap<GroupProgress>()
 
@@ -74,6 +74,7 @@ export class GroupCopier {
     this.#name = mirrorName
     this.#managerEpoch = managerEpoch
     this.#jobs = new JobCopier(deps)
+    this.#settings = new QueueSettingsCopier(deps)
   }
 
   /** Reads the source after the call. The errors of both clusters are in the report. */
@@ -109,6 +110,7 @@ export class GroupCopier {
     if (topics === undefined) {
       this.#remember(groups)
       this.#commits.retain(groups)
+      this.#settings.retain(this.#known)
       this.#jobs.retain(groups, round.topics)
       const isComplete = !listed.fault && !round.hasOmitted && groups.every(({ state }) => state !== 'failed')
       if (isComplete) await completeRound(this.#deps, round.id)
@@ -197,8 +199,8 @@ export class GroupCopier {
       plans.map(async ({ group, isQueue, offsets, settings: original }, at) => {
         const outcome = outcomes[at]!
         if (!isQueue || offsets.length === 0 || !outcome.ok) return undefined
-        if (!outcome.value.isInUse) return copyQueueSettings(this.#deps, round.mirrorId, group, original!)
-        return outcome.value.movedTopicIds.length > 0 ? releaseQueueSettings(this.#deps, group) : undefined
+        if (!outcome.value.isInUse) return this.#settings.copy(round.mirrorId, group, original!)
+        return outcome.value.movedTopicIds.length > 0 ? this.#settings.release(group) : undefined
       })
     )
     const withJobs = plans.flatMap(({ group, read }, at) => {
@@ -214,7 +216,10 @@ export class GroupCopier {
       if (!outcome.ok) return failureOf(plan, outcome.fault, plan.read)
       if (copied?.ok === false) return failureOf(plan, copied.fault, plan.read)
       const moved = new Set(outcome.value.movedTopicIds)
-      const progress = progressOf(plan, plan.read, ends, (topic) => moved.has(topics.get(topic)!.id), copied?.value)
+      const progress = {
+        ...progressOf(plan, plan.read, ends, (topic) => moved.has(topics.get(topic)!.id)),
+        ...(copied?.value !== undefined && { settingsWarning: copied.value })
+      }
       return progress.state === 'failed' ? progress : { ...progress, ...jobProblems.get(plan.group) }
     })
     return [...unread, ...reports]

@@ -35,8 +35,7 @@ export function progressOf(
   source: SourceGroup,
   offsets: readonly SourceOffset[],
   ends: CopiedEnds,
-  hasMoved: (topic: string) => boolean,
-  settingsWarning?: string
+  hasMoved: (topic: string) => boolean
 ): GroupProgress {
   const { group, isActive, isQueue } = source
   const common = { group, isQueue, isActive, topics: topicsOf(offsets) }
@@ -52,7 +51,6 @@ export function progressOf(
     ...(source.type === 'streams'
       ? ['Weir does not support group.protocol=streams, so restart the application with group.protocol=classic']
       : []),
-    ...(settingsWarning === undefined ? [] : [settingsWarning]),
     ...(dead === 0
       ? []
       : [`its dead jobs (${dead}) are not copied into the queue, so redrive or save them at the source`]),

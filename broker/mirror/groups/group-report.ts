@@ -17,6 +17,8 @@ export interface GroupProgress {
   readonly state: GroupCopyState
   /** Explains the state. For `copied`, it is empty or a warning. */
   readonly reason: string
+  /** Set, whatever the state, if a queue's settings in this cluster override the source or have been replaced. */
+  readonly settingsWarning?: string
   /** True if the group had members at the source before its offsets were read, or keeps committing without members. */
   readonly isActive: boolean
   /** The mirrored topics in which the group has offsets at the source. */

@@ -2,22 +2,32 @@
 
 import { errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
-import { command, shellWord } from '../../../src/base/shell-word.ts'
+import { command } from '../../../src/base/shell-word.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
 import { wireResource } from '../../../src/config/admin-resources.ts'
-import { COPIED_SETTINGS_KEY, GROUP_KEYS, lookup } from '../../../src/config/keys.ts'
+import { COPIED_SETTINGS_KEY, GROUP_KEYS, lookup, REPLACED_SETTINGS_KEY } from '../../../src/config/keys.ts'
 import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
 import { describeConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
+import type { Logger } from '../../../src/ports.ts'
 import type { MirrorProblem } from '../../../src/rpc/messages.ts'
 import { faultOf } from '../../../src/rpc/status-codec.ts'
 import { resultOf, type AdminCalls } from '../../cluster/admin-calls.ts'
 import { problem } from '../manager/problems.ts'
-import { isSameValue, planSettings, replacedSettings, type SettingPlan } from './setting-plan.ts'
+import {
+  isSameValue,
+  MIRROR_RECORDS,
+  planSettings,
+  replacedSettings,
+  replacementWarning,
+  setOption
+} from './setting-plan.ts'
 import { GROUPS_PER_REQUEST, sourceFault } from './source-groups.ts'
 
 export interface QueueSettingsDependencies {
   readonly adminCalls: Pick<AdminCalls, 'alterConfigs'>
+  readonly logger: Logger
   image(): MetadataImage
 }
 
@@ -65,24 +75,72 @@ export function isKafkaGroup(settings: SourceSettings | undefined): boolean {
   return find(WEIR_ONLY_KEY) === undefined || (hold?.value === 'false' && hold.configSource !== DYNAMIC_GROUP_CONFIG)
 }
 
-/** Resolves with a warning if settings have been changed in this cluster. */
-export async function copyQueueSettings(
-  deps: QueueSettingsDependencies,
-  mirrorId: number,
-  queue: string,
-  settings: SourceSettings
-): Promise<Result<string | undefined>> {
-  if (!settings.ok) return settings
-  const { configs, featureLevel } = deps.image()
-  const source = copiedSettings(settings.value, featureLevel)
-  const stored = configs.groups.get(queue) ?? NO_CONFIGS
-  const canRecord = featureLevel >= GROUP_KEYS[COPIED_SETTINGS_KEY].featureLevel
-  const plan: SettingPlan = canRecord ? planSettings(queue, mirrorId, source, stored) : { settings: source }
-  const set = [...plan.settings].filter(([key]) => !isSameValue(key, plan.settings, stored))
-  const unset = [...stored.keys()].filter((key) => !plan.settings.has(key))
-  const error = await alterSettings(deps, queue, set, unset)
-  // A queue without settings needs only the record, and must not fail at the limits on groups that have settings.
-  return error === undefined || source.size + stored.size === 0 ? ok(plan.warning) : errFrom(error)
+/** Both operations resolve with a warning if settings of this cluster override the source, or have been replaced. */
+export class QueueSettingsCopier {
+  readonly #deps: QueueSettingsDependencies
+  /** The mirror's records for each queue, while the feature level does not allow storing them. */
+  readonly #unstored = new StringMap<ConfigEntries>()
+
+  constructor(deps: QueueSettingsDependencies) {
+    this.#deps = deps
+  }
+
+  async copy(mirrorId: number, queue: string, described: SourceSettings): Promise<Result<string | undefined>> {
+    if (!described.ok) return described
+    const { configs, featureLevel } = this.#deps.image()
+    const source = copiedSettings(described.value, featureLevel)
+    const stored = configs.groups.get(queue) ?? NO_CONFIGS
+    const current = this.#withRecords(queue, stored)
+    const isRecorded = canRecord(featureLevel)
+    const plan = planSettings(queue, mirrorId, source, current, isRecorded)
+    const settings = isRecorded ? plan.settings : source
+    const replaced = plan.settings.get(REPLACED_SETTINGS_KEY)
+    if (replaced !== undefined && replaced !== current.get(REPLACED_SETTINGS_KEY)) {
+      this.#deps.logger.warn('mirror replaces queue settings of this cluster', { queue, replaced })
+      // A change can take effect although its call fails.
+      if (!isRecorded) this.#keepRecords(queue, current.set(REPLACED_SETTINGS_KEY, replaced))
+    }
+    const set = [...settings].filter(([key]) => !isSameValue(key, settings, stored))
+    const unset = [...stored.keys()].filter((key) => !settings.has(key))
+    const error = await alterSettings(this.#deps, queue, set, unset)
+    // A queue without settings needs only the record, and must not fail at the limits on groups that have settings.
+    if (error !== undefined && source.size + stored.size > 0) return errFrom(error)
+    if (isRecorded) this.#unstored.delete(queue)
+    else this.#keepRecords(queue, plan.settings)
+    const warnings = [plan.warning, replacementWarning(queue, plan.settings, isRecorded)]
+    return ok(warnings.filter((warning) => warning !== undefined).join('; ') || undefined)
+  }
+
+  /** Once a queue is used here, its settings are this cluster's. If it is deleted and copied again, they are all replaced. */
+  async release(queue: string): Promise<Result<string | undefined>> {
+    const { configs, featureLevel } = this.#deps.image()
+    const stored = configs.groups.get(queue) ?? NO_CONFIGS
+    const error = await alterSettings(
+      this.#deps,
+      queue,
+      [],
+      stored.has(COPIED_SETTINGS_KEY) ? [COPIED_SETTINGS_KEY] : []
+    )
+    if (error !== undefined) return errFrom(error)
+    return ok(replacementWarning(queue, this.#withRecords(queue, stored), canRecord(featureLevel)))
+  }
+
+  /** Forgets the queues that the source no longer has. */
+  retain(queues: { has(queue: string): boolean }): void {
+    for (const queue of [...this.#unstored.keys()]) if (!queues.has(queue)) this.#unstored.delete(queue)
+  }
+
+  #withRecords(queue: string, stored: ConfigEntries): Map<string, string> {
+    return new Map([...(this.#unstored.get(queue) ?? []), ...stored])
+  }
+
+  #keepRecords(queue: string, settings: ConfigEntries): void {
+    this.#unstored.set(queue, new Map([...settings].filter(([key]) => MIRROR_RECORDS.includes(key))))
+  }
+}
+
+function canRecord(featureLevel: number): boolean {
+  return featureLevel >= GROUP_KEYS[COPIED_SETTINGS_KEY].featureLevel
 }
 
 /** Warns of the settings in this cluster that the first copies of `queues` would replace. */
@@ -92,16 +150,14 @@ export async function previewQueueSettings(
   queues: readonly string[]
 ): Promise<MirrorProblem[]> {
   const configured = queues.filter((queue) => configs.groups.has(queue))
-  const awaited = featureLevel >= GROUP_KEYS[COPIED_SETTINGS_KEY].featureLevel ? 'its first copy' : 'the promotion'
+  const awaited = canRecord(featureLevel) ? 'its first copy' : 'the promotion'
   const warnings: MirrorProblem[] = []
   for (let at = 0; at < configured.length; at += GROUPS_PER_REQUEST) {
     const some = configured.slice(at, at + GROUPS_PER_REQUEST)
     for (const [index, read] of (await readQueueSettings(source, some)).entries()) {
       const group = some[index]!
       const copied = read.ok ? copiedSettings(read.value, featureLevel) : NO_CONFIGS
-      const options = replacedSettings(copied, configs.groups.get(group)!).map(
-        (pair) => `--set ${shellWord(pair.join('='))}`
-      )
+      const options = replacedSettings(copied, configs.groups.get(group)!).map(setOption)
       if (options.length === 0) continue
       const remedy = `to keep them, wait for ${awaited}, and run ${command('config alter group', group, options.join(' '))}`
       const text = `copying the queue ${read.ok ? 'replaces' : 'may replace'} settings that are stored here; ${remedy}`
@@ -115,7 +171,7 @@ function copiedSettings(described: readonly SourceSetting[], featureLevel: numbe
   // A worker queue holds its jobs by default, even if the first member of its copy is a Kafka consumer.
   const isHold = (name: string, value: string) =>
     name === 'share.hold.enable' && value === 'true' && featureLevel >= QUEUE_HOLD_LEVEL
-  const isCopied = (name: string) => name !== COPIED_SETTINGS_KEY && lookup(GROUP_KEYS, name) !== undefined
+  const isCopied = (name: string) => !MIRROR_RECORDS.includes(name) && lookup(GROUP_KEYS, name) !== undefined
   return new Map(
     described.flatMap(({ configSource, name, value }) =>
       value !== null && (configSource === DYNAMIC_GROUP_CONFIG || isHold(name, value)) && isCopied(name)
@@ -123,13 +179,6 @@ function copiedSettings(described: readonly SourceSetting[], featureLevel: numbe
         : []
     )
   )
-}
-
-/** Once a queue is used here, its settings are this cluster's. If it is deleted and copied again, they are all replaced. */
-export async function releaseQueueSettings(deps: QueueSettingsDependencies, queue: string): Promise<Result<undefined>> {
-  if (deps.image().configs.groups.get(queue)?.has(COPIED_SETTINGS_KEY) !== true) return ok(undefined)
-  const error = await alterSettings(deps, queue, [], [COPIED_SETTINGS_KEY])
-  return error === undefined ? ok(undefined) : errFrom(error)
 }
 
 async function alterSettings(

@@ -114,6 +114,60 @@ describe('simulated mirrors: queues', () => {
       expect(await create(true)).to.deep.equal([])
     }))
 
+  for (const featureLevel of [3, 4]) {
+    it(`report the settings that a later queue has replaced, at feature level ${featureLevel}`, () =>
+      mirrorScenario(
+        { target: { controllerConfig: { 'initial.feature.level': String(featureLevel) } } },
+        async (scenario) => {
+          const [original, { admin }] = [scenario.source.weir.admin, scenario.target.weir]
+          const warnings = async () => (await admin.waitForMirror('m', WAIT)).warnings.map((one) => one.message).join()
+          await admin.alterConfigs(QUEUE, { set: { 'share.delivery.count.limit': '3', 'share.ordering': 'key' } })
+          await mirrorJobs(scenario)
+          await original.alterConfigs(QUEUE, { set: { 'share.delivery.count.limit': '7' } })
+          await original.resetQueue('q', 'start', { partitions: [{ topic: 't', partition: 0 }], execute: true })
+          const remedy = '`weir config alter group q --set share.delivery.count.limit=3 --set share.ordering=key`'
+          expect(await warnings()).to.include(remedy)
+          await original.alterConfigs(QUEUE, { set: { 'share.delivery.count.limit': '8' } })
+          expect(await warnings()).to.include(remedy)
+          expect(JSON.stringify(await admin.promoteMirror('m'))).to.include(remedy)
+        }
+      ))
+  }
+
+  it('report replaced settings until they are restored or dismissed', () =>
+    mirrorScenario({}, async (scenario) => {
+      const [original, { admin }] = [scenario.source.weir.admin, scenario.target.weir]
+      const warnings = async () => (await admin.waitForMirror('m', WAIT)).warnings.map((one) => one.message).join()
+      await admin.alterConfigs(QUEUE, { set: { 'share.delivery.count.limit': '3', 'share.paused': 'true' } })
+      await mirrorJobs(scenario)
+      await original.resetQueue('q', 'start', { partitions: [{ topic: 't', partition: 0 }], execute: true })
+      await warnings()
+      await admin.pauseQueue('q')
+      expect(await warnings())
+        .to.include('`weir config alter group q --set share.delivery.count.limit=3`')
+        .and.include('`weir config alter group q --unset share.mirror.replaced`')
+      await admin.alterConfigs(QUEUE, { unset: ['share.mirror.replaced'] })
+      expect(await warnings()).not.to.include('replaced')
+      expect(scenario.target.cluster.image!.configs.groups.get('q')!.get('share.paused')).to.equal('true')
+    }))
+
+  it('still report replaced settings once a worker runs here', () =>
+    mirrorScenario({}, async (scenario) => {
+      const { source, target, until } = scenario
+      const { admin } = target.weir
+      await admin.alterConfigs(QUEUE, { set: { 'share.paused': 'true' } })
+      await mirrorJobs(scenario)
+      await source.weir.admin.resetQueue('q', 'start', { partitions: [{ topic: 't', partition: 0 }], execute: true })
+      await admin.waitForMirror('m', WAIT)
+      let jobs = 0
+      const worker = target.weir.worker(WORKER, () => void jobs++)
+      await until(() => jobs === 2)
+      await worker.close()
+      const { groups, warnings } = await admin.waitForMirror('m', WAIT)
+      expect(groups.map(({ state }) => state)).to.deep.equal(['moved'])
+      expect(warnings.map(({ message }) => message).join()).to.include('--set share.paused=true')
+    }))
+
   it('still get new settings after a copy was deleted and copied again', () =>
     mirrorScenario({}, async (scenario) => {
       const { source, target, until } = scenario
