@@ -1,19 +1,19 @@
 // The import rules. An import that no rule allows is rejected. test/layering.test.ts checks that every rule works.
 
 const production = '^(src/(?!tools/)|controller/|broker/)'
-const ports = 'src/(ports|error-boundary)[.]ts$'
+const ports = 'src/lib/(ports|error-boundary)[.]ts$'
 /** The tables of configuration keys and their resolver. They do no I/O. */
 const keys =
-  'src/config/(keys|admin-keys|(admin|describe)-resources|resolver|(group|live)-config|worker-queue-lookup|broker-files|(level-one|deletion|mirrored)-settings)[.]ts$'
+  'src/lib/config/(keys|admin-keys|(admin|describe)-resources|resolver|(group|live)-config|worker-queue-lookup|broker-files|(level-one|deletion|mirrored)-settings)[.]ts$'
 /** The modules needed to open plain and TLS sockets. */
-const sockets = 'src/os/(sockets|socket-(guard|reads|writes)|certificates|certificate-identity|tls-server)[.]ts$'
+const sockets = 'src/lib/os/(sockets|socket-(guard|reads|writes)|certificates|certificate-identity|tls-server)[.]ts$'
 /** The layers of the SDK above the data client. They load on demand. */
 const upperClient = '^src/client/(admin|diagnosis|search)/'
 /** The schema registry's terms and limits. They import nothing, so every layer may import them. */
-const schemaTerms = 'src/schema/(types|limits)[.]ts$'
+const schemaTerms = 'src/lib/schema/(types|limits)[.]ts$'
 /** The SDK's consumers, which a broker runs on behalf of subscribers. */
 const consumer = 'src/client/(cluster|consumer|group)/'
-const checksum = 'src/records/crc32c[.]ts$'
+const checksum = 'src/lib/records/crc32c[.]ts$'
 
 /** Creates a rule that files under `from` import no production code except from `from` and `to`. */
 const only = (from, ...to) => ({
@@ -32,50 +32,54 @@ const restrict = (name, target, ...importers) => ({
 })
 
 // Only these folders may import every `node:` module. Other code is limited to PURE_BUILTINS and BUILTIN_IMPORTERS.
-const PLATFORM = ['src/os/', 'src/cli/', 'src/testing/']
+const PLATFORM = ['src/lib/os/', 'src/cli/', 'src/testing/']
 const PURE_BUILTINS = ['path', 'url', 'util', 'buffer', 'events']
 const BUILTIN_IMPORTERS = {
   'fs|fs/promises': [
-    'src/rpc/proto-files[.]ts$',
-    'src/config/',
-    'src/records/zstd-package[.]ts$',
-    'src/console/server/(assets|records/external-registry)[.]ts$'
+    'src/lib/rpc/proto-files[.]ts$',
+    'src/lib/config/',
+    'src/lib/records/zstd-package[.]ts$',
+    'src/web/console/server/(assets|records/external-registry)[.]ts$'
   ],
-  'net|tls': ['src/rpc/dial[.]ts$'],
-  'https?': ['src/observe/(endpoint|console-connections)[.]ts$', 'src/registry/server/', 'src/console/gateway/'],
+  'net|tls': ['src/lib/rpc/dial[.]ts$'],
+  'https?': [
+    'src/lib/observe/(endpoint|console-connections)[.]ts$',
+    'src/web/registry/server/',
+    'src/web/console/gateway/'
+  ],
   crypto: [
     'broker/schema/(fingerprint|guids)[.]ts$',
     'broker/share/queue/digest[.]ts$',
     'src/client/schema/import/inventory[.]ts$'
   ],
-  zlib: ['src/records/(compression|scratch/gzip)[.]ts$'],
+  zlib: ['src/lib/records/(compression|scratch/gzip)[.]ts$'],
   // Used to load large, rarely needed packages lazily.
   module: [
-    'src/records/(native|zstd)-package[.]ts$',
-    'src/config/config-file[.]ts$',
+    'src/lib/records/(native|zstd)-package[.]ts$',
+    'src/lib/config/config-file[.]ts$',
     'broker/wiring/topic-pattern[.]ts$'
   ]
 }
 
 // The files that may import each npm package. Production code may not import a package that is not listed.
 const PACKAGE_IMPORTERS = {
-  '@bokuweb/zstd-wasm': ['src/records/zstd-package[.]ts$'],
-  'lz4-napi': ['src/records/codec-libraries[.]ts$'],
-  snappy: ['src/records/codec-libraries[.]ts$'],
-  '@aws-sdk/client-s3': ['src/os/object-store/s3-store[.]ts$'],
-  '@node-rs/crc32': ['src/records/crc32c[.]ts$'],
-  '@grpc/[^/]+': ['src/rpc/', 'src/cli/drill-proxy/plain-client[.]ts$'],
-  'grpc-health-check': ['src/rpc/'],
-  protobufjs: ['src/rpc/'],
-  '@bufbuild/protobuf': ['src/schema/protobuf/'],
-  avsc: ['src/schema/avro/'],
-  'level|classic-level|abstract-level|memory-level': ['src/os/'],
-  hono: ['src/(console|http)/server/'],
-  'preact|preact-iso|uplot|diff': ['src/console/ui/'],
-  pino: ['src/observe/'],
-  'prom-client': ['src/observe/'],
-  yaml: ['src/config/'],
-  re2js: ['broker/wiring/topic-pattern[.]ts$', 'src/schema/json/'],
+  '@bokuweb/zstd-wasm': ['src/lib/records/zstd-package[.]ts$'],
+  'lz4-napi': ['src/lib/records/codec-libraries[.]ts$'],
+  snappy: ['src/lib/records/codec-libraries[.]ts$'],
+  '@aws-sdk/client-s3': ['src/lib/os/object-store/s3-store[.]ts$'],
+  '@node-rs/crc32': ['src/lib/records/crc32c[.]ts$'],
+  '@grpc/[^/]+': ['src/lib/rpc/', 'src/cli/drill-proxy/plain-client[.]ts$'],
+  'grpc-health-check': ['src/lib/rpc/'],
+  protobufjs: ['src/lib/rpc/'],
+  '@bufbuild/protobuf': ['src/lib/schema/protobuf/'],
+  avsc: ['src/lib/schema/avro/'],
+  'level|classic-level|abstract-level|memory-level': ['src/lib/os/'],
+  hono: ['src/web/(console|http)/server/'],
+  'preact|preact-iso|uplot|diff': ['src/web/console/ui/'],
+  pino: ['src/lib/observe/'],
+  'prom-client': ['src/lib/observe/'],
+  yaml: ['src/lib/config/'],
+  re2js: ['broker/wiring/topic-pattern[.]ts$', 'src/lib/schema/json/'],
   commander: ['src/cli/'],
   'csv-parse': ['src/cli/records/csv-rows[.]ts$'],
   'lossless-json': ['src/cli/records/key-field[.]ts$'],
@@ -83,7 +87,7 @@ const PACKAGE_IMPORTERS = {
   'cli-progress': ['src/cli/'],
   'string-width': ['src/cli/output/table[.]ts$'],
   '@peculiar/x509|reflect-metadata': ['src/cli/'],
-  jose: ['src/os/(token|signing)-keys[.]ts$']
+  jose: ['src/lib/os/(token|signing)-keys[.]ts$']
 }
 const nodePattern = (names) => `^(node:)?(${names})$`
 const npmPattern = (names) => `(^|/)node_modules/(${names})/`
@@ -113,23 +117,28 @@ module.exports = {
       to: { path: '^(controller|broker)/server[.]ts$' }
     },
 
-    only('src/base/'),
-    only('src/ports[.]ts', 'src/schema/parser/port[.]ts$', 'src/base/'),
-    only('src/error-boundary[.]ts', ports, 'src/base/'),
-    only('src/os/', ports, 'src/base/'),
-    only('src/observe/', ports, sockets, 'src/base/'),
-    only('src/config/', ports, 'src/(base|metadata)/'),
-    only('src/records/', 'src/base/'),
-    only('src/storage/', ports, 'src/(base|records)/'),
-    only('src/archive/', ports, 'src/(base|metadata|records|storage)/'),
-    only('src/metadata/', 'src/base/'),
-    only('src/kafka/', 'src/base/'),
-    only('src/schema/', ports, 'src/(base|os)/'),
-    only('src/kafka-client/', ports, 'src/os/(scram|token-request)[.]ts$', 'src/(base|kafka|metadata)/'),
-    only('src/access/', ports, 'src/(base|metadata)/'),
-    only('src/authentication/', ports, 'src/os/(scram|token-keys)[.]ts$', 'src/(access|base|metadata)/'),
-    only('src/rpc/', ports, sockets, 'src/os/(host-resolver|system|thread)[.]ts$', 'src/(base|records)/'),
-    only('src/client/', ports, 'src/metadata/(acl|mirror-patch|topic-name)[.]ts$', 'src/(base|records|rpc|os|schema)/'),
+    only('src/lib/base/'),
+    only('src/lib/ports[.]ts', 'src/lib/schema/parser/port[.]ts$', 'src/lib/base/'),
+    only('src/lib/error-boundary[.]ts', ports, 'src/lib/base/'),
+    only('src/lib/os/', ports, 'src/lib/base/'),
+    only('src/lib/observe/', ports, sockets, 'src/lib/base/'),
+    only('src/lib/config/', ports, 'src/lib/(base|metadata)/'),
+    only('src/lib/records/', 'src/lib/base/'),
+    only('src/lib/storage/', ports, 'src/lib/(base|records)/'),
+    only('src/lib/archive/', ports, 'src/lib/(base|metadata|records|storage)/'),
+    only('src/lib/metadata/', 'src/lib/base/'),
+    only('src/lib/kafka/', 'src/lib/base/'),
+    only('src/lib/schema/', ports, 'src/lib/(base|os)/'),
+    only('src/lib/kafka-client/', ports, 'src/lib/os/(scram|token-request)[.]ts$', 'src/lib/(base|kafka|metadata)/'),
+    only('src/lib/access/', ports, 'src/lib/(base|metadata)/'),
+    only('src/lib/authentication/', ports, 'src/lib/os/(scram|token-keys)[.]ts$', 'src/lib/(access|base|metadata)/'),
+    only('src/lib/rpc/', ports, sockets, 'src/lib/os/(host-resolver|system|thread)[.]ts$', 'src/lib/(base|records)/'),
+    only(
+      'src/client/',
+      ports,
+      'src/lib/metadata/(acl|mirror-patch|topic-name)[.]ts$',
+      'src/lib/(base|records|rpc|os|schema)/'
+    ),
     {
       name: 'data-client-ignores-upper-layers',
       severity: 'error',
@@ -137,53 +146,55 @@ module.exports = {
       to: { path: upperClient }
     },
     only('src/cli/', 'src/', '(controller|broker)/program[.]ts$', 'controller/quorum/quorum-(recovery|restore)[.]ts$'),
-    only('src/node/', ports, 'src/schema/parser/parser-process[.]ts$', 'src/(base|config|observe|os|rpc)/'),
-    only('src/http/gateway/', 'src/http/messages[.]ts$', ports, keys, 'src/(authentication|base|os)/'),
-    only('src/http/server/', 'src/http/messages[.]ts$', ports, 'src/(base|client|os|rpc)/'),
+    only('src/lib/node/', ports, 'src/lib/schema/parser/parser-process[.]ts$', 'src/lib/(base|config|observe|os|rpc)/'),
+    only('src/web/http/gateway/', 'src/web/http/messages[.]ts$', ports, keys, 'src/lib/(authentication|base|os)/'),
+    only('src/web/http/server/', 'src/web/http/messages[.]ts$', ports, 'src/lib/(base|os|rpc)/', 'src/client/'),
     only(
-      'src/console/gateway/',
-      'src/http/(gateway/|messages[.]ts$)',
-      'src/console/(api/|messages[.]ts$)',
+      'src/web/console/gateway/',
+      'src/web/http/(gateway/|messages[.]ts$)',
+      'src/web/console/(api/|messages[.]ts$)',
       ports,
       keys,
-      'src/(access|authentication|base|os)/'
+      'src/lib/(access|authentication|base|os)/'
     ),
     only(
-      'src/console/server/',
-      'src/http/(server/|messages[.]ts$)',
-      'src/console/(api/|messages[.]ts$)',
+      'src/web/console/server/',
+      'src/web/http/(server/|messages[.]ts$)',
+      'src/web/console/(api/|messages[.]ts$)',
       ports,
-      'src/(base|client|metadata|os|records|rpc|schema)/'
+      'src/lib/(base|metadata|os|records|rpc|schema)/',
+      'src/client/'
     ),
     only(
-      'src/console/ui/',
-      'src/console/api/',
-      'src/base/(backup-text|job-count-text|job-state|loss-text|printable)[.]ts$'
+      'src/web/console/ui/',
+      'src/web/console/api/',
+      'src/lib/base/(backup-text|job-count-text|job-state|loss-text|printable)[.]ts$'
     ),
     only(
-      'src/registry/gateway/',
-      'src/(http|registry)/messages[.]ts$',
-      'src/http/gateway/',
+      'src/web/registry/gateway/',
+      'src/web/(http|registry)/messages[.]ts$',
+      'src/web/http/gateway/',
       ports,
-      'src/(authentication|base|config|os|rpc)/'
+      'src/lib/(authentication|base|config|os|rpc)/'
     ),
     only(
-      'src/registry/server/',
-      'src/(http|registry)/messages[.]ts$',
-      'src/http/server/',
+      'src/web/registry/server/',
+      'src/web/(http|registry)/messages[.]ts$',
+      'src/web/http/server/',
       ports,
-      'src/schema/errors[.]ts$',
-      'src/(base|client|os)/'
+      'src/lib/schema/errors[.]ts$',
+      'src/lib/(base|os)/',
+      'src/client/'
     ),
-    only('src/drill/', ports, 'src/metadata/remote[.]ts$', 'src/(archive|base|client)/'),
-    only('src/bench/', ports, 'src/(base|client|drill|records|rpc)/'),
+    only('src/drill/', ports, 'src/lib/metadata/remote[.]ts$', 'src/lib/(archive|base)/', 'src/client/'),
+    only('src/cli/bench/', ports, 'src/lib/(base|records|rpc)/', 'src/(client|drill)/'),
     only('src/testing/', 'src/', '(controller|broker)/server[.]ts$'),
 
-    only('controller/raft/', 'src/base/'),
-    only('controller/store/', 'controller/raft/types[.]ts$', ports, checksum, 'src/(base|storage)/'),
-    only('controller/state/', keys, 'src/(base|metadata)/'),
-    only('controller/history/', 'controller/state/commands[.]ts$', 'src/(base|metadata)/'),
-    only('controller/planner/', 'controller/state/', keys, 'src/(base|metadata)/'),
+    only('controller/raft/', 'src/lib/base/'),
+    only('controller/store/', 'controller/raft/types[.]ts$', ports, checksum, 'src/lib/(base|storage)/'),
+    only('controller/state/', keys, 'src/lib/(base|metadata)/'),
+    only('controller/history/', 'controller/state/commands[.]ts$', 'src/lib/(base|metadata)/'),
+    only('controller/planner/', 'controller/state/', keys, 'src/lib/(base|metadata)/'),
     only(
       'controller/service/',
       'controller/[^/]+[.]ts$',
@@ -191,31 +202,36 @@ module.exports = {
       'controller/state/commands[.]ts$',
       ports,
       keys,
-      'src/(access|base|metadata|rpc)/'
+      'src/lib/(access|base|metadata|rpc)/'
     ),
     only(
       'controller/',
       ports,
       checksum,
-      'src/(access|base|storage|metadata|authentication|rpc|config|observe|os|node)/'
+      'src/lib/(access|base|storage|metadata|authentication|rpc|config|observe|os|node)/'
     ),
 
-    only('broker/log/', ports, 'src/(base|records|storage)/'),
-    only('broker/cluster/', 'broker/coordinator/coordinator-location[.]ts$', ports, 'src/(access|base|metadata|rpc)/'),
+    only('broker/log/', ports, 'src/lib/(base|records|storage)/'),
+    only(
+      'broker/cluster/',
+      'broker/coordinator/coordinator-location[.]ts$',
+      ports,
+      'src/lib/(access|base|metadata|rpc)/'
+    ),
     only(
       'broker/replica/',
       'broker/(log|cluster)/',
       ports,
       keys,
-      'src/storage/(aborted-index|tier-state)[.]ts$',
-      'src/(access|base|records|metadata|rpc)/'
+      'src/lib/storage/(aborted-index|tier-state)[.]ts$',
+      'src/lib/(access|base|records|metadata|rpc)/'
     ),
     only(
       'broker/remote/',
       'broker/(log|replica|cluster|coordinator|group|transaction)/',
       ports,
       keys,
-      'src/(access|archive|base|records|metadata|rpc|storage)/'
+      'src/lib/(access|archive|base|records|metadata|rpc|storage)/'
     ),
     only(
       'broker/records/',
@@ -223,63 +239,63 @@ module.exports = {
       'broker/log/producer/producer-state[.]ts$',
       ports,
       consumer,
-      'src/(access|base|records|metadata|rpc)/'
+      'src/lib/(access|base|records|metadata|rpc)/'
     ),
-    only('broker/coordinator/', ports, 'src/(base|kafka|records|metadata)/'),
+    only('broker/coordinator/', ports, 'src/lib/(base|kafka|records|metadata)/'),
     only(
       'broker/schema/',
       'broker/(coordinator|cluster)/',
       ports,
       keys,
-      'src/schema/(contract|contract-types|errors|parser/port)[.]ts$',
-      'src/(access|base|metadata|records|rpc)/'
+      'src/lib/schema/(contract|contract-types|errors|parser/port)[.]ts$',
+      'src/lib/(access|base|metadata|records|rpc)/'
     ),
-    only('broker/group/', 'broker/coordinator/', ports, 'src/(access|base|kafka|records|metadata)/'),
+    only('broker/group/', 'broker/coordinator/', ports, 'src/lib/(access|base|kafka|records|metadata)/'),
     only(
       'broker/share/',
       'broker/log/(cleanup/hold|cleanup/plan|hosted-log)[.]ts$',
-      'src/authentication/owner-digest[.]ts$',
+      'src/lib/authentication/owner-digest[.]ts$',
       'broker/(replica|group|coordinator|cluster)/',
       ports,
       keys,
-      'src/(access|base|records|metadata|rpc)/'
+      'src/lib/(access|base|records|metadata|rpc)/'
     ),
     only(
       'broker/transaction/',
       'broker/(coordinator|cluster)/',
       'broker/replica/produce/transaction-admission[.]ts$',
       ports,
-      'src/(access|base|kafka|records|metadata|rpc)/'
+      'src/lib/(access|base|kafka|records|metadata|rpc)/'
     ),
     only(
       'broker/listener/grpc/',
       'broker/(replica|group|share|transaction|coordinator|cluster|mirror|remote|schema)/',
       ports,
-      'src/(access|base|records|metadata|rpc)/'
+      'src/lib/(access|base|records|metadata|rpc)/'
     ),
     only(
       'broker/listener/kafka/',
       'broker/(replica|group|share|transaction|coordinator|cluster)/',
       ports,
       keys,
-      'src/config/kafka-broker-keys[.]ts$',
-      'src/(access|base|records|metadata|authentication|kafka|observe)/'
+      'src/lib/config/kafka-broker-keys[.]ts$',
+      'src/lib/(access|base|records|metadata|authentication|kafka|observe)/'
     ),
     only(
       'broker/',
-      'src/schema/(contract|contract-types|errors|parser/port)[.]ts$',
-      'src/registry/gateway/',
+      'src/lib/schema/(contract|contract-types|errors|parser/port)[.]ts$',
+      'src/web/registry/gateway/',
       consumer,
       'src/client/schema/(import/|(builtin-registry|external-registry|registry-types)[.]ts$)',
-      'src/console/gateway/',
+      'src/web/console/gateway/',
       ports,
-      'src/(access|archive|base|storage|records|metadata|authentication|rpc|kafka|kafka-client|config|observe|os|node)/'
+      'src/lib/(access|archive|base|storage|records|metadata|authentication|rpc|kafka|kafka-client|config|observe|os|node)/'
     ),
     {
       name: 'only-entry-points-import-src-node',
       severity: 'error',
-      from: { pathNot: '(/(main|program)[.]ts$|^src/(cli|node)/|^test/)' },
-      to: { path: '^src/node/' }
+      from: { pathNot: '(/(main|program)[.]ts$|^src/(cli|lib/node)/|^test/)' },
+      to: { path: '^src/lib/node/' }
     },
 
     ...Object.entries(BUILTIN_IMPORTERS).map(([names, importers]) =>
@@ -306,7 +322,7 @@ module.exports = {
       severity: 'error',
       from: {
         path:
-          '^(src/(base|metadata|kafka)/|controller/(history|planner|raft|state)/' +
+          '^(src/lib/(base|metadata|kafka)/|controller/(history|planner|raft|state)/' +
           '|broker/(group/|transaction/(transitions|transaction-records)[.]ts|log/retention[.]ts' +
           '|replica/replication/isr[.]ts))'
       },

@@ -18,17 +18,17 @@ SAMPLE_DIRS := $(patsubst %,dist/test/system/%/%,console diagnosis package queue
 TEST_JOBS ?= $(shell node -p 'Math.min(2 * os.availableParallelism(), 12)')
 PARALLEL_MOCHA = $(MOCHA) --parallel --jobs $(TEST_JOBS)
 # The tests that SHORT=1 runs on the other Node versions: those that depend on native code or on V8's behavior.
-SLICE := $(foreach dir,src/base src/records src/rpc controller/raft broker/log,'dist/test/unit/$(dir)/**/*.test.js')
+SLICE := $(foreach dir,src/lib/base src/lib/records src/lib/rpc controller/raft broker/log,'dist/test/unit/$(dir)/**/*.test.js')
 
-# These flags must match the loader options in src/rpc/protos.ts, so that the types describe the decoded messages.
+# These flags must match the loader options in src/lib/rpc/protos.ts, so that the types describe the decoded messages.
 PROTO_FLAGS := --longs=Number --enums=Number --defaults --oneofs --grpcLib=@grpc/grpc-js
 PROTO_SOURCES := $(wildcard src/proto/weir/v1/*.proto src/proto/weir/v1/internal/*.proto)
 # common.proto is included through imports. Listing it here would generate unused declarations, which tsc rejects.
 PROTO_GEN := node_modules/.bin/proto-loader-gen-types \
 	$(filter-out %/common.proto,$(PROTO_SOURCES:src/proto/%=%)) --includeDirs=src/proto \
 	--importFileExtension=.ts $(PROTO_FLAGS)
-GENERATED := src/rpc/generated
-# Exports a `Message` type (src/rpc/message.ts) per message and enum. `Record` is renamed: TypeScript has its own.
+GENERATED := src/lib/rpc/generated
+# Exports a `Message` type (src/lib/rpc/message.ts) per message and enum. `Record` is renamed: TypeScript has its own.
 PROTO_MESSAGES = { echo "import type { Message } from '../message.ts'"; \
 	grep -hoE '^export (interface|type) [A-Za-z]+__Output' $(1)/weir/v1/*.ts \
 	| sed -E "s/.* (.*)__Output/export type \1 = Message<import('.\/weir\/v1\/\1.ts').\1__Output>/; s/type Record =/type WireRecord =/"; \
@@ -300,7 +300,7 @@ test-kubernetes: build
 bad-network: build
 	@node --enable-source-maps dist/test/system/interop/bad-network/main.js
 
-# Checks src/kafka/messages against Kafka's own classes. Run it after changing a message. It saves the bytes
+# Checks src/lib/kafka/messages against Kafka's own classes. Run it after changing a message. It saves the bytes
 # that they write as fixtures for `make test`. Requires Java 17 or newer and Maven.
 kafka-messages: build
 	@UPDATE=1 $(MOCHA) dist/test/system/interop/kafka-messages.test.js

@@ -1,16 +1,16 @@
 // Adapts the broker to the `NodeProgram` interface, through which a node process starts, monitors and stops it.
 
-import { BROKER_KEYS } from '../src/config/keys.ts'
-import { ConsoleGateway } from '../src/console/gateway/gateway.ts'
-import type { NodeProgram } from '../src/node/run.ts'
-import { findLocalHost } from '../src/os/local-host.ts'
-import { notifySupervisor, supervisedProcesses } from '../src/os/supervision.ts'
-import { RegistryGateway } from '../src/registry/gateway/gateway.ts'
-import { readStoredProcesses, rejectAbandonedReplicas } from '../src/storage/process-dirs.ts'
+import { BROKER_KEYS } from '../src/lib/config/keys.ts'
+import { ConsoleGateway } from '../src/web/console/gateway/gateway.ts'
+import type { NodeProgram } from '../src/lib/node/run.ts'
+import { findLocalHost } from '../src/lib/os/local-host.ts'
+import { notifySupervisor, supervisedProcesses } from '../src/lib/os/supervision.ts'
+import { RegistryGateway } from '../src/web/registry/gateway/gateway.ts'
+import { readStoredProcesses, rejectAbandonedReplicas } from '../src/lib/storage/process-dirs.ts'
 import { cleaningThread } from './wiring/cleaning-thread.ts'
 import { compressionThread, searchThread, validationThread } from './wiring/compression-thread.ts'
 import { startBroker } from './server.ts'
-import { memoryLimitBytes } from '../src/os/memory-limit.ts'
+import { memoryLimitBytes } from '../src/lib/os/memory-limit.ts'
 
 export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
   kind: 'broker',

@@ -10,7 +10,7 @@
 // When leadership is lost, the speculative image is discarded. Its entries may still be committed, in which case they
 // arrive through `committed` like any other entry.
 
-import { assert } from '../src/base/assert.ts'
+import { assert } from '../src/lib/base/assert.ts'
 import {
   err,
   errFrom,
@@ -21,8 +21,8 @@ import {
   weirError,
   type Fault,
   type Result
-} from '../src/base/error-code.ts'
-import { Fifo } from '../src/base/fifo.ts'
+} from '../src/lib/base/error-code.ts'
+import { Fifo } from '../src/lib/base/fifo.ts'
 import {
   decodeRecord,
   encodeRecord,
@@ -30,13 +30,13 @@ import {
   featureLevelOf,
   joinRecords,
   splitRecords
-} from '../src/metadata/codec.ts'
-import { MetadataDelta } from '../src/metadata/delta.ts'
-import { checkFeatureLevel } from '../src/metadata/feature-level.ts'
-import { EMPTY_IMAGE, type MetadataImage } from '../src/metadata/image.ts'
-import type { MetadataRecord } from '../src/metadata/records.ts'
-import { decodeSnapshotWithHistory, encodeSnapshot } from '../src/metadata/snapshot.ts'
-import type { Logger, Metrics } from '../src/ports.ts'
+} from '../src/lib/metadata/codec.ts'
+import { MetadataDelta } from '../src/lib/metadata/delta.ts'
+import { checkFeatureLevel } from '../src/lib/metadata/feature-level.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../src/lib/metadata/records.ts'
+import { decodeSnapshotWithHistory, encodeSnapshot } from '../src/lib/metadata/snapshot.ts'
+import type { Logger, Metrics } from '../src/lib/ports.ts'
 import { HISTORY_LEVEL, type Origin } from './history/events.ts'
 import { HistoryRecorder } from './history/history-recorder.ts'
 import { originRecord } from './history/metadata-history.ts'

@@ -1,7 +1,7 @@
 // Purges deleted topics when their grace period ends. It has no timer while there are none.
 
-import type { MetadataImage } from '../src/metadata/image.ts'
-import type { Clock, Timer, Timers } from '../src/ports.ts'
+import type { MetadataImage } from '../src/lib/metadata/image.ts'
+import type { Clock, Timer, Timers } from '../src/lib/ports.ts'
 import type { CommandOf } from './state/commands.ts'
 
 const CHECK_MS = 1_000

@@ -1,5 +1,5 @@
-// Entry point of a controller process: `node FLAGS dist/controller/main.js --config FILE`; see src/node/flags.ts.
+// Entry point of a controller process: `node FLAGS dist/controller/main.js --config FILE`; see src/lib/node/flags.ts.
 
-import { launchNode } from '../src/node/launch.ts'
+import { launchNode } from '../src/lib/node/launch.ts'
 
 await launchNode('controller', process.argv.slice(2))

@@ -1,10 +1,10 @@
 // Runs the background tasks of the active controller: tracking broker sessions, fencing failed brokers, assigning the
 // id of a new cluster, rebalancing leaders, and moving leadership away from disconnected brokers and faulty disks.
 
-import { WeirError } from '../src/base/error-code.ts'
-import { ErrorBoundary, type BoundaryDependencies } from '../src/error-boundary.ts'
-import type { MetadataDelta } from '../src/metadata/delta.ts'
-import type { Clock, Logger, Metrics } from '../src/ports.ts'
+import { WeirError } from '../src/lib/base/error-code.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../src/lib/error-boundary.ts'
+import type { MetadataDelta } from '../src/lib/metadata/delta.ts'
+import type { Clock, Logger, Metrics } from '../src/lib/ports.ts'
 import type { ActiveController } from './active-controller.ts'
 import { AutoBalancer, type BalanceSettings } from './balancing/auto-balancer.ts'
 import { Balancer } from './balancing/balancer.ts'

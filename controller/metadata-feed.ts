@@ -6,9 +6,9 @@
 //
 // Standby controllers maintain the ring too, so that brokers can resume from their current offset after a failover.
 
-import { assert } from '../src/base/assert.ts'
-import { encodeRecords, recordsForBrokers } from '../src/metadata/codec.ts'
-import { recordsOf, type MetadataImage } from '../src/metadata/image.ts'
+import { assert } from '../src/lib/base/assert.ts'
+import { encodeRecords, recordsForBrokers } from '../src/lib/metadata/codec.ts'
+import { recordsOf, type MetadataImage } from '../src/lib/metadata/image.ts'
 
 /**
  * The records for the metadata offsets (fromOffset, toOffset]. If `image` is true, the records are the full image at

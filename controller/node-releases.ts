@@ -1,7 +1,7 @@
 // The releases that nodes report to the controllers, and the feature level that follows from them.
 
-import type { NodeRelease } from '../src/base/release.ts'
-import { NEWEST_FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../src/metadata/feature-level.ts'
+import type { NodeRelease } from '../src/lib/base/release.ts'
+import { NEWEST_FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../src/lib/metadata/feature-level.ts'
 
 const VERSION_LENGTH_MAX = 64
 

@@ -1,7 +1,7 @@
 // Describes the controller to the generic node launcher: its configuration keys, startup and health check.
 
-import { CONTROLLER_KEYS } from '../src/config/keys.ts'
-import type { NodeProgram } from '../src/node/run.ts'
+import { CONTROLLER_KEYS } from '../src/lib/config/keys.ts'
+import type { NodeProgram } from '../src/lib/node/run.ts'
 import { startController } from './server.ts'
 
 export const controllerProgram: NodeProgram<typeof CONTROLLER_KEYS> = {

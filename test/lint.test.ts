@@ -23,8 +23,8 @@ const SWITCH = "export function f(k: 'a' | 'b') {\n  switch (k) {\n    case 'a':
 
 // Each row is [file, source text, the rule that must reject it].
 const VIOLATIONS: readonly (readonly [string, string, string])[] = [
-  ['src/base/l01.ts', 'export const now = () => Date.now()\n', 'no-restricted-globals'],
-  ['src/base/l02.ts', 'export const now = () => new Date()\n', 'no-restricted-globals'],
+  ['src/lib/base/l01.ts', 'export const now = () => Date.now()\n', 'no-restricted-globals'],
+  ['src/lib/base/l02.ts', 'export const now = () => new Date()\n', 'no-restricted-globals'],
   ['broker/l03.ts', 'setTimeout(() => undefined, 1)\n', 'no-restricted-globals'],
   ['broker/l04.ts', 'setInterval(() => undefined, 1)\n', 'no-restricted-globals'],
   ['broker/l05.ts', 'setImmediate(() => undefined)\n', 'no-restricted-globals'],
@@ -35,33 +35,33 @@ const VIOLATIONS: readonly (readonly [string, string, string])[] = [
   ['src/client/l10.ts', 'export const chance = () => Math.random()\n', 'no-restricted-properties'],
   ['src/client/l11.ts', 'export const late = () => AbortSignal.timeout(1)\n', 'no-restricted-properties'],
   [
-    'src/base/l12.ts',
+    'src/lib/base/l12.ts',
     'async function f() { await Promise.resolve() }\nexport function g() { f() }\n',
     'no-floating-promises'
   ],
-  ['src/base/l13.ts', 'const f = async () => { await Promise.resolve() }\n[1].forEach(f)\n', 'no-misused-promises'],
-  ['src/base/l14.ts', `${SWITCH}  }\n  return 2\n}\n`, 'switch-exhaustiveness-check'],
-  ['src/base/l15.ts', 'export const f = (x: any) => [x]\n', 'no-explicit-any'],
-  ['src/base/l16.ts', "import { X } from './l17.ts'\nexport const f = (x: X) => [x]\n", 'consistent-type-imports'],
+  ['src/lib/base/l13.ts', 'const f = async () => { await Promise.resolve() }\n[1].forEach(f)\n', 'no-misused-promises'],
+  ['src/lib/base/l14.ts', `${SWITCH}  }\n  return 2\n}\n`, 'switch-exhaustiveness-check'],
+  ['src/lib/base/l15.ts', 'export const f = (x: any) => [x]\n', 'no-explicit-any'],
+  ['src/lib/base/l16.ts', "import { X } from './l17.ts'\nexport const f = (x: X) => [x]\n", 'consistent-type-imports'],
   [
-    'src/base/l17.ts',
+    'src/lib/base/l17.ts',
     'export interface X { readonly a: number }\nexport default function f() { return 1 }\n',
     'no-default-export'
   ],
-  ['src/base/l18.ts', LONG, 'max-lines-per-function'],
-  ['src/base/l19.ts', 'export function f(g: () => void) { try { g() } catch {} }\n', 'no-empty'],
-  ['src/base/l20.ts', "export function f() { throw 'text' }\n", 'only-throw-error'],
-  ['src/base/l21.ts', "console.log('loose')\n", 'no-console'],
-  ['src/base/l22.ts', 'export async function f() { return 1 }\n', 'require-await'],
+  ['src/lib/base/l18.ts', LONG, 'max-lines-per-function'],
+  ['src/lib/base/l19.ts', 'export function f(g: () => void) { try { g() } catch {} }\n', 'no-empty'],
+  ['src/lib/base/l20.ts', "export function f() { throw 'text' }\n", 'only-throw-error'],
+  ['src/lib/base/l21.ts', "console.log('loose')\n", 'no-console'],
+  ['src/lib/base/l22.ts', 'export async function f() { return 1 }\n', 'require-await'],
   [
-    'src/base/l23.ts',
+    'src/lib/base/l23.ts',
     'export const f = (text: string) => { const x: string = JSON.parse(text); return x }\n',
     'no-unsafe-assignment'
   ]
 ]
 
 const ALLOWED: readonly (readonly [string, string])[] = [
-  ['src/os/ok1.ts', 'export const now = () => Date.now() + Math.random()\n'],
+  ['src/lib/os/ok1.ts', 'export const now = () => Date.now() + Math.random()\n'],
   ['src/cli/ok2.ts', 'export const home = () => process.env["HOME"]\n'],
   ['src/testing/ok3.ts', 'export const soon = (run: () => void) => setTimeout(run, 1)\n'],
   ['broker/main.ts', 'console.log(process.pid)\n'],

@@ -14,14 +14,14 @@ const ROOTS = [
   'src/cli/drill-member/main.ts',
   'src/client/index.ts',
   'src/client/schema/index.ts',
-  'src/console/server/main.ts',
-  'src/registry/server/main.ts',
-  'src/schema/parser/main.ts',
+  'src/web/console/server/main.ts',
+  'src/web/registry/server/main.ts',
+  'src/lib/schema/parser/main.ts',
   'src/testing/cluster.ts',
   'src/tools/bundle/main.ts',
   'src/tools/commonjs/main.ts',
   'src/tools/console/main.ts',
-  'src/console/ui/main.tsx',
+  'src/web/console/ui/main.tsx',
   // The entry points of the bundles.
   'controller/program.ts',
   'broker/program.ts'
@@ -39,7 +39,7 @@ const IN_PRODUCTION: readonly (readonly [what: string, pattern: RegExp, exemptFi
   ['a 32-bit shift of an offset', /[oO]ffset\)? (>>>?|<<)=?( |$)/],
   ['markup from a string', /dangerouslySetInnerHTML/],
   // Offsets and timestamps are numbers. Only the values in users' records need all 64 bits.
-  ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/, /^src\/schema\//]
+  ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/, /^src\/lib\/schema\//]
 ]
 
 /** The server files that may start a promise without an error handler. If such a promise rejects, the process exits. */
@@ -47,7 +47,7 @@ const OUTSIDE_BOUNDARIES = [
   // These files manage the log and the data directory.
   /^broker\/log\//,
   /^(broker|controller)\/server\.ts$/,
-  /^src\/observe\/data-directory\.ts$/,
+  /^src\/lib\/observe\/data-directory\.ts$/,
   // These files implement replication.
   /^broker\/replica\/(copy-writer|partition|partition-leader|replica-manager)\.ts$/,
   /^broker\/replica\/(replication\/(isr-updates|replica-follower)|recovery\/(repairs|failed-replicas))\.ts$/,
@@ -106,7 +106,7 @@ function headerOf(source: string): string {
 describe('tidy', () => {
   it('finds the source files', () => {
     expect(files.filter((file) => file.startsWith('test/'))).to.include('test/tidy.test.ts')
-    expect(production).to.include('src/ports.ts')
+    expect(production).to.include('src/lib/ports.ts')
   })
 
   it('requires a header comment in every file', () => {
@@ -129,7 +129,7 @@ describe('tidy', () => {
   it('requires every promise in server code to be handled by a caller or an error boundary', () => {
     const guarded = production.filter(
       (file) =>
-        /^(broker|controller|src\/(access|authentication|observe|rpc))\//.test(file) &&
+        /^(broker|controller|src\/lib\/(access|authentication|observe|rpc))\//.test(file) &&
         !OUTSIDE_BOUNDARIES.some((pattern) => pattern.test(file))
     )
     expect(findMatches(guarded, 'void', /\bvoid [\w(]/)).to.deep.equal([])
@@ -196,6 +196,6 @@ describe('tidy self-test', () => {
   it('parses header comments and imports', () => {
     expect(headerOf('#!/usr/bin/env node\n// One thing,\n// twice.\n\nimport x\n')).to.equal('One thing, twice.')
     expect(headerOf('import x\n')).to.equal('')
-    expect(importsOf('src/base/fifo.ts')).to.deep.equal(['src/base/assert.ts'])
+    expect(importsOf('src/lib/base/fifo.ts')).to.deep.equal(['src/lib/base/assert.ts'])
   })
 })

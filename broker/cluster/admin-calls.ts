@@ -1,8 +1,8 @@
 // Forwards admin requests from both listeners to the active controller, on behalf of the client's principal.
 
-import { errFrom, ok, WeirError, weirError, type Result } from '../../src/base/error-code.ts'
-import { NetworkError, type Caller, type ForwardedCaller, type Method } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { errFrom, ok, WeirError, weirError, type Result } from '../../src/lib/base/error-code.ts'
+import { NetworkError, type Caller, type ForwardedCaller, type Method } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 
 /** The margin subtracted from the client's timeout, so that the response arrives before the client's deadline. */

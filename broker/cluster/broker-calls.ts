@@ -1,11 +1,11 @@
 // Makes gRPC calls to brokers, including this one. The caller specifies either a broker ID, or a list of
 // partitions whose leaders should be called.
 
-import { yieldToEventLoop } from '../../src/base/async.ts'
-import { fault, weirError, WeirError, type Fault } from '../../src/base/error-code.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import type { TopicPartition } from '../../src/base/topic-partition.ts'
-import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
+import { yieldToEventLoop } from '../../src/lib/base/async.ts'
+import { fault, weirError, WeirError, type Fault } from '../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
+import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import {
   NetworkError,
   type Caller,
@@ -15,7 +15,7 @@ import {
   type Network,
   type Peer,
   type Timers
-} from '../../src/ports.ts'
+} from '../../src/lib/ports.ts'
 import type { BrokerIdentity } from './admin-calls.ts'
 
 /** The margin subtracted from the client's timeout, so that the response arrives before the client's deadline. */

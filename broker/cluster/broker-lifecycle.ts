@@ -3,11 +3,11 @@
 //
 // States: starting (not registered) -> fenced (registered, catching up) <-> active -> draining -> stopped.
 
-import { deferred, sleep } from '../../src/base/async.ts'
-import { ErrorCode, errorName, WeirError } from '../../src/base/error-code.ts'
-import { LogThrottle } from '../../src/base/log-throttle.ts'
-import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
-import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
+import { deferred, sleep } from '../../src/lib/base/async.ts'
+import { ErrorCode, errorName, WeirError } from '../../src/lib/base/error-code.ts'
+import { LogThrottle } from '../../src/lib/base/log-throttle.ts'
+import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/lib/base/size-limits.ts'
+import { OWN_RELEASE } from '../../src/lib/metadata/feature-level.ts'
 import {
   NetworkError,
   type Clock,
@@ -16,9 +16,9 @@ import {
   type Peer,
   type Timer,
   type Timers
-} from '../../src/ports.ts'
-import type { RegisterBrokerRequest, WatchRequest, WatchResponse } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+} from '../../src/lib/ports.ts'
+import type { RegisterBrokerRequest, WatchRequest, WatchResponse } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 import type { MetadataLoader } from './metadata-loader.ts'
 

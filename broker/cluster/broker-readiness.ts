@@ -4,7 +4,7 @@
 // is a controller outage, in which all other brokers confirm that they cannot reach a controller either. Partition
 // leaders cannot change during such an outage, so the broker stays ready.
 
-import type { Clock, Logger, Timer, Timers } from '../../src/ports.ts'
+import type { Clock, Logger, Timer, Timers } from '../../src/lib/ports.ts'
 import type { BrokerState } from './broker-lifecycle.ts'
 
 const CHECK_MS = 250

@@ -2,10 +2,10 @@
 // turn. Once the quorum's membership has changed, the configured controllers are only seeds, and the voters are learned
 // from the active controller.
 
-import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
-import { sleep } from '../../src/base/async.ts'
-import { LogThrottle } from '../../src/base/log-throttle.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
+import { ErrorCode, WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import { LogThrottle } from '../../src/lib/base/log-throttle.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
 import {
   NetworkError,
   type Clock,
@@ -15,8 +15,8 @@ import {
   type Network,
   type Peer,
   type Timers
-} from '../../src/ports.ts'
-import type { NodeEndpoint } from '../../src/rpc/messages.ts'
+} from '../../src/lib/ports.ts'
+import type { NodeEndpoint } from '../../src/lib/rpc/messages.ts'
 
 const RETRY_MS = 25
 const LOG_INTERVAL_MS = 30_000

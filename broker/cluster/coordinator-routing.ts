@@ -1,10 +1,10 @@
 // Routes a group or transaction request to its coordinator, so that a client can send the request to any broker.
 
-import { backoffMs, sleep } from '../../src/base/async.ts'
-import { errFrom, ErrorCode, fault, ok, WeirError, weirError, type Result } from '../../src/base/error-code.ts'
-import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Caller, Clock, Method, Random, Timers } from '../../src/ports.ts'
+import { backoffMs, sleep } from '../../src/lib/base/async.ts'
+import { errFrom, ErrorCode, fault, ok, WeirError, weirError, type Result } from '../../src/lib/base/error-code.ts'
+import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Caller, Clock, Method, Random, Timers } from '../../src/lib/ports.ts'
 import type { BrokerCalls, BrokerCaller } from './broker-calls.ts'
 import type { InternalTopics } from './internal-topic-creator.ts'
 import { coordinatorPartition } from '../coordinator/coordinator-location.ts'

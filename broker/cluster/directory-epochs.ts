@@ -1,11 +1,11 @@
 // Advances the epoch of the data directory, which outdates all copies that were taken earlier. This happens after each
-// registration, when a copy tries to register, and during a controlled shutdown. See src/metadata/directory-epoch.ts.
+// registration, when a copy tries to register, and during a controlled shutdown. See src/lib/metadata/directory-epoch.ts.
 
-import { deferred } from '../../src/base/async.ts'
-import { nextDirectoryEpoch } from '../../src/metadata/directory-epoch.ts'
-import { LINEAGE_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { BrokerImage } from '../../src/metadata/image.ts'
-import type { Timers } from '../../src/ports.ts'
+import { deferred } from '../../src/lib/base/async.ts'
+import { nextDirectoryEpoch } from '../../src/lib/metadata/directory-epoch.ts'
+import { LINEAGE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { BrokerImage } from '../../src/lib/metadata/image.ts'
+import type { Timers } from '../../src/lib/ports.ts'
 import type { BrokerLifecycle } from './broker-lifecycle.ts'
 import type { MetadataLoader } from './metadata-loader.ts'
 

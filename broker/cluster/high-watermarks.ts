@@ -1,9 +1,9 @@
 // Asks the leaders of partitions for their high watermarks or log start offsets.
 
-import { NODE } from '../../src/base/principal.ts'
-import type { TopicPartition } from '../../src/base/topic-partition.ts'
-import { methods } from '../../src/rpc/protos.ts'
-import { faultOf } from '../../src/rpc/status-codec.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../src/lib/rpc/status-codec.ts'
 import { PARTITIONS_PER_CALL, type BrokerCalls } from './broker-calls.ts'
 
 const CALLER = { principal: NODE, timeoutMs: 2_000 }

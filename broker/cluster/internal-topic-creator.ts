@@ -1,13 +1,13 @@
 // Creates the internal topics in which coordinators store their state. A topic is created when its coordinator is first
 // needed. If too few brokers were available at that time, replicas are added later.
 
-import { getOrCreate } from '../../src/base/maps.ts'
-import { NODE } from '../../src/base/principal.ts'
-import { ErrorBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
-import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { isActive, type MetadataImage } from '../../src/metadata/image.ts'
-import { isReassigning } from '../../src/metadata/reassignment.ts'
-import type { Timer } from '../../src/ports.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../src/lib/error-boundary.ts'
+import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { isActive, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { isReassigning } from '../../src/lib/metadata/reassignment.ts'
+import type { Timer } from '../../src/lib/ports.ts'
 import { createMissingTopics, type MissingTopic, type TopicCreationDependencies } from './topic-creation.ts'
 
 /** The interval between checks for internal topics that can be given more replicas. */

@@ -1,11 +1,11 @@
 // Sends the sizes and client traffic of this broker's replicas to the active controller, whenever it asks for them.
 
-import { WeirError } from '../../src/base/error-code.ts'
-import { LOAD_PAGE_REPLICAS_MAX } from '../../src/base/size-limits.ts'
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import { NetworkError, type Clock, type Logger } from '../../src/ports.ts'
-import type { ReplicaLoad, ReportLoadRequest } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import { LOAD_PAGE_REPLICAS_MAX } from '../../src/lib/base/size-limits.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import { NetworkError, type Clock, type Logger } from '../../src/lib/ports.ts'
+import type { ReplicaLoad, ReportLoadRequest } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 
 const TIMEOUT_MS = 2_000

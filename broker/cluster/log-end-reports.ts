@@ -1,12 +1,12 @@
 // Describes this broker's logs of leaderless partitions to the controller, until those partitions have leaders again.
 
-import { WeirError } from '../../src/base/error-code.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import type { MetadataDelta } from '../../src/metadata/delta.ts'
-import { partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
-import { NetworkError, type Logger, type Timer, type Timers } from '../../src/ports.ts'
-import type { LogEnd } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import { partitionOf, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { NetworkError, type Logger, type Timer, type Timers } from '../../src/lib/ports.ts'
+import type { LogEnd } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 import type { MetadataLoader } from './metadata-loader.ts'
 

@@ -1,11 +1,11 @@
 // Lets a request that is served from this broker's metadata see every change that was acknowledged before it, as long
 // as an active controller can be reached.
 
-import { sleep } from '../../src/base/async.ts'
-import { ErrorCode, weirError, WeirError } from '../../src/base/error-code.ts'
-import { NODE, type Principal } from '../../src/base/principal.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Clock, Timers } from '../../src/ports.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import { ErrorCode, weirError, WeirError } from '../../src/lib/base/error-code.ts'
+import { NODE, type Principal } from '../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Clock, Timers } from '../../src/lib/ports.ts'
 import type { AdminCalls } from './admin-calls.ts'
 
 const CONTROLLER_TIMEOUT_MS = 1_000

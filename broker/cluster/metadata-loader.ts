@@ -1,13 +1,13 @@
 // Builds this broker's metadata image from the active controller's feed. Changes are published to the subscribers one
 // at a time, in a fixed order. A message is rejected if it has a stale controller epoch or would leave a gap.
 
-import { SerialQueue, yieldToEventLoop } from '../../src/base/async.ts'
-import { Priority, type EventLoop } from '../../src/base/scheduler.ts'
-import { decodeRecord } from '../../src/metadata/codec.ts'
-import { MetadataDelta } from '../../src/metadata/delta.ts'
-import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
-import type { Clock, Logger } from '../../src/ports.ts'
-import type { WatchResponse } from '../../src/rpc/messages.ts'
+import { SerialQueue, yieldToEventLoop } from '../../src/lib/base/async.ts'
+import { Priority, type EventLoop } from '../../src/lib/base/scheduler.ts'
+import { decodeRecord } from '../../src/lib/metadata/codec.ts'
+import { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Clock, Logger } from '../../src/lib/ports.ts'
+import type { WatchResponse } from '../../src/lib/rpc/messages.ts'
 
 /** Replaying this many records takes about 20 ms. A smaller change is published without yielding. */
 const SLICE_RECORDS = 10_000

@@ -1,14 +1,14 @@
 // Asks the active controller to change a mirror, and waits until this broker's metadata has the change.
 
-import { sleep } from '../../src/base/async.ts'
-import { weirError, type Fault } from '../../src/base/error-code.ts'
-import { principalText, type Principal } from '../../src/base/principal.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { MirrorAction, MirrorChanges } from '../../src/metadata/mirror-changes.ts'
-import { NetworkError, type Ports } from '../../src/ports.ts'
-import type { AlterMirrorRequest } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
-import { faultOf } from '../../src/rpc/status-codec.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import { weirError, type Fault } from '../../src/lib/base/error-code.ts'
+import { principalText, type Principal } from '../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MirrorAction, MirrorChanges } from '../../src/lib/metadata/mirror-changes.ts'
+import { NetworkError, type Ports } from '../../src/lib/ports.ts'
+import type { AlterMirrorRequest } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../src/lib/rpc/status-codec.ts'
 import type { BrokerIdentity } from './admin-calls.ts'
 import type { ControllerLink } from './controller-link.ts'
 

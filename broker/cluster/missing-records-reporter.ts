@@ -1,13 +1,13 @@
 // Reports committed records that a partition's leader lacks to the controller. Concurrent reports share one request.
 
-import { sleep } from '../../src/base/async.ts'
-import { WeirError } from '../../src/base/error-code.ts'
-import { partitionLosses } from '../../src/metadata/data-loss.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
-import { NetworkError, type Timers } from '../../src/ports.ts'
-import type { MissingRecords } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import { partitionLosses } from '../../src/lib/metadata/data-loss.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import { NetworkError, type Timers } from '../../src/lib/ports.ts'
+import type { MissingRecords } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 
 const TIMEOUT_MS = 2_000

@@ -1,8 +1,8 @@
 // Asks partition leaders for the offset at a timestamp. The result for each partition is an offset or an error.
 
-import type { TopicPartition } from '../../src/base/topic-partition.ts'
-import { methods } from '../../src/rpc/protos.ts'
-import { faultOf } from '../../src/rpc/status-codec.ts'
+import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../src/lib/rpc/status-codec.ts'
 import type { BrokerCalls, BrokerCaller } from './broker-calls.ts'
 
 export function offsetLister(brokerCalls: BrokerCalls, callFor: BrokerCaller) {

@@ -11,9 +11,9 @@
 // controller tells it so, and it then tests the link from its side. Both brokers also ping all their other peers once,
 // because the controller needs to know which of the two is better connected.
 
-import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
+import { ErrorCode, WeirError } from '../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
 import {
   stream,
   unary,
@@ -25,9 +25,9 @@ import {
   type Peer,
   type Timer,
   type Timers
-} from '../../src/ports.ts'
-import type { PingRequest, PingResponse } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+} from '../../src/lib/ports.ts'
+import type { PingRequest, PingResponse } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 import { PingRotation } from './ping-rotation.ts'
 

@@ -1,7 +1,7 @@
 // Chooses the peers that a broker pings in each round although it has no reason to suspect them.
 
-import { hostOfBroker } from '../../src/metadata/broker-host.ts'
-import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
+import { hostOfBroker } from '../../src/lib/metadata/broker-host.ts'
+import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
 
 /** From this level, every controller relays suspicions and no broker expects pings that it has not asked for. */
 const PING_ROTATION_LEVEL = 3

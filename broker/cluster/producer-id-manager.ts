@@ -1,13 +1,13 @@
 // Issues producer IDs from a block allocated by the active controller, and requests a new block when the current one is
 // exhausted. An ID is never issued twice: if the process exits, the rest of its block stays unused.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { ErrorCode, throwIf, WeirError, weirError } from '../../src/base/error-code.ts'
-import { sleep } from '../../src/base/async.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import { NetworkError, type Clock, type Timers } from '../../src/ports.ts'
-import { errorOf } from '../../src/rpc/status-codec.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { ErrorCode, throwIf, WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import { NetworkError, type Clock, type Timers } from '../../src/lib/ports.ts'
+import { errorOf } from '../../src/lib/rpc/status-codec.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 
 const RETRY_MS = 30

@@ -1,12 +1,12 @@
 // Forwards a large admin request to the controller in parts. Kafka clients put everything into one request, whereas the
 // controller runs each request in a single event loop iteration and therefore limits its size.
 
-import { ErrorCode, WeirError, type Fault } from '../../src/base/error-code.ts'
-import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
-import { COMMAND_ITEMS_MAX, PARTITIONS_MAX } from '../../src/metadata/item-limit.ts'
-import type { Random } from '../../src/ports.ts'
-import type { Status } from '../../src/rpc/messages.ts'
-import { statusOf } from '../../src/rpc/status-codec.ts'
+import { ErrorCode, WeirError, type Fault } from '../../src/lib/base/error-code.ts'
+import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { COMMAND_ITEMS_MAX, PARTITIONS_MAX } from '../../src/lib/metadata/item-limit.ts'
+import type { Random } from '../../src/lib/ports.ts'
+import type { Status } from '../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../src/lib/rpc/status-codec.ts'
 import { resultOf, type AdminCaller, type AdminCalls } from './admin-calls.ts'
 
 /** The number of partitions in one part. A topic that has more is a part by itself. */

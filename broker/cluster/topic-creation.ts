@@ -1,10 +1,10 @@
 // Creates missing topics on demand, and waits until they appear in this broker's metadata.
 
-import { sleep } from '../../src/base/async.ts'
-import { WeirError } from '../../src/base/error-code.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Clock, Logger, Timers } from '../../src/ports.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Clock, Logger, Timers } from '../../src/lib/ports.ts'
 import type { AdminCalls } from './admin-calls.ts'
 
 /** The maximum wait for a new topic. After that, the client gets an error and retries. */

@@ -1,9 +1,9 @@
 // Locates the coordinator of a group id or transactional id: the partition of the internal topic that stores its state,
 // and the leader of that partition.
 
-import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { partitionOfId } from '../../src/metadata/partition-of-id.ts'
+import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { partitionOfId } from '../../src/lib/metadata/partition-of-id.ts'
 
 export interface CoordinatorLocation {
   readonly topic: string

@@ -1,8 +1,8 @@
 // Limits the number of groups or transactional ids that one broker coordinates. The limit applies only to new ids: a
 // shard always loads and serves everything in its log.
 
-import { fault, type ErrorName, type Fault } from '../../src/base/error-code.ts'
-import type { Clock, Logger } from '../../src/ports.ts'
+import { fault, type ErrorName, type Fault } from '../../src/lib/base/error-code.ts'
+import type { Clock, Logger } from '../../src/lib/ports.ts'
 
 const LOG_INTERVAL_MS = 60_000
 

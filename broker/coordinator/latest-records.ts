@@ -2,8 +2,8 @@
 // records stay in log order. Compaction retains the same records, so replaying only these yields the same state. Most
 // offset commits of a busy group are soon overwritten and never need to be decoded.
 
-import { StringMap } from '../../src/base/string-map.ts'
-import { RecordWalker, type StoredRecord } from '../../src/records/record.ts'
+import { StringMap } from '../../src/lib/base/string-map.ts'
+import { RecordWalker, type StoredRecord } from '../../src/lib/records/record.ts'
 
 export type KeyedRecord = Pick<StoredRecord, 'offset' | 'key' | 'value'>
 

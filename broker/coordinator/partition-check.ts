@@ -1,7 +1,7 @@
 // Checks that a partition exists before a coordinator stores an offset for it or adds it to a transaction.
 
-import { fault, type Fault } from '../../src/base/error-code.ts'
-import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
+import { fault, type Fault } from '../../src/lib/base/error-code.ts'
+import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
 
 export function checkPartitionExists(
   image: MetadataImage,

@@ -1,9 +1,9 @@
 // Encodes and decodes the keys and values of coordinator records: a version number followed by that version's fields.
 
-import { type ByteReader, concat } from '../../src/base/bytes.ts'
-import { codecFor, startDecoding, UNLIMITED } from '../../src/kafka/message-codec.ts'
-import { PartsWriter } from '../../src/kafka/parts-writer.ts'
-import type { Shape } from '../../src/kafka/schema.ts'
+import { type ByteReader, concat } from '../../src/lib/base/bytes.ts'
+import { codecFor, startDecoding, UNLIMITED } from '../../src/lib/kafka/message-codec.ts'
+import { PartsWriter } from '../../src/lib/kafka/parts-writer.ts'
+import type { Shape } from '../../src/lib/kafka/schema.ts'
 
 const SPARE_BYTES_MAX = 4_096
 /** The writer is reused, because allocating its buffer takes longer than encoding a committed offset. */

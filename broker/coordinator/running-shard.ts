@@ -3,16 +3,25 @@
 // A record is appended and then replayed synchronously, so the shard's state is never ahead of its log. Responses to
 // clients are delayed until the records are replicated.
 
-import { assert } from '../../src/base/assert.ts'
-import { deferred, noop, sleep } from '../../src/base/async.ts'
-import { err, errFrom, ErrorCode, fault, ok, WeirError, type Fault, type Result } from '../../src/base/error-code.ts'
-import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
-import { awaitParked } from '../../src/base/timed-wait.ts'
-import { yieldToEventLoop } from '../../src/base/async.ts'
-import { Priority } from '../../src/base/scheduler.ts'
-import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Clock, Logger, Metrics, Random } from '../../src/ports.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { deferred, noop, sleep } from '../../src/lib/base/async.ts'
+import {
+  err,
+  errFrom,
+  ErrorCode,
+  fault,
+  ok,
+  WeirError,
+  type Fault,
+  type Result
+} from '../../src/lib/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
+import { awaitParked } from '../../src/lib/base/timed-wait.ts'
+import { yieldToEventLoop } from '../../src/lib/base/async.ts'
+import { Priority } from '../../src/lib/base/scheduler.ts'
+import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/lib/error-boundary.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Clock, Logger, Metrics, Random } from '../../src/lib/ports.ts'
 import {
   baseOffset,
   isControl,
@@ -20,10 +29,10 @@ import {
   lastOffsetDelta,
   producerEpoch,
   producerId
-} from '../../src/records/batch.ts'
-import { BatchBuilder } from '../../src/records/builder.ts'
-import { isLossPadding } from '../../src/records/padding.ts'
-import { batchesIn, markerAt, recordsOf, RecordWalker } from '../../src/records/record.ts'
+} from '../../src/lib/records/batch.ts'
+import { BatchBuilder } from '../../src/lib/records/builder.ts'
+import { isLossPadding } from '../../src/lib/records/padding.ts'
+import { batchesIn, markerAt, recordsOf, RecordWalker } from '../../src/lib/records/record.ts'
 import { LatestRecords, recordAt, type KeyedRecord } from './latest-records.ts'
 import type { CoordinatorLog, RecordCodec, Shard, ShardContext, ShardWrite } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'

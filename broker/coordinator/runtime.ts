@@ -1,13 +1,13 @@
 // Manages the coordinator shards of this broker: one for each partition of an internal topic that the broker leads.
 // Each group id or transactional id maps to one partition, and therefore to one broker.
 
-import { backoffMs, noop, sleep } from '../../src/base/async.ts'
-import { err, errFrom, ok, type Result } from '../../src/base/error-code.ts'
-import type { MetadataDelta } from '../../src/metadata/delta.ts'
-import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Timer } from '../../src/ports.ts'
-import { partitionOfId } from '../../src/metadata/partition-of-id.ts'
+import { backoffMs, noop, sleep } from '../../src/lib/base/async.ts'
+import { err, errFrom, ok, type Result } from '../../src/lib/base/error-code.ts'
+import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Timer } from '../../src/lib/ports.ts'
+import { partitionOfId } from '../../src/lib/metadata/partition-of-id.ts'
 import { LOADING, RunningShard, type CoordinatorRuntimeDependencies } from './running-shard.ts'
 import type { CoordinatorLog, Shard } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'

@@ -1,7 +1,7 @@
 // Guards every call that a request makes to a coordinator shard. An unexpected error may leave the shard's state
 // inconsistent. After such an error, the request fails and the shard is reloaded from its log.
 
-import type { Fault, Result } from '../../src/base/error-code.ts'
+import type { Fault, Result } from '../../src/lib/base/error-code.ts'
 
 /** Guarded access to a shard. In both methods, `onError` converts an error into the result of the request. */
 export interface ShardHandle<S> {

@@ -1,7 +1,7 @@
 // The timers of one coordinator shard. They are all canceled when the shard stops.
 
-import { schedule, type Slice } from '../../src/base/scheduler.ts'
-import type { Timer, Timers } from '../../src/ports.ts'
+import { schedule, type Slice } from '../../src/lib/base/scheduler.ts'
+import type { Timer, Timers } from '../../src/lib/ports.ts'
 
 export class ShardTimers implements Timers {
   readonly #timers: Timers

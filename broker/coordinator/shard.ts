@@ -1,11 +1,11 @@
 // The interfaces of a coordinator. A coordinator runs one state machine (shard) for each partition of an internal topic
 // and stores its durable state as records in that partition. Groups, transactions and schemas each have one.
 
-import type { Result } from '../../src/base/error-code.ts'
-import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
-import type { MetadataDelta } from '../../src/metadata/delta.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Clock, Logger, Metrics, Random, Timers } from '../../src/ports.ts'
+import type { Result } from '../../src/lib/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
+import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Clock, Logger, Metrics, Random, Timers } from '../../src/lib/ports.ts'
 
 /**
  * The in-memory state of one partition, held by the partition's leader. Only `replay` may change durable state, so two

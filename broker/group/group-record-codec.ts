@@ -1,10 +1,21 @@
 // Encodes and decodes the records of `__consumer_offsets` in Kafka's format. The version number at the start of a key
 // identifies the record type. The version number at the start of a value determines which fields follow.
 
-import { ByteReader } from '../../src/base/bytes.ts'
-import { err, ok, type Result } from '../../src/base/error-code.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import { bytes, int32, int64, int8, list, string, struct, uuid, NO_UUID, type Shape } from '../../src/kafka/schema.ts'
+import { ByteReader } from '../../src/lib/base/bytes.ts'
+import { err, ok, type Result } from '../../src/lib/base/error-code.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import {
+  bytes,
+  int32,
+  int64,
+  int8,
+  list,
+  string,
+  struct,
+  uuid,
+  NO_UUID,
+  type Shape
+} from '../../src/lib/kafka/schema.ts'
 import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
 import type { GroupRecord } from './group-records.ts'

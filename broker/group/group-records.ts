@@ -3,7 +3,7 @@
 //
 // A null value is a tombstone. Topic ids are 32 hex digits, and timestamps are Unix time in ms.
 
-import type { Principal } from '../../src/base/principal.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
 import type { ShareRecord } from './share/share-records.ts'
 
 /** A set of partitions of one topic. */

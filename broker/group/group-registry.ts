@@ -1,12 +1,12 @@
 // Holds the classic and consumer protocol groups of one `__consumer_offsets` partition, dispatches member requests to
 // them, and migrates groups between the two protocols.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { assert } from '../../src/base/assert.ts'
-import { err, errFrom, ErrorCode, fault, type Fault, type Result } from '../../src/base/error-code.ts'
-import { StringMap } from '../../src/base/string-map.ts'
-import type { MetadataDelta } from '../../src/metadata/delta.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { err, errFrom, ErrorCode, fault, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { StringMap } from '../../src/lib/base/string-map.ts'
+import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'

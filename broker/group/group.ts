@@ -1,7 +1,7 @@
 // The interface that classic groups and consumer protocol groups have in common.
 
-import type { Fault } from '../../src/base/error-code.ts'
-import type { StringSet } from '../../src/base/string-map.ts'
+import type { Fault } from '../../src/lib/base/error-code.ts'
+import type { StringSet } from '../../src/lib/base/string-map.ts'
 import type { GroupRecord } from './group-records.ts'
 import type { CommitRequest, GroupDescription, GroupState, GroupType, OffsetFetchRequest } from './requests.ts'
 

@@ -1,7 +1,7 @@
 // Detects failed group members, either by session timeout or by a lost connection.
 
-import { AUTHENTICATION_ENDED } from '../../src/base/principal.ts'
-import type { Timer, Timers } from '../../src/ports.ts'
+import { AUTHENTICATION_ENDED } from '../../src/lib/base/principal.ts'
+import type { Timer, Timers } from '../../src/lib/ports.ts'
 import type { GroupClient, RebalanceCause } from './requests.ts'
 import type { GroupCoordinatorSettings } from './group-settings.ts'
 

@@ -1,14 +1,14 @@
 // Online migration of a group between protocols. A classic group is upgraded when the first consumer protocol member
 // joins, and downgraded again when the last such member leaves.
 
-import { err, ok, type Result } from '../../src/base/error-code.ts'
-import { StringSet } from '../../src/base/string-map.ts'
+import { err, ok, type Result } from '../../src/lib/base/error-code.ts'
+import { StringSet } from '../../src/lib/base/string-map.ts'
 import {
   readConsumerAssignment,
   readConsumerSubscription,
   writeConsumerAssignment
-} from '../../src/kafka/consumer-protocol.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+} from '../../src/lib/kafka/consumer-protocol.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { ClassicGroup } from './classic/classic-group.ts'
 import { metadataOf, type ClassicMember } from './classic/classic-member.ts'
 import { commonProtocols } from './classic/classic-member.ts'

@@ -1,6 +1,6 @@
 // Records the most recent rebalances of a group, to help operators diagnose a group that keeps rebalancing.
 
-import type { Clock, Metrics } from '../../src/ports.ts'
+import type { Clock, Metrics } from '../../src/lib/ports.ts'
 import type { RebalanceSummary, RebalanceCause } from './requests.ts'
 
 const HISTORY_MAX = 20

@@ -1,8 +1,8 @@
 // The requests and responses of the group coordinator, for both group protocols and all listeners. Fields are named as
 // in Kafka's messages, so that Kafka requests need no translation.
 
-import { ErrorCode, type Fault } from '../../src/base/error-code.ts'
-import type { Principal } from '../../src/base/principal.ts'
+import { ErrorCode, type Fault } from '../../src/lib/base/error-code.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
 import type { TopicPartitions } from './group-records.ts'
 
 /** The client that sent a group request. */

@@ -3,7 +3,7 @@
 //
 // Releasing a buffer is optional. A buffer that is never released is garbage collected as usual.
 
-import { free } from '../../src/base/free.ts'
+import { free } from '../../src/lib/base/free.ts'
 
 /** Smaller buffers are not pooled, because tracking them costs more than garbage collecting them. */
 const POOLED_BYTES_MIN = 8 * 1024

@@ -3,15 +3,15 @@
 // cleared, and recovery finishes the job if it finds one. From feature level 3 on, recovery believes the replica state
 // instead, because a faulty disk can lose a marker or bring it back.
 
-import type { Disk } from '../../src/ports.ts'
-import { EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
+import type { Disk } from '../../src/lib/ports.ts'
+import { EPOCH_FILE } from '../../src/lib/storage/checkpoint-format.ts'
 import {
   clearMarkerName,
   LOG_SUFFIX,
   offsetFileName,
   parseClearMarkerName,
   parseOffsetFileName
-} from '../../src/storage/file-names.ts'
+} from '../../src/lib/storage/file-names.ts'
 
 export interface LogLocation {
   readonly disk: Disk

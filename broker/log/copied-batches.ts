@@ -1,7 +1,7 @@
 // Validates the batches that a mirror has fetched from another cluster, before a leader writes any of them.
 
-import { err, WeirError, type Err } from '../../src/base/error-code.ts'
-import { STORED_BATCH_BYTES_MAX } from '../../src/base/size-limits.ts'
+import { err, WeirError, type Err } from '../../src/lib/base/error-code.ts'
+import { STORED_BATCH_BYTES_MAX } from '../../src/lib/base/size-limits.ts'
 import {
   baseOffset,
   batchBytes,
@@ -10,8 +10,8 @@ import {
   isControl,
   lastOffset,
   offsetWithin
-} from '../../src/records/batch.ts'
-import { markerAt } from '../../src/records/record.ts'
+} from '../../src/lib/records/batch.ts'
+import { markerAt } from '../../src/lib/records/record.ts'
 
 /** A gap needs a segment for every 2^31 offsets, and the checksum does not protect a base offset. */
 const GAP_MAX = 2 ** 40

@@ -1,8 +1,8 @@
 // Tracks the durable state of a partition log: the flushed offset, the files that the next flush must sync, and the
 // checkpointed log start offset.
 
-import { DiskError, isOutOfSpace, type Disk, type Logger } from '../../src/ports.ts'
-import { partitionDirName } from '../../src/storage/file-names.ts'
+import { DiskError, isOutOfSpace, type Disk, type Logger } from '../../src/lib/ports.ts'
+import { partitionDirName } from '../../src/lib/storage/file-names.ts'
 import { JournalCursor } from './journal/journal-cursor.ts'
 import type { Journal } from './journal/journal.ts'
 import type { JournaledLog } from './journal/live-entries.ts'

@@ -5,12 +5,12 @@
 // contain their epochs. The recovery point never advances past an epoch that is missing from the file. An epoch that
 // has no batches is not written to the file.
 
-import { isOutOfSpace, type Disk, type DiskError, type Logger } from '../../src/ports.ts'
-import { encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
-import { writeSmallFile } from '../../src/storage/small-file.ts'
-import { readTextOrEmpty } from '../../src/storage/unreadable-file.ts'
-import { partitionDirName } from '../../src/storage/file-names.ts'
-import { baseOffset, offsetWithin, partitionLeaderEpoch } from '../../src/records/batch.ts'
+import { isOutOfSpace, type Disk, type DiskError, type Logger } from '../../src/lib/ports.ts'
+import { encodeEpochs, EPOCH_FILE } from '../../src/lib/storage/checkpoint-format.ts'
+import { writeSmallFile } from '../../src/lib/storage/small-file.ts'
+import { readTextOrEmpty } from '../../src/lib/storage/unreadable-file.ts'
+import { partitionDirName } from '../../src/lib/storage/file-names.ts'
+import { baseOffset, offsetWithin, partitionLeaderEpoch } from '../../src/lib/records/batch.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { EpochJournal } from './epoch-journal.ts'
 

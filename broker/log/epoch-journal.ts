@@ -7,17 +7,17 @@
 // entries at the same and later offsets, so a truncation needs no entry of its own. After a restart, an error, or enough
 // growth, the live entries move to a file with the next number.
 
-import { noop, SerialQueue } from '../../src/base/async.ts'
-import type { Disk, DiskFile } from '../../src/ports.ts'
-import type { EpochStart } from '../../src/storage/checkpoint-format.ts'
-import { epochJournalName, parseEpochJournalName, withMirror } from '../../src/storage/file-names.ts'
+import { noop, SerialQueue } from '../../src/lib/base/async.ts'
+import type { Disk, DiskFile } from '../../src/lib/ports.ts'
+import type { EpochStart } from '../../src/lib/storage/checkpoint-format.ts'
+import { epochJournalName, parseEpochJournalName, withMirror } from '../../src/lib/storage/file-names.ts'
 import {
   decodeEpochEntries,
   encodeEpochEntry,
   FIRST_FILE,
   validEpochEntries,
   type EpochEntry
-} from '../../src/storage/log-layout.ts'
+} from '../../src/lib/storage/log-layout.ts'
 import { FilePool } from './segment/file-pool.ts'
 import { SalvagingReader } from './segment/salvaging-reader.ts'
 

@@ -3,12 +3,12 @@
 // Before the recovery point, the epochs come from the checkpointed layout. After it, they come from the epoch journal.
 // A log without either is unprotected: leader-epoch-checkpoint stands in for the layout, and later batches are trusted.
 
-import { DiskError, type Logger } from '../../src/ports.ts'
-import { baseOffset, lastOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'
-import { decodeEpochs, encodeEpochs, EPOCH_FILE, type EpochStart } from '../../src/storage/checkpoint-format.ts'
-import { partitionDirName } from '../../src/storage/file-names.ts'
-import type { LogLayout } from '../../src/storage/log-layout.ts'
-import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
+import { DiskError, type Logger } from '../../src/lib/ports.ts'
+import { baseOffset, lastOffset, partitionLeaderEpoch } from '../../src/lib/records/batch.ts'
+import { decodeEpochs, encodeEpochs, EPOCH_FILE, type EpochStart } from '../../src/lib/storage/checkpoint-format.ts'
+import { partitionDirName } from '../../src/lib/storage/file-names.ts'
+import type { LogLayout } from '../../src/lib/storage/log-layout.ts'
+import { readSmallFile, writeSmallFile } from '../../src/lib/storage/small-file.ts'
 import type { EpochFileDependencies } from './epoch-file.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
 import type { Segment } from './segment/segment.ts'

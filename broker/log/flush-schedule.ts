@@ -1,7 +1,7 @@
 // Decides when a partition log requests a flush (flush.mode, flush.messages, flush.ms), and which records may be
 // acknowledged before they are flushed.
 
-import type { Timer, Timers } from '../../src/ports.ts'
+import type { Timer, Timers } from '../../src/lib/ports.ts'
 import type { LogConfig } from './log-config.ts'
 
 type FlushConfig = Pick<LogConfig, 'flushMode' | 'flushMessages' | 'flushMs'>

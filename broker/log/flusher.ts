@@ -2,7 +2,7 @@
 // covers everything appended to the log since the previous one. Logs are flushed in FIFO order, so a busy log cannot
 // starve the others.
 
-import { currentBound, Fifo, type Bound } from '../../src/base/fifo.ts'
+import { currentBound, Fifo, type Bound } from '../../src/lib/base/fifo.ts'
 
 const LOGS_MAX = 1_000_000
 /**

@@ -1,7 +1,7 @@
 // Tracks the start offset of each leader epoch in a log. The epochs are used to find the offset at which a follower's
 // log diverges from the leader's (KIP-101, KIP-279).
 
-import type { EpochStart } from '../../src/storage/checkpoint-format.ts'
+import type { EpochStart } from '../../src/lib/storage/checkpoint-format.ts'
 
 export class LeaderEpochs {
   /** Both epochs and start offsets are strictly increasing. */

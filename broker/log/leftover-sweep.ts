@@ -1,9 +1,9 @@
-// Removes the files that a log had deleted, but that are in its directory again (see src/storage/leftover-files.ts).
+// Removes the files that a log had deleted, but that are in its directory again (see src/lib/storage/leftover-files.ts).
 // Segments go to the quarantine. The other files are derived from batches. Functions reject with DiskError.
 
-import { assert } from '../../src/base/assert.ts'
-import { noop } from '../../src/base/async.ts'
-import { baseOffset } from '../../src/records/batch.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { noop } from '../../src/lib/base/async.ts'
+import { baseOffset } from '../../src/lib/records/batch.ts'
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
@@ -19,16 +19,16 @@ import {
   SNAPSHOT_SUFFIX,
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX
-} from '../../src/storage/file-names.ts'
+} from '../../src/lib/storage/file-names.ts'
 import {
   leftoverSegments,
   pendingReplacements,
   type PendingReplacement,
   type SegmentListing
-} from '../../src/storage/leftover-files.ts'
-import { GAP_ENTRY_BYTES, readGapEntry } from '../../src/storage/log-layout.ts'
-import type { ReplicaRecord } from '../../src/storage/replica-state.ts'
-import { readBytesOrEmpty } from '../../src/storage/unreadable-file.ts'
+} from '../../src/lib/storage/leftover-files.ts'
+import { GAP_ENTRY_BYTES, readGapEntry } from '../../src/lib/storage/log-layout.ts'
+import type { ReplicaRecord } from '../../src/lib/storage/replica-state.ts'
+import { readBytesOrEmpty } from '../../src/lib/storage/unreadable-file.ts'
 import { fileBytes } from './quarantine/file-copy.ts'
 import { scanBatches } from './segment/batch-scan.ts'
 import type { FilePool } from './segment/file-pool.ts'

@@ -1,14 +1,14 @@
 // Provides and saves the state that lets the next startup skip the flushed batches of a partition log.
 
-import { encodeAborted } from '../../src/storage/aborted-index.ts'
-import type { LogSummary } from '../../src/storage/log-summaries.ts'
+import { encodeAborted } from '../../src/lib/storage/aborted-index.ts'
+import type { LogSummary } from '../../src/lib/storage/log-summaries.ts'
 import {
   UNPROMOTED_EPOCH,
   type LogDamage,
   type LogOffsets,
   type ReplicaRecord
-} from '../../src/storage/replica-state.ts'
-import { encodeLayout } from '../../src/storage/log-layout.ts'
+} from '../../src/lib/storage/replica-state.ts'
+import { encodeLayout } from '../../src/lib/storage/log-layout.ts'
 import { restoreOwner } from './directory/partition-dirs.ts'
 import type { LogCore } from './log-core.ts'
 import { scrubProducerFiles } from './producer/producer-file-scrub.ts'

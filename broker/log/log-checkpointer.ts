@@ -1,8 +1,8 @@
 // Copies the state of the open logs into the checkpoints, and decides when those are written. Concurrent callers share
 // a write. Methods reject with DiskError.
 
-import { forEachYielding, SerialQueue } from '../../src/base/async.ts'
-import type { Timers } from '../../src/ports.ts'
+import { forEachYielding, SerialQueue } from '../../src/lib/base/async.ts'
+import type { Timers } from '../../src/lib/ports.ts'
 import type { Checkpoints } from './directory/checkpoints.ts'
 import type { DataDirectory } from './directory/data-directory.ts'
 import type { Ownership } from './directory/ownership.ts'

@@ -1,6 +1,6 @@
 // The settings of a partition log, derived from the topic and broker configuration. A value of -1 means no limit.
 
-import type { StoredHead } from '../../src/storage/tier-state.ts'
+import type { StoredHead } from '../../src/lib/storage/tier-state.ts'
 import type { Hold } from './cleanup/hold.ts'
 import type { CompactionRules } from './compaction/cleanable.ts'
 import type { RetentionLimits } from './retention.ts'

@@ -1,10 +1,10 @@
 // The state that the components of one partition log share: offsets, segments and the lock. Code outside this
 // directory uses `PartitionLog` instead.
 
-import { assert } from '../../src/base/assert.ts'
-import { SerialQueue } from '../../src/base/async.ts'
-import type { Metrics } from '../../src/ports.ts'
-import type { StoredHead, TierState } from '../../src/storage/tier-state.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { SerialQueue } from '../../src/lib/base/async.ts'
+import type { Metrics } from '../../src/lib/ports.ts'
+import type { StoredHead, TierState } from '../../src/lib/storage/tier-state.ts'
 import type { Cleanup, Hold, Removal } from './cleanup/hold.ts'
 import { LogCompaction, type CompactionPlanner, type LogCompactionDependencies } from './compaction/log-compaction.ts'
 import type { FreeSpace } from './directory/free-space.ts'

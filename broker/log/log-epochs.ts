@@ -1,6 +1,6 @@
 // A read-only view of the leader epochs of a partition log.
 
-import type { EpochStart } from '../../src/storage/checkpoint-format.ts'
+import type { EpochStart } from '../../src/lib/storage/checkpoint-format.ts'
 import type { LogCore } from './log-core.ts'
 
 export class LogEpochs {

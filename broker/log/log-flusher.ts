@@ -1,7 +1,7 @@
 // Runs the flushes of one partition log, for its callers and for the broker's flusher and journal.
 
-import type { SerialQueue } from '../../src/base/async.ts'
-import type { Timers } from '../../src/ports.ts'
+import type { SerialQueue } from '../../src/lib/base/async.ts'
+import type { Timers } from '../../src/lib/ports.ts'
 import type { Durability } from './durability.ts'
 import { FlushSchedule } from './flush-schedule.ts'
 import type { JournalCursor } from './journal/journal-cursor.ts'

@@ -1,6 +1,6 @@
 // Tracks whether a partition log makes progress: how long commits have been stalled, and whether its disk has space.
 
-import type { Fault } from '../../src/base/error-code.ts'
+import type { Fault } from '../../src/lib/base/error-code.ts'
 import type { LogCore } from './log-core.ts'
 
 export class LogHealth {

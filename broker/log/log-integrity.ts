@@ -1,7 +1,7 @@
 // Says whether a log still has all records that were flushed to it. Elections use this; see
 // docs/internals/fault-model.md.
 
-import type { LogCondition, LogDamage, LogOffsets } from '../../src/storage/replica-state.ts'
+import type { LogCondition, LogDamage, LogOffsets } from '../../src/lib/storage/replica-state.ts'
 
 /** An empty disk and a new replica look the same. This is the only damage that is not stored. */
 export const NEW_LOG: LogDamage = {

@@ -1,9 +1,9 @@
 // Checks the invariants of a partition log (see "Log offsets" in docs/internals/partition-log.md). They hold whenever
 // the log is open and no operation holds its lock.
 
-import { assert } from '../../src/base/assert.ts'
-import { DiskError } from '../../src/ports.ts'
-import type { EpochStart } from '../../src/storage/checkpoint-format.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { DiskError } from '../../src/lib/ports.ts'
+import type { EpochStart } from '../../src/lib/storage/checkpoint-format.ts'
 import { STALE } from './segment/file-pool.ts'
 
 export interface CheckedLog {

@@ -1,8 +1,8 @@
 // Decides from the stored state how a log is opened: from its summary, by recovery, or as a new log.
 
-import { isOutOfSpace } from '../../src/ports.ts'
-import { LOG_SUFFIX, partitionDirName } from '../../src/storage/file-names.ts'
-import { EMPTY_RECORD, localStartOf, type ReplicaRecord } from '../../src/storage/replica-state.ts'
+import { isOutOfSpace } from '../../src/lib/ports.ts'
+import { LOG_SUFFIX, partitionDirName } from '../../src/lib/storage/file-names.ts'
+import { EMPTY_RECORD, localStartOf, type ReplicaRecord } from '../../src/lib/storage/replica-state.ts'
 import type { DataDirectory } from './directory/data-directory.ts'
 import type { LogCheckpointer } from './log-checkpointer.ts'
 import type { LogConfig } from './log-config.ts'

@@ -1,8 +1,8 @@
 // Tracks which logs need retention, compaction or a file check, so that periodic tasks do not iterate over all logs. An
 // idle log needs no work until its oldest records expire.
 
-import { forEachYielding, Semaphore } from '../../src/base/async.ts'
-import type { Clock, Timers } from '../../src/ports.ts'
+import { forEachYielding, Semaphore } from '../../src/lib/base/async.ts'
+import type { Clock, Timers } from '../../src/lib/ports.ts'
 import type { HostedLog } from './hosted-log.ts'
 
 /** The maximum number of recently changed logs that one call to `checkFiles` checks. */

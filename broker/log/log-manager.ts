@@ -1,8 +1,8 @@
 // Manages all partition logs in a broker's data directory. It opens, deletes and closes them, and schedules their
 // checkpoints, retention, compaction and scrubbing.
 
-import { assert } from '../../src/base/assert.ts'
-import { forEachYielding, noop } from '../../src/base/async.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { forEachYielding, noop } from '../../src/lib/base/async.ts'
 import {
   DiskError,
   type Clock,
@@ -12,8 +12,8 @@ import {
   type Metrics,
   type Random,
   type Timers
-} from '../../src/ports.ts'
-import { parsePartitionDir, partitionDirName } from '../../src/storage/file-names.ts'
+} from '../../src/lib/ports.ts'
+import { parsePartitionDir, partitionDirName } from '../../src/lib/storage/file-names.ts'
 import { openDataDirectory, type DataDirectory } from './directory/data-directory.ts'
 import { isLogDir, type PartitionDirs } from './directory/partition-dirs.ts'
 import { maxOpenSegmentFiles } from './directory/file-budget.ts'

@@ -1,6 +1,6 @@
 // The producer and transaction state of a partition log, as the replica layer sees it. Only appends update that state.
 
-import { encodeProducers } from '../../src/storage/producer-snapshot.ts'
+import { encodeProducers } from '../../src/lib/storage/producer-snapshot.ts'
 import type { LogCore } from './log-core.ts'
 import type { AbortedTransactions } from './producer/aborted-transactions.ts'
 import { markProducersRestored } from './producer/lost-producers.ts'

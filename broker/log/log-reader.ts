@@ -1,9 +1,9 @@
 // Reads batches from the tail cache or the segments of a partition log, and looks up records by timestamp.
 
-import { DiskError, type Logger, type Metrics, type Timers } from '../../src/ports.ts'
+import { DiskError, type Logger, type Metrics, type Timers } from '../../src/lib/ports.ts'
 import type { BatchRange, RangeRequest } from './segment/batch-range.ts'
-import { baseOffset, batchBytes, maxTimestamp, recordCount } from '../../src/records/batch.ts'
-import { walkRecordsIn } from '../../src/records/record.ts'
+import { baseOffset, batchBytes, maxTimestamp, recordCount } from '../../src/lib/records/batch.ts'
+import { walkRecordsIn } from '../../src/lib/records/record.ts'
 import { CorruptRangeError, type KnownEpochs } from './segment/corruption.ts'
 import type { TimestampOffset } from './segment/index-file.ts'
 import type { LogState } from './log-state.ts'

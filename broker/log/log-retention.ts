@@ -1,7 +1,7 @@
 // Executes the cleanup plan at the start of a partition log. In a tiered log, each replica moves its local start, and
 // only the leader moves the log start.
 
-import { assert } from '../../src/base/assert.ts'
+import { assert } from '../../src/lib/base/assert.ts'
 import type { CleanupStep } from './cleanup/hold.ts'
 import type { LogCleanup } from './cleanup/log-cleanup.ts'
 import { firstHeld, type CleanupPlan } from './cleanup/plan.ts'

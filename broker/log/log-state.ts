@@ -4,8 +4,8 @@
 // A storage error takes a `PartitionLog` instance offline permanently. Its files are in an unknown state until a new
 // instance recovers them.
 
-import { err, type Err } from '../../src/base/error-code.ts'
-import { DiskError, type LogFields, type Logger, type Metrics } from '../../src/ports.ts'
+import { err, type Err } from '../../src/lib/base/error-code.ts'
+import { DiskError, type LogFields, type Logger, type Metrics } from '../../src/lib/ports.ts'
 
 /** The DiskError code for a log that is to be replaced with a copy of the leader's. */
 export const DISCARDED = 'ENOTRECOVERABLE'

@@ -1,10 +1,10 @@
 // Removes records from the end of a partition log, or empties it, in an order that is safe at every crash point.
 
-import { assert } from '../../src/base/assert.ts'
-import { noop } from '../../src/base/async.ts'
-import type { EpochStart } from '../../src/storage/checkpoint-format.ts'
-import type { QuarantineKind } from '../../src/storage/quarantine-format.ts'
-import type { StoredHead } from '../../src/storage/tier-state.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { noop } from '../../src/lib/base/async.ts'
+import type { EpochStart } from '../../src/lib/storage/checkpoint-format.ts'
+import type { QuarantineKind } from '../../src/lib/storage/quarantine-format.ts'
+import type { StoredHead } from '../../src/lib/storage/tier-state.ts'
 import { beginClear, endClear } from './clear-marker.ts'
 import type { LogCheckpoint, RemotePart } from './log-checkpoint.ts'
 import type { LogCore } from './log-core.ts'

@@ -4,8 +4,8 @@
 //
 // This class appends, reads and closes. Every other job belongs to a component, and the components share a `LogCore`.
 
-import { assert } from '../../src/base/assert.ts'
-import { err, errFrom, ok, type Result } from '../../src/base/error-code.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { err, errFrom, ok, type Result } from '../../src/lib/base/error-code.ts'
 import {
   baseOffset,
   batchBytes,
@@ -16,9 +16,9 @@ import {
   setBaseOffset,
   setLeaderEpoch,
   setLogAppendTime
-} from '../../src/records/batch.ts'
-import { PADDING_OFFSETS_MAX, paddingBatch } from '../../src/records/padding.ts'
-import { RELATIVE_OFFSET_MAX } from '../../src/storage/index-format.ts'
+} from '../../src/lib/records/batch.ts'
+import { PADDING_OFFSETS_MAX, paddingBatch } from '../../src/lib/records/padding.ts'
+import { RELATIVE_OFFSET_MAX } from '../../src/lib/storage/index-format.ts'
 import { LogCleanup } from './cleanup/log-cleanup.ts'
 import type { LogCompaction } from './compaction/log-compaction.ts'
 import { checkCopied } from './copied-batches.ts'

@@ -1,6 +1,6 @@
 // Runs a background task repeatedly, with a pause between the end of one run and the start of the next.
 
-import type { Timer, Timers } from '../../src/ports.ts'
+import type { Timer, Timers } from '../../src/lib/ports.ts'
 
 export class PeriodicTask {
   readonly #timers: Timers

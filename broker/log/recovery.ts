@@ -3,10 +3,10 @@
 // producer state. The result is synced before the log is used. Corrupt batches before the recovery point are not
 // truncated, so that they can be repaired from another replica.
 //
-// See src/storage/batch-format.ts for the rules on offset gaps.
+// See src/lib/storage/batch-format.ts for the rules on offset gaps.
 
-import type { Clock, Disk, Logger, Metrics } from '../../src/ports.ts'
-import { decodeAborted } from '../../src/storage/aborted-index.ts'
+import type { Clock, Disk, Logger, Metrics } from '../../src/lib/ports.ts'
+import { decodeAborted } from '../../src/lib/storage/aborted-index.ts'
 import {
   GAP_INDEX_SUFFIX,
   INDEX_SUFFIX,
@@ -18,17 +18,17 @@ import {
   parseStartMarkerName,
   partitionDirName,
   TIME_INDEX_SUFFIX
-} from '../../src/storage/file-names.ts'
-import type { LogSummary } from '../../src/storage/log-summaries.ts'
+} from '../../src/lib/storage/file-names.ts'
+import type { LogSummary } from '../../src/lib/storage/log-summaries.ts'
 import {
   EMPTY_RECORD,
   localStartOf,
   UNKNOWN_PURGED_OFFSET,
   type LogDamage,
   type ReplicaRecord
-} from '../../src/storage/replica-state.ts'
-import { decodeLayout, decodeSegmentList } from '../../src/storage/log-layout.ts'
-import type { TierState } from '../../src/storage/tier-state.ts'
+} from '../../src/lib/storage/replica-state.ts'
+import { decodeLayout, decodeSegmentList } from '../../src/lib/storage/log-layout.ts'
+import type { TierState } from '../../src/lib/storage/tier-state.ts'
 import { findClearMarker, finishClear } from './clear-marker.ts'
 import { incomplete, uncertain, worseOf } from './log-integrity.ts'
 import type { FilePool } from './segment/file-pool.ts'

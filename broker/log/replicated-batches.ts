@@ -1,8 +1,8 @@
 // Validates the batches received from a leader before a follower writes any of them.
 
-import { err, type Err } from '../../src/base/error-code.ts'
-import { baseOffset, batchBytes, checkBatch, lastOffset, offsetWithin } from '../../src/records/batch.ts'
-import { RELATIVE_OFFSET_MAX } from '../../src/storage/index-format.ts'
+import { err, type Err } from '../../src/lib/base/error-code.ts'
+import { baseOffset, batchBytes, checkBatch, lastOffset, offsetWithin } from '../../src/lib/records/batch.ts'
+import { RELATIVE_OFFSET_MAX } from '../../src/lib/storage/index-format.ts'
 
 /**
  * Returns an error if the batches are corrupt or cannot be appended at `logEndOffset`. If the log is empty, the first

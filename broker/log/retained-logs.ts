@@ -1,16 +1,16 @@
 // Keeps the logs of deleted topics until they are undeleted or purged, or the disk runs low. The metadata says what
 // should be kept, and `maintain` makes the directories match it. See docs/internals/undelete.md.
 
-import { forEachYielding } from '../../src/base/async.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import { DiskError, type Disk, type Logger, type Timers } from '../../src/ports.ts'
+import { forEachYielding } from '../../src/lib/base/async.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { DiskError, type Disk, type Logger, type Timers } from '../../src/lib/ports.ts'
 import {
   LOG_SUFFIX,
   parsePartitionDir,
   partitionDirName,
   retainedDirName,
   retainedTopicId
-} from '../../src/storage/file-names.ts'
+} from '../../src/lib/storage/file-names.ts'
 import type { DataDirectory } from './directory/data-directory.ts'
 import { addMissedMarkers, readMissedMarkers, type StoredMarker } from './directory/missed-markers-file.ts'
 import {

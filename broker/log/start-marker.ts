@@ -3,8 +3,8 @@
 //
 // A log never starts before its first segment, so an outdated marker is harmless and stays until the next one.
 
-import { LOG_SUFFIX, offsetFileName, parseStartMarkerName, startMarkerName } from '../../src/storage/file-names.ts'
-import { PARTITION_METADATA_FILE } from '../../src/storage/properties.ts'
+import { LOG_SUFFIX, offsetFileName, parseStartMarkerName, startMarkerName } from '../../src/lib/storage/file-names.ts'
+import { PARTITION_METADATA_FILE } from '../../src/lib/storage/properties.ts'
 import type { LogLocation } from './clear-marker.ts'
 
 /** Durably records that the segments before `start`, a segment's base offset, are deleted. Rejects with DiskError. */

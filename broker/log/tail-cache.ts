@@ -4,7 +4,7 @@
 // A log without consumers caches only the batches that its followers still need. As a result, such a log keeps reusing
 // the same few buffers, which stay in the CPU cache.
 
-import { assert } from '../../src/base/assert.ts'
+import { assert } from '../../src/lib/base/assert.ts'
 import { borrowBuffer, borrowedBytes, releaseBuffer, retainBuffer } from './buffer-pool.ts'
 
 /** The minimum chunk size. It is small because thousands of logs may each hold a single small batch. */

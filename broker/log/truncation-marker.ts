@@ -4,7 +4,7 @@
 // Recovery does not sync a log that ends at its recovery point, which a truncated log does. A marker file therefore
 // exists until the truncation is synced. It only has to survive a process crash, and a stale marker is harmless.
 
-import { LOG_SUFFIX, parseOffsetFileName, TRUNCATION_MARKER_FILE } from '../../src/storage/file-names.ts'
+import { LOG_SUFFIX, parseOffsetFileName, TRUNCATION_MARKER_FILE } from '../../src/lib/storage/file-names.ts'
 import type { LogLocation } from './clear-marker.ts'
 import type { SegmentList } from './segment/segment-list.ts'
 

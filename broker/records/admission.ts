@@ -1,10 +1,10 @@
 // The checks that Publish and Subscribe share: whether this broker can serve them, and whether their topics exist.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { fault, throwIf, weirError, type Fault } from '../../src/base/error-code.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import { checkFeatureLevel, RECORDS_SERVICE_LEVEL } from '../../src/metadata/feature-level.ts'
-import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { fault, throwIf, weirError, type Fault } from '../../src/lib/base/error-code.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import { checkFeatureLevel, RECORDS_SERVICE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { Readiness } from '../cluster/broker-readiness.ts'
 import type { MetadataBarrier } from '../cluster/metadata-barrier.ts'
 

@@ -1,22 +1,22 @@
 // Starts the cluster's archive, checks that this broker's bucket still holds it, and notices other clusters there.
 
-import { listPoints } from '../../src/archive/backup/point.ts'
-import type { Bucket } from '../../src/archive/bucket.ts'
-import { encodeObject } from '../../src/archive/envelope.ts'
-import { ARCHIVE_IDENTITY, identityKey, readIdentity, type ArchiveIdentity } from '../../src/archive/identity.ts'
-import { archiveIdOf } from '../../src/archive/keys.ts'
-import { byNumber } from '../../src/base/compare.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import { listPoints } from '../../src/lib/archive/backup/point.ts'
+import type { Bucket } from '../../src/lib/archive/bucket.ts'
+import { encodeObject } from '../../src/lib/archive/envelope.ts'
+import { ARCHIVE_IDENTITY, identityKey, readIdentity, type ArchiveIdentity } from '../../src/lib/archive/identity.ts'
+import { archiveIdOf } from '../../src/lib/archive/keys.ts'
+import { byNumber } from '../../src/lib/base/compare.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import {
   archiveGeneration,
   currentArchive,
   needsArchive,
   REMOTE_LEVEL,
   type Archive
-} from '../../src/metadata/remote.ts'
-import { ObjectStoreError, type Ports } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+} from '../../src/lib/metadata/remote.ts'
+import { ObjectStoreError, type Ports } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { BrokerIdentity } from '../cluster/admin-calls.ts'
 import type { ControllerLink } from '../cluster/controller-link.ts'
 import { PeriodicTask } from '../log/periodic-task.ts'

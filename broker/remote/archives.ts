@@ -1,13 +1,13 @@
 // Finds the bucket of each archive, and decides whether this broker may write. A bucket is opened on first use.
 
-import { Bucket, type BucketConfig, type BucketFault, type BucketPorts } from '../../src/archive/bucket.ts'
-import { readIdentity } from '../../src/archive/identity.ts'
-import { archiveIdOf } from '../../src/archive/keys.ts'
-import { noop } from '../../src/base/async.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { currentArchive, type Archive } from '../../src/metadata/remote.ts'
-import { ObjectStoreError } from '../../src/ports.ts'
+import { Bucket, type BucketConfig, type BucketFault, type BucketPorts } from '../../src/lib/archive/bucket.ts'
+import { readIdentity } from '../../src/lib/archive/identity.ts'
+import { archiveIdOf } from '../../src/lib/archive/keys.ts'
+import { noop } from '../../src/lib/base/async.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { currentArchive, type Archive } from '../../src/lib/metadata/remote.ts'
+import { ObjectStoreError } from '../../src/lib/ports.ts'
 
 /** The cluster's current archive. Every key that is written or deleted must start with `id` and a slash. */
 export interface WritableArchive {

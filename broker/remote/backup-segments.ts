@@ -1,12 +1,12 @@
 // The rules for backup-only heads, which put the segments of a topic that is not tiered into the bucket. No replica
 // relies on such a head, so it can be replaced by an empty one at any time. The backup then uses packs instead.
 
-import { archiveIdOf } from '../../src/archive/keys.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import { clusterLayers, mayBeCompacted, topicLayers } from '../../src/config/resolver.ts'
-import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
-import { isFiltered } from '../../src/metadata/filtered-topics.ts'
-import { NO_CONFIGS, type MetadataImage } from '../../src/metadata/image.ts'
+import { archiveIdOf } from '../../src/lib/archive/keys.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { clusterLayers, mayBeCompacted, topicLayers } from '../../src/lib/config/resolver.ts'
+import { isInternalTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { isFiltered } from '../../src/lib/metadata/filtered-topics.ts'
+import { NO_CONFIGS, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import {
   BACKUP_HEAD_LEVEL,
   changedHeads,
@@ -15,8 +15,8 @@ import {
   NO_TIER,
   tierHeadOf,
   type TierHead
-} from '../../src/metadata/remote.ts'
-import { isRestoring } from '../../src/metadata/restore.ts'
+} from '../../src/lib/metadata/remote.ts'
+import { isRestoring } from '../../src/lib/metadata/restore.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { isExcluded } from './excluded-topics.ts'
 

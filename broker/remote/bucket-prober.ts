@@ -1,12 +1,12 @@
 // Tests this broker's access to its bucket on request. Concurrent requests share one test.
 
-import { probeBucket } from '../../src/archive/bucket-probe.ts'
-import { probePrefix } from '../../src/archive/keys.ts'
-import { withTimeout } from '../../src/base/async.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { currentArchive } from '../../src/metadata/remote.ts'
-import { ObjectStoreError, type Ports } from '../../src/ports.ts'
-import type { ProbeBucketResponse } from '../../src/rpc/messages.ts'
+import { probeBucket } from '../../src/lib/archive/bucket-probe.ts'
+import { probePrefix } from '../../src/lib/archive/keys.ts'
+import { withTimeout } from '../../src/lib/base/async.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { currentArchive } from '../../src/lib/metadata/remote.ts'
+import { ObjectStoreError, type Ports } from '../../src/lib/ports.ts'
+import type { ProbeBucketResponse } from '../../src/lib/rpc/messages.ts'
 import type { Archives } from './archives.ts'
 
 const TIMEOUT_MS = 5_000

@@ -1,10 +1,10 @@
 // Repairs an original from its copy, or a copy from its original. That also adds the copies that release 0.4 omitted.
 
-import { parseMarkerKey } from '../../src/archive/backup/keys.ts'
-import { originalKey, otherKey } from '../../src/archive/copies.ts'
-import type { CopyCheck, DamagedCopy } from '../../src/archive/object-checks.ts'
-import { UPKEEP_LEVEL } from '../../src/metadata/backup.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import { parseMarkerKey } from '../../src/lib/archive/backup/keys.ts'
+import { originalKey, otherKey } from '../../src/lib/archive/copies.ts'
+import type { CopyCheck, DamagedCopy } from '../../src/lib/archive/object-checks.ts'
+import { UPKEEP_LEVEL } from '../../src/lib/metadata/backup.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { WritableArchive } from './archives.ts'
 import { unlessDamaged } from './tier/object-rebuild.ts'
 import type { TierContext } from './tier/tier-context.ts'

@@ -1,7 +1,7 @@
 // Decides which topics the backup leaves out.
 
-import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
-import { SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
+import type { MetadataImage, TopicImage } from '../../src/lib/metadata/image.ts'
+import { SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 
 export function isExcluded({ configs }: MetadataImage, { id, name, source }: TopicImage): boolean {
   if (name === TRANSACTIONS_TOPIC || name === SCHEMAS_TOPIC) return false

@@ -1,12 +1,12 @@
 // Deletes the objects that the sweepers have selected, after asserting invariants 1 and 8 of
 // docs/internals/remote-storage.md. The assertions compare only keys and bounds, so no content of a bucket can fail them.
 
-import { parseMarkerKey, sequenceOfBackupKey } from '../../src/archive/backup/keys.ts'
-import { originalKey } from '../../src/archive/copies.ts'
-import { archiveIdOf, parseTierKey, probePrefix, tierPrefix } from '../../src/archive/keys.ts'
-import { assert } from '../../src/base/assert.ts'
-import { isPurged } from '../../src/metadata/deleted-topics.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import { parseMarkerKey, sequenceOfBackupKey } from '../../src/lib/archive/backup/keys.ts'
+import { originalKey } from '../../src/lib/archive/copies.ts'
+import { archiveIdOf, parseTierKey, probePrefix, tierPrefix } from '../../src/lib/archive/keys.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { isPurged } from '../../src/lib/metadata/deleted-topics.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { WritableArchive } from './archives.ts'
 
 /** Deletes tier objects, backup objects or markers that were written for a sequence of at most `sequenceMax`. */

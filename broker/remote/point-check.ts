@@ -1,14 +1,14 @@
 // Checks one restore point of any cluster, and searches for an earlier one that is intact. The functions reject with
 // WeirError or ObjectStoreError.
 
-import type { ListedPoint } from '../../src/archive/backup/keys.ts'
-import { listPoints, readMetadata, readRound } from '../../src/archive/backup/point.ts'
-import type { Bucket } from '../../src/archive/bucket.ts'
-import { archiveIdOf } from '../../src/archive/keys.ts'
-import { damageCodeOf } from '../../src/archive/object-checks.ts'
-import { walkPoint, type Damage, type Needed, type Walk } from '../../src/archive/walk.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { BackupDamage } from '../../src/rpc/messages.ts'
+import type { ListedPoint } from '../../src/lib/archive/backup/keys.ts'
+import { listPoints, readMetadata, readRound } from '../../src/lib/archive/backup/point.ts'
+import type { Bucket } from '../../src/lib/archive/bucket.ts'
+import { archiveIdOf } from '../../src/lib/archive/keys.ts'
+import { damageCodeOf } from '../../src/lib/archive/object-checks.ts'
+import { walkPoint, type Damage, type Needed, type Walk } from '../../src/lib/archive/walk.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { BackupDamage } from '../../src/lib/rpc/messages.ts'
 import { selectTopics } from './restore/restored-topics.ts'
 
 /** The number of entries in a response. */

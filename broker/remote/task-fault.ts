@@ -1,7 +1,7 @@
 // Remembers why a background task fails, for the log and the health report.
 
-import { WeirError } from '../../src/base/error-code.ts'
-import { NetworkError, ObjectStoreError, type LogFields, type Ports } from '../../src/ports.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import { NetworkError, ObjectStoreError, type LogFields, type Ports } from '../../src/lib/ports.ts'
 import { CorruptRangeError } from '../log/segment/corruption.ts'
 
 const EXPECTED_ERRORS = [ObjectStoreError, WeirError, NetworkError, CorruptRangeError]

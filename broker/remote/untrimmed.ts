@@ -1,7 +1,7 @@
 // Reports trimmed records that cannot be erased from the bucket.
 
-import type { Ports } from '../../src/ports.ts'
-import type { OnUntrimmed } from '../../src/records/filter-batch.ts'
+import type { Ports } from '../../src/lib/ports.ts'
+import type { OnUntrimmed } from '../../src/lib/records/filter-batch.ts'
 
 export function warnOfUntrimmed(
   logger: Ports['logger'],

@@ -1,9 +1,9 @@
 // Follows the transactions that a mirror copies into a partition during one leader epoch, so that a backup can find
 // where all partitions have the same commits without reading their logs.
 
-import { baseOffset, isControl, isTransactional, producerEpoch, producerId } from '../../src/records/batch.ts'
-import { batchesIn, markerAt } from '../../src/records/record.ts'
-import type { CopyReport, TransactionPart } from '../../src/rpc/messages.ts'
+import { baseOffset, isControl, isTransactional, producerEpoch, producerId } from '../../src/lib/records/batch.ts'
+import { batchesIn, markerAt } from '../../src/lib/records/record.ts'
+import type { CopyReport, TransactionPart } from '../../src/lib/rpc/messages.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 
 const PRODUCERS_MAX = 256

@@ -2,10 +2,10 @@
 // promotion, the abort markers of the transactions that they left open. An instance lives for one leader epoch.
 // A partition that was restored from a bucket is treated like a promoted one.
 
-import { err, errFrom, type Err, type Result } from '../../src/base/error-code.ts'
-import type { Ports } from '../../src/ports.ts'
-import { buildControlBatch } from '../../src/records/builder.ts'
-import { COPIED_COORDINATOR_EPOCH } from '../../src/records/record.ts'
+import { err, errFrom, type Err, type Result } from '../../src/lib/base/error-code.ts'
+import type { Ports } from '../../src/lib/ports.ts'
+import { buildControlBatch } from '../../src/lib/records/builder.ts'
+import { COPIED_COORDINATOR_EPOCH } from '../../src/lib/records/record.ts'
 import { firstHeld } from '../log/cleanup/plan.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { CopiedTransactions } from './copied-transactions.ts'

@@ -1,12 +1,12 @@
 // Implements Kafka's DeleteRecords for the Kafka and gRPC listeners. Only records below the high watermark can be
 // deleted. The leader responds once the deletion is durable on all in-sync replicas.
 
-import { assert } from '../../src/base/assert.ts'
-import { err, errFrom, ErrorCode, ok, type Err, type Result } from '../../src/base/error-code.ts'
-import { awaitParked } from '../../src/base/timed-wait.ts'
-import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
-import type { Caller, Timers } from '../../src/ports.ts'
-import { internalTopicFault } from '../../src/metadata/topic-name.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { err, errFrom, ErrorCode, ok, type Err, type Result } from '../../src/lib/base/error-code.ts'
+import { awaitParked } from '../../src/lib/base/timed-wait.ts'
+import { isInternalTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import type { Caller, Timers } from '../../src/lib/ports.ts'
+import { internalTopicFault } from '../../src/lib/metadata/topic-name.ts'
 import {
   authorizeAndFindLeader,
   checkWritable,

@@ -1,11 +1,11 @@
 // Derives from the metadata which deleted replicas this broker keeps, and reports those that it has given up.
 
-import { WeirError } from '../../src/base/error-code.ts'
-import { ErrorBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
-import { inDeletionOrder, isRetainedBy, NEVER_EXPIRES_MS } from '../../src/metadata/deleted-topics.ts'
-import { partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
-import { NetworkError } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../src/lib/error-boundary.ts'
+import { inDeletionOrder, isRetainedBy, NEVER_EXPIRES_MS } from '../../src/lib/metadata/deleted-topics.ts'
+import { partitionOf, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { NetworkError } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from '../cluster/controller-link.ts'
 import type { RetainedLogs } from '../log/retained-logs.ts'
 

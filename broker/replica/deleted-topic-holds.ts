@@ -1,6 +1,6 @@
 // Holds the log of a deleted topic until it closes. Its settings and its queues are gone, but it can be undeleted.
 
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import { RECORD_REMOVAL, type Hold } from '../log/cleanup/hold.ts'
 import type { HoldSource } from '../log/hosted-log.ts'
 

@@ -1,8 +1,8 @@
 // Holds back an elected leader until its log is ready, for example while it is restored from the bucket. Meanwhile the
 // replica serves neither clients nor followers, and other partitions are not delayed.
 
-import { sleep } from '../../src/base/async.ts'
-import type { Ports } from '../../src/ports.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import type { Partition } from './partition.ts'
 
 const FIRST_BACKOFF_MS = 50

@@ -1,8 +1,8 @@
 // Looks up the partition that a request refers to. If this broker cannot serve it, the error names the current leader.
 
-import type { ActionName } from '../../src/access/actions.ts'
-import type { Access } from '../../src/access/authorizer.ts'
-import { hiddenTopicIdFault } from '../../src/access/visible-topics.ts'
+import type { ActionName } from '../../src/lib/access/actions.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { hiddenTopicIdFault } from '../../src/lib/access/visible-topics.ts'
 import {
   err,
   errFrom,
@@ -14,10 +14,10 @@ import {
   type Fault,
   type LeaderHint,
   type Result
-} from '../../src/base/error-code.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
-import { mirroredTopicFault } from '../../src/metadata/mirror.ts'
+} from '../../src/lib/base/error-code.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import type { MetadataImage, TopicImage } from '../../src/lib/metadata/image.ts'
+import { mirroredTopicFault } from '../../src/lib/metadata/mirror.ts'
 import type { Partition } from './partition.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 

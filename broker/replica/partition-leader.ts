@@ -1,9 +1,9 @@
 // The leader-only state of a partition: follower progress, the pending ISR proposal, and the requests that are waiting
 // for the high watermark. An instance lives for one leader epoch.
 
-import { assert } from '../../src/base/assert.ts'
-import { eligibleOf, type PartitionImage } from '../../src/metadata/image.ts'
-import type { Clock, Logger, Timer, Timers } from '../../src/ports.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { eligibleOf, type PartitionImage } from '../../src/lib/metadata/image.ts'
+import type { Clock, Logger, Timer, Timers } from '../../src/lib/ports.ts'
 import type { AppendOrigin, AppendResult, PartitionLog } from '../log/partition-log.ts'
 import { CopyWriter } from './copy-writer.ts'
 import {

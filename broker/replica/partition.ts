@@ -5,14 +5,14 @@
 // of a role change, such as a truncation or a flush, run in `transitions`. After such a step, the transition checks
 // that the partition's metadata has not changed.
 
-import { assert } from '../../src/base/assert.ts'
-import { SerialQueue } from '../../src/base/async.ts'
-import { ErrorCode } from '../../src/base/error-code.ts'
-import type { TopicConfig } from '../../src/config/keys.ts'
-import type { PartitionImage } from '../../src/metadata/image.ts'
-import { replicationFactor } from '../../src/metadata/reassignment.ts'
-import type { RestoreGap } from '../../src/metadata/restore.ts'
-import type { MissingRecords } from '../../src/rpc/messages.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { SerialQueue } from '../../src/lib/base/async.ts'
+import { ErrorCode } from '../../src/lib/base/error-code.ts'
+import type { TopicConfig } from '../../src/lib/config/keys.ts'
+import type { PartitionImage } from '../../src/lib/metadata/image.ts'
+import { replicationFactor } from '../../src/lib/metadata/reassignment.ts'
+import type { RestoreGap } from '../../src/lib/metadata/restore.ts'
+import type { MissingRecords } from '../../src/lib/rpc/messages.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { BatchRecompression, type RecompressBatch } from './produce/batch-recompression.ts'
 import { PartitionLeader, type PartitionLeaderDependencies } from './partition-leader.ts'

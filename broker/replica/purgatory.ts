@@ -3,7 +3,7 @@
 //
 // Requests are parked in offset order, so the next one to complete is always at the front of the queue.
 
-import { currentBound, type Bound } from '../../src/base/fifo.ts'
+import { currentBound, type Bound } from '../../src/lib/base/fifo.ts'
 
 /** Completes a parked request. `code` is 0 if the offset was reached, and otherwise an error code. */
 export type Wake = (code: number) => void

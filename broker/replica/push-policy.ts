@@ -1,8 +1,8 @@
 // The interface between a `PushStream` and the follower or consumer that it serves.
 
-import type { Fault } from '../../src/base/error-code.ts'
-import type { ClientMemory } from '../../src/base/memory/client-memory.ts'
-import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
+import type { Fault } from '../../src/lib/base/error-code.ts'
+import type { ClientMemory } from '../../src/lib/base/memory/client-memory.ts'
+import type { AbortedTransaction } from '../../src/lib/storage/aborted-index.ts'
 import type { Partition } from './partition.ts'
 import type { DecodedRecords } from './fetch/record-decoder.ts'
 

@@ -1,11 +1,11 @@
 // Pushes records to the subscriptions of one stream. It reads each partition from a given offset, and sends new records
 // as the reader's budget and the stream's buffer allow. Followers and consumers differ only in their `PushPolicy`.
 
-import { ErrorCode } from '../../src/base/error-code.ts'
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { Timer } from '../../src/ports.ts'
-import { codecOf } from '../../src/records/batch.ts'
-import { batchesIn } from '../../src/records/record.ts'
+import { ErrorCode } from '../../src/lib/base/error-code.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { Timer } from '../../src/lib/ports.ts'
+import { codecOf } from '../../src/lib/records/batch.ts'
+import { batchesIn } from '../../src/lib/records/record.ts'
 import { releaseBuffer } from '../log/buffer-pool.ts'
 import { readFault } from './fetch/read-fault.ts'
 import type { BatchRead, Push, PushPolicy, PushSubscription } from './push-policy.ts'

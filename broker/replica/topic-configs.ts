@@ -1,6 +1,6 @@
 // Resolves the configuration of the topics on this broker. All partitions of a topic share one resolved configuration.
 
-import { BROKER_KEYS, type BrokerConfig, type TopicConfig } from '../../src/config/keys.ts'
+import { BROKER_KEYS, type BrokerConfig, type TopicConfig } from '../../src/lib/config/keys.ts'
 import {
   brokerLayers,
   hasSameLayers,
@@ -9,13 +9,13 @@ import {
   staticEntries,
   topicConfig,
   topicLayers
-} from '../../src/config/resolver.ts'
-import type { BrokerFile, Layer } from '../../src/config/resolver.ts'
-import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
-import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
-import { firstLocalEpoch, isMirrored } from '../../src/metadata/mirror.ts'
-import { finalHead, NO_TIER, tierHeadOf } from '../../src/metadata/remote.ts'
-import { DEAD_JOBS_NAMES, isReservedName } from '../../src/metadata/topic-name.ts'
+} from '../../src/lib/config/resolver.ts'
+import type { BrokerFile, Layer } from '../../src/lib/config/resolver.ts'
+import { isInternalTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { firstLocalEpoch, isMirrored } from '../../src/lib/metadata/mirror.ts'
+import { finalHead, NO_TIER, tierHeadOf } from '../../src/lib/metadata/remote.ts'
+import { DEAD_JOBS_NAMES, isReservedName } from '../../src/lib/metadata/topic-name.ts'
 import { RECORD_REMOVAL, type Hold } from '../log/cleanup/hold.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import { buildLogConfig } from './topic-log-config.ts'

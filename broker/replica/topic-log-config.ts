@@ -1,6 +1,6 @@
 // Builds the configuration of a partition log from the topic and broker configurations.
 
-import type { BrokerConfig, TopicConfig } from '../../src/config/keys.ts'
+import type { BrokerConfig, TopicConfig } from '../../src/lib/config/keys.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import { NO_LIMITS, type RetentionLimits } from '../log/retention.ts'
 

@@ -1,9 +1,9 @@
 // Applies a subject's compatibility level to a new schema.
 
-import { yieldToEventLoop } from '../../src/base/async.ts'
-import type { CheckSchemaRequest, CheckSchemaResponse } from '../../src/rpc/messages.ts'
-import { InvalidSchemaError } from '../../src/schema/errors.ts'
-import type { SchemaSource } from '../../src/schema/types.ts'
+import { yieldToEventLoop } from '../../src/lib/base/async.ts'
+import type { CheckSchemaRequest, CheckSchemaResponse } from '../../src/lib/rpc/messages.ts'
+import { InvalidSchemaError } from '../../src/lib/schema/errors.ts'
+import type { SchemaSource } from '../../src/lib/schema/types.ts'
 import { checkDefect, findCandidate, parseCandidate, type Candidate } from './candidate.ts'
 import { storedContract } from './contracts.ts'
 import { isVerbatim } from './fingerprint.ts'

@@ -1,10 +1,10 @@
 // Decides which metadata and rules a request stands for: those that it gives, inherits, or gets from the configuration.
 
-import { checkFeatureLevel, SCHEMA_CONTRACT_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { SchemaDefinition } from '../../src/rpc/messages.ts'
-import type { RuleSet, SchemaContract, SchemaMetadata } from '../../src/schema/contract-types.ts'
-import { findWriteRule, isBlank, readMetadata, readRuleSet, RULE_PHASES } from '../../src/schema/contract.ts'
-import { InvalidSchemaError, quote } from '../../src/schema/errors.ts'
+import { checkFeatureLevel, SCHEMA_CONTRACT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { SchemaDefinition } from '../../src/lib/rpc/messages.ts'
+import type { RuleSet, SchemaContract, SchemaMetadata } from '../../src/lib/schema/contract-types.ts'
+import { findWriteRule, isBlank, readMetadata, readRuleSet, RULE_PHASES } from '../../src/lib/schema/contract.ts'
+import { InvalidSchemaError, quote } from '../../src/lib/schema/errors.ts'
 import { digestOf } from './fingerprint.ts'
 import { isLive, type RegistryState } from './registry-state.ts'
 import { Rejection, type RejectionReason } from './rejection.ts'

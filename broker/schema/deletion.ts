@@ -1,9 +1,13 @@
 // Deletes versions and subjects. A soft deletion hides a version, but its id still resolves. A permanent deletion
 // removes it, and also the schema's text if no other version has it.
 
-import { groupByKey } from '../../src/base/maps.ts'
-import type { DeleteSchemasResponse, DeleteSchemaVersionRequest, DeleteSubjectRequest } from '../../src/rpc/messages.ts'
-import { quote } from '../../src/schema/errors.ts'
+import { groupByKey } from '../../src/lib/base/maps.ts'
+import type {
+  DeleteSchemasResponse,
+  DeleteSchemaVersionRequest,
+  DeleteSubjectRequest
+} from '../../src/lib/rpc/messages.ts'
+import { quote } from '../../src/lib/schema/errors.ts'
 import { requireSubject, requireVersion } from './lookups.ts'
 import { isLive, type RegistryState } from './registry-state.ts'
 import { Rejection, versionText } from './rejection.ts'

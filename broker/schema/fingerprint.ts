@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 
-import type { SchemaReference, SchemaType } from '../../src/schema/types.ts'
+import type { SchemaReference, SchemaType } from '../../src/lib/schema/types.ts'
 
 export const DIGEST_BYTES = 32
 

@@ -3,11 +3,11 @@
 
 import { createHash } from 'node:crypto'
 
-import { yieldToEventLoop } from '../../src/base/async.ts'
-import { byText } from '../../src/base/compare.ts'
-import type { SchemaContract, SchemaRule } from '../../src/schema/contract-types.ts'
-import { RULE_PHASES } from '../../src/schema/contract.ts'
-import type { SchemaReference } from '../../src/schema/types.ts'
+import { yieldToEventLoop } from '../../src/lib/base/async.ts'
+import { byText } from '../../src/lib/base/compare.ts'
+import type { SchemaContract, SchemaRule } from '../../src/lib/schema/contract-types.ts'
+import { RULE_PHASES } from '../../src/lib/schema/contract.ts'
+import type { SchemaReference } from '../../src/lib/schema/types.ts'
 import { storedContract } from './contracts.ts'
 import { ID_BYTES, storedBytes, type RegistryState } from './registry-state.ts'
 import type { RequestScope } from './request-scope.ts'

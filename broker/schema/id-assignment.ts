@@ -1,9 +1,9 @@
 // Chooses the id of a new schema.
 
-import { partitionLosses } from '../../src/metadata/data-loss.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { SCHEMA_ID_GAP } from '../../src/metadata/schema-registry.ts'
-import { SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { partitionLosses } from '../../src/lib/metadata/data-loss.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { SCHEMA_ID_GAP } from '../../src/lib/metadata/schema-registry.ts'
+import { SCHEMAS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { RegistryState } from './registry-state.ts'
 import { Rejection } from './rejection.ts'
 import type { RegistryRecord } from './schema-records.ts'

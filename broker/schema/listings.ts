@@ -1,10 +1,10 @@
 // Lists the subjects and versions that the caller may see. A page token names the first item of the next page, which
 // is also one that the caller may see.
 
-import { yieldToEventLoop } from '../../src/base/async.ts'
-import { byNumber } from '../../src/base/compare.ts'
-import { throwIf, weirError } from '../../src/base/error-code.ts'
-import { schemaMirrorOf } from '../../src/metadata/schema-registry.ts'
+import { yieldToEventLoop } from '../../src/lib/base/async.ts'
+import { byNumber } from '../../src/lib/base/compare.ts'
+import { throwIf, weirError } from '../../src/lib/base/error-code.ts'
+import { schemaMirrorOf } from '../../src/lib/metadata/schema-registry.ts'
 import type {
   ListSchemaReferrersRequest,
   ListSchemaReferrersResponse,
@@ -14,8 +14,8 @@ import type {
   ListSubjectsResponse,
   RegistrySummary,
   SchemaVersion
-} from '../../src/rpc/messages.ts'
-import { quote } from '../../src/schema/errors.ts'
+} from '../../src/lib/rpc/messages.ts'
+import { quote } from '../../src/lib/schema/errors.ts'
 import { hasContracts } from './contracts.ts'
 import { describeVersion, requireSubject, requireUses, requireVersion, storedDefinition } from './lookups.ts'
 import { isLive, storedBytes } from './registry-state.ts'

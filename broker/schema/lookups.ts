@@ -1,6 +1,6 @@
 // Finds one schema: by id, by subject and version, or by its text.
 
-import { throwIf, WeirError } from '../../src/base/error-code.ts'
+import { throwIf, WeirError } from '../../src/lib/base/error-code.ts'
 import type {
   GetSchemaRequest,
   GetSchemaResponse,
@@ -9,9 +9,9 @@ import type {
   SchemaDefinition,
   SchemaVersion,
   SchemaVersionResponse
-} from '../../src/rpc/messages.ts'
-import type { SchemaContract } from '../../src/schema/contract-types.ts'
-import { quote } from '../../src/schema/errors.ts'
+} from '../../src/lib/rpc/messages.ts'
+import type { SchemaContract } from '../../src/lib/schema/contract-types.ts'
+import { quote } from '../../src/lib/schema/errors.ts'
 import { findWithContract, parseCandidate } from './candidate.ts'
 import { checkSeesRules, printContract, storedContract } from './contracts.ts'
 import { isVerbatim } from './fingerprint.ts'

@@ -1,9 +1,9 @@
 // Resolves the references of a schema to the texts that the parser needs.
 
-import { throwIf } from '../../src/base/error-code.ts'
-import { quote } from '../../src/schema/errors.ts'
-import { MAX_REFERENCES } from '../../src/schema/limits.ts'
-import type { ResolvedReference, SchemaReference, SchemaSource, SchemaType } from '../../src/schema/types.ts'
+import { throwIf } from '../../src/lib/base/error-code.ts'
+import { quote } from '../../src/lib/schema/errors.ts'
+import { MAX_REFERENCES } from '../../src/lib/schema/limits.ts'
+import type { ResolvedReference, SchemaReference, SchemaSource, SchemaType } from '../../src/lib/schema/types.ts'
 import type { PinnedReference } from './fingerprint.ts'
 import { isLive, type RegistryState } from './registry-state.ts'
 import { Rejection, versionText } from './rejection.ts'

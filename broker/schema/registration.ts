@@ -3,10 +3,10 @@
 // The subject is locked, so its versions do not change while the parser works. Everything else can, and is checked in
 // the same tick as the write.
 
-import { throwIf, weirError } from '../../src/base/error-code.ts'
-import type { RegisterSchemaRequest, SchemaVersionResponse } from '../../src/rpc/messages.ts'
-import { isBlank } from '../../src/schema/contract.ts'
-import { InvalidSchemaError, quote } from '../../src/schema/errors.ts'
+import { throwIf, weirError } from '../../src/lib/base/error-code.ts'
+import type { RegisterSchemaRequest, SchemaVersionResponse } from '../../src/lib/rpc/messages.ts'
+import { isBlank } from '../../src/lib/schema/contract.ts'
+import { InvalidSchemaError, quote } from '../../src/lib/schema/errors.ts'
 import {
   checkDefect,
   findCandidate,

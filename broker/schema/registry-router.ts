@@ -1,12 +1,12 @@
 // Routes a request to the registry's coordinator and retries it during a failover. Before the first write there is no
 // coordinator, and each broker responds for an empty registry.
 
-import { deferred, withTimeout } from '../../src/base/async.ts'
-import { err, errFrom, ok, valueOf, weirError } from '../../src/base/error-code.ts'
-import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { checkFeatureLevel, SCHEMA_REGISTRY_LEVEL } from '../../src/metadata/feature-level.ts'
-import { SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
-import type { Method, Random } from '../../src/ports.ts'
+import { deferred, withTimeout } from '../../src/lib/base/async.ts'
+import { err, errFrom, ok, valueOf, weirError } from '../../src/lib/base/error-code.ts'
+import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { checkFeatureLevel, SCHEMA_REGISTRY_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { SCHEMAS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import type { Method, Random } from '../../src/lib/ports.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { retryAtCoordinator, type RoutedCaller } from '../cluster/coordinator-routing.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'

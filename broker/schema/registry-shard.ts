@@ -1,7 +1,7 @@
 // The registry's coordinator. It runs each operation against the state, and responds once everything that the
 // operation saw or wrote is committed.
 
-import { noop, SerialQueue } from '../../src/base/async.ts'
+import { noop, SerialQueue } from '../../src/lib/base/async.ts'
 import {
   errFrom,
   fault,
@@ -11,14 +11,14 @@ import {
   weirError,
   type Fault,
   type Result
-} from '../../src/base/error-code.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import { principalText } from '../../src/base/principal.ts'
-import { INTERNAL_ERROR } from '../../src/error-boundary.ts'
-import { SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
-import { CONFIG_PARTS } from '../../src/schema/contract.ts'
-import { InvalidSchemaError } from '../../src/schema/errors.ts'
-import { ParserUnavailableError } from '../../src/schema/parser/port.ts'
+} from '../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { principalText } from '../../src/lib/base/principal.ts'
+import { INTERNAL_ERROR } from '../../src/lib/error-boundary.ts'
+import { SCHEMAS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import { CONFIG_PARTS } from '../../src/lib/schema/contract.ts'
+import { InvalidSchemaError } from '../../src/lib/schema/errors.ts'
+import { ParserUnavailableError } from '../../src/lib/schema/parser/port.ts'
 import type { RoutedCaller } from '../cluster/coordinator-routing.ts'
 import type { Shard, ShardContext, ShardWrite } from '../coordinator/shard.ts'
 import { digestOf } from './fingerprint.ts'

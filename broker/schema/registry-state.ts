@@ -1,9 +1,9 @@
 // The registry's contents in memory, with their indexes. They depend only on the last record of each key,
 // so a compacted log yields the same state.
 
-import { getOrCreate } from '../../src/base/maps.ts'
-import { CONTRACT_CONFIG_FIELDS } from '../../src/schema/contract.ts'
-import type { RegistryMode, SchemaReference } from '../../src/schema/types.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { CONTRACT_CONFIG_FIELDS } from '../../src/lib/schema/contract.ts'
+import type { RegistryMode, SchemaReference } from '../../src/lib/schema/types.ts'
 import { hashCodeOf } from './schema-body.ts'
 import type {
   GapsRecord,

@@ -1,6 +1,6 @@
 // The errors for requests that break a rule of the registry, with the codes of Confluent's REST API.
 
-import { quote } from '../../src/schema/errors.ts'
+import { quote } from '../../src/lib/schema/errors.ts'
 
 const CODES = {
   subjectNotFound: 40401,

@@ -1,11 +1,11 @@
 // What the registry's rules can see and do while they handle one request.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Ports } from '../../src/ports.ts'
-import type { Requester, SchemaParser } from '../../src/schema/parser/port.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Ports } from '../../src/lib/ports.ts'
+import type { Requester, SchemaParser } from '../../src/lib/schema/parser/port.ts'
 import type { RegistryState } from './registry-state.ts'
 import type { RegistryRecord } from './schema-records.ts'
 import type { TextLease } from './text-budget.ts'

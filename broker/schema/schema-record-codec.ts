@@ -2,11 +2,11 @@
 //
 // Only values have a format version. A key has exactly one spelling, or compaction could bring back what was deleted.
 
-import { assert } from '../../src/base/assert.ts'
-import { bufferOf, ByteReader, ByteWriter } from '../../src/base/bytes.ts'
-import { ok } from '../../src/base/error-code.ts'
-import { CONTRACT_CONFIG_FIELDS, pickFields } from '../../src/schema/contract.ts'
-import type { SchemaReference } from '../../src/schema/types.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { bufferOf, ByteReader, ByteWriter } from '../../src/lib/base/bytes.ts'
+import { ok } from '../../src/lib/base/error-code.ts'
+import { CONTRACT_CONFIG_FIELDS, pickFields } from '../../src/lib/schema/contract.ts'
+import type { SchemaReference } from '../../src/lib/schema/types.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
 import { DIGEST_BYTES } from './fingerprint.ts'
 import { BODY_HEADER_BYTES, SchemaBody } from './schema-body.ts'

@@ -1,6 +1,6 @@
 // The records of `__weir~schemas`. Each one holds the whole state of its key, so compaction loses nothing.
 
-import type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '../../src/schema/types.ts'
+import type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '../../src/lib/schema/types.ts'
 import type { SchemaBody } from './schema-body.ts'
 
 /** The subject under which the configuration and the mode of the whole registry are stored. */

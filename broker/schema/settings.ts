@@ -1,9 +1,9 @@
 // Reads and changes the configuration and the mode of a subject, or of the whole registry.
 
-import { throwIf, weirError } from '../../src/base/error-code.ts'
-import { NODE, principalText } from '../../src/base/principal.ts'
-import { SOURCE_REGISTRY } from '../../src/metadata/mirror.ts'
-import { schemaMirrorOf } from '../../src/metadata/schema-registry.ts'
+import { throwIf, weirError } from '../../src/lib/base/error-code.ts'
+import { NODE, principalText } from '../../src/lib/base/principal.ts'
+import { SOURCE_REGISTRY } from '../../src/lib/metadata/mirror.ts'
+import { schemaMirrorOf } from '../../src/lib/metadata/schema-registry.ts'
 import type {
   DeleteSchemaSettingRequest,
   GetSchemaSettingRequest,
@@ -12,7 +12,7 @@ import type {
   SchemaModeResponse,
   SetSchemaConfigRequest,
   SetSchemaModeRequest
-} from '../../src/rpc/messages.ts'
+} from '../../src/lib/rpc/messages.ts'
 import {
   checkRules,
   CONFIG_FIELDS,
@@ -20,14 +20,14 @@ import {
   CONTRACT_CONFIG_FIELDS,
   BASIC_CONFIG_FIELDS,
   pickFields
-} from '../../src/schema/contract.ts'
-import { InvalidSchemaError, quote } from '../../src/schema/errors.ts'
+} from '../../src/lib/schema/contract.ts'
+import { InvalidSchemaError, quote } from '../../src/lib/schema/errors.ts'
 import {
   COMPATIBILITY_LEVELS,
   REGISTRY_MODES,
   type CompatibilityLevel,
   type RegistryMode
-} from '../../src/schema/types.ts'
+} from '../../src/lib/schema/types.ts'
 import { checkContractLevel, parsePart } from './contracts.ts'
 import { configBytes, entryBytes, isLive, type RegistryState } from './registry-state.ts'
 import { Rejection, type RejectionReason } from './rejection.ts'

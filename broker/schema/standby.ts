@@ -2,12 +2,12 @@
 //
 // The copy never serves a request. If in doubt it is discarded, and a new coordinator replays the whole log.
 
-import { SerialQueue, yieldToEventLoop } from '../../src/base/async.ts'
-import { valueOf } from '../../src/base/error-code.ts'
-import { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { Ports, Timer } from '../../src/ports.ts'
-import { baseOffset } from '../../src/records/batch.ts'
-import { batchesIn, RecordWalker } from '../../src/records/record.ts'
+import { SerialQueue, yieldToEventLoop } from '../../src/lib/base/async.ts'
+import { valueOf } from '../../src/lib/base/error-code.ts'
+import { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { Ports, Timer } from '../../src/lib/ports.ts'
+import { baseOffset } from '../../src/lib/records/batch.ts'
+import { batchesIn, RecordWalker } from '../../src/lib/records/record.ts'
 import { recordAt } from '../coordinator/latest-records.ts'
 import { RegistryState } from './registry-state.ts'
 import { registryCodec } from './schema-record-codec.ts'

@@ -1,6 +1,6 @@
 // Limits the copies of stored schemas that requests hold on the heap while they wait for the parser or for a commit.
 
-import { weirError } from '../../src/base/error-code.ts'
+import { weirError } from '../../src/lib/base/error-code.ts'
 import type { SchemaBody } from './schema-body.ts'
 
 export const HELD_BYTES_MAX = 48 * 1024 * 1024

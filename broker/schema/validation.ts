@@ -1,7 +1,7 @@
 // Validates the fields of requests, and checks the limits on the registry's size.
 
-import { quote } from '../../src/schema/errors.ts'
-import type { SchemaReference } from '../../src/schema/types.ts'
+import { quote } from '../../src/lib/schema/errors.ts'
+import type { SchemaReference } from '../../src/lib/schema/types.ts'
 import { schemaBytes } from './registry-state.ts'
 import { Rejection, type RejectionReason } from './rejection.ts'
 import type { RequestScope } from './request-scope.ts'

@@ -1,8 +1,8 @@
 // Performs one acquisition: reads the batches that contain available records, and locks those records.
 
-import type { Fault } from '../../src/base/error-code.ts'
-import { baseOffset, lastOffset } from '../../src/records/batch.ts'
-import { isPadding } from '../../src/records/padding.ts'
+import type { Fault } from '../../src/lib/base/error-code.ts'
+import { baseOffset, lastOffset } from '../../src/lib/records/batch.ts'
+import { isPadding } from '../../src/lib/records/padding.ts'
 import {
   hasRecords,
   headerBytesOf,

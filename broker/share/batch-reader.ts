@@ -1,9 +1,9 @@
 // Reads the batches of a share partition. Workers take a few records at a time, so large batches are kept in decoded
 // form, in a cache that all share partitions of a broker share.
 
-import type { Fault } from '../../src/base/error-code.ts'
-import { baseOffset, batchBytes, codecOf, isControl, recordCount } from '../../src/records/batch.ts'
-import { batchesIn } from '../../src/records/record.ts'
+import type { Fault } from '../../src/lib/base/error-code.ts'
+import { baseOffset, batchBytes, codecOf, isControl, recordCount } from '../../src/lib/records/batch.ts'
+import { batchesIn } from '../../src/lib/records/record.ts'
 import { withoutAborted } from '../replica/fetch/committed-batches.ts'
 import type { FetchOutcome, Isolation } from '../replica/fetch/partition-read.ts'
 import { DecodedBatch, type DecodeDependencies } from './decoded-batch.ts'

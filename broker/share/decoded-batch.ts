@@ -1,8 +1,8 @@
 // A batch that has been decompressed and indexed, so that some of its records can be read without walking the others.
 
-import { yieldToEventLoop } from '../../src/base/async.ts'
-import { WeirError } from '../../src/base/error-code.ts'
-import type { Timers } from '../../src/ports.ts'
+import { yieldToEventLoop } from '../../src/lib/base/async.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import type { Timers } from '../../src/lib/ports.ts'
 import {
   baseOffset,
   BATCH_HEADER_BYTES,
@@ -12,9 +12,9 @@ import {
   lastOffset,
   recordCount,
   writeBatchHeader
-} from '../../src/records/batch.ts'
-import type { RecordCursor } from '../../src/records/record-cursor.ts'
-import { cursorOver } from '../../src/records/record.ts'
+} from '../../src/lib/records/batch.ts'
+import type { RecordCursor } from '../../src/lib/records/record-cursor.ts'
+import { cursorOver } from '../../src/lib/records/record.ts'
 import type { RecompressBatch } from '../replica/produce/batch-recompression.ts'
 import type { OffsetRange } from './share-types.ts'
 

@@ -1,9 +1,9 @@
 // Applies a group's pause and rate limit to the acquisitions of one share partition. See `RateWindow` for the permits.
 
-import { ok, type Result } from '../../src/base/error-code.ts'
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { Clock, Random, Timer } from '../../src/ports.ts'
-import { isControl } from '../../src/records/batch.ts'
+import { ok, type Result } from '../../src/lib/base/error-code.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { Clock, Random, Timer } from '../../src/lib/ports.ts'
+import { isControl } from '../../src/lib/records/batch.ts'
 import { PERMIT_LEASE_MS, type PermitRequest, type Permits } from '../group/share/rate-window.ts'
 import type { ShareGroupSettings } from '../group/share/share-settings.ts'
 import type { Acknowledgement, AcquireLimits, Acquisition, DeliveryStatus, PartitionId } from './share-types.ts'

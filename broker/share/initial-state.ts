@@ -1,9 +1,9 @@
 // Determines the record states with which a share partition starts: the stored ones, or a first position in the log.
 
-import { sleep } from '../../src/base/async.ts'
-import { ErrorCode, ok, type Result } from '../../src/base/error-code.ts'
-import type { DataLoss } from '../../src/metadata/data-loss.ts'
-import type { Clock, Logger, Timers } from '../../src/ports.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import { ErrorCode, ok, type Result } from '../../src/lib/base/error-code.ts'
+import type { DataLoss } from '../../src/lib/metadata/data-loss.ts'
+import type { Clock, Logger, Timers } from '../../src/lib/ports.ts'
 import {
   decodeDeliveryState,
   PageKind,

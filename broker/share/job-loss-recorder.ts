@@ -1,9 +1,9 @@
 // Records losses of unfinished jobs in the metadata.
 
-import { WeirError } from '../../src/base/error-code.ts'
-import type { JobLossReport } from '../../src/metadata/job-loss.ts'
-import { NetworkError } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import type { JobLossReport } from '../../src/lib/metadata/job-loss.ts'
+import { NetworkError } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from '../cluster/controller-link.ts'
 
 /**

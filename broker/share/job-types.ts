@@ -1,6 +1,6 @@
 // Single jobs of a share partition, as an operator lists, retries and cancels them.
 
-import type { JobState } from '../../src/base/job-state.ts'
+import type { JobState } from '../../src/lib/base/job-state.ts'
 
 /** What the leader knows about a job without reading its record. */
 export interface JobEntry {

@@ -1,7 +1,7 @@
 // Sends the pending losses of one share partition to the controller, and then removes them from the delivery state.
 
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { Timer } from '../../src/ports.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { Timer } from '../../src/lib/ports.ts'
 import type { PendingLoss } from '../group/share/stored-losses.ts'
 
 export interface LossReporterDependencies {

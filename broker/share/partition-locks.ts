@@ -3,8 +3,8 @@
 // A stored lock outlives its consumer and this leader. Only the same member and principal can reclaim it, by its id, and
 // never through an older connection than the one that has it.
 
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { Ports, Timer } from '../../src/ports.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { Ports, Timer } from '../../src/lib/ports.ts'
 import type { ShareGroupSettings } from '../group/share/share-settings.ts'
 import type { LockMember } from '../group/share/stored-locks.ts'
 import { totalSize, type Lock } from './record-runs.ts'

@@ -1,9 +1,9 @@
 // Sends a partition leader's requests for permits to the coordinator of their group.
 
-import { err } from '../../src/base/error-code.ts'
-import { NODE } from '../../src/base/principal.ts'
-import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { err } from '../../src/lib/base/error-code.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import { resultOf } from '../cluster/admin-calls.ts'
 import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
 import type { GroupCoordinator } from '../group/group-coordinator.ts'

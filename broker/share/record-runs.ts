@@ -1,6 +1,6 @@
 // A run is a range of unfinished records that are in the same state. All times are on the monotonic clock.
 
-import type { JobState } from '../../src/base/job-state.ts'
+import type { JobState } from '../../src/lib/base/job-state.ts'
 import type { UnfinishedRange } from '../group/share/delivery-state.ts'
 import type { StoredLock } from '../group/share/stored-locks.ts'
 import type { OffsetRange } from './share-types.ts'

@@ -1,9 +1,9 @@
 // The state machine of the records in one share partition. It tracks only unfinished records, as ranges of offsets, and
 // performs no I/O. All times are on the monotonic clock.
 
-import { assert } from '../../src/base/assert.ts'
-import { fault, type Fault } from '../../src/base/error-code.ts'
-import type { JobLossCause } from '../../src/metadata/job-loss.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { fault, type Fault } from '../../src/lib/base/error-code.ts'
+import type { JobLossCause } from '../../src/lib/metadata/job-loss.ts'
 import type { DeliveryState } from '../group/share/delivery-state.ts'
 import { withLoss, type PendingLoss } from '../group/share/stored-losses.ts'
 import { failAbandoned, needsIsolation } from './crash-suspicion.ts'

@@ -1,9 +1,9 @@
 // Removes what other topics contain of the jobs of selected topics: dead letters, and the errors of handlers,
 // which often quote the job.
 
-import { deleteHorizonMs, headerOf, isControl, producerId, writeBatchHeader } from '../../src/records/batch.ts'
-import { emptiedBatch, filterBatch, replaceValues } from '../../src/records/filter-batch.ts'
-import { RecordWalker } from '../../src/records/record.ts'
+import { deleteHorizonMs, headerOf, isControl, producerId, writeBatchHeader } from '../../src/lib/records/batch.ts'
+import { emptiedBatch, filterBatch, replaceValues } from '../../src/lib/records/filter-batch.ts'
+import { RecordWalker } from '../../src/lib/records/record.ts'
 import { recordCodec } from '../group/group-record-codec.ts'
 import { decodeDeliveryState, encodeDeliveryState, PageKind } from '../group/share/delivery-state.ts'
 import type { RecompressBatch } from '../replica/produce/batch-recompression.ts'

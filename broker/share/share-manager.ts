@@ -1,16 +1,25 @@
 // Holds the share partitions of this broker. One is loaded when a consumer first asks for its records, and is unloaded
 // when it has had no consumer for a while.
 
-import { ownerDigest } from '../../src/authentication/owner-digest.ts'
-import { noop, withTimeout, yieldToEventLoop } from '../../src/base/async.ts'
-import { errFrom, ErrorCode, fault, ok, throwIf, valueOf, type Fault, type Result } from '../../src/base/error-code.ts'
-import type { JobState } from '../../src/base/job-state.ts'
-import { LogThrottle } from '../../src/base/log-throttle.ts'
-import { NODE, type Principal } from '../../src/base/principal.ts'
-import { Priority } from '../../src/base/scheduler.ts'
-import { StringMap } from '../../src/base/string-map.ts'
-import { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { Timer } from '../../src/ports.ts'
+import { ownerDigest } from '../../src/lib/authentication/owner-digest.ts'
+import { noop, withTimeout, yieldToEventLoop } from '../../src/lib/base/async.ts'
+import {
+  errFrom,
+  ErrorCode,
+  fault,
+  ok,
+  throwIf,
+  valueOf,
+  type Fault,
+  type Result
+} from '../../src/lib/base/error-code.ts'
+import type { JobState } from '../../src/lib/base/job-state.ts'
+import { LogThrottle } from '../../src/lib/base/log-throttle.ts'
+import { NODE, type Principal } from '../../src/lib/base/principal.ts'
+import { Priority } from '../../src/lib/base/scheduler.ts'
+import { StringMap } from '../../src/lib/base/string-map.ts'
+import { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { Timer } from '../../src/lib/ports.ts'
 import { authorizeAndFindLeader } from '../replica/lookup.ts'
 import type { Partition } from '../replica/partition.ts'
 import { BatchCache } from './batch-reader.ts'

@@ -1,11 +1,11 @@
 // One share group's delivery state in a partition that this broker leads. It connects the record states to the log, the
 // timers, the coordinator and the dead-letter topic. An instance lives for at most one leader epoch.
 
-import { backoffMs, SerialQueue } from '../../src/base/async.ts'
-import { errFrom, errorName, fault, ok, throwIf, type Fault, type Result } from '../../src/base/error-code.ts'
-import { NODE } from '../../src/base/principal.ts'
-import { ErrorBoundary, INTERNAL_ERROR } from '../../src/error-boundary.ts'
-import type { LogFields, Logger, Ports, Timer } from '../../src/ports.ts'
+import { backoffMs, SerialQueue } from '../../src/lib/base/async.ts'
+import { errFrom, errorName, fault, ok, throwIf, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import { ErrorBoundary, INTERNAL_ERROR } from '../../src/lib/error-boundary.ts'
+import type { LogFields, Logger, Ports, Timer } from '../../src/lib/ports.ts'
 import { UNSCANNED_RANGE_LEVEL } from '../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../group/share/share-settings.ts'
 import { readPartition, type FetchOutcome, type ReadDependencies } from '../replica/fetch/partition-read.ts'

@@ -1,9 +1,9 @@
 // The interface through which the listeners consume from the share partitions that this broker leads. A share partition
 // is the delivery state of one share group in one partition.
 
-import type { Fault, Result } from '../../src/base/error-code.ts'
-import type { JobState } from '../../src/base/job-state.ts'
-import type { Principal } from '../../src/base/principal.ts'
+import type { Fault, Result } from '../../src/lib/base/error-code.ts'
+import type { JobState } from '../../src/lib/base/job-state.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
 
 export interface PartitionId {
   readonly topicId: string

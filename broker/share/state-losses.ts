@@ -1,11 +1,11 @@
 // Finds the recorded losses of the coordinators' topic, after which a queue's state can be outdated, partial or gone.
 
-import { getOrCreate } from '../../src/base/maps.ts'
-import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { dataLosses, partitionLosses, type DataLoss } from '../../src/metadata/data-loss.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { partitionOfId } from '../../src/metadata/partition-of-id.ts'
-import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { dataLosses, partitionLosses, type DataLoss } from '../../src/lib/metadata/data-loss.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { partitionOfId } from '../../src/lib/metadata/partition-of-id.ts'
+import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { isReportingLoss } from '../replica/recovery/own-loss.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 

@@ -1,9 +1,9 @@
 // Tracks the pages of one share partition on its leader. Pages hold the parts of the delivery state that are too large to
 // write with every change. Each kind of page belongs to one module, which keeps the entries in memory and encodes them.
 
-import { assert } from '../../src/base/assert.ts'
-import { fault, type Fault } from '../../src/base/error-code.ts'
-import { crc32c } from '../../src/records/crc32c.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { fault, type Fault } from '../../src/lib/base/error-code.ts'
+import { crc32c } from '../../src/lib/records/crc32c.ts'
 import { PAGE_BYTES_MAX, type PageKind, type PageTotals } from '../group/share/delivery-state.ts'
 import type { SharePage } from '../group/share/share-requests.ts'
 

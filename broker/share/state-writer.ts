@@ -3,11 +3,11 @@
 // The state in memory is never rolled back. A failed update is repeated until it succeeds or the coordinator reports that
 // another copy has been opened. One update is in progress at a time.
 
-import { splitBySize } from '../../src/base/split-by-size.ts'
-import { backoffMs, deferred, sleep, type Deferred } from '../../src/base/async.ts'
-import { ErrorCode, fault, type Fault } from '../../src/base/error-code.ts'
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { Random, Timer } from '../../src/ports.ts'
+import { splitBySize } from '../../src/lib/base/split-by-size.ts'
+import { backoffMs, deferred, sleep, type Deferred } from '../../src/lib/base/async.ts'
+import { ErrorCode, fault, type Fault } from '../../src/lib/base/error-code.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { Random, Timer } from '../../src/lib/ports.ts'
 import { encodeDeliveryState, JOB_QUEUE_LEVEL, type DeliveryState } from '../group/share/delivery-state.ts'
 import { recordBytesOf, SHARE_BATCH_BYTES } from '../group/share/share-records.ts'
 import { NO_STATE, type OpenedState, type SharePage, type ShareStateUpdate } from '../group/share/share-requests.ts'

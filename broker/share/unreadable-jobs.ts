@@ -1,9 +1,9 @@
 // Follows the reads of a share partition that fail or wait for the bucket. It sets their offsets aside, so that other
 // jobs are delivered, and probes them in the background. Nothing is stored: a new leader may be able to read them.
 
-import type { Fault } from '../../src/base/error-code.ts'
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { Timer } from '../../src/ports.ts'
+import type { Fault } from '../../src/lib/base/error-code.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { Timer } from '../../src/lib/ports.ts'
 import type { FetchOutcome } from '../replica/fetch/partition-read.ts'
 import { bucketFault } from '../replica/fetch/read-fault.ts'
 import type { Partition } from '../replica/partition.ts'

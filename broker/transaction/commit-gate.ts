@@ -1,6 +1,6 @@
 // Lets a backup find a moment at which every transaction has either all of its commit markers or none.
 
-import { deferred, type Deferred } from '../../src/base/async.ts'
+import { deferred, type Deferred } from '../../src/lib/base/async.ts'
 
 export interface CommitHold {
   /** The partition of __transaction_state, and the epoch in which this broker leads it. */

@@ -1,11 +1,11 @@
 // A partition's joined epoch is its leader epoch at the time when it was added to a transaction. No batch of the
 // transaction has an earlier one, which distinguishes it from earlier transactions with the same producer epoch.
 
-import { getOrCreate } from '../../src/base/maps.ts'
-import type { TopicPartition } from '../../src/base/topic-partition.ts'
-import { LINEAGE_LEVEL } from '../../src/metadata/feature-level.ts'
-import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
+import { LINEAGE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { JoinedEpochs, TransactionState } from './transaction-records.ts'
 import { hasPartition } from './transitions.ts'
 

@@ -2,7 +2,7 @@
 // in the meantime share the next call. With one call per transaction, thousands of transactions that complete together
 // would all time out.
 
-import { deferred, type Deferred } from '../../src/base/async.ts'
+import { deferred, type Deferred } from '../../src/lib/base/async.ts'
 
 const CALLS_MAX = 16
 /** Once a batch has this many markers, the markers of further transactions go into a new batch. */

@@ -1,21 +1,21 @@
 // Writes a commit or abort marker to every partition of a transaction, retrying until each leader has accepted it.
 
-import { backoffMs, sleep } from '../../src/base/async.ts'
-import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
-import { groupByKey } from '../../src/base/maps.ts'
-import { NODE } from '../../src/base/principal.ts'
-import { UNDELETE_LEVEL } from '../../src/metadata/deleted-topics.ts'
-import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
-import { isMirrored } from '../../src/metadata/mirror.ts'
-import type { Random, Timers } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { backoffMs, sleep } from '../../src/lib/base/async.ts'
+import { ErrorCode, WeirError } from '../../src/lib/base/error-code.ts'
+import { groupByKey } from '../../src/lib/base/maps.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import { UNDELETE_LEVEL } from '../../src/lib/metadata/deleted-topics.ts'
+import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { isMirrored } from '../../src/lib/metadata/mirror.ts'
+import type { Random, Timers } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { AdminCalls } from '../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { joinedEpochOf } from './joined-epochs.ts'
 import { MarkerQueue } from './marker-queue.ts'
 import { storeMissedMarkers, topicsMissing, type MissedMarkerDependencies } from './missed-markers.ts'
 import type { JoinedEpochs, TransactionPartitions } from './transaction-records.ts'
-import type { TopicPartition } from '../../src/base/topic-partition.ts'
+import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
 
 export interface TransactionMarker {
   readonly producerId: number

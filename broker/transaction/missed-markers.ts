@@ -1,16 +1,16 @@
 // Stores the outcome of a transaction with those of its topics that are deleted, so that an undelete can complete it.
 
-import { WeirError } from '../../src/base/error-code.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
 import {
   deletedTopicsNamed,
   lastLeaderEpoch,
   needsMarker,
   NEVER_EXPIRES_MS
-} from '../../src/metadata/deleted-topics.ts'
-import type { DeletedTopic, MetadataImage } from '../../src/metadata/image.ts'
-import type { MissedMarker } from '../../src/metadata/records.ts'
-import { NetworkError } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+} from '../../src/lib/metadata/deleted-topics.ts'
+import type { DeletedTopic, MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MissedMarker } from '../../src/lib/metadata/records.ts'
+import { NetworkError } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from '../cluster/controller-link.ts'
 import { listJoinedEpochs } from './joined-epochs.ts'
 import type { JoinedEpochs, TransactionPartitions } from './transaction-records.ts'

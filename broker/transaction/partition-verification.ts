@@ -1,14 +1,14 @@
 // Lets a partition leader ask the transaction coordinator to add the partition to a transaction, or to verify that it
 // was added, before the producer's first batch is appended.
 
-import { sleep } from '../../src/base/async.ts'
-import { ErrorCode, fault, WeirError, type Fault } from '../../src/base/error-code.ts'
-import { NODE } from '../../src/base/principal.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
-import type { Clock, Timers } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
-import { faultOf } from '../../src/rpc/status-codec.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import { ErrorCode, fault, WeirError, type Fault } from '../../src/lib/base/error-code.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { TRANSACTIONS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import type { Clock, Timers } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../src/lib/rpc/status-codec.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
 import type { AddOrVerifyPartition, VerifyingLeader } from '../replica/produce/transaction-admission.ts'

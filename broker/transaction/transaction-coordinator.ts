@@ -1,20 +1,20 @@
 // The transaction coordinator's API for listeners and partition leaders. It authorizes each request and passes it to
 // the shard that owns the transactional id.
 
-import type { ActionName } from '../../src/access/actions.ts'
-import type { Access } from '../../src/access/authorizer.ts'
-import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { mirroredTopicFault } from '../../src/metadata/mirror.ts'
+import type { ActionName } from '../../src/lib/access/actions.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { mirroredTopicFault } from '../../src/lib/metadata/mirror.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
 import type { CommitHold } from './commit-gate.ts'
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import { unknownId, type TransactionListing, type TransactionShard } from './transaction-shard.ts'
-import type { TopicPartition } from '../../src/base/topic-partition.ts'
+import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
 import type { EndTxnRequest } from './transitions.ts'
 
 /** The maximum length of a string in Kafka's record format, in bytes. */

@@ -1,8 +1,8 @@
 // Encodes and decodes the records of `__transaction_state` in Kafka's format.
 
-import { ByteReader } from '../../src/base/bytes.ts'
-import { err, ok, type Result } from '../../src/base/error-code.ts'
-import { int16, int32, int64, int8, list, string, type Received } from '../../src/kafka/schema.ts'
+import { ByteReader } from '../../src/lib/base/bytes.ts'
+import { err, ok, type Result } from '../../src/lib/base/error-code.ts'
+import { int16, int32, int64, int8, list, string, type Received } from '../../src/lib/kafka/schema.ts'
 import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
 import { listJoinedEpochs } from './joined-epochs.ts'

@@ -2,12 +2,12 @@
 // PrepareCommit or PrepareAbort record is replicated. This coordinator, or its successor, then writes a marker to every
 // partition of the transaction.
 
-import { sleep } from '../../src/base/async.ts'
-import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
-import { StringMap } from '../../src/base/string-map.ts'
-import type { TopicPartition } from '../../src/base/topic-partition.ts'
-import type { Timer } from '../../src/ports.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
+import { StringMap } from '../../src/lib/base/string-map.ts'
+import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
+import type { Timer } from '../../src/lib/ports.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { Shard, ShardContext, ShardWrite } from '../coordinator/shard.ts'
 import { CommitGate, type CommitHold } from './commit-gate.ts'

@@ -3,9 +3,9 @@
 // In transaction protocol version 1, a producer keeps its epoch across transactions. In version 2 (KIP-890), every
 // commit or abort bumps the epoch, so that a delayed batch cannot become part of the next transaction.
 
-import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
-import type { TopicPartition } from '../../src/base/topic-partition.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
+import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
 import type { TransactionPartitions, TransactionState } from './transaction-records.ts'
 
 /** The last epoch in which a producer may begin a transaction. The epoch after it is reserved for markers. */

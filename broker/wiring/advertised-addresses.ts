@@ -2,9 +2,9 @@
 // module replaces wildcards with real addresses. The wildcard of a Kafka listener is usually replaced later instead, in
 // each response (see listener/kafka/endpoints.ts).
 
-import { isLoopback, isWildcard, parseAddress } from '../../src/base/address.ts'
-import { weirError } from '../../src/base/error-code.ts'
-import type { Logger } from '../../src/ports.ts'
+import { isLoopback, isWildcard, parseAddress } from '../../src/lib/base/address.ts'
+import { weirError } from '../../src/lib/base/error-code.ts'
+import type { Logger } from '../../src/lib/ports.ts'
 
 /** The host:port of each listener: the configured advertised address if there is one, otherwise the bound address. */
 export interface BrokerAddresses {
@@ -15,7 +15,7 @@ export interface BrokerAddresses {
   readonly kafka: ReadonlyMap<string, string>
 }
 
-/** Finds a local address that the given peers can reach. See src/os/local-host.ts. */
+/** Finds a local address that the given peers can reach. See src/lib/os/local-host.ts. */
 export type FindLocalHost = (peers: readonly string[], allowIpv6: boolean) => Promise<string | undefined>
 
 export interface AdvertisingOptions {

@@ -1,9 +1,9 @@
 // Runs the file I/O of log compaction in a worker thread. In each round of compaction, the thread is started for the
 // first log that needs cleaning. The thread exits after the last log, so that all of its memory is freed.
 
-import { nodeDisk } from '../../src/os/node-disk.ts'
-import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
-import { WorkerClient, lowerThreadPriority, serveThread } from '../../src/os/thread.ts'
+import { nodeDisk } from '../../src/lib/os/node-disk.ts'
+import { systemClock, systemRandom, systemTimers } from '../../src/lib/os/system.ts'
+import { WorkerClient, lowerThreadPriority, serveThread } from '../../src/lib/os/thread.ts'
 import { SegmentCleaner, type RewriteResult, type SegmentCleaning } from '../log/compaction/segment-cleaner.ts'
 
 export function cleaningThread(): SegmentCleaning {

@@ -1,10 +1,10 @@
 // Recompresses, validates and searches batches in worker threads, which are started on first use.
 
-import { WorkerClient, serveThread } from '../../src/os/thread.ts'
-import { BATCH_HEADER_BYTES } from '../../src/records/batch.ts'
-import { codecByName, type CompressionCodec } from '../../src/records/compression.ts'
-import { recompressBatch } from '../../src/records/recompress.ts'
-import { OVER_ALLOWANCE, validateProduceBatch } from '../../src/records/validate.ts'
+import { WorkerClient, serveThread } from '../../src/lib/os/thread.ts'
+import { BATCH_HEADER_BYTES } from '../../src/lib/records/batch.ts'
+import { codecByName, type CompressionCodec } from '../../src/lib/records/compression.ts'
+import { recompressBatch } from '../../src/lib/records/recompress.ts'
+import { OVER_ALLOWANCE, validateProduceBatch } from '../../src/lib/records/validate.ts'
 import type { ValidateBatch } from '../replica/produce/validation-queue.ts'
 import type { RecompressBatch } from '../replica/produce/batch-recompression.ts'
 import { firstRecordSince, type SearchBatches, type TimestampSearch } from '../log/segment/timestamp-search.ts'

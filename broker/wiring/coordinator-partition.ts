@@ -1,9 +1,9 @@
 // Adapts a partition of an internal topic for use by its coordinator. Coordinator records use the same log, replication
 // and high watermark as client records.
 
-import { err, errFrom, ErrorCode, fault, ok, WeirError, type Fault } from '../../src/base/error-code.ts'
-import { NODE } from '../../src/base/principal.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { err, errFrom, ErrorCode, fault, ok, WeirError, type Fault } from '../../src/lib/base/error-code.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { AdminCalls } from '../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import type { CoordinatorLog } from '../coordinator/shard.ts'

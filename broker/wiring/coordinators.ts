@@ -1,11 +1,11 @@
 // Creates a broker's group and transaction coordinators, and attaches them to the partitions that the broker leads.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { NODE } from '../../src/base/principal.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
-import type { Ports } from '../../src/ports.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import { fetchLogStarts } from '../cluster/high-watermarks.ts'
 import { InternalTopics } from '../cluster/internal-topic-creator.ts'
 import { MetadataBarrier } from '../cluster/metadata-barrier.ts'

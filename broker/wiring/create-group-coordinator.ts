@@ -1,11 +1,11 @@
 // Creates the group coordinator runtime and the definition of its internal topic from the broker configuration.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import type { BrokerConfig, GroupKeyName } from '../../src/config/keys.ts'
-import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
-import type { Ports } from '../../src/ports.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import type { BrokerConfig, GroupKeyName } from '../../src/lib/config/keys.ts'
+import { COORDINATOR_POLICY } from '../../src/lib/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
 import { createIdLimit } from '../coordinator/id-limit.ts'
 import { CoordinatorRuntime } from '../coordinator/runtime.ts'

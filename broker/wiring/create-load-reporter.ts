@@ -1,8 +1,8 @@
 // Connects the load reporter to the broker's replicas, its data directory and its replication throttles.
 
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { Ports } from '../../src/ports.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import { LoadReporter } from '../cluster/load-reporter.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'

@@ -1,11 +1,11 @@
 // Creates the components that keep unfinished jobs in their logs.
 
-import { WeirError } from '../../src/base/error-code.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import { topicByName } from '../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
-import { NetworkError, type Ports } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import { topicByName } from '../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import { NetworkError, type Ports } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { GroupCoordinator } from '../group/group-coordinator.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'

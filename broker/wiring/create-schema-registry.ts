@@ -1,11 +1,11 @@
 // Creates the schema registry's coordinator runtime, its router, and the definition of its internal topic.
 
-import { assert } from '../../src/base/assert.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import { MIB } from '../../src/config/key.ts'
-import { COORDINATOR_POLICY, coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
-import type { Ports } from '../../src/ports.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import { MIB } from '../../src/lib/config/key.ts'
+import { COORDINATOR_POLICY, coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { SCHEMAS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
 import { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'

@@ -1,11 +1,11 @@
 // Creates the manager of a broker's share partitions, and connects it to the group coordinators.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { DAY_MS, MIB } from '../../src/config/key.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import { internalPolicy } from '../../src/metadata/coordinator-topic.ts'
-import type { Ports } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { DAY_MS, MIB } from '../../src/lib/config/key.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import { internalPolicy } from '../../src/lib/metadata/coordinator-topic.ts'
+import type { Ports } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { InternalTopics } from '../cluster/internal-topic-creator.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
 import type { GroupCoordinator } from '../group/group-coordinator.ts'

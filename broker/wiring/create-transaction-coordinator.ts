@@ -1,11 +1,11 @@
 // Creates the transaction coordinator runtime and the definition of its internal topic from the broker configuration.
 
-import { errFrom, ErrorCode, ok, WeirError, type Result } from '../../src/base/error-code.ts'
-import { NODE } from '../../src/base/principal.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
-import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
-import type { Ports } from '../../src/ports.ts'
+import { errFrom, ErrorCode, ok, WeirError, type Result } from '../../src/lib/base/error-code.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import { COORDINATOR_POLICY } from '../../src/lib/metadata/coordinator-topic.ts'
+import { TRANSACTIONS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import type { ProducerIdManager } from '../cluster/producer-id-manager.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
 import { createIdLimit } from '../coordinator/id-limit.ts'

@@ -1,7 +1,7 @@
 // Connects the cluster's feature level to the broker's data directory and metrics.
 
-import { DISK_FAULT_LEVEL, LINEAGE_LEVEL, OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { Metrics } from '../../src/ports.ts'
+import { DISK_FAULT_LEVEL, LINEAGE_LEVEL, OLDEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { Metrics } from '../../src/lib/ports.ts'
 import type { MetadataLoader } from '../cluster/metadata-loader.ts'
 import type { LogManager } from '../log/log-manager.ts'
 

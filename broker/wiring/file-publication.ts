@@ -1,8 +1,8 @@
 // Determines which settings of its configuration file a broker still has to send to the controller.
 
-import { levelTwoNames, isPublished, publishedSettings } from '../../src/config/broker-files.ts'
-import { LIVE_CONFIG_LEVEL } from '../../src/config/resolver.ts'
-import type { Logger } from '../../src/ports.ts'
+import { levelTwoNames, isPublished, publishedSettings } from '../../src/lib/config/broker-files.ts'
+import { LIVE_CONFIG_LEVEL } from '../../src/lib/config/resolver.ts'
+import type { Logger } from '../../src/lib/ports.ts'
 import type { BrokerLifecycleHooks } from '../cluster/broker-lifecycle.ts'
 import type { ClusterMembership } from './membership.ts'
 

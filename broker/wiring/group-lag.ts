@@ -1,11 +1,11 @@
 // Exports consumer lag metrics for the groups that this broker coordinates.
 
-import { lacksCommit } from '../../src/base/consumer-lag.ts'
-import { NODE } from '../../src/base/principal.ts'
-import { StringMap } from '../../src/base/string-map.ts'
-import { ErrorBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
-import type { Clock, Metrics, Timer } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { lacksCommit } from '../../src/lib/base/consumer-lag.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import { StringMap } from '../../src/lib/base/string-map.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../src/lib/error-boundary.ts'
+import type { Clock, Metrics, Timer } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import type { GroupCoordinator } from '../group/group-coordinator.ts'
 

@@ -1,10 +1,10 @@
 // Wraps the gRPC handlers that serve clients, so that their requests appear in the request metrics.
 
-import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
-import { Fifo } from '../../src/base/fifo.ts'
-import { RequestMetrics, type ApiMetrics } from '../../src/observe/request-metrics.ts'
-import type { Caller, Clock, Handler, MessageStream, Ports } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { ErrorCode, WeirError } from '../../src/lib/base/error-code.ts'
+import { Fifo } from '../../src/lib/base/fifo.ts'
+import { RequestMetrics, type ApiMetrics } from '../../src/lib/observe/request-metrics.ts'
+import type { Caller, Clock, Handler, MessageStream, Ports } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 
 /** This exceeds the number of requests in progress at which the data service closes a produce stream. */
 const PENDING_MAX = 65_536

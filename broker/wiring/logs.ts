@@ -1,11 +1,11 @@
 // Opens the partition logs in a broker's data directory.
 
-import type { BROKER_KEYS } from '../../src/config/keys.ts'
-import type { LiveConfig } from '../../src/config/live-config.ts'
-import type { Ports } from '../../src/ports.ts'
+import type { BROKER_KEYS } from '../../src/lib/config/keys.ts'
+import type { LiveConfig } from '../../src/lib/config/live-config.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import type { SegmentCleaning } from '../log/compaction/segment-cleaner.ts'
 import { LogManager } from '../log/log-manager.ts'
-import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
+import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
 import { tailCacheBytes } from './memory.ts'
 import type { SearchBatches } from '../log/segment/timestamp-search.ts'
 

@@ -1,11 +1,11 @@
 // Creates the components that make a broker a member of its cluster: its registration, its copy of the metadata, and
 // its connections to the controllers and to other brokers.
 
-import type { BROKER_KEYS, NodeAddress } from '../../src/config/keys.ts'
-import type { LiveConfig } from '../../src/config/live-config.ts'
-import { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Ports } from '../../src/ports.ts'
+import type { BROKER_KEYS, NodeAddress } from '../../src/lib/config/keys.ts'
+import type { LiveConfig } from '../../src/lib/config/live-config.ts'
+import { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import { adminCalls, type AdminCalls } from '../cluster/admin-calls.ts'
 import { BrokerCalls } from '../cluster/broker-calls.ts'
 import { BrokerLifecycle } from '../cluster/broker-lifecycle.ts'

@@ -1,9 +1,9 @@
 // Creates a broker's memory budget, and reports its use.
 
-import { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
-import { MEMORY_BUDGET_BYTES_MIN } from '../../src/config/host-budgets.ts'
-import { BROKER_KEYS, type BrokerConfig } from '../../src/config/keys.ts'
-import type { Ports } from '../../src/ports.ts'
+import { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
+import { MEMORY_BUDGET_BYTES_MIN } from '../../src/lib/config/host-budgets.ts'
+import { BROKER_KEYS, type BrokerConfig } from '../../src/lib/config/keys.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 
 const MIB = 1024 * 1024
 /** A larger budget would only let stalled clients hold more. */

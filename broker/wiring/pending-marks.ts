@@ -1,11 +1,11 @@
 // Stores the ids of the topics that have jobs but could not be marked, one per line. Without this file, a broker that
 // restarts before a controller returns would treat them as plain topics. It exists only until they are marked.
 
-import { SerialQueue } from '../../src/base/async.ts'
-import { DiskError, type Ports } from '../../src/ports.ts'
-import { PENDING_MARKS_FILE } from '../../src/storage/file-names.ts'
-import { writeSmallFile } from '../../src/storage/small-file.ts'
-import { readTextOrEmpty } from '../../src/storage/unreadable-file.ts'
+import { SerialQueue } from '../../src/lib/base/async.ts'
+import { DiskError, type Ports } from '../../src/lib/ports.ts'
+import { PENDING_MARKS_FILE } from '../../src/lib/storage/file-names.ts'
+import { writeSmallFile } from '../../src/lib/storage/small-file.ts'
+import { readTextOrEmpty } from '../../src/lib/storage/unreadable-file.ts'
 import type { PendingMarks } from '../replica/produce/job-topic-marker.ts'
 
 type FilePorts = Pick<Ports, 'disk' | 'logger'>

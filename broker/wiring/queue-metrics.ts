@@ -1,11 +1,11 @@
 // Exports the counts of the queues that this broker coordinates, and warns before retention deletes unfinished records.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { groupByKey } from '../../src/base/maps.ts'
-import { NODE } from '../../src/base/principal.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import type { Logger, Metrics, Ports } from '../../src/ports.ts'
-import { faultOf } from '../../src/rpc/status-codec.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { groupByKey } from '../../src/lib/base/maps.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import type { Logger, Metrics, Ports } from '../../src/lib/ports.ts'
+import { faultOf } from '../../src/lib/rpc/status-codec.ts'
 import { totalOf } from '../share/queue/queue-counts.ts'
 import {
   inspectQueues,

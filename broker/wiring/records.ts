@@ -1,11 +1,11 @@
 // Creates the gRPC `Records` service.
 
-import { QuotaWaits } from '../../src/access/quota-waits.ts'
-import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
-import { TaskQueue } from '../../src/base/task-queue.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import { stream, unary, type Handler, type Ports } from '../../src/ports.ts'
-import { methods, withIndexedRecords } from '../../src/rpc/protos.ts'
+import { QuotaWaits } from '../../src/lib/access/quota-waits.ts'
+import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
+import { TaskQueue } from '../../src/lib/base/task-queue.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import { stream, unary, type Handler, type Ports } from '../../src/lib/ports.ts'
+import { methods, withIndexedRecords } from '../../src/lib/rpc/protos.ts'
 import { MetadataBarrier } from '../cluster/metadata-barrier.ts'
 import { serveForwardedAppends } from '../records/publish/leader-append.ts'
 import { Publisher } from '../records/publish/publisher.ts'

@@ -1,11 +1,11 @@
 // Creates the components that use the bucket: tiered storage, backups and restores.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import type { LoadNode } from '../../src/archive/manifest-node.ts'
-import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
-import { isRestoring } from '../../src/metadata/restore.ts'
-import type { Handler, Ports } from '../../src/ports.ts'
-import type { BucketStatus } from '../../src/rpc/messages.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import type { LoadNode } from '../../src/lib/archive/manifest-node.ts'
+import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
+import { isRestoring } from '../../src/lib/metadata/restore.ts'
+import type { Handler, Ports } from '../../src/lib/ports.ts'
+import type { BucketStatus } from '../../src/lib/rpc/messages.ts'
 import { backupService } from '../listener/grpc/backup-service.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { SearchBatches } from '../log/segment/timestamp-search.ts'

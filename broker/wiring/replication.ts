@@ -1,10 +1,10 @@
 // Creates the components that host a broker's replicas, maintain their ISRs and recover them from failures.
 
-import { NODE } from '../../src/base/principal.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import { partitionOf } from '../../src/metadata/image.ts'
-import type { Ports } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import { partitionOf } from '../../src/lib/metadata/image.ts'
+import type { Ports } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import { createMissingRecordsReporter } from '../cluster/missing-records-reporter.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import { deletedTopicHolds } from '../replica/deleted-topic-holds.ts'

@@ -1,10 +1,10 @@
 // Creates the components that restore the cluster or a topic. They are idle unless the metadata has a running restore.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
-import { unary, type Handler, type Ports } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
+import { unary, type Handler, type Ports } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { Archives } from '../remote/archives.ts'
 import { LogRestorer } from '../remote/restore/log-restorer.ts'

@@ -1,7 +1,7 @@
 // Reports the state of a broker's replicas and coordinators each time its metrics are scraped.
 
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import type { Ports } from '../../src/ports.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import { countStalled } from '../listener/grpc/node-service.ts'
 import { BlockingTransactions } from '../replica/status/blocking-transactions.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'

@@ -1,15 +1,15 @@
 // Creates a broker's authentication, authorization and quota components.
 
-import { createAuthorizer, createOpenAccess } from '../../src/access/access.ts'
-import { AuditLog } from '../../src/access/audit.ts'
-import type { Access } from '../../src/access/authorizer.ts'
-import { Quotas } from '../../src/access/quotas.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import { ErrorBoundary } from '../../src/error-boundary.ts'
-import { createAuthenticator } from '../../src/authentication/authentication-settings.ts'
-import type { Authenticator } from '../../src/authentication/authenticator.ts'
-import { createHttpAuthorizer, type HttpAuthorizer } from '../../src/authentication/http-authorization.ts'
-import type { Ports } from '../../src/ports.ts'
+import { createAuthorizer, createOpenAccess } from '../../src/lib/access/access.ts'
+import { AuditLog } from '../../src/lib/access/audit.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { Quotas } from '../../src/lib/access/quotas.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import { createAuthenticator } from '../../src/lib/authentication/authentication-settings.ts'
+import type { Authenticator } from '../../src/lib/authentication/authenticator.ts'
+import { createHttpAuthorizer, type HttpAuthorizer } from '../../src/lib/authentication/http-authorization.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import type { MetadataLoader } from '../cluster/metadata-loader.ts'
 
 export interface Security {

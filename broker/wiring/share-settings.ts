@@ -1,11 +1,11 @@
 // Resolves the settings of a share group from its stored settings and the broker configuration.
 
-import { groupConfig, type GroupConfig } from '../../src/config/group-config.ts'
-import { BY_DURATION, DEAD_LETTER_TOPIC_KEY, GROUP_KEYS } from '../../src/config/group-keys.ts'
-import type { BrokerConfig } from '../../src/config/keys.ts'
-import { groupLayers } from '../../src/config/resolver.ts'
-import { SHARE_KEYS } from '../../src/config/share-keys.ts'
-import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
+import { groupConfig, type GroupConfig } from '../../src/lib/config/group-config.ts'
+import { BY_DURATION, DEAD_LETTER_TOPIC_KEY, GROUP_KEYS } from '../../src/lib/config/group-keys.ts'
+import type { BrokerConfig } from '../../src/lib/config/keys.ts'
+import { groupLayers } from '../../src/lib/config/resolver.ts'
+import { SHARE_KEYS } from '../../src/lib/config/share-keys.ts'
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { ShareGroupSettings, ShareMembershipSettings } from '../group/share/share-settings.ts'
 
 const HEARTBEATS_PER_SESSION_MIN = 3

@@ -1,10 +1,10 @@
 // Creates the components of tiered storage. No task runs unless the broker or the cluster has a bucket.
 
-import type { LoadNode } from '../../src/archive/manifest-node.ts'
-import type { Damage } from '../../src/archive/walk.ts'
-import type { MemoryBudget } from '../../src/base/memory/memory-budget.ts'
-import { currentArchive, isTieringEnabled, REMOTE_LEVEL } from '../../src/metadata/remote.ts'
-import type { Ports } from '../../src/ports.ts'
+import type { LoadNode } from '../../src/lib/archive/manifest-node.ts'
+import type { Damage } from '../../src/lib/archive/walk.ts'
+import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
+import { currentArchive, isTieringEnabled, REMOTE_LEVEL } from '../../src/lib/metadata/remote.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import { currentImage } from '../cluster/metadata-barrier.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import { ArchiveKeeper } from '../remote/archive-keeper.ts'

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module'
 
 import type * as Re2 from 're2js'
 
-import { errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
+import { errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
 import type { TopicPattern } from '../group/consumer/regex-subscriptions.ts'
 import { estimateRegexCost } from './regex-cost.ts'
 

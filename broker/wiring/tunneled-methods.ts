@@ -1,6 +1,6 @@
 // The gRPC methods that a mirror may call through the Kafka listener of its source.
 
-import { methods } from '../../src/rpc/protos.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 
 /** A method on this list must be unary, change nothing, be served to clients, and authorize `caller.principal`. */
 export const TUNNELED_METHODS: readonly { readonly path: string }[] = [

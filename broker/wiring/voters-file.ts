@@ -3,13 +3,13 @@
 // of that setting, and exists only after the quorum's membership has changed. It has no checksum, so its copy in the
 // replica state takes precedence.
 
-import { SerialQueue } from '../../src/base/async.ts'
-import { BROKER_KEYS, formatValue, parseValue, type NodeAddress } from '../../src/config/keys.ts'
-import { ErrorBoundary } from '../../src/error-boundary.ts'
-import { DiskError, type Ports } from '../../src/ports.ts'
-import { VOTERS_FILE } from '../../src/storage/file-names.ts'
-import { writeSmallFile } from '../../src/storage/small-file.ts'
-import { readTextOrEmpty } from '../../src/storage/unreadable-file.ts'
+import { SerialQueue } from '../../src/lib/base/async.ts'
+import { BROKER_KEYS, formatValue, parseValue, type NodeAddress } from '../../src/lib/config/keys.ts'
+import { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import { DiskError, type Ports } from '../../src/lib/ports.ts'
+import { VOTERS_FILE } from '../../src/lib/storage/file-names.ts'
+import { writeSmallFile } from '../../src/lib/storage/small-file.ts'
+import { readTextOrEmpty } from '../../src/lib/storage/unreadable-file.ts'
 import type { LogManager } from '../log/log-manager.ts'
 
 type StateCopy = Pick<LogManager, 'storedVoters' | 'storeVoters'>

@@ -1,12 +1,12 @@
 // Checks the balance of the cluster periodically, and acts on it according to balance.mode. Runs only on the active
 // controller. Its state is not replicated, so every delay starts again after a failover.
 
-import { WeirError } from '../../src/base/error-code.ts'
-import type { ControllerConfig } from '../../src/config/keys.ts'
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import { isActive, type MetadataImage } from '../../src/metadata/image.ts'
-import { isReassigning } from '../../src/metadata/reassignment.ts'
-import type { Clock, Logger, Metrics, Timer } from '../../src/ports.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import type { ControllerConfig } from '../../src/lib/config/keys.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import { isActive, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { isReassigning } from '../../src/lib/metadata/reassignment.ts'
+import type { Clock, Logger, Metrics, Timer } from '../../src/lib/ports.ts'
 import { needsSpreadingIn } from '../planner/cluster-model.ts'
 import { BALANCE_LEVEL, type Balancer, type ClusterPlan } from './balancer.ts'
 import { needsMovesOff } from '../state/decommission.ts'

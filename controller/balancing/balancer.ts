@@ -1,11 +1,11 @@
 // Makes plans on the active controller and puts their moves into the queue. It collects load reports, and runs the
 // planner in short slices, so that heartbeats continue. Plans are made one at a time, and each sees the earlier ones.
 
-import { SerialQueue, yieldToEventLoop } from '../../src/base/async.ts'
-import { throwIf, WeirError, weirError } from '../../src/base/error-code.ts'
-import type { HistoryCause } from '../../src/base/history-kinds.ts'
-import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
-import type { Clock, Metrics, Timers } from '../../src/ports.ts'
+import { SerialQueue, yieldToEventLoop } from '../../src/lib/base/async.ts'
+import { throwIf, WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import type { HistoryCause } from '../../src/lib/base/history-kinds.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
+import type { Clock, Metrics, Timers } from '../../src/lib/ports.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { Origin } from '../history/events.ts'
 import { selectBrokers } from '../state/broker-selection.ts'

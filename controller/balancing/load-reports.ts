@@ -1,12 +1,12 @@
 // Collects load reports from the brokers on demand. While a collection is open, the responses to a broker's heartbeats
 // ask it for a report, which it sends in pages. Reports are not kept, so a plan never uses outdated ones.
 
-import { deferred, type Deferred } from '../../src/base/async.ts'
-import { weirError } from '../../src/base/error-code.ts'
-import { LOAD_PAGE_REPLICAS_MAX } from '../../src/base/size-limits.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Timer, Timers } from '../../src/ports.ts'
-import type { ReportLoadRequest } from '../../src/rpc/messages.ts'
+import { deferred, type Deferred } from '../../src/lib/base/async.ts'
+import { weirError } from '../../src/lib/base/error-code.ts'
+import { LOAD_PAGE_REPLICAS_MAX } from '../../src/lib/base/size-limits.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Timer, Timers } from '../../src/lib/ports.ts'
+import type { ReportLoadRequest } from '../../src/lib/rpc/messages.ts'
 import type { BrokerLoad, ReplicaLoad } from '../planner/cluster-model.ts'
 
 /** It is shorter than one attempt of an SDK call, so that the caller learns which report is missing. */

@@ -1,8 +1,8 @@
 // Describes running and queued moves from the metadata and the brokers' heartbeats: how far they are, and why they are
 // stalled. The reports are kept in memory only. After a failover, brokers send new ones within a second.
 
-import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
-import { moveKey, queuedMoveOf } from '../../src/metadata/move-queue.ts'
+import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/lib/metadata/image.ts'
+import { moveKey, queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
 import {
   copyingReplicas,
   isReassigning,
@@ -10,8 +10,8 @@ import {
   reassignedLists,
   reassigningPartitions,
   targetReplicas
-} from '../../src/metadata/reassignment.ts'
-import type { Clock } from '../../src/ports.ts'
+} from '../../src/lib/metadata/reassignment.ts'
+import type { Clock } from '../../src/lib/ports.ts'
 import type {
   ListMovesRequest,
   ListMovesResponse,
@@ -21,7 +21,7 @@ import type {
   ReplicaCopy,
   StalledMoves,
   WatchRequest
-} from '../../src/rpc/messages.ts'
+} from '../../src/lib/rpc/messages.ts'
 
 /** A report is ignored after this time, because a leader stops reporting when it has no moves. */
 const REPORT_EXPIRY_MS = 3_000

@@ -1,10 +1,10 @@
 // Starts queued moves as running moves complete, and completes the moves that no ISR change will. Runs only on the active
 // controller, and keeps no state of its own, so another controller continues after a failover.
 
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { reassigningPartitions } from '../../src/metadata/reassignment.ts'
-import type { Metrics, Timer } from '../../src/ports.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { reassigningPartitions } from '../../src/lib/metadata/reassignment.ts'
+import type { Metrics, Timer } from '../../src/lib/ports.ts'
 import { awaitsCompletion, type CommandOf } from '../state/commands.ts'
 
 /** The delay after a metadata change. The changes within this time share one scan of the queue. */

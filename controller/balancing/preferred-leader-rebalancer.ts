@@ -1,8 +1,8 @@
 // Moves leadership back to preferred leaders that have been unfenced for long enough. Runs only on the active
 // controller.
 
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Clock, Timer, Timers } from '../../src/ports.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Clock, Timer, Timers } from '../../src/lib/ports.ts'
 
 /** The maximum number of leader changes per command. Any remaining partitions are handled by the next check. */
 const MOVES_MAX = 500

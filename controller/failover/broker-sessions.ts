@@ -7,13 +7,13 @@
 // - Other brokers report it as unreachable. One report is enough if the broker has no stream to this controller. Two
 //   reports are required if the broker has a stream but has stopped sending heartbeats, while the reporters have not.
 
-import { DiskState, isSuspectDisk } from '../../src/base/disk-state.ts'
-import type { HistoryCause } from '../../src/base/history-kinds.ts'
-import { LogThrottle } from '../../src/base/log-throttle.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import type { NodeRelease } from '../../src/base/release.ts'
-import type { Clock, Logger, Timer, Timers } from '../../src/ports.ts'
-import type { DamagedRange } from '../../src/rpc/messages.ts'
+import { DiskState, isSuspectDisk } from '../../src/lib/base/disk-state.ts'
+import type { HistoryCause } from '../../src/lib/base/history-kinds.ts'
+import { LogThrottle } from '../../src/lib/base/log-throttle.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import type { NodeRelease } from '../../src/lib/base/release.ts'
+import type { Clock, Logger, Timer, Timers } from '../../src/lib/ports.ts'
+import type { DamagedRange } from '../../src/lib/rpc/messages.ts'
 import type { Origin } from '../history/events.ts'
 import { MoveTracker } from '../balancing/move-progress.ts'
 import type { BrokerLimits } from '../state/replica-capacity.ts'

@@ -3,9 +3,9 @@
 // the active controller, and has an effect only on ISRs from below feature level 3
 // (controller/state/leaders/legacy-elections.ts).
 
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Clock } from '../../src/ports.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Clock } from '../../src/lib/ports.ts'
 
 /**
  * The delay between a fenced broker's return and its ISR cleanup, as a number of session timeouts. The cleanup removes

@@ -1,9 +1,9 @@
 // Has the partitions decided again while a running broker is disconnected, has a faulty disk or is a standby. It chooses
 // no leaders itself. Runs only on the active controller.
 
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import { isActive, partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
-import type { Logger, Timer } from '../../src/ports.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import { isActive, partitionOf, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Logger, Timer } from '../../src/lib/ports.ts'
 import type { Handicap, Observations } from '../state/leaders/facts.ts'
 import {
   handicappedBrokers,

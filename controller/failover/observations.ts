@@ -1,8 +1,8 @@
 // Derives the facts that elections use from the brokers' heartbeats.
 
-import { DiskState } from '../../src/base/disk-state.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import { DiskState } from '../../src/lib/base/disk-state.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { Observations } from '../state/leaders/facts.ts'
 import type { BrokerSessions } from './broker-sessions.ts'
 

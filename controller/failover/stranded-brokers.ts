@@ -4,9 +4,9 @@
 // These brokers are called "stranded". Unlike a broker that is down, a stranded broker keeps asking the standbys for
 // the active controller. It is not necessarily fenced: if only responses are lost, its requests keep its session alive.
 
-import type { Fault } from '../../src/base/error-code.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Clock, Logger } from '../../src/ports.ts'
+import type { Fault } from '../../src/lib/base/error-code.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Clock, Logger } from '../../src/lib/ports.ts'
 
 /**
  * A broker counts as stranded (unable to reach the active controller) once this standby has redirected it REDIRECTS_MIN

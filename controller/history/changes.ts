@@ -4,12 +4,12 @@
 // the maps of an image, whose order depends on whether the controller started from a snapshot. It must not throw
 // for any entry that can be applied, because every controller would stop at that entry.
 
-import { getOrCreate } from '../../src/base/maps.ts'
-import { isLossRecord } from '../../src/metadata/data-loss.ts'
-import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { ConfigEntries, MetadataImage, TopicImage } from '../../src/metadata/image.ts'
-import { isConflictRecord } from '../../src/metadata/log-conflict.ts'
-import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { isLossRecord } from '../../src/lib/metadata/data-loss.ts'
+import { DISK_FAULT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { ConfigEntries, MetadataImage, TopicImage } from '../../src/lib/metadata/image.ts'
+import { isConflictRecord } from '../../src/lib/metadata/log-conflict.ts'
+import { replicationFactorRange } from '../../src/lib/metadata/reassignment.ts'
 import type {
   BrokerChangeRecord,
   BrokerFileRecord,
@@ -19,7 +19,7 @@ import type {
   MetadataRecord,
   QuotaRecord,
   RemoveCredentialRecord
-} from '../../src/metadata/records.ts'
+} from '../../src/lib/metadata/records.ts'
 import type { Change, Origin, SettingChange } from './events.ts'
 import { lossChange } from './loss-events.ts'
 import { copyChanges, mirrorChange } from './mirror-events.ts'

@@ -1,9 +1,9 @@
 // Defines the events of the metadata history. They are stored as JSON in snapshots and backups, so fields may be added
 // but never renamed. A new type or cause needs a new feature level.
 
-import type { HistoryCause, HistoryType } from '../../src/base/history-kinds.ts'
-import type { Acl } from '../../src/metadata/acl.ts'
-import type { DataLoss } from '../../src/metadata/data-loss.ts'
+import type { HistoryCause, HistoryType } from '../../src/lib/base/history-kinds.ts'
+import type { Acl } from '../../src/lib/metadata/acl.ts'
+import type { DataLoss } from '../../src/lib/metadata/data-loss.ts'
 
 /** The lowest feature level at which changes are recorded. */
 export const HISTORY_LEVEL = 2

@@ -1,9 +1,9 @@
 // Feeds committed entries to the history, and postpones that work for a large entry. Such an entry is usually a
 // failover, which brokers must receive without delay. A read first catches up, so the delay is never observable.
 
-import type { HistoryType } from '../../src/base/history-kinds.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { HistoryRecord, MetadataRecord } from '../../src/metadata/records.ts'
+import type { HistoryType } from '../../src/lib/base/history-kinds.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { HistoryRecord, MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { MetadataHistory } from './metadata-history.ts'
 
 /** An entry with more records is postponed, and so are the entries after it. */

@@ -4,10 +4,10 @@
 // type. Losses are therefore stored in that form and decoded when they are read, so both releases assign the same ids
 // and read each other's snapshots. From `DISK_FAULT_LEVEL` on, the stored type is the real one, which has its own queue.
 
-import type { HistoryType } from '../../src/base/history-kinds.ts'
-import { DATA_LOSS_OWNER, decodeLoss } from '../../src/metadata/data-loss.ts'
-import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { ConfigRecord } from '../../src/metadata/records.ts'
+import type { HistoryType } from '../../src/lib/base/history-kinds.ts'
+import { DATA_LOSS_OWNER, decodeLoss } from '../../src/lib/metadata/data-loss.ts'
+import { DISK_FAULT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { ConfigRecord } from '../../src/lib/metadata/records.ts'
 import type { Change, HistoryEvent } from './events.ts'
 
 /** Returns the change that collects the loss records of a Raft entry, given the first of them. */

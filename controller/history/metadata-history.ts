@@ -6,10 +6,10 @@
 // Events are kept in separate queues by type, each with its own limits, so that a flood of one type cannot displace the
 // others. They are kept as JSON text, whose size is known exactly and which a snapshot can copy as it is.
 
-import { noop } from '../../src/base/async.ts'
-import type { HistoryType } from '../../src/base/history-kinds.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { HistoryRecord, MetadataRecord, OriginRecord } from '../../src/metadata/records.ts'
+import { noop } from '../../src/lib/base/async.ts'
+import type { HistoryType } from '../../src/lib/base/history-kinds.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { HistoryRecord, MetadataRecord, OriginRecord } from '../../src/lib/metadata/records.ts'
 import { changesOf } from './changes.ts'
 import type { Change, HistoryEvent, Origin } from './events.ts'
 import { withLosses } from './loss-events.ts'

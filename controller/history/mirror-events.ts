@@ -1,8 +1,8 @@
 // Derives the history's changes from the records of mirrors. Only the addresses of a source are recorded.
 
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { MirrorDefinition } from '../../src/metadata/mirror.ts'
-import type { MirrorRecord, TopicMirrorRecord } from '../../src/metadata/records.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MirrorDefinition } from '../../src/lib/metadata/mirror.ts'
+import type { MirrorRecord, TopicMirrorRecord } from '../../src/lib/metadata/records.ts'
 import type { Change } from './events.ts'
 
 const URL_CHARS_MAX = 300

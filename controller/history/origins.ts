@@ -1,8 +1,8 @@
 // Determines the cause that the history records for a command.
 
-import type { HistoryCause } from '../../src/base/history-kinds.ts'
-import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { HistoryCause } from '../../src/lib/base/history-kinds.ts'
+import { DISK_FAULT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import {
   isCurrentDirectory,
   type Command,

@@ -1,12 +1,12 @@
 // Groups the leader, ISR and replica changes of one Raft entry. A failover of thousands of partitions becomes one
 // change of leaders and one of ISRs, which take a few bytes per partition and still name each of them.
 
-import { isSameList } from '../../src/base/compare.ts'
-import type { HistoryCause, HistoryType } from '../../src/base/history-kinds.ts'
-import { eligibleOf, withChange, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
-import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
-import { isReassigning, originalReplicas, targetReplicas } from '../../src/metadata/reassignment.ts'
-import type { CancelQueuedMoveRecord, PartitionChangeRecord, QueueMoveRecord } from '../../src/metadata/records.ts'
+import { isSameList } from '../../src/lib/base/compare.ts'
+import type { HistoryCause, HistoryType } from '../../src/lib/base/history-kinds.ts'
+import { eligibleOf, withChange, type MetadataImage, type PartitionImage } from '../../src/lib/metadata/image.ts'
+import { queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
+import { isReassigning, originalReplicas, targetReplicas } from '../../src/lib/metadata/reassignment.ts'
+import type { CancelQueuedMoveRecord, PartitionChangeRecord, QueueMoveRecord } from '../../src/lib/metadata/records.ts'
 import type { Change, Origin, Transition } from './events.ts'
 
 /** A change is continued in another one at about this size, so that none exceeds the limit of its queue. */

@@ -1,7 +1,7 @@
 // Narrows an event of the history to what a query asks for and to what the caller may see.
 
-import type { HistoryType } from '../../src/base/history-kinds.ts'
-import { isSelected } from '../../src/metadata/data-loss.ts'
+import type { HistoryType } from '../../src/lib/base/history-kinds.ts'
+import { isSelected } from '../../src/lib/metadata/data-loss.ts'
 import type { HistoryEvent, TopicPartitions, Transition } from './events.ts'
 
 export interface HistoryFilter {

@@ -1,10 +1,10 @@
 // Describes an event of the history in a sentence: what changed, why, and who requested it.
 
-import type { HistoryCause, HistoryType } from '../../src/base/history-kinds.ts'
-import { lossText, offsetsText } from '../../src/base/loss-text.ts'
-import type { Acl } from '../../src/metadata/acl.ts'
-import type { DataLoss } from '../../src/metadata/data-loss.ts'
-import { quotaEntity, quotaParts } from '../../src/metadata/quota.ts'
+import type { HistoryCause, HistoryType } from '../../src/lib/base/history-kinds.ts'
+import { lossText, offsetsText } from '../../src/lib/base/loss-text.ts'
+import type { Acl } from '../../src/lib/metadata/acl.ts'
+import type { DataLoss } from '../../src/lib/metadata/data-loss.ts'
+import { quotaEntity, quotaParts } from '../../src/lib/metadata/quota.ts'
 import type { HistoryEvent, SettingChange, Transition } from './events.ts'
 
 /** A sentence names at most this many partitions, and gives their number otherwise. */

@@ -1,8 +1,8 @@
 // Builds the planner's input from the metadata and the brokers' load reports.
 
-import { declaredHost, hostOfBroker, needlesslyColocatedIn } from '../../src/metadata/broker-host.ts'
-import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
-import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
+import { declaredHost, hostOfBroker, needlesslyColocatedIn } from '../../src/lib/metadata/broker-host.ts'
+import { isInternalTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/lib/metadata/image.ts'
 import { pendingTarget } from '../state/planned-moves.ts'
 import type { BrokerLimits } from '../state/replica-capacity.ts'
 import { shouldYieldAt } from './layout.ts'

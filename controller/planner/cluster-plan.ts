@@ -1,11 +1,11 @@
 // Plans the moves for one goal, and rejects a goal that cannot be reached safely.
 
-import { errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import { topicSetting } from '../../src/config/resolver.ts'
-import { countHosts } from '../../src/metadata/broker-host.ts'
-import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
-import { OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
-import { isActive, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
+import { errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { topicSetting } from '../../src/lib/config/resolver.ts'
+import { countHosts } from '../../src/lib/metadata/broker-host.ts'
+import { isInternalTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { OLDEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { isActive, topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import { needsMovesOff } from '../state/decommission.ts'
 import { pendingTarget, type ConditionalMove } from '../state/planned-moves.ts'
 import { isLeaving, modelOf, type ClusterState, type Goal, type ModelPartition } from './cluster-model.ts'

@@ -1,6 +1,6 @@
 // Summarizes a plan: each broker before and after it, the bytes to copy, its duration, and the imbalance that it fixes.
 
-import { getOrCreate } from '../../src/base/maps.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
 import type { BrokerLoad, ModelPartition } from './cluster-model.ts'
 import { allowance, type Tolerance } from './even-weights.ts'
 import { shouldYieldAt } from './layout.ts'

@@ -4,15 +4,15 @@
 // Each call performs the steps that are still missing according to the current membership, so it can be repeated, also
 // on the next active controller.
 
-import { throwIf, WeirError, weirError } from '../../src/base/error-code.ts'
-import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
-import type { Clock, Network } from '../../src/ports.ts'
+import { throwIf, WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
+import type { Clock, Network } from '../../src/lib/ports.ts'
 import type {
   AddControllerRequest,
   AddControllerResponse,
   RemoveControllerRequest,
   RemoveControllerResponse
-} from '../../src/rpc/messages.ts'
+} from '../../src/lib/rpc/messages.ts'
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
 import type { Origin } from '../history/events.ts'
 import { checkEndpoint, checkNewcomer } from './newcomer-check.ts'

@@ -1,11 +1,11 @@
 // Checks a controller before it is added to the quorum, so that a mistake is reported instead of ending in a timeout.
 
-import { isLoopback, isWildcard, parseAddress } from '../../src/base/address.ts'
-import { WeirError, weirError } from '../../src/base/error-code.ts'
-import { OLDEST_FEATURE_LEVEL, firstReleaseOf } from '../../src/metadata/feature-level.ts'
-import { NetworkError, type Network } from '../../src/ports.ts'
-import type { DescribeNodeResponse, NodeEndpoint } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { isLoopback, isWildcard, parseAddress } from '../../src/lib/base/address.ts'
+import { WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import { OLDEST_FEATURE_LEVEL, firstReleaseOf } from '../../src/lib/metadata/feature-level.ts'
+import { NetworkError, type Network } from '../../src/lib/ports.ts'
+import type { DescribeNodeResponse, NodeEndpoint } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 
 const DESCRIBE_TIMEOUT_MS = 1_500
 const ADDRESS_LENGTH_MAX = 260

@@ -1,11 +1,11 @@
 // Lets a controller with `quorum.join` and an empty data directory ask its seeds to admit it as a learner. This is not
 // required for `weir quorum add`, which also admits a controller that has not reached any seed.
 
-import { isWildcard } from '../../src/base/address.ts'
-import { WeirError } from '../../src/base/error-code.ts'
-import { NetworkError, type Logger, type Network, type Peer } from '../../src/ports.ts'
-import type { NodeEndpoint } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { isWildcard } from '../../src/lib/base/address.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import { NetworkError, type Logger, type Network, type Peer } from '../../src/lib/ports.ts'
+import type { NodeEndpoint } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { CancellableDelays } from '../service/cancellable-delays.ts'
 
 const REQUEST_TIMEOUT_MS = 5_000

@@ -1,10 +1,10 @@
 // Determines the members of the quorum. They come from the `controllers` setting until the first membership change, and
 // from the Raft log afterward.
 
-import { WeirError, weirError } from '../../src/base/error-code.ts'
-import { formatValue, type ControllerConfig, type NodeAddress } from '../../src/config/keys.ts'
-import { secretsIn } from '../../src/metadata/stored-secrets.ts'
-import type { Ports } from '../../src/ports.ts'
+import { WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import { formatValue, type ControllerConfig, type NodeAddress } from '../../src/lib/config/keys.ts'
+import { secretsIn } from '../../src/lib/metadata/stored-secrets.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import { votersHash } from './raft-handshake.ts'
 import type { Member, Membership } from '../raft/types.ts'
 import { identityPathIn } from '../store/directory-identity.ts'

@@ -1,15 +1,15 @@
 // Restores the quorum from a backup after all controllers have lost their disks. The backup takes the place of the
 // surviving controller in a quorum recovery (see quorum-recovery.ts), and seeds an empty Raft store.
 
-import { valueOf, weirError } from '../../src/base/error-code.ts'
-import { decodeRecord, MetadataCodecError, splitRecords } from '../../src/metadata/codec.ts'
-import { MetadataDelta } from '../../src/metadata/delta.ts'
-import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
-import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
-import type { HistoryRecord } from '../../src/metadata/records.ts'
-import { epochCeiling } from '../../src/metadata/restore.ts'
-import { encodeSnapshot } from '../../src/metadata/snapshot.ts'
-import { decodeBackupFile } from '../../src/storage/quorum-backup.ts'
+import { valueOf, weirError } from '../../src/lib/base/error-code.ts'
+import { decodeRecord, MetadataCodecError, splitRecords } from '../../src/lib/metadata/codec.ts'
+import { MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { HistoryRecord } from '../../src/lib/metadata/records.ts'
+import { epochCeiling } from '../../src/lib/metadata/restore.ts'
+import { encodeSnapshot } from '../../src/lib/metadata/snapshot.ts'
+import { decodeBackupFile } from '../../src/lib/storage/quorum-backup.ts'
 import { HISTORY_LEVEL } from '../history/events.ts'
 import { MetadataHistory } from '../history/metadata-history.ts'
 import { nextEpoch, soleVoterOf, type RecoveryOptions } from './quorum-recovery.ts'
@@ -20,7 +20,7 @@ import { identityPathIn } from '../store/directory-identity.ts'
 import type { RaftStoreOptions } from '../store/open-store.ts'
 import { RaftStore } from '../store/raft-store.ts'
 
-export { encodeBackupFile } from '../../src/storage/quorum-backup.ts'
+export { encodeBackupFile } from '../../src/lib/storage/quorum-backup.ts'
 export type { BrokerInventory, BrokerSurvey, StoredReplica, TopicDifference } from '../state/restored-metadata.ts'
 
 /**

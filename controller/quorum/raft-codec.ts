@@ -1,7 +1,7 @@
 // Converts between Raft messages and their wire format. A snapshot is sent as ordered chunks on a single stream.
 
-import { concat } from '../../src/base/bytes.ts'
-import type { RaftEntry, RaftMessage, RaftSnapshotChunk } from '../../src/rpc/messages.ts'
+import { concat } from '../../src/lib/base/bytes.ts'
+import type { RaftEntry, RaftMessage, RaftSnapshotChunk } from '../../src/lib/rpc/messages.ts'
 import {
   isMessageKind,
   type LogEntry,

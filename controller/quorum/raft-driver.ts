@@ -2,9 +2,9 @@
 // one starts. Proposals from the same event loop iteration share one Ready, and therefore one fsync. If a write of Raft
 // state fails, the node exits.
 
-import { deferred, withTimeout, type Deferred } from '../../src/base/async.ts'
-import { weirError } from '../../src/base/error-code.ts'
-import type { Logger, Metrics, Random, Timers } from '../../src/ports.ts'
+import { deferred, withTimeout, type Deferred } from '../../src/lib/base/async.ts'
+import { weirError } from '../../src/lib/base/error-code.ts'
+import type { Logger, Metrics, Random, Timers } from '../../src/lib/ports.ts'
 import type { CommittedEntry, LeaderAndTerm } from '../active-controller.ts'
 import { HEARTBEAT_TICKS, RaftTicker } from './raft-ticker.ts'
 import { LostCommitError } from '../raft/follower.ts'

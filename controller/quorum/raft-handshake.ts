@@ -4,8 +4,8 @@
 // voters. Afterward the log defines the quorum, and either side may lag behind. Any controller of the cluster is then
 // accepted, unless its log descends from a different bootstrap.
 
-import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
-import type { RaftHello } from '../../src/rpc/messages.ts'
+import { OWN_RELEASE } from '../../src/lib/metadata/feature-level.ts'
+import type { RaftHello } from '../../src/lib/rpc/messages.ts'
 import type { RaftNode } from '../raft/node.ts'
 import type { RecoveryGate } from './recovery-gate.ts'
 

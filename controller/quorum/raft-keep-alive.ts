@@ -2,7 +2,7 @@
 // partitions can take longer than the election timeout. Without these heartbeats, each new leader would start that
 // work, be deposed before finishing it, and lose its proposal.
 
-import type { Clock } from '../../src/ports.ts'
+import type { Clock } from '../../src/lib/ports.ts'
 import type { RaftNode } from '../raft/node.ts'
 import { plainMessage, type Message } from '../raft/types.ts'
 

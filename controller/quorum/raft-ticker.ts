@@ -1,7 +1,7 @@
 // Drives the ticks of the Raft core. Timer wake-ups account for most of an idle controller's CPU use, so ticks are
 // delivered in batches when no heartbeat or timeout is due.
 
-import type { Timer, Timers } from '../../src/ports.ts'
+import type { Timer, Timers } from '../../src/lib/ports.ts'
 import type { RaftNode } from '../raft/node.ts'
 import type { RaftRole } from '../raft/types.ts'
 

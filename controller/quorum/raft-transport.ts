@@ -1,13 +1,13 @@
 // Sends and receives Raft messages over one stream per peer, reconnecting when a stream is lost. Lost messages are
 // harmless because Raft retransmits them. Snapshots are sent in chunks on the same stream.
 
-import { noop } from '../../src/base/async.ts'
-import { LogThrottle } from '../../src/base/log-throttle.ts'
-import type { NodeRelease } from '../../src/base/release.ts'
-import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
-import type { Clock, Logger, MessageStream, Network, Peer } from '../../src/ports.ts'
-import type { RaftEnvelope, RaftHello, RaftMessage, RaftReceipt } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { noop } from '../../src/lib/base/async.ts'
+import { LogThrottle } from '../../src/lib/base/log-throttle.ts'
+import type { NodeRelease } from '../../src/lib/base/release.ts'
+import { OWN_RELEASE } from '../../src/lib/metadata/feature-level.ts'
+import type { Clock, Logger, MessageStream, Network, Peer } from '../../src/lib/ports.ts'
+import type { RaftEnvelope, RaftHello, RaftMessage, RaftReceipt } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import { reportedRelease } from '../node-releases.ts'
 import { decodeMessage, encodeMessage, SnapshotAssembly } from './raft-codec.ts'
 import { checkHello, createHello, type HandshakeDependencies } from './raft-handshake.ts'

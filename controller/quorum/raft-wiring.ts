@@ -1,8 +1,8 @@
 // Creates the Raft components of a controller and connects them to each other.
 
-import type { ControllerConfig, NodeAddress } from '../../src/config/keys.ts'
-import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { Ports } from '../../src/ports.ts'
+import type { ControllerConfig, NodeAddress } from '../../src/lib/config/keys.ts'
+import { DISK_FAULT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { Ports } from '../../src/lib/ports.ts'
 import { initialVoters, membersOf } from './quorum-members.ts'
 import { RaftDriver, type StateMachine } from './raft-driver.ts'
 import { RaftKeepAlive } from './raft-keep-alive.ts'

@@ -1,8 +1,8 @@
 // Prevents the controllers of a recovered quorum from communicating with those of the previous quorum. See
 // quorum-recovery.ts for the definition of a recovery epoch.
 
-import type { Logger } from '../../src/ports.ts'
-import type { RaftHello } from '../../src/rpc/messages.ts'
+import type { Logger } from '../../src/lib/ports.ts'
+import type { RaftHello } from '../../src/lib/rpc/messages.ts'
 import type { Message, RaftStatus } from '../raft/types.ts'
 import type { RaftStore } from '../store/raft-store.ts'
 

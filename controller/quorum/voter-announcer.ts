@@ -2,11 +2,11 @@
 // while all the controllers that it knows were replaced cannot find the quorum by itself, and there may be no other
 // broker that can tell it. Runs only on the active controller.
 
-import { WeirError } from '../../src/base/error-code.ts'
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
-import { NetworkError, type Logger, type Network, type Peer, type Timer } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
+import { NetworkError, type Logger, type Network, type Peer, type Timer } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import { votersIn } from './quorum-members.ts'
 import type { Membership } from '../raft/types.ts'
 

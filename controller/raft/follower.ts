@@ -1,7 +1,7 @@
 // Handles appends, heartbeats and snapshots from the leader. A reply is sent only after the state that it acknowledges
 // is durable.
 
-import { assert } from '../../src/base/assert.ts'
+import { assert } from '../../src/lib/base/assert.ts'
 import { replyToLeader, reportedStoreId, becomeFollower, becomeVoter, type RaftState } from './state.ts'
 import type { Message, SnapshotMessage, SnapshotMeta } from './types.ts'
 

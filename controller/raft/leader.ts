@@ -1,6 +1,6 @@
 // The Raft leader: log replication, the commit index, CheckQuorum, ReadIndex and leadership transfer.
 
-import { assert } from '../../src/base/assert.ts'
+import { assert } from '../../src/lib/base/assert.ts'
 import { entryBytes } from './log.ts'
 import type { Progress } from './progress.ts'
 import { majorityReached } from './quorum.ts'

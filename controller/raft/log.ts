@@ -3,7 +3,7 @@
 // Invariants: compacted ≤ applied ≤ committed ≤ last, and applied ≤ stable ≤ last. An entry is considered applied once
 // `advance` has confirmed it or a snapshot covers it.
 
-import { assert } from '../../src/base/assert.ts'
+import { assert } from '../../src/lib/base/assert.ts'
 import type { LogEntry, Membership, Snapshot, SnapshotMeta } from './types.ts'
 
 /** An upper bound on the bytes that the index, term and framing of one entry occupy in a message. */

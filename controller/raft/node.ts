@@ -2,7 +2,7 @@
 // returns what to persist, send and apply, and `advance` confirms that this work is done. Only one Ready is outstanding
 // at a time, but messages and ticks may arrive at any moment.
 
-import { assert } from '../../src/base/assert.ts'
+import { assert } from '../../src/lib/base/assert.ts'
 import { campaign, handleVoteReply, handleVoteRequest, isTransferVote } from './candidate.ts'
 import { beginBootstrap, handleBootstrapProbe, missingVoters, originOf, tickBootstrap } from './bootstrap.ts'
 import { handleAppend, handleHeartbeat, handleSnapshot, followLeader } from './follower.ts'

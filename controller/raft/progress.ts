@@ -1,7 +1,7 @@
 // Tracks the leader's view of one follower, as `Progress` does in etcd/raft: the replication state (probe, replicate or
 // snapshot) and the window of in-flight appends. Invariant: match < next.
 
-import { assert } from '../../src/base/assert.ts'
+import { assert } from '../../src/lib/base/assert.ts'
 import type { FollowerRole, FollowerState } from './types.ts'
 
 export interface WindowLimits {

@@ -1,6 +1,6 @@
 // Majority calculations for a set of voters.
 
-import { assert } from '../../src/base/assert.ts'
+import { assert } from '../../src/lib/base/assert.ts'
 
 export type VoteResult = 'won' | 'lost' | 'pending'
 

@@ -1,6 +1,6 @@
 // The state of one Raft node, its outbox, and the transitions between the four roles.
 
-import { assert } from '../../src/base/assert.ts'
+import { assert } from '../../src/lib/base/assert.ts'
 import type { RaftLog } from './log.ts'
 import { Progress } from './progress.ts'
 import {

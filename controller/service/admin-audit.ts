@@ -1,14 +1,14 @@
 // Writes the audit log for Admin requests on the active controller: one line per resource, even if a request is
 // retried.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { assert } from '../../src/base/assert.ts'
-import { yieldToEventLoop } from '../../src/base/async.ts'
-import { ErrorCode, WeirError, type Fault } from '../../src/base/error-code.ts'
-import { StringSet } from '../../src/base/string-map.ts'
-import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
-import type { Caller, Timers } from '../../src/ports.ts'
-import { faultOf } from '../../src/rpc/status-codec.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { yieldToEventLoop } from '../../src/lib/base/async.ts'
+import { ErrorCode, WeirError, type Fault } from '../../src/lib/base/error-code.ts'
+import { StringSet } from '../../src/lib/base/string-map.ts'
+import { EMPTY_IMAGE } from '../../src/lib/metadata/image.ts'
+import type { Caller, Timers } from '../../src/lib/ports.ts'
+import { faultOf } from '../../src/lib/rpc/status-codec.ts'
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
 import { operationOf, type ResourceChange } from './admin-operations.ts'
 

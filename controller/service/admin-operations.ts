@@ -1,14 +1,14 @@
 // Declares the permission, audit entries and history cause of each Admin method. The forwarder applies them.
 
-import type { ActionName } from '../../src/access/actions.ts'
-import { LIST_ITEMS_MAX } from '../../src/access/audit.ts'
-import type { HistoryCause } from '../../src/base/history-kinds.ts'
-import { adminResource } from '../../src/config/admin-resources.ts'
-import { aclKey, aclOf } from '../../src/metadata/acl.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Method } from '../../src/ports.ts'
-import type { Acl, Status } from '../../src/rpc/messages.ts'
-import type { methods } from '../../src/rpc/protos.ts'
+import type { ActionName } from '../../src/lib/access/actions.ts'
+import { LIST_ITEMS_MAX } from '../../src/lib/access/audit.ts'
+import type { HistoryCause } from '../../src/lib/base/history-kinds.ts'
+import { adminResource } from '../../src/lib/config/admin-resources.ts'
+import { aclKey, aclOf } from '../../src/lib/metadata/acl.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Method } from '../../src/lib/ports.ts'
+import type { Acl, Status } from '../../src/lib/rpc/messages.ts'
+import type { methods } from '../../src/lib/rpc/protos.ts'
 
 export interface ResourceChange {
   readonly resource: string

@@ -1,8 +1,8 @@
 // Pauses automatic topic creation between the parts of a large CreateTopics request. MirrorMaker 2 starts its producers
 // without waiting for the response, so they would otherwise create the topics of later parts with default settings.
 
-import { fault, type Fault } from '../../src/base/error-code.ts'
-import type { Caller, Clock } from '../../src/ports.ts'
+import { fault, type Fault } from '../../src/lib/base/error-code.ts'
+import type { Caller, Clock } from '../../src/lib/ports.ts'
 import { requestedBy } from './request-origin.ts'
 
 /** The time that a broker has to send the next part. */

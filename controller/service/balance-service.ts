@@ -1,9 +1,9 @@
 // The Admin RPCs that balance the cluster and change replication factors. They need no request id: a repeated request
 // plans only what the earlier one has not queued.
 
-import type { Handler } from '../../src/ports.ts'
-import type { MovePlan } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import type { Handler } from '../../src/lib/ports.ts'
+import type { MovePlan } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { Balancer, ClusterPlan, Goal } from '../balancing/balancer.ts'
 import type { Origin } from '../history/events.ts'
 import type { Forwarder } from './forwarder.ts'

@@ -1,12 +1,12 @@
 // The gRPC service that brokers call for registration, heartbeats, metadata, ISR changes and producer id blocks. A
 // standby controller responds with NOT_CONTROLLER and the address of the active controller.
 
-import { fault, WeirError, weirError, type Fault } from '../../src/base/error-code.ts'
-import { isPublished, publishedSettings } from '../../src/config/broker-files.ts'
-import { streamBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
-import { nextDirectoryEpoch } from '../../src/metadata/directory-epoch.ts'
-import { RECOVERY_GAP } from '../../src/metadata/recovered-partition.ts'
-import { stream, unary, type Clock, type Handler, type Logger, type MessageStream } from '../../src/ports.ts'
+import { fault, WeirError, weirError, type Fault } from '../../src/lib/base/error-code.ts'
+import { isPublished, publishedSettings } from '../../src/lib/config/broker-files.ts'
+import { streamBoundary, type BoundaryDependencies } from '../../src/lib/error-boundary.ts'
+import { nextDirectoryEpoch } from '../../src/lib/metadata/directory-epoch.ts'
+import { RECOVERY_GAP } from '../../src/lib/metadata/recovered-partition.ts'
+import { stream, unary, type Clock, type Handler, type Logger, type MessageStream } from '../../src/lib/ports.ts'
 import type {
   AlterPartitionsRequest,
   AlterPartitionsResponse,
@@ -14,9 +14,9 @@ import type {
   RegisterBrokerResponse,
   WatchRequest,
   WatchResponse
-} from '../../src/rpc/messages.ts'
-import { okStatus, statusOf } from '../../src/rpc/status-codec.ts'
-import { methods } from '../../src/rpc/protos.ts'
+} from '../../src/lib/rpc/messages.ts'
+import { okStatus, statusOf } from '../../src/lib/rpc/status-codec.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../failover/broker-sessions.ts'
 import type { LoadReports } from '../balancing/load-reports.ts'

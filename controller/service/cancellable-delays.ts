@@ -1,6 +1,6 @@
 // Delays for request handlers. All pending delays resolve immediately when the node shuts down.
 
-import type { Timer, Timers } from '../../src/ports.ts'
+import type { Timer, Timers } from '../../src/lib/ports.ts'
 
 export class CancellableDelays {
   readonly #timers: Timers

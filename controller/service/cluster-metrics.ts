@@ -1,11 +1,11 @@
 // Reports the health of the partitions, the brokers, the quorum and the moves each time the active controller is
 // scraped. The numbers are those of DescribeCluster and DescribeQuorum. A standby controller reports none of them.
 
-import { NODE } from '../../src/base/principal.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { reassigningPartitions } from '../../src/metadata/reassignment.ts'
-import type { Metrics, MetricSamples } from '../../src/ports.ts'
-import type { DescribeClusterResponse, DescribeQuorumResponse } from '../../src/rpc/messages.ts'
+import { NODE } from '../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { reassigningPartitions } from '../../src/lib/metadata/reassignment.ts'
+import type { Metrics, MetricSamples } from '../../src/lib/ports.ts'
+import type { DescribeClusterResponse, DescribeQuorumResponse } from '../../src/lib/rpc/messages.ts'
 import type { MoveTracker } from '../balancing/move-progress.ts'
 import { describeCluster, describeQuorum, type ClusterServiceDependencies } from './cluster-service.ts'
 

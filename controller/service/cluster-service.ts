@@ -1,22 +1,27 @@
 // The Admin RPCs that describe the cluster and the quorum, elect leaders, and drain brokers.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { isLoopback } from '../../src/base/address.ts'
-import { WeirError, weirError } from '../../src/base/error-code.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import type { NodeRelease } from '../../src/base/release.ts'
-import { safestValues } from '../../src/config/deletion-settings.ts'
-import type { NodeAddress } from '../../src/config/keys.ts'
-import { topicSetting } from '../../src/config/resolver.ts'
-import { colocatedIn, countHosts, hostOfBroker } from '../../src/metadata/broker-host.ts'
-import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
-import { dataLosses } from '../../src/metadata/data-loss.ts'
-import { jobLosses } from '../../src/metadata/job-loss.ts'
-import { displacedBrokers, type BrokerImage, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
-import { conflictsByPartition, partitionConflicts, type StoredConflict } from '../../src/metadata/log-conflict.ts'
-import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
-import { isUnderReplicated, replicationFactor, targetReplicas } from '../../src/metadata/reassignment.ts'
-import type { Clock, Handler } from '../../src/ports.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { isLoopback } from '../../src/lib/base/address.ts'
+import { WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import type { NodeRelease } from '../../src/lib/base/release.ts'
+import { safestValues } from '../../src/lib/config/deletion-settings.ts'
+import type { NodeAddress } from '../../src/lib/config/keys.ts'
+import { topicSetting } from '../../src/lib/config/resolver.ts'
+import { colocatedIn, countHosts, hostOfBroker } from '../../src/lib/metadata/broker-host.ts'
+import { isInternalTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { dataLosses } from '../../src/lib/metadata/data-loss.ts'
+import { jobLosses } from '../../src/lib/metadata/job-loss.ts'
+import {
+  displacedBrokers,
+  type BrokerImage,
+  type MetadataImage,
+  type TopicImage
+} from '../../src/lib/metadata/image.ts'
+import { conflictsByPartition, partitionConflicts, type StoredConflict } from '../../src/lib/metadata/log-conflict.ts'
+import { awaitsLogEnds } from '../../src/lib/metadata/recovered-partition.ts'
+import { isUnderReplicated, replicationFactor, targetReplicas } from '../../src/lib/metadata/reassignment.ts'
+import type { Clock, Handler } from '../../src/lib/ports.ts'
 import type {
   BrokerDescription,
   ClusterHealth,
@@ -25,9 +30,9 @@ import type {
   LogConflict,
   PartitionListing,
   QuorumVoter
-} from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
-import { partitionMetadata } from '../../src/rpc/topic-metadata.ts'
+} from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
+import { partitionMetadata } from '../../src/lib/rpc/topic-metadata.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../failover/broker-sessions.ts'
 import { releaseFields } from '../node-releases.ts'

@@ -1,12 +1,12 @@
 // The Admin RPCs that list and acknowledge losses of committed records and of jobs.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { throwIf, weirError } from '../../src/base/error-code.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import { dataLosses, isSelected, type LossFilter } from '../../src/metadata/data-loss.ts'
-import { isJobLossSelected, jobLosses, type JobLoss } from '../../src/metadata/job-loss.ts'
-import type { Handler } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { throwIf, weirError } from '../../src/lib/base/error-code.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import { dataLosses, isSelected, type LossFilter } from '../../src/lib/metadata/data-loss.ts'
+import { isJobLossSelected, jobLosses, type JobLoss } from '../../src/lib/metadata/job-loss.ts'
+import type { Handler } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { Forwarder } from './forwarder.ts'
 

@@ -1,10 +1,10 @@
 // The Admin RPCs that list, undelete and purge deleted topics.
 
-import { sleep } from '../../src/base/async.ts'
-import { throwIf } from '../../src/base/error-code.ts'
-import { inDeletionOrder, NEVER_EXPIRES_MS } from '../../src/metadata/deleted-topics.ts'
-import type { Handler, Timers } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import { throwIf } from '../../src/lib/base/error-code.ts'
+import { inDeletionOrder, NEVER_EXPIRES_MS } from '../../src/lib/metadata/deleted-topics.ts'
+import type { Handler, Timers } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import { lostPartitions } from '../state/commands.ts'
 import {
   checkTopicChange,

@@ -1,16 +1,16 @@
 // Implements Admin.ElectLeaders and Admin.ElectUncleanLeader. For a long list of partitions, the handler yields to the
 // event loop while it removes duplicates and while it builds the response. The elections run as a single command.
 
-import { weirError } from '../../src/base/error-code.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import { StringMap } from '../../src/base/string-map.ts'
+import { weirError } from '../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { StringMap } from '../../src/lib/base/string-map.ts'
 import type {
   ElectLeadersRequest,
   ElectLeadersResponse,
   ElectUncleanLeaderRequest,
   ElectUncleanLeaderResponse
-} from '../../src/rpc/messages.ts'
-import { statusOf } from '../../src/rpc/status-codec.ts'
+} from '../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../src/lib/rpc/status-codec.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { Origin } from '../history/events.ts'
 import type { LeaderRecovery } from '../failover/leader-recovery.ts'

@@ -2,11 +2,11 @@
 // no active controller, it waits for an election until the caller's deadline. A request that may already have been
 // executed is retried only if it has a request id.
 
-import { ACTIONS, type ActionName } from '../../src/access/actions.ts'
-import type { Access } from '../../src/access/authorizer.ts'
-import { ErrorCode, throwIf, WeirError, weirError } from '../../src/base/error-code.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import { ANONYMOUS, NODE, principalText, type Principal } from '../../src/base/principal.ts'
+import { ACTIONS, type ActionName } from '../../src/lib/access/actions.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { ErrorCode, throwIf, WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { ANONYMOUS, NODE, principalText, type Principal } from '../../src/lib/base/principal.ts'
 import {
   NetworkError,
   unary,
@@ -17,7 +17,7 @@ import {
   type Network,
   type Peer,
   type Timers
-} from '../../src/ports.ts'
+} from '../../src/lib/ports.ts'
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
 import type { Origin } from '../history/events.ts'
 import { AdminAudit, type AdminHandler } from './admin-audit.ts'

@@ -1,21 +1,26 @@
 // The Admin RPC that lists the metadata history, one page at a time.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { SerialQueue, yieldToEventLoop } from '../../src/base/async.ts'
-import { throwIf, weirError } from '../../src/base/error-code.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { SerialQueue, yieldToEventLoop } from '../../src/lib/base/async.ts'
+import { throwIf, weirError } from '../../src/lib/base/error-code.ts'
 import {
   HISTORY_PAGE_DEFAULT,
   HISTORY_PAGE_MAX,
   HISTORY_TYPES,
   type HistoryType
-} from '../../src/base/history-kinds.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
-import { principalText, type Principal } from '../../src/base/principal.ts'
-import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
-import type { HistoryRecord } from '../../src/metadata/records.ts'
-import type { Caller, Handler, Timers } from '../../src/ports.ts'
-import type { HistoryEntry, HistoryPartition, ListHistoryRequest, ListHistoryResponse } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+} from '../../src/lib/base/history-kinds.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { principalText, type Principal } from '../../src/lib/base/principal.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
+import type { HistoryRecord } from '../../src/lib/metadata/records.ts'
+import type { Caller, Handler, Timers } from '../../src/lib/ports.ts'
+import type {
+  HistoryEntry,
+  HistoryPartition,
+  ListHistoryRequest,
+  ListHistoryResponse
+} from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import { HISTORY_LEVEL, type HistoryEvent, type Transition } from '../history/events.ts'
 import { storedTypes } from '../history/loss-events.ts'

@@ -1,7 +1,7 @@
 // The Admin RPCs that add and remove controllers.
 
-import type { Handler } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import type { Handler } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { MembershipChanges } from '../quorum/membership-changes.ts'
 import type { Forwarder } from './forwarder.ts'
 

@@ -1,18 +1,18 @@
 // The RPC with which brokers change mirrors. The broker has already authorized the client, if there is one.
 
-import { weirError } from '../../src/base/error-code.ts'
-import { checkItemCount } from '../../src/metadata/item-limit.ts'
-import type { MirrorChanges, MirrorConnection } from '../../src/metadata/mirror-changes.ts'
-import type { MirrorRegistry, MirrorSettings } from '../../src/metadata/mirror.ts'
-import { unary, type Handler } from '../../src/ports.ts'
+import { weirError } from '../../src/lib/base/error-code.ts'
+import { checkItemCount } from '../../src/lib/metadata/item-limit.ts'
+import type { MirrorChanges, MirrorConnection } from '../../src/lib/metadata/mirror-changes.ts'
+import type { MirrorRegistry, MirrorSettings } from '../../src/lib/metadata/mirror.ts'
+import { unary, type Handler } from '../../src/lib/ports.ts'
 import type {
   AlterMirrorRequest,
   StoredMirrorConnection,
   StoredMirrorRegistry,
   StoredMirrorSettings
-} from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
-import { statusOf } from '../../src/rpc/status-codec.ts'
+} from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
+import { statusOf } from '../../src/lib/rpc/status-codec.ts'
 import type { CommandOf } from '../state/commands.ts'
 import { clientOrigin } from './request-origin.ts'
 import { gracePeriod, placementOptions, waitForBrokers, type TopicServiceDependencies } from './topic-service.ts'

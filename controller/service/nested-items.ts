@@ -1,6 +1,6 @@
 // Limits the size of nested lists in an Admin request, because the controller processes a request synchronously.
 
-import { weirError } from '../../src/base/error-code.ts'
+import { weirError } from '../../src/lib/base/error-code.ts'
 
 /**
  * The maximum number of nested items in one request. It is large enough to specify every setting for 1,000 topics, plus

@@ -1,11 +1,11 @@
 // The Node service of a controller. It reports the controller's local state and works without a quorum.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { WeirError } from '../../src/base/error-code.ts'
-import { OWN_RELEASE } from '../../src/metadata/feature-level.ts'
-import { unary, type Handler } from '../../src/ports.ts'
-import type { DescribeNodeResponse, JoinStatus, NodeEndpoint } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
+import { OWN_RELEASE } from '../../src/lib/metadata/feature-level.ts'
+import { unary, type Handler } from '../../src/lib/ports.ts'
+import type { DescribeNodeResponse, JoinStatus, NodeEndpoint } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import { releaseFields } from '../node-releases.ts'
 

@@ -1,25 +1,25 @@
 // Rejects the admin changes that would break the key order of a queue. Only a queue's coordinator knows its members and
 // its jobs, so the controller asks it. Clusters without an ordered queue make no such request.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { err, ErrorCode, fault, ok, WeirError, type Fault, type Result } from '../../src/base/error-code.ts'
-import { countUnfinished } from '../../src/base/job-state.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import { normalizeSetting } from '../../src/config/admin-keys.ts'
-import { adminResource } from '../../src/config/admin-resources.ts'
-import { GROUP_KEYS } from '../../src/config/keys.ts'
-import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
-import { NetworkError, type Network } from '../../src/ports.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { err, ErrorCode, fault, ok, WeirError, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { countUnfinished } from '../../src/lib/base/job-state.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import { normalizeSetting } from '../../src/lib/config/admin-keys.ts'
+import { adminResource } from '../../src/lib/config/admin-resources.ts'
+import { GROUP_KEYS } from '../../src/lib/config/keys.ts'
+import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import { NetworkError, type Network } from '../../src/lib/ports.ts'
 import type {
   AddPartitionsRequest,
   AddPartitionsTopic,
   ConfigAlteration,
   DescribeQueueResponse,
   QueuePartition
-} from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
-import { faultOf } from '../../src/rpc/status-codec.ts'
+} from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../src/lib/rpc/status-codec.ts'
 import type { ActiveController } from '../active-controller.ts'
 import { coordinatorOf } from './describe-configs.ts'
 

@@ -1,7 +1,7 @@
 // The gRPC service that receives Raft messages from other controllers.
 
-import { stream, type Handler } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { stream, type Handler } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { RaftTransport } from '../quorum/raft-transport.ts'
 
 export function raftService(transport: RaftTransport): readonly Handler[] {

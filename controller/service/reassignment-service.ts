@@ -1,10 +1,10 @@
 // The Admin RPCs that reassign partitions and decommission brokers.
 
-import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
-import { weirError } from '../../src/base/error-code.ts'
-import type { Handler } from '../../src/ports.ts'
-import { statusOf } from '../../src/rpc/status-codec.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { OPEN_ACCESS } from '../../src/lib/access/authorizer.ts'
+import { weirError } from '../../src/lib/base/error-code.ts'
+import type { Handler } from '../../src/lib/ports.ts'
+import { statusOf } from '../../src/lib/rpc/status-codec.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { Balancer } from '../balancing/balancer.ts'
 import type { MoveTracker } from '../balancing/move-progress.ts'

@@ -1,7 +1,7 @@
 // Describes the sender of an Admin request for the metadata history.
 
-import { principalText } from '../../src/base/principal.ts'
-import type { Caller, ForwardedCaller } from '../../src/ports.ts'
+import { principalText } from '../../src/lib/base/principal.ts'
+import type { Caller, ForwardedCaller } from '../../src/lib/ports.ts'
 import type { Origin } from '../history/events.ts'
 
 const PRINCIPAL_CHARS_MAX = 300

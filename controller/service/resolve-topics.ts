@@ -1,11 +1,11 @@
 // Resolves the topic names in a request.
 
-import type { Access } from '../../src/access/authorizer.ts'
-import { findTopic, visibleTopics } from '../../src/access/visible-topics.ts'
-import { valueOf } from '../../src/base/error-code.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
-import { checkRepeatedTopics } from '../../src/metadata/repeated-names.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { findTopic, visibleTopics } from '../../src/lib/access/visible-topics.ts'
+import { valueOf } from '../../src/lib/base/error-code.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import type { MetadataImage, TopicImage } from '../../src/lib/metadata/image.ts'
+import { checkRepeatedTopics } from '../../src/lib/metadata/repeated-names.ts'
 
 /**
  * Returns the named topics, or all topics that `principal` may describe if `names` is empty. Throws if a named topic

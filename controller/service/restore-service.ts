@@ -1,12 +1,12 @@
 // The RPC with which brokers drive a restore. The broker has already authorized the client, if there is one.
 
-import { throwIf, weirError } from '../../src/base/error-code.ts'
-import { decodeRecord, MetadataCodecError, splitRecords } from '../../src/metadata/codec.ts'
-import { checkItemCount } from '../../src/metadata/item-limit.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
-import { checkTopicLengths } from '../../src/metadata/topic-name.ts'
-import { unary, type Clock, type Handler } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { throwIf, weirError } from '../../src/lib/base/error-code.ts'
+import { decodeRecord, MetadataCodecError, splitRecords } from '../../src/lib/metadata/codec.ts'
+import { checkItemCount } from '../../src/lib/metadata/item-limit.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
+import { checkTopicLengths } from '../../src/lib/metadata/topic-name.ts'
+import { unary, type Clock, type Handler } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import { nextEpoch } from '../quorum/quorum-recovery.ts'
 import { clientOrigin } from './request-origin.ts'
 import {

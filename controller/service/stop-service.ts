@@ -3,8 +3,8 @@
 // Two nodes may each be safe to stop, but not both. A reservation covers the time from a check until the stop is
 // visible. It is kept in memory, and there is only one, so the active controller is not cleared to stop meanwhile.
 
-import { weirError } from '../../src/base/error-code.ts'
-import { NODE, type Principal } from '../../src/base/principal.ts'
+import { weirError } from '../../src/lib/base/error-code.ts'
+import { NODE, type Principal } from '../../src/lib/base/principal.ts'
 import {
   brokerStopReasons,
   controllerStopReasons,
@@ -13,14 +13,14 @@ import {
   unknownNodeReasons,
   type StopCheck,
   type StopReason
-} from '../../src/base/stop-check.ts'
-import { unknownController } from '../../src/base/unknown-node.ts'
-import type { ErrorBoundary } from '../../src/error-boundary.ts'
-import { hostOfController } from '../../src/metadata/broker-host.ts'
-import { canJoinIsr } from '../../src/metadata/image.ts'
-import type { Handler } from '../../src/ports.ts'
-import type { CheckStopRequest } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
+} from '../../src/lib/base/stop-check.ts'
+import { unknownController } from '../../src/lib/base/unknown-node.ts'
+import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
+import { hostOfController } from '../../src/lib/metadata/broker-host.ts'
+import { canJoinIsr } from '../../src/lib/metadata/image.ts'
+import type { Handler } from '../../src/lib/ports.ts'
+import type { CheckStopRequest } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import { partitionsOn, selectBrokers } from '../state/commands.ts'
 import { describeQuorum, type ClusterServiceDependencies } from './cluster-service.ts'
 

@@ -1,12 +1,12 @@
 // The RPCs with which brokers commit what they have stored in the bucket.
 
-import { weirError } from '../../src/base/error-code.ts'
-import { checkItemCount } from '../../src/metadata/item-limit.ts'
-import type { HeadProposal } from '../../src/metadata/remote.ts'
-import { unary, type Handler } from '../../src/ports.ts'
-import type { TierProposal } from '../../src/rpc/messages.ts'
-import { methods } from '../../src/rpc/protos.ts'
-import { statusOf } from '../../src/rpc/status-codec.ts'
+import { weirError } from '../../src/lib/base/error-code.ts'
+import { checkItemCount } from '../../src/lib/metadata/item-limit.ts'
+import type { HeadProposal } from '../../src/lib/metadata/remote.ts'
+import { unary, type Handler } from '../../src/lib/ports.ts'
+import type { TierProposal } from '../../src/lib/rpc/messages.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
+import { statusOf } from '../../src/lib/rpc/status-codec.ts'
 import type { TopicServiceDependencies } from './topic-service.ts'
 
 const KEY_CHARS_MAX = 1_024

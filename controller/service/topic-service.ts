@@ -1,36 +1,36 @@
 // The Admin RPCs that create, delete, describe and list topics, and add partitions.
 
-import type { ActionName } from '../../src/access/actions.ts'
-import type { Access } from '../../src/access/authorizer.ts'
-import { runAuthorized } from '../../src/access/batch-authorization.ts'
-import type { Quotas } from '../../src/access/quotas.ts'
-import { findTopic, visibleTopics } from '../../src/access/visible-topics.ts'
-import { fault, type Fault } from '../../src/base/error-code.ts'
-import type { Principal } from '../../src/base/principal.ts'
-import type { ControllerConfig } from '../../src/config/keys.ts'
-import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
-import { checkItemCount, checkSettingCount } from '../../src/metadata/item-limit.ts'
-import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
-import { selectsTopic } from '../../src/metadata/mirror-filter.ts'
-import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
+import type { ActionName } from '../../src/lib/access/actions.ts'
+import type { Access } from '../../src/lib/access/authorizer.ts'
+import { runAuthorized } from '../../src/lib/access/batch-authorization.ts'
+import type { Quotas } from '../../src/lib/access/quotas.ts'
+import { findTopic, visibleTopics } from '../../src/lib/access/visible-topics.ts'
+import { fault, type Fault } from '../../src/lib/base/error-code.ts'
+import type { Principal } from '../../src/lib/base/principal.ts'
+import type { ControllerConfig } from '../../src/lib/config/keys.ts'
+import { isInternalTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { checkItemCount, checkSettingCount } from '../../src/lib/metadata/item-limit.ts'
+import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../src/lib/metadata/image.ts'
+import { selectsTopic } from '../../src/lib/metadata/mirror-filter.ts'
+import { replicationFactorRange } from '../../src/lib/metadata/reassignment.ts'
 import {
   DEAD_JOBS_TOPIC,
   isReservedName,
   RESERVED_DEAD_JOBS_TOPIC,
   SCHEMAS_TOPIC,
   topicNameFault
-} from '../../src/metadata/topic-name.ts'
-import type { Caller, Clock, Handler, Network, Random } from '../../src/ports.ts'
+} from '../../src/lib/metadata/topic-name.ts'
+import type { Caller, Clock, Handler, Network, Random } from '../../src/lib/ports.ts'
 import type {
   AddPartitionsRequest,
   CreateTopicsRequest,
   CreateTopicsResponse,
   TopicDescription
-} from '../../src/rpc/messages.ts'
-import { checkRepeatedTopics } from '../../src/metadata/repeated-names.ts'
-import { statusOf } from '../../src/rpc/status-codec.ts'
-import { methods } from '../../src/rpc/protos.ts'
-import { topicMetadata } from '../../src/rpc/topic-metadata.ts'
+} from '../../src/lib/rpc/messages.ts'
+import { checkRepeatedTopics } from '../../src/lib/metadata/repeated-names.ts'
+import { statusOf } from '../../src/lib/rpc/status-codec.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
+import { topicMetadata } from '../../src/lib/rpc/topic-metadata.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../failover/broker-sessions.ts'
 import type { Origin } from '../history/events.ts'

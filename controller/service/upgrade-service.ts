@@ -1,9 +1,9 @@
 // The Admin RPC that finalizes an upgrade by raising the cluster's feature level.
 
-import type { NodeRelease } from '../../src/base/release.ts'
-import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { Handler } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import type { NodeRelease } from '../../src/lib/base/release.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { Handler } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../failover/broker-sessions.ts'
 import type { Forwarder } from './forwarder.ts'

@@ -1,9 +1,9 @@
 // The Admin RPCs that manage users and their SCRAM credentials.
 
-import { weirError } from '../../src/base/error-code.ts'
-import type { Handler } from '../../src/ports.ts'
-import { methods } from '../../src/rpc/protos.ts'
-import { statusOf } from '../../src/rpc/status-codec.ts'
+import { weirError } from '../../src/lib/base/error-code.ts'
+import type { Handler } from '../../src/lib/ports.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
+import { statusOf } from '../../src/lib/rpc/status-codec.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { Forwarder } from './forwarder.ts'
 

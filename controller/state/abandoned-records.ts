@@ -1,14 +1,14 @@
 // Ends log conflicts, and records a loss when a partition gives up a replica that has, or may have, committed records
 // which the leader lacks. The loss is part of the same command, so it does not depend on the replica's broker.
 
-import { partitionOf, withChange, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
+import { partitionOf, withChange, type MetadataImage, type PartitionImage } from '../../src/lib/metadata/image.ts'
 import {
   conflictsByPartition,
   partitionConflicts,
   removeConflictRecord,
   type StoredConflict
-} from '../../src/metadata/log-conflict.ts'
-import type { MetadataRecord, PartitionChangeRecord } from '../../src/metadata/records.ts'
+} from '../../src/lib/metadata/log-conflict.ts'
+import type { MetadataRecord, PartitionChangeRecord } from '../../src/lib/metadata/records.ts'
 import { lossRecords, type LossReport } from './data-loss-commands.ts'
 
 type Loss = Omit<LossReport, 'topicId' | 'partition' | 'cause'>

@@ -1,12 +1,12 @@
 // The commands that create and delete ACLs.
 
-import { err, fault, type Fault } from '../../src/base/error-code.ts'
-import { StringMap } from '../../src/base/string-map.ts'
-import { aclKey, isKafkaAcl, matchesAcl, type Acl, type AclFilter } from '../../src/metadata/acl.ts'
-import { checkFeatureLevel, SUBJECT_ACL_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { ALL_ACLS_LEVEL } from '../../src/metadata/mirror.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { err, fault, type Fault } from '../../src/lib/base/error-code.ts'
+import { StringMap } from '../../src/lib/base/string-map.ts'
+import { aclKey, isKafkaAcl, matchesAcl, type Acl, type AclFilter } from '../../src/lib/metadata/acl.ts'
+import { checkFeatureLevel, SUBJECT_ACL_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { ALL_ACLS_LEVEL } from '../../src/lib/metadata/mirror.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 const ACLS_MAX = 100_000

@@ -2,11 +2,11 @@
 // leader epoch, the partition epoch and the members' broker epochs. The order of the checks determines which error a
 // stale leader receives (KIP-497, KIP-903).
 
-import { errFrom, ErrorCode, fault, type Fault } from '../../src/base/error-code.ts'
-import { StringSet } from '../../src/base/string-map.ts'
-import { canJoinIsr, withChange, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
-import { isReassigning } from '../../src/metadata/reassignment.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { errFrom, ErrorCode, fault, type Fault } from '../../src/lib/base/error-code.ts'
+import { StringSet } from '../../src/lib/base/string-map.ts'
+import { canJoinIsr, withChange, type MetadataImage, type PartitionImage } from '../../src/lib/metadata/image.ts'
+import { isReassigning } from '../../src/lib/metadata/reassignment.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { tracksEligibility } from './eligibility.ts'
 import type { Elector } from './leaders/elector.ts'

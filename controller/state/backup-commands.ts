@@ -1,7 +1,7 @@
 // The command with which a broker commits a backup round, or expires restore points. A round must continue the latest
 // one, so two brokers that both coordinate cannot fork the backup.
 
-import { err, errFrom } from '../../src/base/error-code.ts'
+import { err, errFrom } from '../../src/lib/base/error-code.ts'
 import {
   backupRecord,
   currentBackup,
@@ -10,11 +10,11 @@ import {
   upkeepOf,
   type BackupState,
   type RoundRef
-} from '../../src/metadata/backup.ts'
-import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { currentArchive } from '../../src/metadata/remote.ts'
-import { pinnedSequence } from '../../src/metadata/restore.ts'
+} from '../../src/lib/metadata/backup.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { currentArchive } from '../../src/lib/metadata/remote.ts'
+import { pinnedSequence } from '../../src/lib/metadata/restore.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 

@@ -1,8 +1,8 @@
 // Checks that a request comes from a registered broker and carries its current broker epoch.
 
-import { errFrom, fault, type Err, type Fault } from '../../src/base/error-code.ts'
-import { unknownBroker } from '../../src/base/unknown-node.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import { errFrom, fault, type Err, type Fault } from '../../src/lib/base/error-code.ts'
+import { unknownBroker } from '../../src/lib/base/unknown-node.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 
 export function checkBrokerEpoch(image: MetadataImage, brokerId: number, brokerEpoch: number): Fault | undefined {
   const broker = image.brokers.get(brokerId)

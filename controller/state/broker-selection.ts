@@ -1,9 +1,9 @@
 // Finds the brokers that an admin command applies to: one broker, or all brokers of a host.
 
-import { err, errFrom, ok, type Result } from '../../src/base/error-code.ts'
-import { unknownHost } from '../../src/base/unknown-node.ts'
-import { hostOfBroker } from '../../src/metadata/broker-host.ts'
-import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
+import { err, errFrom, ok, type Result } from '../../src/lib/base/error-code.ts'
+import { unknownHost } from '../../src/lib/base/unknown-node.ts'
+import { hostOfBroker } from '../../src/lib/metadata/broker-host.ts'
+import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
 import { notRegistered } from './broker-epoch.ts'
 
 export interface BrokerSelection {

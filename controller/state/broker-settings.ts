@@ -1,15 +1,15 @@
 // The rules for the settings that are stored for one broker or for the cluster. In this file, an undefined `brokerId`
 // selects the cluster.
 
-import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import { ADMIN_KEYS, checkTopicConfig, normalizeValue } from '../../src/config/admin-keys.ts'
-import { BROKER_KEYS, CONTROLLER_KEYS, lookup, parseValue, unknownKey } from '../../src/config/keys.ts'
-import { LEVEL_ONE_BROKER_SETTINGS } from '../../src/config/level-one-settings.ts'
-import { clusterLayers, LIVE_CONFIG_LEVEL, resolve, topicConfig, type Layer } from '../../src/config/resolver.ts'
-import { configDifference } from '../../src/metadata/delta.ts'
-import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
-import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
-import type { ConfigRecord } from '../../src/metadata/records.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { ADMIN_KEYS, checkTopicConfig, normalizeValue } from '../../src/lib/config/admin-keys.ts'
+import { BROKER_KEYS, CONTROLLER_KEYS, lookup, parseValue, unknownKey } from '../../src/lib/config/keys.ts'
+import { LEVEL_ONE_BROKER_SETTINGS } from '../../src/lib/config/level-one-settings.ts'
+import { clusterLayers, LIVE_CONFIG_LEVEL, resolve, topicConfig, type Layer } from '../../src/lib/config/resolver.ts'
+import { configDifference } from '../../src/lib/metadata/delta.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { ConfigRecord } from '../../src/lib/metadata/records.ts'
 
 /**
  * A new session timeout must last for at least this many heartbeat intervals. It applies before the brokers have

@@ -1,7 +1,7 @@
 // The result of a command: records to commit, and the reply to send once they are committed.
 
-import { ok, type Result } from '../../src/base/error-code.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { ok, type Result } from '../../src/lib/base/error-code.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 
 /** The outcome of an accepted command. Even if it has no records, the reply waits for earlier commands to commit. */
 export interface Decision<Reply> {

@@ -1,10 +1,10 @@
 // The commands of the active controller, and the function that dispatches them: (image, command) → reply and records.
 //
 // Handlers are pure functions. They use no clock and no mutable state, and their only randomness comes from the seeds
-// and ids in the command. A decision takes effect when its records are committed and replayed (src/metadata/delta.ts).
+// and ids in the command. A decision takes effect when its records are committed and replayed (src/lib/metadata/delta.ts).
 
-import { noop } from '../../src/base/async.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import { noop } from '../../src/lib/base/async.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import {
   allocateProducerIds,
   fenceBroker,
@@ -59,7 +59,7 @@ export { isCurrentDirectory } from './directory-lineage.ts'
 export { selectBrokers } from './broker-selection.ts'
 export { partitionsOn } from './stop-partitions.ts'
 export type { CommandResult, Decision } from './command-result.ts'
-export { PARTITIONS_MAX } from '../../src/metadata/item-limit.ts'
+export { PARTITIONS_MAX } from '../../src/lib/metadata/item-limit.ts'
 export type { AlterConfigs, AlterConfigResult, ConfigAlteration } from './config-commands.ts'
 export type { AlterPartitionResult, IsrProposal } from './alter-partition.ts'
 export type { CreateTopicResult, CreateTopics, NewTopic, TopicResult } from './topic-commands.ts'

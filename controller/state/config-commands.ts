@@ -1,28 +1,28 @@
 // The commands that change the configuration of topics, groups, brokers and the cluster. A node applies a setting as
 // soon as it has replayed the record.
 
-import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import { StringMap, StringSet } from '../../src/base/string-map.ts'
-import { ADMIN_KEYS, checkTopicConfigs, normalizeSetting } from '../../src/config/admin-keys.ts'
-import type { AdminScope } from '../../src/config/admin-resources.ts'
-import { releaseAdoptedValues, releaseChosenValues } from '../../src/config/deletion-settings.ts'
-import { lookup, unknownKey, type GroupLimits } from '../../src/config/keys.ts'
-import { isMirroredSetting } from '../../src/config/mirrored-settings.ts'
-import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { StringMap, StringSet } from '../../src/lib/base/string-map.ts'
+import { ADMIN_KEYS, checkTopicConfigs, normalizeSetting } from '../../src/lib/config/admin-keys.ts'
+import type { AdminScope } from '../../src/lib/config/admin-resources.ts'
+import { releaseAdoptedValues, releaseChosenValues } from '../../src/lib/config/deletion-settings.ts'
+import { lookup, unknownKey, type GroupLimits } from '../../src/lib/config/keys.ts'
+import { isMirroredSetting } from '../../src/lib/config/mirrored-settings.ts'
+import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
 import {
   brokerFileDifference,
   configDifference,
   groupConfigDifference,
   MetadataDelta
-} from '../../src/metadata/delta.ts'
+} from '../../src/lib/metadata/delta.ts'
 import {
   NO_CONFIGS,
   topicByName,
   type ConfigEntries,
   type MetadataImage,
   type TopicImage
-} from '../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+} from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { checkBrokerKey, checkBrokerLayers, storedBrokerValues } from './broker-settings.ts'
 import { accept, type CommandResult } from './command-result.ts'

@@ -11,9 +11,9 @@ import {
   storeLossRecord,
   type DataLoss,
   type LossFilter
-} from '../../src/metadata/data-loss.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+} from '../../src/lib/metadata/data-loss.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 /** At this limit, the oldest loss of a partition also covers all earlier ones. */

@@ -1,10 +1,10 @@
 // Permanently removes a broker from the cluster by reassigning all its replicas and then unregistering it.
 
-import { err } from '../../src/base/error-code.ts'
-import { OLDEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { MOVE_QUEUE_LEVEL, moveKey, queuedMoveOf } from '../../src/metadata/move-queue.ts'
-import { isReassigning, targetReplicas } from '../../src/metadata/reassignment.ts'
+import { err } from '../../src/lib/base/error-code.ts'
+import { OLDEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { MOVE_QUEUE_LEVEL, moveKey, queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
+import { isReassigning, targetReplicas } from '../../src/lib/metadata/reassignment.ts'
 import { unregistrationRecords } from './broker-commands.ts'
 import { notRegistered } from './broker-epoch.ts'
 import { selectBrokers, type BrokerSelection } from './broker-selection.ts'

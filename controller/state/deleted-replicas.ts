@@ -1,9 +1,9 @@
 // Follows the data directories that hold the replicas of deleted topics, so that an undelete trusts only the right ones.
 
-import { LINEAGE_LEVEL } from '../../src/metadata/feature-level.ts'
-import { eligibleOf, type DeletedTopic, type MetadataImage } from '../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
-import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
+import { LINEAGE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { eligibleOf, type DeletedTopic, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
+import { awaitsLogEnds } from '../../src/lib/metadata/recovered-partition.ts'
 import { discardRecords } from './deleted-topic-commands.ts'
 import { completeReplicas } from './eligibility.ts'
 import { decidePartition, type RemovalOptions } from './leaders/decide-partition.ts'

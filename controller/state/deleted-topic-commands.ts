@@ -1,8 +1,8 @@
 // Commands that delete topics, maintain them during their grace period, and purge them.
 
-import { err, errFrom, fault, ok, type Result } from '../../src/base/error-code.ts'
-import { timeText } from '../../src/base/time-text.ts'
-import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
+import { err, errFrom, fault, ok, type Result } from '../../src/lib/base/error-code.ts'
+import { timeText } from '../../src/lib/base/time-text.ts'
+import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
 import {
   deletedTopicsNamed,
   inDeletionOrder,
@@ -10,8 +10,8 @@ import {
   needsMarker,
   NEVER_EXPIRES_MS,
   UNDELETE_LEVEL
-} from '../../src/metadata/deleted-topics.ts'
-import { checkFeatureLevel, LINEAGE_LEVEL } from '../../src/metadata/feature-level.ts'
+} from '../../src/lib/metadata/deleted-topics.ts'
+import { checkFeatureLevel, LINEAGE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import {
   displacedBrokers,
   retainRecord,
@@ -19,8 +19,8 @@ import {
   type DeletedTopic,
   type MetadataImage,
   type TopicImage
-} from '../../src/metadata/image.ts'
-import type { MetadataRecord, MissedMarker } from '../../src/metadata/records.ts'
+} from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord, MissedMarker } from '../../src/lib/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { deletedTopicLossRecords } from './data-loss-commands.ts'

@@ -1,10 +1,10 @@
 // Decides which copy of a broker's data directory is the current one, and which of two processes gets a broker id.
 
-import { err, type Err } from '../../src/base/error-code.ts'
-import { nextDirectoryEpoch } from '../../src/metadata/directory-epoch.ts'
-import { LINEAGE_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
-import type { BrokerLineageRecord } from '../../src/metadata/records.ts'
+import { err, type Err } from '../../src/lib/base/error-code.ts'
+import { nextDirectoryEpoch } from '../../src/lib/metadata/directory-epoch.ts'
+import { LINEAGE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { BrokerLineageRecord } from '../../src/lib/metadata/records.ts'
 import type { DirectoryChange } from './leaders/displaced-replicas.ts'
 import { completeReplicas } from './eligibility.ts'
 

@@ -1,9 +1,9 @@
 // The commands that drain and resume brokers, and the operator's intent, which keeps a broker drained across restarts.
 
-import { err, type Err } from '../../src/base/error-code.ts'
-import { brokerStopReasons } from '../../src/base/stop-check.ts'
-import { canJoinIsr, type BrokerImage, type MetadataImage } from '../../src/metadata/image.ts'
-import type { BrokerChangeRecord, BrokerIntent } from '../../src/metadata/records.ts'
+import { err, type Err } from '../../src/lib/base/error-code.ts'
+import { brokerStopReasons } from '../../src/lib/base/stop-check.ts'
+import { canJoinIsr, type BrokerImage, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { BrokerChangeRecord, BrokerIntent } from '../../src/lib/metadata/records.ts'
 import { selectBrokers, type BrokerSelection } from './broker-selection.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import type { Elector } from './leaders/elector.ts'

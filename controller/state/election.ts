@@ -1,7 +1,7 @@
 // Tells from the metadata which brokers an election may consider. The elections themselves are in leaders/.
 
-import { topicSetting } from '../../src/config/resolver.ts'
-import { isActive, type MetadataImage } from '../../src/metadata/image.ts'
+import { topicSetting } from '../../src/lib/config/resolver.ts'
+import { isActive, type MetadataImage } from '../../src/lib/metadata/image.ts'
 
 /** Returns true if a broker is eligible to become a leader. */
 export type CanLead = (brokerId: number) => boolean

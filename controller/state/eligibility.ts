@@ -3,8 +3,8 @@
 // A leader commits nothing while its partition has eligible replicas. Any replica that leaves the ISR may therefore
 // become eligible, whatever the leader's min.insync.replicas is.
 
-import { DISK_FAULT_LEVEL } from '../../src/metadata/feature-level.ts'
-import { eligibleOf, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
+import { DISK_FAULT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { eligibleOf, type MetadataImage, type PartitionImage } from '../../src/lib/metadata/image.ts'
 
 export function tracksEligibility(image: MetadataImage): boolean {
   return image.featureLevel >= DISK_FAULT_LEVEL

@@ -1,9 +1,9 @@
 // Handles replicas whose log has failed on an otherwise healthy broker. This is the per-partition equivalent of a log
 // directory failure in Kafka.
 
-import { errFrom } from '../../src/base/error-code.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { errFrom } from '../../src/lib/base/error-code.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import type { Elector } from './leaders/elector.ts'
 import { accept, type CommandResult } from './command-result.ts'

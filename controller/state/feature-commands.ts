@@ -1,18 +1,18 @@
 // The commands that form a new cluster and raise its feature level, and the checks that depend on the level.
 
-import { err, type Err, type Fault } from '../../src/base/error-code.ts'
-import { RELEASE_VERSION, versionText, type NodeRelease } from '../../src/base/release.ts'
-import { topicSettingLevel } from '../../src/config/admin-keys.ts'
-import { coordinatorTopic, internalFlag } from '../../src/metadata/coordinator-topic.ts'
+import { err, type Err, type Fault } from '../../src/lib/base/error-code.ts'
+import { RELEASE_VERSION, versionText, type NodeRelease } from '../../src/lib/base/release.ts'
+import { topicSettingLevel } from '../../src/lib/config/admin-keys.ts'
+import { coordinatorTopic, internalFlag } from '../../src/lib/metadata/coordinator-topic.ts'
 import {
   checkFeatureLevel,
   firstReleaseOf,
   JOB_TOPIC_LEVEL,
   NEWEST_FEATURE_LEVEL,
   OLDEST_FEATURE_LEVEL
-} from '../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+} from '../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { dropIneffectiveSettings } from './broker-settings.ts'
 import { accept, type CommandResult } from './command-result.ts'
 

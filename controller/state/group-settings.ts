@@ -1,10 +1,17 @@
 // The rules for the settings that are stored for a group.
 
-import { fault, type Fault } from '../../src/base/error-code.ts'
-import { GROUP_KEYS, GROUP_RANGES, lookup, parseValue, unknownKey, type GroupLimits } from '../../src/config/keys.ts'
-import { LIVE_CONFIG_LEVEL } from '../../src/config/resolver.ts'
-import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import { fault, type Fault } from '../../src/lib/base/error-code.ts'
+import {
+  GROUP_KEYS,
+  GROUP_RANGES,
+  lookup,
+  parseValue,
+  unknownKey,
+  type GroupLimits
+} from '../../src/lib/config/keys.ts'
+import { LIVE_CONFIG_LEVEL } from '../../src/lib/config/resolver.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 
 /** Every node keeps these settings in memory, and they outlive their groups, so their total size is limited. */
 const GROUPS_MAX = 10_000

@@ -1,9 +1,15 @@
 // Explains why a valid configuration change has no effect, or none on some brokers or topics.
 
-import { ADMIN_KEYS, normalizeSetting } from '../../src/config/admin-keys.ts'
-import { storedEntries } from '../../src/config/admin-resources.ts'
-import { releaseChosenValues, safestValues } from '../../src/config/deletion-settings.ts'
-import { brokerAliases, DEAD_LETTER_TOPIC_KEY, lookup, primaryName, type TopicConfig } from '../../src/config/keys.ts'
+import { ADMIN_KEYS, normalizeSetting } from '../../src/lib/config/admin-keys.ts'
+import { storedEntries } from '../../src/lib/config/admin-resources.ts'
+import { releaseChosenValues, safestValues } from '../../src/lib/config/deletion-settings.ts'
+import {
+  brokerAliases,
+  DEAD_LETTER_TOPIC_KEY,
+  lookup,
+  primaryName,
+  type TopicConfig
+} from '../../src/lib/config/keys.ts'
 import {
   layerValues,
   publishedLayers,
@@ -11,10 +17,10 @@ import {
   topicLayers,
   type ConfigSource,
   type Layer
-} from '../../src/config/resolver.ts'
-import { isInternalTopic } from '../../src/metadata/coordinator-topic.ts'
-import { staysOutOfBucket, tieredLetterTopics } from '../../src/metadata/filtered-topics.ts'
-import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
+} from '../../src/lib/config/resolver.ts'
+import { isInternalTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { staysOutOfBucket, tieredLetterTopics } from '../../src/lib/metadata/filtered-topics.ts'
+import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import { alterBroker, alterConfigs, altered, imageAfter, type ConfigAlteration } from './config-commands.ts'
 import { brokersText, describeMismatch, valueText } from './retention-mismatches.ts'
 

@@ -1,7 +1,7 @@
 // Records losses of unfinished jobs, and acknowledges them.
 
-import { errFrom, fault } from '../../src/base/error-code.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import { errFrom, fault } from '../../src/lib/base/error-code.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import {
   findJobLoss,
   isJobLossSelected,
@@ -12,8 +12,8 @@ import {
   type JobLoss,
   type JobLossFilter,
   type JobLossReport
-} from '../../src/metadata/job-loss.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+} from '../../src/lib/metadata/job-loss.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 

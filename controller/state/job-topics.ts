@@ -1,10 +1,10 @@
 // The commands with which brokers record which topics may have jobs.
 
-import { errFrom } from '../../src/base/error-code.ts'
-import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { checkFeatureLevel, JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { errFrom } from '../../src/lib/base/error-code.ts'
+import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { checkFeatureLevel, JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
 

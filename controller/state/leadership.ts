@@ -1,7 +1,7 @@
 // Selects the partitions that an event affects, and passes them to `decidePartition`.
 
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { accept, type CommandResult, type Decision } from './command-result.ts'
 import { activeIn, unfencedIn } from './election.ts'
 import type { RemovalOptions } from './leaders/decide-partition.ts'

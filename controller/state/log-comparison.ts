@@ -5,9 +5,9 @@
 // paper). The comparison therefore starts from the eligible replicas, and prefers another log only if that is provably
 // at least as complete.
 
-import type { LogCondition } from '../../src/base/log-condition.ts'
-import { declaredHost } from '../../src/metadata/broker-host.ts'
-import type { MetadataImage, PartitionImage } from '../../src/metadata/image.ts'
+import type { LogCondition } from '../../src/lib/base/log-condition.ts'
+import { declaredHost } from '../../src/lib/metadata/broker-host.ts'
+import type { MetadataImage, PartitionImage } from '../../src/lib/metadata/image.ts'
 import { completeReplicas } from './eligibility.ts'
 
 /** What a replica reports about its log. */

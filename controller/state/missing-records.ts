@@ -1,11 +1,11 @@
 // Decides what happens when a replica reports that its partition's leader lacks committed records. See "Recovery
 // decisions" in docs/internals/fault-model.md.
 
-import { errFrom } from '../../src/base/error-code.ts'
-import { partitionLosses } from '../../src/metadata/data-loss.ts'
-import { partitionOf, type MetadataImage } from '../../src/metadata/image.ts'
-import { partitionConflicts, removeConflictRecord, storeConflictRecord } from '../../src/metadata/log-conflict.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { errFrom } from '../../src/lib/base/error-code.ts'
+import { partitionLosses } from '../../src/lib/metadata/data-loss.ts'
+import { partitionOf, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { partitionConflicts, removeConflictRecord, storeConflictRecord } from '../../src/lib/metadata/log-conflict.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { isKeptBy } from './abandoned-records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult, type Decision } from './command-result.ts'

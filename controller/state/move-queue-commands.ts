@@ -1,8 +1,8 @@
 // Starts queued moves, so that no broker sends or receives more than a given number of replicas at a time.
 
-import { isActive, type MetadataImage } from '../../src/metadata/image.ts'
-import { reassigningPartitions } from '../../src/metadata/reassignment.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { isActive, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import { reassigningPartitions } from '../../src/lib/metadata/reassignment.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import type { Elector } from './leaders/elector.ts'
 import { startReassignment } from './reassignment-commands.ts'

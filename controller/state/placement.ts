@@ -3,9 +3,9 @@
 // the same leader get different second replicas, so that several brokers share the leaderships if that leader fails. The
 // same random seed and metadata image always produce the same placement.
 
-import { assert } from '../../src/base/assert.ts'
-import { countHosts, declaredHost, hostOfBroker } from '../../src/metadata/broker-host.ts'
-import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { countHosts, declaredHost, hostOfBroker } from '../../src/lib/metadata/broker-host.ts'
+import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
 import { INTENT_LEVEL, keptIntent } from './drain.ts'
 import { countsOf, countsOfCluster, type ReplicaCounts } from './replica-counts.ts'
 

@@ -1,9 +1,9 @@
 // Applies the moves of a plan. Planning takes time, so a move is skipped if its partition has changed in the meantime.
 
-import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
-import { queuedMoveOf } from '../../src/metadata/move-queue.ts'
-import { isReassigning, targetReplicas } from '../../src/metadata/reassignment.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+import type { MetadataImage, TopicImage } from '../../src/lib/metadata/image.ts'
+import { queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
+import { isReassigning, targetReplicas } from '../../src/lib/metadata/reassignment.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import type { Elector } from './leaders/elector.ts'
 import { enqueueMove, startMove } from './reassignment-commands.ts'

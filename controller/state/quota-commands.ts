@@ -1,9 +1,9 @@
 // The command that sets quotas for users, client ids and IP addresses.
 
-import { fault, type Fault } from '../../src/base/error-code.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import { quotaKey, quotaKeysFor, type QuotaEntity } from '../../src/metadata/quota.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { fault, type Fault } from '../../src/lib/base/error-code.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import { quotaKey, quotaKeysFor, type QuotaEntity } from '../../src/lib/metadata/quota.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 const ENTITIES_MAX = 10_000

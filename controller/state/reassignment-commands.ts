@@ -3,18 +3,23 @@
 // continues after a controller failover.
 // A reassignment may also wait in the queue of moves, from which `startQueuedMoves` starts it.
 
-import { err, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import { StringSet } from '../../src/base/string-map.ts'
+import { err, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { StringSet } from '../../src/lib/base/string-map.ts'
 import {
   isActive,
   topicByName,
   type MetadataImage,
   type PartitionImage,
   type TopicImage
-} from '../../src/metadata/image.ts'
-import { MOVE_QUEUE_LEVEL, queuedMoveOf } from '../../src/metadata/move-queue.ts'
-import { isReassigning, reassignedLists, targetReplicas, originalReplicas } from '../../src/metadata/reassignment.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+} from '../../src/lib/metadata/image.ts'
+import { MOVE_QUEUE_LEVEL, queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
+import {
+  isReassigning,
+  reassignedLists,
+  targetReplicas,
+  originalReplicas
+} from '../../src/lib/metadata/reassignment.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { unfencedIn } from './election.ts'
 import { completeReplicas } from './eligibility.ts'
 import type { ListChange } from './leaders/decide-partition.ts'

@@ -1,8 +1,8 @@
 // Builds the initial metadata of a recovered quorum. See recovery-elections.ts for the elections that follow.
 
-import { ANY_NAME, withDeletedNames } from '../../src/metadata/deleted-topic-names.ts'
-import { NEVER_EXPIRES_MS } from '../../src/metadata/deleted-topics.ts'
-import { JOB_TOPIC_LEVEL } from '../../src/metadata/feature-level.ts'
+import { ANY_NAME, withDeletedNames } from '../../src/lib/metadata/deleted-topic-names.ts'
+import { NEVER_EXPIRES_MS } from '../../src/lib/metadata/deleted-topics.ts'
+import { JOB_TOPIC_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type {
   BrokerImage,
   ConfigEntries,
@@ -10,9 +10,9 @@ import type {
   MetadataImage,
   PartitionImage,
   TopicImage
-} from '../../src/metadata/image.ts'
-import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
-import { REMOTE_LEVEL } from '../../src/metadata/remote.ts'
+} from '../../src/lib/metadata/image.ts'
+import { awaitsLogEnds } from '../../src/lib/metadata/recovered-partition.ts'
+import { REMOTE_LEVEL } from '../../src/lib/metadata/remote.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { rolledBackRemote } from './remote/archive-commands.ts'
 import { withPausedMirrors, withStoppedCopy } from './mirror/recovered-mirrors.ts'

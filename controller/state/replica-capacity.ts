@@ -1,7 +1,7 @@
 // Enforces each broker's limit on the number of replicas (max.replicas) when partitions are created.
 
-import { fault, type Fault } from '../../src/base/error-code.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import { fault, type Fault } from '../../src/lib/base/error-code.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import { countsOf, countsOfCluster } from './replica-counts.ts'
 
 /** The limits that brokers report in their heartbeats. */

@@ -1,9 +1,9 @@
 // Counts the replicas that each broker has or is about to receive. Counts are cached per topic, so creating a topic
 // does not require a scan of all partitions.
 
-import { getOrCreate } from '../../src/base/maps.ts'
-import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
-import { targetReplicas } from '../../src/metadata/reassignment.ts'
+import { getOrCreate } from '../../src/lib/base/maps.ts'
+import type { MetadataImage, TopicImage } from '../../src/lib/metadata/image.ts'
+import { targetReplicas } from '../../src/lib/metadata/reassignment.ts'
 
 /** The number of replicas on a broker, and how many of them are preferred leaders. */
 export interface ReplicaCount {

@@ -1,9 +1,9 @@
 // The preferred and unclean elections that an admin requests.
 
-import { err, ok, type Fault, type Result } from '../../src/base/error-code.ts'
-import { topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
-import { partitionConflicts, type StoredConflict } from '../../src/metadata/log-conflict.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { err, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { topicByName, type MetadataImage, type TopicImage } from '../../src/lib/metadata/image.ts'
+import { partitionConflicts, type StoredConflict } from '../../src/lib/metadata/log-conflict.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { activeIn, unfencedIn } from './election.ts'
 import { completeReplicas } from './eligibility.ts'

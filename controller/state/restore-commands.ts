@@ -1,13 +1,13 @@
 // The commands of a restore from a bucket. A broker reads the restore point, and sends its metadata in numbered steps.
 // Every command can be repeated.
 
-import { bucketUrlFault } from '../../src/base/bucket-url.ts'
-import { err, errFrom, fault, valueOf, type Fault } from '../../src/base/error-code.ts'
-import { isUserTopic } from '../../src/metadata/coordinator-topic.ts'
-import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
-import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
-import type { MetadataRecord, RecordKind } from '../../src/metadata/records.ts'
-import { REMOTE_LEVEL } from '../../src/metadata/remote.ts'
+import { bucketUrlFault } from '../../src/lib/base/bucket-url.ts'
+import { err, errFrom, fault, valueOf, type Fault } from '../../src/lib/base/error-code.ts'
+import { isUserTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
+import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord, RecordKind } from '../../src/lib/metadata/records.ts'
+import { REMOTE_LEVEL } from '../../src/lib/metadata/remote.ts'
 import {
   epochCeiling,
   isRestoring,
@@ -15,8 +15,8 @@ import {
   TOPIC_RESTORE_LEVEL,
   type RestoreOptions,
   type RestoreSource
-} from '../../src/metadata/restore.ts'
-import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
+} from '../../src/lib/metadata/restore.ts'
+import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'

@@ -3,23 +3,23 @@
 // A data directory identifies each replica by topic name, topic id and partition. That is enough to rebuild the topics
 // and their replica assignments, but not their settings, nor users, ACLs and quotas.
 
-import { err, ok, type Err, type Result } from '../../src/base/error-code.ts'
-import { retainValuesOf } from '../../src/config/deletion-settings.ts'
-import { BROKER_KEYS } from '../../src/config/keys.ts'
-import { COORDINATOR_POLICY, deadJobsTopicName, internalFlag } from '../../src/metadata/coordinator-topic.ts'
-import { brokerFileDifference, MetadataDelta } from '../../src/metadata/delta.ts'
-import { NEWEST_FEATURE_LEVEL } from '../../src/metadata/feature-level.ts'
+import { err, ok, type Err, type Result } from '../../src/lib/base/error-code.ts'
+import { retainValuesOf } from '../../src/lib/config/deletion-settings.ts'
+import { BROKER_KEYS } from '../../src/lib/config/keys.ts'
+import { COORDINATOR_POLICY, deadJobsTopicName, internalFlag } from '../../src/lib/metadata/coordinator-topic.ts'
+import { brokerFileDifference, MetadataDelta } from '../../src/lib/metadata/delta.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import {
   topicByName,
   withDeletedAsLive,
   type MetadataImage,
   type PartitionImage,
   type TopicImage
-} from '../../src/metadata/image.ts'
-import type { MetadataRecord, PartitionRecord } from '../../src/metadata/records.ts'
-import { DEAD_JOBS_NAMES, isReservedName, RESERVED_DEAD_JOBS_TOPIC } from '../../src/metadata/topic-name.ts'
+} from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord, PartitionRecord } from '../../src/lib/metadata/records.ts'
+import { DEAD_JOBS_NAMES, isReservedName, RESERVED_DEAD_JOBS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { dropIneffectiveSettings } from './broker-settings.ts'
-import { PARTITIONS_MAX } from '../../src/metadata/item-limit.ts'
+import { PARTITIONS_MAX } from '../../src/lib/metadata/item-limit.ts'
 import { discardRecords } from './deleted-topic-commands.ts'
 
 export interface StoredReplica {

@@ -1,15 +1,15 @@
 // Describes the settings that delete data and on which the brokers disagree, with the remedy.
 
-import { groupByKey } from '../../src/base/maps.ts'
+import { groupByKey } from '../../src/lib/base/maps.ts'
 import {
   brokerValues,
   DELETION_SETTINGS,
   isMismatched,
   REMOVED_BROKER,
   safestValues
-} from '../../src/config/deletion-settings.ts'
-import { BROKER_KEYS, brokerAliases, lookup } from '../../src/config/keys.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+} from '../../src/lib/config/deletion-settings.ts'
+import { BROKER_KEYS, brokerAliases, lookup } from '../../src/lib/config/keys.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 
 /** A broker of release 0.4 does not publish the remote.backup.retention.ms of its file, so it only seems to disagree. */
 const BACKUP_RETENTION_LEVEL = 4

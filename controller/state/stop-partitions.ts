@@ -1,8 +1,8 @@
 // Reads the input of the stop check from the metadata.
 
-import type { StopPartition } from '../../src/base/stop-check.ts'
-import { topicSetting } from '../../src/config/resolver.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { StopPartition } from '../../src/lib/base/stop-check.ts'
+import { topicSetting } from '../../src/lib/config/resolver.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 
 /** Yields the partitions that have a replica on any of the brokers. */
 export function* partitionsOn(image: MetadataImage, brokerIds: readonly number[]): Generator<StopPartition> {

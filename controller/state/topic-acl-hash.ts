@@ -1,9 +1,9 @@
 // Summarizes the ACLs that apply to a topic name, so that an undelete can tell whether they have changed.
 
-import { getOrCreate, groupByKey } from '../../src/base/maps.ts'
-import { aclKey, WILDCARD } from '../../src/metadata/acl.ts'
-import { hashOf } from '../../src/metadata/hash.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import { getOrCreate, groupByKey } from '../../src/lib/base/maps.ts'
+import { aclKey, WILDCARD } from '../../src/lib/metadata/acl.ts'
+import { hashOf } from '../../src/lib/metadata/hash.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 
 /** The returned function hashes each ACL at most once, because one request can delete thousands of topics. */
 export function topicAclHasher({ acls }: MetadataImage): (name: string) => string {

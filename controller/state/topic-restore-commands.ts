@@ -1,20 +1,20 @@
 // The commands that restore one topic into a running cluster, and that record what any restore loses of a topic. Every
 // command can be repeated.
 
-import { errFrom, fault, valueOf, type Fault } from '../../src/base/error-code.ts'
-import { BACKUP_DAMAGE } from '../../src/base/loss-text.ts'
-import { currentBackup, upkeepOf } from '../../src/metadata/backup.ts'
-import { checkFeatureLevel } from '../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
-import { NO_TIER, tierHeadOf } from '../../src/metadata/remote.ts'
+import { errFrom, fault, valueOf, type Fault } from '../../src/lib/base/error-code.ts'
+import { BACKUP_DAMAGE } from '../../src/lib/base/loss-text.ts'
+import { currentBackup, upkeepOf } from '../../src/lib/metadata/backup.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
+import { NO_TIER, tierHeadOf } from '../../src/lib/metadata/remote.ts'
 import {
   epochCeiling,
   isRestoring,
   TOPIC_RESTORE_LEVEL,
   type RestoreGap,
   type TopicSource
-} from '../../src/metadata/restore.ts'
+} from '../../src/lib/metadata/restore.ts'
 import { createAcls } from './acl-commands.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'

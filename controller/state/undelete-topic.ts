@@ -1,24 +1,24 @@
 // Brings back a deleted topic. Its partitions return without a leader, as after an outage of all their replicas, so the
 // logs are compared before one of them leads. See recovery-elections.ts.
 
-import { err, errFrom, fault, type Fault } from '../../src/base/error-code.ts'
-import { hostOfBroker } from '../../src/metadata/broker-host.ts'
+import { err, errFrom, fault, type Fault } from '../../src/lib/base/error-code.ts'
+import { hostOfBroker } from '../../src/lib/metadata/broker-host.ts'
 import {
   deletedTopicsNamed,
   lastLeaderEpoch,
   MISSED_MARKERS_MAX,
   NEVER_EXPIRES_MS
-} from '../../src/metadata/deleted-topics.ts'
+} from '../../src/lib/metadata/deleted-topics.ts'
 import {
   isActive,
   type DeletedTopic,
   type MetadataImage,
   type PartitionImage,
   type TopicImage
-} from '../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../src/metadata/records.ts'
-import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
-import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
+} from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
+import { awaitsLogEnds } from '../../src/lib/metadata/recovered-partition.ts'
+import { TRANSACTIONS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { selectDeletedTopic, type DeletedTopicSelection } from './deleted-topic-commands.ts'
 import { completeReplicas } from './eligibility.ts'

@@ -1,9 +1,9 @@
 // The command that creates, changes and deletes the SCRAM credentials of users.
 
-import { fault, type Fault } from '../../src/base/error-code.ts'
-import { StringSet } from '../../src/base/string-map.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { MetadataRecord, ScramCredential, ScramMechanism } from '../../src/metadata/records.ts'
+import { fault, type Fault } from '../../src/lib/base/error-code.ts'
+import { StringSet } from '../../src/lib/base/string-map.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { MetadataRecord, ScramCredential, ScramMechanism } from '../../src/lib/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 /** The allowed range of SCRAM iterations, which is the same as in Kafka. */

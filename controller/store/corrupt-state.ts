@@ -1,6 +1,6 @@
 // Builds the error that reports corrupt or stale Raft state, including instructions for recovering the controller.
 
-import { weirError, type WeirError } from '../../src/base/error-code.ts'
+import { weirError, type WeirError } from '../../src/lib/base/error-code.ts'
 
 /**
  * Returns a KAFKA_STORAGE_ERROR saying that the Raft state in `dir` cannot be trusted. A controller must not vote with

@@ -1,11 +1,11 @@
 // Locks a controller's data directory, and reads and writes `meta.properties`, which identifies the directory's owner.
 // The file is written last when a directory is initialized, so its presence proves that initialization completed.
 
-import { weirError, type WeirError } from '../../src/base/error-code.ts'
-import { DiskError, type Disk, type DiskLock } from '../../src/ports.ts'
-import { crc32c } from '../../src/records/crc32c.ts'
-import { encodeProperties, IDENTITY_FILE, parseProperties } from '../../src/storage/properties.ts'
-import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
+import { weirError, type WeirError } from '../../src/lib/base/error-code.ts'
+import { DiskError, type Disk, type DiskLock } from '../../src/lib/ports.ts'
+import { crc32c } from '../../src/lib/records/crc32c.ts'
+import { encodeProperties, IDENTITY_FILE, parseProperties } from '../../src/lib/storage/properties.ts'
+import { readSmallFile, writeSmallFile } from '../../src/lib/storage/small-file.ts'
 
 export interface ControllerIdentity {
   readonly clusterId: string

@@ -2,7 +2,7 @@
 // acknowledged in the meantime. Before waiting, the controller deletes a reserve file, which frees enough space to
 // continue for a while.
 
-import { DiskError, type Disk, type DiskSpace, type Logger, type Timer, type Timers } from '../../src/ports.ts'
+import { DiskError, type Disk, type DiskSpace, type Logger, type Timer, type Timers } from '../../src/lib/ports.ts'
 
 const RETRY_MS = 500
 /**

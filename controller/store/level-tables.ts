@@ -3,9 +3,9 @@
 //
 // A table ends with a footer that points to the index and metaindex blocks, whose entries point to all other blocks.
 
-import { ByteReader } from '../../src/base/bytes.ts'
-import type { Disk } from '../../src/ports.ts'
-import { crc32c } from '../../src/records/crc32c.ts'
+import { ByteReader } from '../../src/lib/base/bytes.ts'
+import type { Disk } from '../../src/lib/ports.ts'
+import { crc32c } from '../../src/lib/records/crc32c.ts'
 
 const FOOTER_BYTES = 48
 const MAGIC = [0x57, 0xfb, 0x80, 0x8b, 0x24, 0x75, 0x47, 0xdb]

@@ -4,8 +4,8 @@
 // - the snapshot matches the log;
 // - the store contains the latest write that the rollback guard recorded.
 
-import { err, ok, type Result } from '../../src/base/error-code.ts'
-import type { KeyValueStore, Logger } from '../../src/ports.ts'
+import { err, ok, type Result } from '../../src/lib/base/error-code.ts'
+import type { KeyValueStore, Logger } from '../../src/lib/ports.ts'
 import type { LogEntry, HardState, Membership, Snapshot, VoterState } from '../raft/types.ts'
 import { END_KEY, STATE_KEY, decodeEntry, decodeState, entryKey, indexOfKey, type StoreState } from './log-codec.ts'
 import type { SnapshotFiles } from './snapshot-files.ts'

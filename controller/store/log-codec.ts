@@ -1,10 +1,10 @@
 // Encodes the LevelDB keys and values of the Raft store. Every value includes a CRC-32C, and every entry includes its
 // index and term, because LevelDB can return a corrupt value, or the value of another key, without reporting an error.
 
-import { err, ok, type Result } from '../../src/base/error-code.ts'
-import { readInt64, readUint32, writeInt32, writeInt64 } from '../../src/base/int64.ts'
-import { crc32c } from '../../src/records/crc32c.ts'
-import { decodeMembership, encodeMembership } from '../../src/storage/quorum-membership.ts'
+import { err, ok, type Result } from '../../src/lib/base/error-code.ts'
+import { readInt64, readUint32, writeInt32, writeInt64 } from '../../src/lib/base/int64.ts'
+import { crc32c } from '../../src/lib/records/crc32c.ts'
+import { decodeMembership, encodeMembership } from '../../src/lib/storage/quorum-membership.ts'
 import type { LogEntry, InitialVoter, HardState, SnapshotMeta, VoterState } from '../raft/types.ts'
 
 /**

@@ -1,6 +1,6 @@
 // Keeps the term and size of each stored log entry in memory, to validate writes and to track the size of the log.
 
-import { assert } from '../../src/base/assert.ts'
+import { assert } from '../../src/lib/base/assert.ts'
 
 export class RaftLogSummary {
   #firstIndex: number

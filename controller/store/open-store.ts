@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path'
 
-import { weirError, type Result } from '../../src/base/error-code.ts'
+import { weirError, type Result } from '../../src/lib/base/error-code.ts'
 import {
   DiskError,
   type Disk,
@@ -13,9 +13,9 @@ import {
   type OpenKeyValueStore,
   type Random,
   type Timers
-} from '../../src/ports.ts'
-import { writeSmallFile } from '../../src/storage/small-file.ts'
-import { rejectKafkaDirectory } from '../../src/storage/kafka-directory.ts'
+} from '../../src/lib/ports.ts'
+import { writeSmallFile } from '../../src/lib/storage/small-file.ts'
+import { rejectKafkaDirectory } from '../../src/lib/storage/kafka-directory.ts'
 import { FullVolume } from './full-volume.ts'
 import { lockDirectory, lockPathIn, readIdentity, votersMismatch, writeIdentity } from './directory-identity.ts'
 import { ReopeningStore } from './reopening-store.ts'

@@ -1,10 +1,10 @@
 // Persists Raft state: the hard state and the log in LevelDB, snapshots in files, and a rollback guard in a separate
 // file. The node may send a vote or an acknowledgment only after `save` has resolved.
 
-import { assert } from '../../src/base/assert.ts'
-import { SerialQueue } from '../../src/base/async.ts'
-import { WeirError, fault, weirError } from '../../src/base/error-code.ts'
-import type { Disk, DiskSpace, KvOp } from '../../src/ports.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { SerialQueue } from '../../src/lib/base/async.ts'
+import { WeirError, fault, weirError } from '../../src/lib/base/error-code.ts'
+import type { Disk, DiskSpace, KvOp } from '../../src/lib/ports.ts'
 import type { LogEntry, HardState, Member, Snapshot, SnapshotMeta, VoterState } from '../raft/types.ts'
 import { isDiskFullError } from './full-volume.ts'
 import { identityPathIn, writeIdentity, type ControllerIdentity } from './directory-identity.ts'

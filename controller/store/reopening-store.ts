@@ -2,7 +2,7 @@
 // either rejects all further writes or loses them. The wrapper therefore closes the store, reopens it once there is
 // space, verifies that no durable write was lost, and retries the batch.
 
-import { DiskError, type KeyValueStore, type KvEntry, type KvOp } from '../../src/ports.ts'
+import { DiskError, type KeyValueStore, type KvEntry, type KvOp } from '../../src/lib/ports.ts'
 import type { FullVolume } from './full-volume.ts'
 
 export interface ReopeningStoreDependencies {

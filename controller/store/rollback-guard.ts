@@ -2,11 +2,11 @@
 // opens with fewer keys. A separate file named `witness` records the latest write, and a store that is older than this
 // record must not vote.
 
-import { assert } from '../../src/base/assert.ts'
-import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from '../../src/base/int64.ts'
-import { crc32c } from '../../src/records/crc32c.ts'
-import { DiskError, type Disk, type DiskFile } from '../../src/ports.ts'
-import { writeSmallFile } from '../../src/storage/small-file.ts'
+import { assert } from '../../src/lib/base/assert.ts'
+import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from '../../src/lib/base/int64.ts'
+import { crc32c } from '../../src/lib/records/crc32c.ts'
+import { DiskError, type Disk, type DiskFile } from '../../src/lib/ports.ts'
+import { writeSmallFile } from '../../src/lib/storage/small-file.ts'
 import { corruptStateError } from './corrupt-state.ts'
 
 const SLOT_BYTES = 512

@@ -1,11 +1,11 @@
 // Stores snapshots of the metadata image as files named snapshots/<index>-<term>.snapshot. A snapshot is written under
 // a temporary name and then renamed, so a file with the final name is always complete and durable.
 
-import { err, ok, type Result } from '../../src/base/error-code.ts'
-import { DiskError, type Disk } from '../../src/ports.ts'
-import { TEMPORARY_SUFFIX } from '../../src/storage/file-names.ts'
-import { decodeSnapshot, encodeSnapshotFile } from '../../src/storage/metadata-snapshot.ts'
-import { readSmallBytes, writeSmallFile } from '../../src/storage/small-file.ts'
+import { err, ok, type Result } from '../../src/lib/base/error-code.ts'
+import { DiskError, type Disk } from '../../src/lib/ports.ts'
+import { TEMPORARY_SUFFIX } from '../../src/lib/storage/file-names.ts'
+import { decodeSnapshot, encodeSnapshotFile } from '../../src/lib/storage/metadata-snapshot.ts'
+import { readSmallBytes, writeSmallFile } from '../../src/lib/storage/small-file.ts'
 import type { Snapshot, SnapshotMeta } from '../raft/types.ts'
 
 const FILE_BYTES_MAX = 2 ** 31

@@ -1,6 +1,6 @@
 // Changes the configuration of a topic, a group or brokers. Shared by `weir topic alter` and `weir config alter`.
 
-import { WeirError } from '../base/error-code.ts'
+import { WeirError } from '../lib/base/error-code.ts'
 import { affectsRetention } from '../client/admin/retention-preview.ts'
 import type { Admin, ConfigChange, ConfigResource, RetentionPreview } from '../client/types.ts'
 import type { CommandRun } from './command-run.ts'

@@ -1,7 +1,7 @@
 // Resolves the brokers that a command applies to, which are given by id or with --host.
 
-import { WeirError } from '../base/error-code.ts'
-import { unknownHost } from '../base/unknown-node.ts'
+import { WeirError } from '../lib/base/error-code.ts'
+import { unknownHost } from '../lib/base/unknown-node.ts'
 import { hostsUnsupported } from '../client/admin/host-admin.ts'
 import type { Admin } from '../client/types.ts'
 import { UsageError } from './parse.ts'

@@ -3,11 +3,11 @@
 
 import { InvalidArgumentError, type Command } from 'commander'
 
-import { weirError, WeirError, type ErrorName } from '../base/error-code.ts'
-import { printable, printableLines } from '../base/printable.ts'
+import { weirError, WeirError, type ErrorName } from '../lib/base/error-code.ts'
+import { printable, printableLines } from '../lib/base/printable.ts'
 import type { ConnectOptions, Weir } from '../client/types.ts'
-import { readClientFile, type ClientFile } from '../os/client-file.ts'
-import { DiskError, NetworkError } from '../ports.ts'
+import { readClientFile, type ClientFile } from '../lib/os/client-file.ts'
+import { DiskError, NetworkError } from '../lib/ports.ts'
 import { UsageError } from './parse.ts'
 import { registryHint } from './schema/registry-hints.ts'
 

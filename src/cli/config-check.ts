@@ -1,12 +1,12 @@
 // Implements `weir config check`, which validates a node configuration file and prints the parsed values.
 
-import { WeirError } from '../base/error-code.ts'
-import { ConfigError, loadConfig } from '../config/config.ts'
-import { readConfigFile } from '../config/config-file.ts'
-import { ignoredVariables, variableOf } from '../config/environment.ts'
-import { kafkaListeners } from '../config/kafka-listeners.ts'
-import { BROKER_KEYS, CONTROLLER_KEYS, formatValue, lookup, type KeyTable } from '../config/keys.ts'
-import { readEnv } from '../os/process.ts'
+import { WeirError } from '../lib/base/error-code.ts'
+import { ConfigError, loadConfig } from '../lib/config/config.ts'
+import { readConfigFile } from '../lib/config/config-file.ts'
+import { ignoredVariables, variableOf } from '../lib/config/environment.ts'
+import { kafkaListeners } from '../lib/config/kafka-listeners.ts'
+import { BROKER_KEYS, CONTROLLER_KEYS, formatValue, lookup, type KeyTable } from '../lib/config/keys.ts'
+import { readEnv } from '../lib/os/process.ts'
 import type { CommandRun } from './command-run.ts'
 import { UsageError } from './parse.ts'
 import { table } from './output/table.ts'
@@ -51,7 +51,7 @@ function environmentWarnings(node: NodeKind): string[] {
 
 /** Checks the security and listener settings together. This only warns, because flags may complete the file. */
 async function findContradiction(file: string, node: NodeKind): Promise<string | undefined> {
-  const { checkTlsConfig } = await import('../rpc/node-tls.ts')
+  const { checkTlsConfig } = await import('../lib/rpc/node-tls.ts')
   try {
     const broker = node === 'broker' ? loadConfig(BROKER_KEYS, node, { file }) : undefined
     checkTlsConfig(broker ?? loadConfig(CONTROLLER_KEYS, node, { file }))

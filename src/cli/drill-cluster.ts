@@ -1,7 +1,7 @@
 // Provides the temporary cluster of a drill, and removes it when the drill finishes or is interrupted.
 
-import { noop } from '../base/async.ts'
-import { weirError } from '../base/error-code.ts'
+import { noop } from '../lib/base/async.ts'
+import { weirError } from '../lib/base/error-code.ts'
 import type { CommandRun } from './command-run.ts'
 import { LocalCluster, type LocalClusterOptions } from './local/local-cluster.ts'
 

@@ -1,7 +1,7 @@
 // Adds the unfinished jobs that a command deletes to its prompt and its output.
 
-import { jobCountText } from '../base/job-count-text.ts'
-import { printable } from '../base/printable.ts'
+import { jobCountText } from '../lib/base/job-count-text.ts'
+import { printable } from '../lib/base/printable.ts'
 import type { UnfinishedJobs } from '../client/types.ts'
 import type { CommandRun } from './command-run.ts'
 

@@ -3,13 +3,13 @@
 // The entry point of the `weir` executable.
 //
 // The shell executes line 2, while Node treats it as a comment. `env -S` could also pass the flags, but BusyBox does
-// not support it. The flags are explained in src/node/flags.ts.
+// not support it. The flags are explained in src/lib/node/flags.ts.
 
 import * as modules from 'node:module'
 import { exit as exitProcess } from 'node:process'
 
-import { whenStderrFlushed } from '../os/error-output.ts'
-import { readArguments } from '../os/process.ts'
+import { whenStderrFlushed } from '../lib/os/error-output.ts'
+import { readArguments } from '../lib/os/process.ts'
 import { commandsFor } from './command-list.ts'
 import { CommandLine } from './command-run.ts'
 import { processIo } from './process-io.ts'

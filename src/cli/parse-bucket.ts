@@ -2,8 +2,8 @@
 
 import { resolve } from 'node:path'
 
-import { bucketUrlFault } from '../base/bucket-url.ts'
-import { REMOTE_KEYS } from '../config/remote-keys.ts'
+import { bucketUrlFault } from '../lib/base/bucket-url.ts'
+import { REMOTE_KEYS } from '../lib/config/remote-keys.ts'
 import { parseDirectory, UsageError } from './parse.ts'
 
 /** Accepts a URL or the path of a directory. Call it from the action, because Commander quotes an invalid value. */

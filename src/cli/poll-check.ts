@@ -1,6 +1,6 @@
 // Implements the --wait option of the commands that check the cluster.
 
-import { WeirError } from '../base/error-code.ts'
+import { WeirError } from '../lib/base/error-code.ts'
 import { EXIT, toCommandFailure, type CommandRun } from './command-run.ts'
 
 const POLL_MS = 500

@@ -4,7 +4,7 @@
 import { stat } from 'node:fs/promises'
 
 import { decodeBackup } from '../../controller/quorum/quorum-restore.ts'
-import { isStdout, writeOutputFile } from '../os/output-file.ts'
+import { isStdout, writeOutputFile } from '../lib/os/output-file.ts'
 import type { CommandRun } from './command-run.ts'
 import { bytesText, startProgress } from './output/progress-bar.ts'
 import { UsageError } from './parse.ts'

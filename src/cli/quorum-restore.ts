@@ -11,8 +11,8 @@ import {
   type BrokerSurvey,
   type RestorePlan
 } from '../../controller/quorum/quorum-restore.ts'
-import { BACKUP_BYTES_MAX } from '../base/size-limits.ts'
-import { decodeTextFile } from '../base/text-file.ts'
+import { BACKUP_BYTES_MAX } from '../lib/base/size-limits.ts'
+import { decodeTextFile } from '../lib/base/text-file.ts'
 import type { CommandRun } from './command-run.ts'
 import { parseInventory } from './log/log-inventory.ts'
 import { keyValueTable, table } from './output/table.ts'

@@ -2,15 +2,15 @@
 
 import { tmpdir } from 'node:os'
 
-import { nearest } from '../base/spelling.ts'
+import { nearest } from '../lib/base/spelling.ts'
 import { chooseVolume } from '../drill/disk-full.ts'
 import { runDrill, type DrillOptions, type DrillReport } from '../drill/drill-runner.ts'
 import { ORDERED_LOCK_MS } from '../drill/ordered-jobs.ts'
 import type { QueueVerdict } from '../drill/queue-drill.ts'
 import { DRILLS, type DrillScript } from '../drill/scripts.ts'
 import { formatSpread } from '../drill/statistics.ts'
-import { nodeDisk } from '../os/node-disk.ts'
-import { systemClock, systemTimers } from '../os/system.ts'
+import { nodeDisk } from '../lib/os/node-disk.ts'
+import { systemClock, systemTimers } from '../lib/os/system.ts'
 import { BrokerProxies } from './local/broker-proxies.ts'
 import { startDrillMember, startTwoQueueWorker } from './drill-member/start.ts'
 import { withDrillCluster } from './drill-cluster.ts'

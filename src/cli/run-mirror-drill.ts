@@ -8,7 +8,7 @@ import {
 } from '../drill/mirror/mirror-drill.ts'
 import type { DrillScript } from '../drill/scripts.ts'
 import { formatSpread } from '../drill/statistics.ts'
-import { systemClock, systemTimers } from '../os/system.ts'
+import { systemClock, systemTimers } from '../lib/os/system.ts'
 import type { CommandRun } from './command-run.ts'
 import { withDrillCluster } from './drill-cluster.ts'
 import type { LocalCluster } from './local/local-cluster.ts'

@@ -1,6 +1,6 @@
 // Runs the commands that plan partition moves: `weir cluster balance` and `weir topic alter --replication-factor`.
 
-import { weirError } from '../base/error-code.ts'
+import { weirError } from '../lib/base/error-code.ts'
 import type { Admin, MovePlan } from '../client/types.ts'
 import type { CommandRun } from './command-run.ts'
 import { waitForMoves } from './commands/partition-moves.ts'

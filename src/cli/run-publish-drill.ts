@@ -6,7 +6,7 @@ import { runPublishTrials, type PublishDrillOptions } from '../drill/publish/pub
 import { PUBLISH_VIOLATIONS, type PublishDrillReport } from '../drill/publish/publish-report.ts'
 import type { DrillScript } from '../drill/scripts.ts'
 import { formatSpread } from '../drill/statistics.ts'
-import { systemClock, systemTimers } from '../os/system.ts'
+import { systemClock, systemTimers } from '../lib/os/system.ts'
 import type { CommandRun } from './command-run.ts'
 import { withDrillCluster } from './drill-cluster.ts'
 import { checkNginxIsInstalled, withNginx } from './drill-proxy/nginx.ts'

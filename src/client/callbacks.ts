@@ -1,8 +1,8 @@
 // Invokes synchronous callbacks supplied by the application and catches their errors, so that a failing callback cannot
 // crash the process.
 
-import { noop } from '../base/async.ts'
-import { fault, WeirError } from '../base/error-code.ts'
+import { noop } from '../lib/base/async.ts'
+import { fault, WeirError } from '../lib/base/error-code.ts'
 
 /**
  * Returns the result of `call`. Rethrows a WeirError unchanged, and throws INVALID_REQUEST if `call` throws anything

@@ -1,6 +1,6 @@
 // The connection that `connect` returns. It creates producers, consumers and workers, and closes them when it is closed.
 
-import { weirError } from '../base/error-code.ts'
+import { weirError } from '../lib/base/error-code.ts'
 import { checkConsumerOptions, checkProducerOptions, checkWorkerArguments } from './arguments/arguments.ts'
 import { WeirConsumer } from './consumer/consumer.ts'
 import { WeirGroupConsumer } from './group/group-consumer.ts'

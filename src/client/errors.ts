@@ -1,7 +1,7 @@
 // Converts network errors to WeirError, and classifies errors as retriable or not.
 
-import { ErrorCode, fault, WeirError } from '../base/error-code.ts'
-import { NetworkError } from '../ports.ts'
+import { ErrorCode, fault, WeirError } from '../lib/base/error-code.ts'
+import { NetworkError } from '../lib/ports.ts'
 
 /** Converts a NetworkError to a WeirError. Any other value is returned unchanged. */
 export function asWeirError(error: unknown): unknown {

@@ -1,21 +1,21 @@
 // The entry point of the SDK. `connect` uses the system's clock, timers, random number generator and network unless the
 // caller supplies others.
 
-import '../os/bundle-require.ts'
+import '../lib/os/bundle-require.ts'
 
-import { weirError } from '../base/error-code.ts'
-import { clientCertificates } from '../os/certificates.ts'
-import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
-import { grpcNetwork } from '../rpc/grpc-network.ts'
+import { weirError } from '../lib/base/error-code.ts'
+import { clientCertificates } from '../lib/os/certificates.ts'
+import { systemClock, systemRandom, systemTimers } from '../lib/os/system.ts'
+import { grpcNetwork } from '../lib/rpc/grpc-network.ts'
 import { checkConnectOptions } from './arguments/arguments.ts'
 import { callUserFunction } from './callbacks.ts'
 import { openConnection } from './connection.ts'
 import type { ClientPorts, ConnectOptions, Weir } from './types.ts'
 
-export { WeirError } from '../base/error-code.ts'
+export { WeirError } from '../lib/base/error-code.ts'
 export { assessHealth } from './admin/health-assessment.ts'
 export { SchemaRegistryError } from './schema/registry-error.ts'
-export { readClientFile } from '../os/client-file.ts'
+export { readClientFile } from '../lib/os/client-file.ts'
 export type * from './types.ts'
 
 /**

@@ -1,9 +1,9 @@
 // The lifetime of a client object, such as a connection or producer. When the lifetime ends, its timers are canceled,
 // its pending promises reject, and its listeners are called.
 
-import { noop } from '../base/async.ts'
-import { weirError, type WeirError } from '../base/error-code.ts'
-import type { Clock, Timer, Timers } from '../ports.ts'
+import { noop } from '../lib/base/async.ts'
+import { weirError, type WeirError } from '../lib/base/error-code.ts'
+import type { Clock, Timer, Timers } from '../lib/ports.ts'
 
 export class Lifetime {
   readonly clock: Clock

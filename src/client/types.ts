@@ -4,10 +4,10 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import type { UncleanElection, UncleanElectionOptions } from './admin/election-types.ts'
-import type { WeirError } from '../base/error-code.ts'
-import type { StopCheck } from '../base/stop-check.ts'
-import type { ClientTls } from '../os/client-file.ts'
-import type { Clock, Network, Random, Timers } from '../ports.ts'
+import type { WeirError } from '../lib/base/error-code.ts'
+import type { StopCheck } from '../lib/base/stop-check.ts'
+import type { ClientTls } from '../lib/os/client-file.ts'
+import type { Clock, Network, Random, Timers } from '../lib/ports.ts'
 import type { AccessAdmin } from './admin/access-types.ts'
 import type { BalanceAdmin } from './admin/balance-types.ts'
 import type {
@@ -59,7 +59,7 @@ import type { PartitionReplicas } from './admin/replica-types.ts'
 import type { Producer, ProducerOptions } from './producer/producer-types.ts'
 import type { SchemaRegistry } from './schema/registry-types.ts'
 import type { SearchOptions, SearchResult } from './search/search-types.ts'
-import type { TopicPartition } from '../base/topic-partition.ts'
+import type { TopicPartition } from '../lib/base/topic-partition.ts'
 import type {
   TransactionalProducer,
   TransactionalProducerOptions,
@@ -92,11 +92,11 @@ export type * from './producer/producer-types.ts'
 export type * from './schema/decoder-types.ts'
 export type * from './schema/registry-types.ts'
 export type * from './search/search-types.ts'
-export type * from '../base/topic-partition.ts'
+export type * from '../lib/base/topic-partition.ts'
 export type * from './transaction/transaction-types.ts'
 export type * from './worker/worker-types.ts'
-export type { StopCheck, StopReason } from '../base/stop-check.ts'
-export type { ClientTls } from '../os/client-file.ts'
+export type { StopCheck, StopReason } from '../lib/base/stop-check.ts'
+export type { ClientTls } from '../lib/os/client-file.ts'
 
 // ---- connection -----------------------------------------------------------------------------------------
 

@@ -3,10 +3,10 @@
 // background checksum scan (scrub) must find the corruption. The drill measures the time from the restart until the
 // file is repaired.
 
-import { sleep } from '../base/async.ts'
-import { ErrorCode, WeirError } from '../base/error-code.ts'
+import { sleep } from '../lib/base/async.ts'
+import { ErrorCode, WeirError } from '../lib/base/error-code.ts'
 import type { Weir } from '../client/types.ts'
-import type { Clock, Disk, Random, Timers } from '../ports.ts'
+import type { Clock, Disk, Random, Timers } from '../lib/ports.ts'
 import { STEADY_MS, until } from './polling.ts'
 
 /** Small initial segments let the drill start without a long wait for a segment to be sealed. */

@@ -2,10 +2,10 @@
 // and then removes the two oldest, while a client commits metadata changes continuously. One addition and one removal
 // per trial are disrupted with kill -9. The other changes measure the metadata outage.
 
-import { sleep } from '../base/async.ts'
-import { WeirError } from '../base/error-code.ts'
+import { sleep } from '../lib/base/async.ts'
+import { WeirError } from '../lib/base/error-code.ts'
 import type { QuorumDescription, Weir } from '../client/types.ts'
-import type { Clock, Random, Timers } from '../ports.ts'
+import type { Clock, Random, Timers } from '../lib/ports.ts'
 import { GapTracker } from './gap-tracker.ts'
 import { until } from './polling.ts'
 

@@ -1,10 +1,10 @@
 // The consume-transform-produce workers of the `transactions` drill. They copy the drill topic to another topic and
 // commit the consumed offsets in the same transaction.
 
-import { noop, sleep } from '../base/async.ts'
-import { weirError, WeirError } from '../base/error-code.ts'
+import { noop, sleep } from '../lib/base/async.ts'
+import { weirError, WeirError } from '../lib/base/error-code.ts'
 import type { Weir } from '../client/types.ts'
-import type { Clock, Timers } from '../ports.ts'
+import type { Clock, Timers } from '../lib/ports.ts'
 import { until } from './polling.ts'
 
 const COPIERS = 3

@@ -2,10 +2,10 @@
 // the file. While the volume is full, produce requests must be rejected and all other operations must succeed. The
 // drill measures how quickly writes resume.
 
-import { sleep } from '../base/async.ts'
-import { weirError } from '../base/error-code.ts'
+import { sleep } from '../lib/base/async.ts'
+import { weirError } from '../lib/base/error-code.ts'
 import type { Weir } from '../client/types.ts'
-import { DiskError, type Clock, type Disk, type Timers } from '../ports.ts'
+import { DiskError, type Clock, type Disk, type Timers } from '../lib/ports.ts'
 import type { Ledger } from './ledger.ts'
 import { until } from './polling.ts'
 

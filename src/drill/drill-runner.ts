@@ -1,11 +1,11 @@
 // Runs a drill on a cluster of real processes. It produces records at a fixed rate, injects one fault per trial, and
 // finally compares the acknowledged records with the contents of the topic.
 
-import { seededRandom } from '../base/seeded-random.ts'
-import { sleep } from '../base/async.ts'
-import { WeirError, weirError } from '../base/error-code.ts'
+import { seededRandom } from '../lib/base/seeded-random.ts'
+import { sleep } from '../lib/base/async.ts'
+import { WeirError, weirError } from '../lib/base/error-code.ts'
 import type { PartitionListing, Weir } from '../client/types.ts'
-import type { Clock, Disk, Random, Timers } from '../ports.ts'
+import type { Clock, Disk, Random, Timers } from '../lib/ports.ts'
 import { RotDrill, type RotVerdict } from './bit-rot.ts'
 import { fillAndFree, type Volume } from './disk-full.ts'
 import { ReplacementDrill, type ReplaceableCluster, type ReplacementVerdict } from './controller-replacement.ts'

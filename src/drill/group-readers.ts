@@ -2,8 +2,8 @@
 // commits offsets. The members' reports reveal whether a record was never consumed or a committed offset moved
 // backwards.
 
-import { getOrCreate } from '../base/maps.ts'
-import type { Random } from '../ports.ts'
+import { getOrCreate } from '../lib/base/maps.ts'
+import type { Random } from '../lib/ports.ts'
 import { GapTracker } from './gap-tracker.ts'
 
 export type MemberReport =

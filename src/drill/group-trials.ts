@@ -1,9 +1,9 @@
 // The consumer group drills, which kill a member or the group coordinator while the group consumes and commits.
 
-import { sleep } from '../base/async.ts'
-import { weirError } from '../base/error-code.ts'
+import { sleep } from '../lib/base/async.ts'
+import { weirError } from '../lib/base/error-code.ts'
 import type { Weir } from '../client/types.ts'
-import type { Clock, Random, Timers } from '../ports.ts'
+import type { Clock, Random, Timers } from '../lib/ports.ts'
 import { GroupReaders, type GroupVerdict, type StartMember } from './group-readers.ts'
 import type { DrillScript } from './scripts.ts'
 import { untilSteady } from './polling.ts'

@@ -1,9 +1,9 @@
 // The `isolate-leader` drill, which disconnects a partition leader from the other brokers while controllers and clients
 // can still reach it.
 
-import { sleep } from '../base/async.ts'
+import { sleep } from '../lib/base/async.ts'
 import type { PartitionListing, Weir } from '../client/types.ts'
-import type { Clock, Random, Timers } from '../ports.ts'
+import type { Clock, Random, Timers } from '../lib/ports.ts'
 import type { GapTracker } from './gap-tracker.ts'
 import { untilSteady } from './polling.ts'
 

@@ -1,7 +1,7 @@
 // Generates numbered records for a workload and tracks their acknowledgments. Afterwards, it compares them with the
 // contents of the topic and counts lost, duplicated, reordered and corrupt records.
 
-import { assert } from '../base/assert.ts'
+import { assert } from '../lib/base/assert.ts'
 import type { ConsumedRecord, Delivery } from '../client/types.ts'
 import { ReadBack, type ViolationCounts, type AcknowledgedLocation, type SentRecord } from './read-back.ts'
 import { GapTracker } from './gap-tracker.ts'

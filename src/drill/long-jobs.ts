@@ -1,8 +1,8 @@
 // The last part of the queue drill. It restarts every broker gracefully while jobs run, and counts how often they start.
 
-import { noop } from '../base/async.ts'
+import { noop } from '../lib/base/async.ts'
 import type { JobSettlement, Weir } from '../client/types.ts'
-import type { Clock, Timers } from '../ports.ts'
+import type { Clock, Timers } from '../lib/ports.ts'
 import { until, untilOrTimeout } from './polling.ts'
 
 /** The name of both the topic and the group. */

@@ -1,8 +1,8 @@
 // The second queue of the queue drill. Its jobs are ordered by key, and some of them are delayed, deferred or retried.
 
-import { sleep } from '../base/async.ts'
+import { sleep } from '../lib/base/async.ts'
 import type { Weir } from '../client/types.ts'
-import type { Clock, Timers } from '../ports.ts'
+import type { Clock, Timers } from '../lib/ports.ts'
 import { untilOrTimeout } from './polling.ts'
 
 /** The name of both the topic and the group. */

@@ -1,8 +1,8 @@
 // Polling helpers that let a drill wait until partitions recover from a fault, or until any other condition is true.
 
-import { sleep } from '../base/async.ts'
-import { weirError } from '../base/error-code.ts'
-import type { Clock, Timers } from '../ports.ts'
+import { sleep } from '../lib/base/async.ts'
+import { weirError } from '../lib/base/error-code.ts'
+import type { Clock, Timers } from '../lib/ports.ts'
 
 export const STEADY_MS = 600
 /** The maximum time that the cluster may take to recover from an injected fault. */

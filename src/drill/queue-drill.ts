@@ -1,6 +1,6 @@
 // The queue drill. Its workers serve an unordered and an ordered queue during the kills, and a rolling restart follows.
 
-import type { Random } from '../ports.ts'
+import type { Random } from '../lib/ports.ts'
 import type { DrillMember } from './group-readers.ts'
 import { restartUnderLongJobs, type LongJobsDependencies, type RestartVerdict } from './long-jobs.ts'
 import { OrderedJobs, type JobRun, type OrderVerdict } from './ordered-jobs.ts'

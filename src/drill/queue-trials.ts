@@ -1,7 +1,7 @@
 // The trials of the queue drill. Each kills a worker, a partition leader and the queue's coordinator, in turn.
 
 import type { Weir } from '../client/types.ts'
-import type { Clock, Random, Timers } from '../ports.ts'
+import type { Clock, Random, Timers } from '../lib/ports.ts'
 import { until, untilOrTimeout, untilSteady } from './polling.ts'
 import { QueueWorkers, type JobCounts, type StartWorker } from './queue-workers.ts'
 import { spread, type Spread } from './statistics.ts'

@@ -1,7 +1,7 @@
 // Manages the worker processes of the queue drill. Their reports reveal whether a job was never processed, or was
 // accepted twice.
 
-import type { Random } from '../ports.ts'
+import type { Random } from '../lib/ports.ts'
 import { GapTracker } from './gap-tracker.ts'
 import type { DrillMember } from './group-readers.ts'
 

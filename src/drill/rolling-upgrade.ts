@@ -1,12 +1,12 @@
 // The trial of the `rolling-upgrade` drill. It takes a cluster of an older release through an upgrade, a rollback, a
 // second upgrade and the finalization. Nodes are restarted in random order, and are killed along the way.
 
-import { sleep } from '../base/async.ts'
-import { ErrorCode, WeirError } from '../base/error-code.ts'
-import { RELEASE_VERSION } from '../base/release.ts'
+import { sleep } from '../lib/base/async.ts'
+import { ErrorCode, WeirError } from '../lib/base/error-code.ts'
+import { RELEASE_VERSION } from '../lib/base/release.ts'
 import { isQuorumInSync } from '../client/admin/health-assessment.ts'
 import type { Weir } from '../client/types.ts'
-import type { Clock, Random, Timers } from '../ports.ts'
+import type { Clock, Random, Timers } from '../lib/ports.ts'
 import type { GapTracker } from './gap-tracker.ts'
 import { until, untilSteady } from './polling.ts'
 

@@ -1,9 +1,9 @@
 // The `scale-out` drill. Each trial adds brokers, balances the cluster, and decommissions those brokers again. While the
 // replicas are being moved in each direction, it kills one broker and the active controller.
 
-import { sleep } from '../base/async.ts'
+import { sleep } from '../lib/base/async.ts'
 import type { Weir } from '../client/types.ts'
-import type { Clock, Random, Timers } from '../ports.ts'
+import type { Clock, Random, Timers } from '../lib/ports.ts'
 import type { GapTracker } from './gap-tracker.ts'
 import { STEADY_MS, until } from './polling.ts'
 

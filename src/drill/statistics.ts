@@ -1,6 +1,6 @@
 // Computes percentiles of the measurements of a drill's trials.
 
-import { percentile } from '../base/percentile.ts'
+import { percentile } from '../lib/base/percentile.ts'
 
 export interface Spread {
   readonly p50: number

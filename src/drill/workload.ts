@@ -2,8 +2,8 @@
 // stalls.
 
 import type { Producer } from '../client/types.ts'
-import { WeirError } from '../base/error-code.ts'
-import type { Clock, Timer, Timers } from '../ports.ts'
+import { WeirError } from '../lib/base/error-code.ts'
+import type { Clock, Timer, Timers } from '../lib/ports.ts'
 import type { Ledger } from './ledger.ts'
 
 const TICK_MS = 4

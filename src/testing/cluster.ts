@@ -1,12 +1,12 @@
 // `startCluster` runs a real cluster inside the caller's process, for tests. It uses the production servers and real
 // gRPC on free ports of 127.0.0.1. Metadata and records are stored in memory or in a directory.
 
-import { noop, sleep } from '../base/async.ts'
-import { WeirError, weirError } from '../base/error-code.ts'
+import { noop, sleep } from '../lib/base/async.ts'
+import { WeirError, weirError } from '../lib/base/error-code.ts'
 import { applyRule, INTEGER, required, STRING } from '../client/arguments/argument-rules.ts'
 import { connect, type NewTopic, type Weir } from '../client/index.ts'
-import { PortReservations } from '../os/port-reservations.ts'
-import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
+import { PortReservations } from '../lib/os/port-reservations.ts'
+import { systemClock, systemRandom, systemTimers } from '../lib/os/system.ts'
 import { checkClusterOptions, NODES_DEFAULT, type ClusterOptions } from './cluster-options.ts'
 import { warnWhenIdle } from './idle-warning.ts'
 import { storedClusterId } from './stored-cluster-id.ts'

@@ -1,6 +1,6 @@
 // Warns on stderr when a test cluster is idle. A test that forgets to call `close` passes, but its process never exits.
 
-import { writeError } from '../os/error-output.ts'
+import { writeError } from '../lib/os/error-output.ts'
 
 /** The idle time before the warning is printed. It is longer than the pauses of most tests. */
 const IDLE_MS = 10_000

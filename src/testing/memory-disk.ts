@@ -1,7 +1,7 @@
 // An in-memory implementation of the Disk port. `losePower` discards all bytes and directory entries that were not
 // synced. Tests can inject errors and limit the capacity.
 
-import { DiskError, type Disk, type DiskFile, type DiskLock, type DiskSpace } from '../ports.ts'
+import { DiskError, type Disk, type DiskFile, type DiskLock, type DiskSpace } from '../lib/ports.ts'
 import { MemoryFile } from './memory-file.ts'
 import { promised } from './promised.ts'
 

@@ -1,9 +1,9 @@
 // In-memory key-value stores. A store keeps its entries when it is closed and reopened. A simulated power loss discards
 // the writes that were not synced.
 
-import { assert } from '../base/assert.ts'
-import { getOrCreate } from '../base/maps.ts'
-import type { KeyValueStore, KvEntry, KvOp, OpenKeyValueStore } from '../ports.ts'
+import { assert } from '../lib/base/assert.ts'
+import { getOrCreate } from '../lib/base/maps.ts'
+import type { KeyValueStore, KvEntry, KvOp, OpenKeyValueStore } from '../lib/ports.ts'
 import { diskError } from './memory-disk.ts'
 import { promised } from './promised.ts'
 

@@ -2,9 +2,9 @@
 // node's timers, calls, streams and file handles without flushing or responding. `isolate` simulates a network
 // partition.
 
-import { noop } from '../base/async.ts'
-import { weirError } from '../base/error-code.ts'
-import { schedule } from '../base/scheduler.ts'
+import { noop } from '../lib/base/async.ts'
+import { weirError } from '../lib/base/error-code.ts'
+import { schedule } from '../lib/base/scheduler.ts'
 import {
   DiskError,
   NetworkError,
@@ -25,8 +25,8 @@ import {
   type Ports,
   type Tcp,
   type Timer
-} from '../ports.ts'
-import type { SchemaParser } from '../schema/parser/port.ts'
+} from '../lib/ports.ts'
+import type { SchemaParser } from '../lib/schema/parser/port.ts'
 
 export interface NodeControl {
   readonly ports: Ports

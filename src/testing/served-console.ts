@@ -1,10 +1,10 @@
 // Gives a broker of a test cluster the HTTP endpoint and web console that a broker process has.
 
 import type { RunningBroker } from '../../broker/server.ts'
-import type { BrokerConfig } from '../config/keys.ts'
-import { ConsoleGateway } from '../console/gateway/gateway.ts'
-import { startEndpoint, type EndpointOptions } from '../observe/endpoint.ts'
-import type { Ports } from '../ports.ts'
+import type { BrokerConfig } from '../lib/config/keys.ts'
+import { ConsoleGateway } from '../web/console/gateway/gateway.ts'
+import { startEndpoint, type EndpointOptions } from '../lib/observe/endpoint.ts'
+import type { Ports } from '../lib/ports.ts'
 
 export interface ServedConsole {
   readonly url: string

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { IDENTITY_FILE, parseProperties } from '../storage/properties.ts'
+import { IDENTITY_FILE, parseProperties } from '../lib/storage/properties.ts'
 
 /** Returns the `cluster.id` stored by any node under `directory`, or undefined if there is none. */
 export function storedClusterId(directory: string): string | undefined {

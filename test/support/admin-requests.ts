@@ -5,9 +5,9 @@ import {
   alterUserScramCredentials,
   createAcls,
   deleteAcls
-} from '../../src/kafka/messages/access-messages.ts'
-import { incrementalAlterConfigs } from '../../src/kafka/messages/config-messages.ts'
-import { createPartitions, createTopics, deleteTopics } from '../../src/kafka/messages/topic-messages.ts'
+} from '../../src/lib/kafka/messages/access-messages.ts'
+import { incrementalAlterConfigs } from '../../src/lib/kafka/messages/config-messages.ts'
+import { createPartitions, createTopics, deleteTopics } from '../../src/lib/kafka/messages/topic-messages.ts'
 import type { KafkaClient } from './kafka-client.ts'
 
 const timeoutMs = 120_000

@@ -1,6 +1,6 @@
 // Converts between strings and UTF-8 bytes, so that tests can use readable keys and values.
 
-import type { ResponsePart } from '../../src/base/file-range.ts'
+import type { ResponsePart } from '../../src/lib/base/file-range.ts'
 
 export function bytes(content: string): Uint8Array {
   return new TextEncoder().encode(content)

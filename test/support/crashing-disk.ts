@@ -1,7 +1,7 @@
 // A disk that simulates a crash at a chosen modifying operation. That operation fails either before or after it takes
 // effect, and every later operation fails too.
 
-import { DiskError, type Disk, type DiskFile, type DiskLock, type DiskSpace } from '../../src/ports.ts'
+import { DiskError, type Disk, type DiskFile, type DiskLock, type DiskSpace } from '../../src/lib/ports.ts'
 
 export interface CrashPoint {
   readonly at: number

@@ -1,15 +1,15 @@
 // A scriptable Kafka cluster behind an in-memory `Tcp` port, for tests of the code that reads a mirror's source.
 // Requests and responses pass through the real client and the wire format. It uses only microtasks.
 
-import { ByteReader } from '../../src/base/bytes.ts'
-import { ErrorCode } from '../../src/base/error-code.ts'
-import type { KafkaSource, SourceConfig, SourcePorts } from '../../src/kafka-client/kafka-source.ts'
-import { openKafkaSource } from '../../src/kafka-client/source-client.ts'
-import { readRequest, readRequestHeader, writeResponse, type Api } from '../../src/kafka/api.ts'
-import { apiVersions, metadata } from '../../src/kafka/messages/cluster-messages.ts'
-import { NO_UUID, type Received, type Sent, type Shape } from '../../src/kafka/schema.ts'
-import { NO_SECRETS, type MirrorSource } from '../../src/metadata/mirror.ts'
-import type { OutgoingConnection, OutgoingHandlers, Tcp } from '../../src/ports.ts'
+import { ByteReader } from '../../src/lib/base/bytes.ts'
+import { ErrorCode } from '../../src/lib/base/error-code.ts'
+import type { KafkaSource, SourceConfig, SourcePorts } from '../../src/lib/kafka-client/kafka-source.ts'
+import { openKafkaSource } from '../../src/lib/kafka-client/source-client.ts'
+import { readRequest, readRequestHeader, writeResponse, type Api } from '../../src/lib/kafka/api.ts'
+import { apiVersions, metadata } from '../../src/lib/kafka/messages/cluster-messages.ts'
+import { NO_UUID, type Received, type Sent, type Shape } from '../../src/lib/kafka/schema.ts'
+import { NO_SECRETS, type MirrorSource } from '../../src/lib/metadata/mirror.ts'
+import type { OutgoingConnection, OutgoingHandlers, Tcp } from '../../src/lib/ports.ts'
 
 export const PLAIN_SOURCE: MirrorSource = {
   addresses: [],

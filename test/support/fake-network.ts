@@ -3,8 +3,8 @@
 // A cut link silently drops all messages in both directions, so calls time out and stream buffers fill up. When the
 // link is healed, any stream that lost a message is reset, as a TCP connection would be.
 
-import { WeirError, weirError, type Fault } from '../../src/base/error-code.ts'
-import { ANONYMOUS } from '../../src/base/principal.ts'
+import { WeirError, weirError, type Fault } from '../../src/lib/base/error-code.ts'
+import { ANONYMOUS } from '../../src/lib/base/principal.ts'
 import {
   NetworkError,
   type Caller,
@@ -16,7 +16,7 @@ import {
   type Network,
   type Peer,
   type StreamHandlers
-} from '../../src/ports.ts'
+} from '../../src/lib/ports.ts'
 import type { FakeTime } from './fake-time.ts'
 
 type AnyMethod = Method<unknown, unknown>

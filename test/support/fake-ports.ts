@@ -1,7 +1,7 @@
 // The ports of a node under test: virtual time, a fake network, and an in-memory disk and stores that survive restarts.
 
-import { seededRandom } from '../../src/base/seeded-random.ts'
-import type { LogFields, Logger, Metrics, OpenKeyValueStore, Ports, Tcp } from '../../src/ports.ts'
+import { seededRandom } from '../../src/lib/base/seeded-random.ts'
+import type { LogFields, Logger, Metrics, OpenKeyValueStore, Ports, Tcp } from '../../src/lib/ports.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { memoryStores, type MemoryStores } from '../../src/testing/memory-kv.ts'
 import type { FakeNetwork } from './fake-network.ts'

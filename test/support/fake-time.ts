@@ -3,7 +3,7 @@
 // Before each timer fires, all work that takes no virtual time is completed: promises, `soon` callbacks, and the
 // operations of the in-memory disks and stores, which use `soon` and `io`.
 
-import type { Clock, Timer, Timers } from '../../src/ports.ts'
+import type { Clock, Timer, Timers } from '../../src/lib/ports.ts'
 
 /** The default timeout of `until` and `result`, in ms of virtual time. */
 const LIMIT_MS = 60_000

@@ -3,11 +3,11 @@
 //
 // With flush.mode=sync the cluster must survive all of these faults, so every reported violation is a bug.
 
-import { noop } from '../../src/base/async.ts'
-import { seededRandom } from '../../src/base/seeded-random.ts'
+import { noop } from '../../src/lib/base/async.ts'
+import { seededRandom } from '../../src/lib/base/seeded-random.ts'
 import type { Weir } from '../../src/client/types.ts'
-import { systemClock } from '../../src/os/system.ts'
-import type { Random } from '../../src/ports.ts'
+import { systemClock } from '../../src/lib/os/system.ts'
+import type { Random } from '../../src/lib/ports.ts'
 import { startCluster, type Cluster, type ClusterOptions, type TestNode } from '../../src/testing/cluster.ts'
 import { restoreAll } from './cluster-fixture.ts'
 import { Ledger, pause, until, type LedgerReport } from './ledger.ts'

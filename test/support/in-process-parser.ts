@@ -1,16 +1,16 @@
 // A schema parser that runs on the caller's event loop, without a timeout or a heap limit. It is deterministic, and is
 // meant for the simulator and unit tests.
 
-import type { SchemaFormat } from '../../src/schema/format.ts'
-import type { Incompatibility, SchemaSource, SchemaType } from '../../src/schema/types.ts'
-import type { ParserRequest } from '../../src/schema/parser/messages.ts'
+import type { SchemaFormat } from '../../src/lib/schema/format.ts'
+import type { Incompatibility, SchemaSource, SchemaType } from '../../src/lib/schema/types.ts'
+import type { ParserRequest } from '../../src/lib/schema/parser/messages.ts'
 import {
   ParserUnavailableError,
   type SchemaCheck,
   type SchemaParser,
   type SchemaSummary
-} from '../../src/schema/parser/port.ts'
-import { RequestRunner } from '../../src/schema/parser/request-runner.ts'
+} from '../../src/lib/schema/parser/port.ts'
+import { RequestRunner } from '../../src/lib/schema/parser/request-runner.ts'
 
 type FormatLoader = (type: SchemaType) => SchemaFormat | Promise<SchemaFormat>
 

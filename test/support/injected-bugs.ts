@@ -1,6 +1,6 @@
 // Injects failures into methods of production classes in this process. `restoreMethods` undoes the changes.
 
-import { AssertionError } from '../../src/base/assert.ts'
+import { AssertionError } from '../../src/lib/base/assert.ts'
 
 type ArgumentsOf<F> = F extends (...args: infer A) => unknown ? A : never
 

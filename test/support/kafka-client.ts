@@ -3,10 +3,10 @@
 import { connect, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 
-import { deferred, type Deferred } from '../../src/base/async.ts'
-import { parseAddress } from '../../src/base/address.ts'
-import { readResponse, writeRequest, type Api } from '../../src/kafka/api.ts'
-import type { Received, Sent, Shape } from '../../src/kafka/schema.ts'
+import { deferred, type Deferred } from '../../src/lib/base/async.ts'
+import { parseAddress } from '../../src/lib/base/address.ts'
+import { readResponse, writeRequest, type Api } from '../../src/lib/kafka/api.ts'
+import type { Received, Sent, Shape } from '../../src/lib/kafka/schema.ts'
 
 interface PendingRequest {
   readonly api: Api

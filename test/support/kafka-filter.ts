@@ -1,10 +1,10 @@
 // A TcpProxy filter that splits a connection into Kafka requests and responses, so tests can inspect, modify or drop
 // them.
 
-import { parseAddress } from '../../src/base/address.ts'
-import { ByteReader } from '../../src/base/bytes.ts'
-import { readRequest, readRequestHeader, type Api, type RequestHeader } from '../../src/kafka/api.ts'
-import type { Received, Shape } from '../../src/kafka/schema.ts'
+import { parseAddress } from '../../src/lib/base/address.ts'
+import { ByteReader } from '../../src/lib/base/bytes.ts'
+import { readRequest, readRequestHeader, type Api, type RequestHeader } from '../../src/lib/kafka/api.ts'
+import type { Received, Shape } from '../../src/lib/kafka/schema.ts'
 import type { ConnectionFilter } from './tcp-proxy.ts'
 
 const LENGTH_BYTES = 4

@@ -5,9 +5,9 @@ import { readFileSync } from 'node:fs'
 
 import { expect } from 'chai'
 
-import { alterUserScramCredentials } from '../../src/kafka/messages/access-messages.ts'
-import type { ClientTls } from '../../src/os/client-file.ts'
-import { saltedPassword } from '../../src/os/scram.ts'
+import { alterUserScramCredentials } from '../../src/lib/kafka/messages/access-messages.ts'
+import type { ClientTls } from '../../src/lib/os/client-file.ts'
+import { saltedPassword } from '../../src/lib/os/scram.ts'
 import { KafkaClient } from './kafka-client.ts'
 
 export async function setKafkaPassword(

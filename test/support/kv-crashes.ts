@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 import { isDeepStrictEqual } from 'node:util'
 
-import { seededRandom } from '../../src/base/seeded-random.ts'
-import type { KvOp } from '../../src/ports.ts'
+import { seededRandom } from '../../src/lib/base/seeded-random.ts'
+import type { KvOp } from '../../src/lib/ports.ts'
 import { text } from './bytes.ts'
 import { drop, entries, put, type KvFixture } from './kv-fixture.ts'
 

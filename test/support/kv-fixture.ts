@@ -1,6 +1,6 @@
 // The fixture interface of the key-value store tests, and shorthands for store operations.
 
-import type { KeyValueStore, KvOp, OpenKeyValueStore } from '../../src/ports.ts'
+import type { KeyValueStore, KvOp, OpenKeyValueStore } from '../../src/lib/ports.ts'
 import { bytes, text } from './bytes.ts'
 
 export function put(key: string, value: string): KvOp {

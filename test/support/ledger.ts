@@ -1,8 +1,8 @@
 // A verifiable workload. It produces keyed, numbered records at a fixed rate and tracks every acknowledgment. It then
 // reads the topic back and reports lost, duplicated, reordered and corrupt records.
 
-import { sleep } from '../../src/base/async.ts'
-import { WeirError } from '../../src/base/error-code.ts'
+import { sleep } from '../../src/lib/base/async.ts'
+import { WeirError } from '../../src/lib/base/error-code.ts'
 import type { ConsumedRecord, Producer, ProducerOptions, Weir } from '../../src/client/types.ts'
 import {
   ReadBack,
@@ -10,8 +10,8 @@ import {
   type AcknowledgedLocation,
   type SentRecord
 } from '../../src/drill/read-back.ts'
-import { systemClock, systemTimers } from '../../src/os/system.ts'
-import { crc32c } from '../../src/records/crc32c.ts'
+import { systemClock, systemTimers } from '../../src/lib/os/system.ts'
+import { crc32c } from '../../src/lib/records/crc32c.ts'
 import { Readers } from './readers.ts'
 
 const TICK_MS = 4

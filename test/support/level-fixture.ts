@@ -6,9 +6,9 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { seededRandom } from '../../src/base/seeded-random.ts'
-import { levelStore } from '../../src/os/level-kv.ts'
-import type { KeyValueStore, OpenKeyValueStore } from '../../src/ports.ts'
+import { seededRandom } from '../../src/lib/base/seeded-random.ts'
+import { levelStore } from '../../src/lib/os/level-kv.ts'
+import type { KeyValueStore, OpenKeyValueStore } from '../../src/lib/ports.ts'
 import type { KvFixture } from './kv-fixture.ts'
 
 interface OpenStore {

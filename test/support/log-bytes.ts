@@ -1,6 +1,6 @@
 // Strips the preallocated space from the content of a log segment.
 
-import { BATCH_HEADER_BYTES, batchBytes, magic } from '../../src/records/batch.ts'
+import { BATCH_HEADER_BYTES, batchBytes, magic } from '../../src/lib/records/batch.ts'
 
 /**
  * Returns `bytes` without the zeros that follow the last batch. If anything but zeros follows that batch, returns

@@ -1,6 +1,6 @@
 // Numeric helpers for tests: reproducible random numbers, boundary values of integer encodings, and the median.
 
-import { seededRandom } from '../../src/base/seeded-random.ts'
+import { seededRandom } from '../../src/lib/base/seeded-random.ts'
 
 /** Returns a generator of uniform numbers in [0, 1). The same `seed` gives the same sequence. */
 export function seeded(seed: number): () => number {

@@ -7,7 +7,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-import { PortReservations } from '../../src/os/port-reservations.ts'
+import { PortReservations } from '../../src/lib/os/port-reservations.ts'
 import { until } from './ledger.ts'
 import { makeTempDir, repoPath } from './paths.ts'
 

@@ -13,7 +13,7 @@ export { builtPath, repoPath, repoRoot } from '../../src/tools/paths.ts'
  * to the repository root. The separator is always `/`.
  */
 export function sourceFiles(): string[] {
-  const notOurs = /^(src\/rpc\/generated|test\/fixtures|test\/system\/interop\/clients)\//
+  const notOurs = /^(src\/lib\/rpc\/generated|test\/fixtures|test\/system\/interop\/clients)\//
   return ['src', 'controller', 'broker', 'test']
     .flatMap((room) =>
       readdirSync(repoPath(room), { recursive: true, encoding: 'utf8' }).map(

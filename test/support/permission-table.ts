@@ -1,8 +1,8 @@
 // The table of actions, completed with the Admin methods that require each action.
 
 import { operationOf } from '../../controller/service/admin-operations.ts'
-import { ACTIONS, type Action, type ActionName } from '../../src/access/actions.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { ACTIONS, type Action, type ActionName } from '../../src/lib/access/actions.ts'
+import { methods } from '../../src/lib/rpc/protos.ts'
 
 export const PERMISSIONS = (Object.entries(ACTIONS) as [ActionName, Action][]).map(([name, action]) => {
   const adminMethods = Object.values(methods.admin)

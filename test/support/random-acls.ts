@@ -1,6 +1,6 @@
 // Generates ACLs over a few users, hosts and names, for the property tests of mirrors.
 
-import type { SeededRandom } from '../../src/base/seeded-random.ts'
+import type { SeededRandom } from '../../src/lib/base/seeded-random.ts'
 import {
   CLUSTER_NAME,
   OPERATIONS as OPERATION_CODES,
@@ -9,7 +9,7 @@ import {
   RESOURCE_TYPES,
   type Acl,
   type Operation
-} from '../../src/metadata/acl.ts'
+} from '../../src/lib/metadata/acl.ts'
 
 export interface TestUser {
   /** The password user's name, or the certificate's common name. */

@@ -1,9 +1,9 @@
 // Opens real object stores in tests.
 
-import { Bucket, type BucketConfig } from '../../src/archive/bucket.ts'
-import { openObjectStore } from '../../src/os/object-store/threaded-store.ts'
-import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
-import { ObjectStoreError } from '../../src/ports.ts'
+import { Bucket, type BucketConfig } from '../../src/lib/archive/bucket.ts'
+import { openObjectStore } from '../../src/lib/os/object-store/threaded-store.ts'
+import { systemClock, systemRandom, systemTimers } from '../../src/lib/os/system.ts'
+import { ObjectStoreError } from '../../src/lib/ports.ts'
 import { noMetrics } from './fake-ports.ts'
 import { DUMMY_AWS_ENV } from './object-servers.ts'
 

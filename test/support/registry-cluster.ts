@@ -2,7 +2,7 @@
 
 import type { LocalCluster, LocalNode } from '../../src/cli/local/local-cluster.ts'
 import type { Weir } from '../../src/client/types.ts'
-import { SCHEMAS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { SCHEMAS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { until } from './ledger.ts'
 
 const TIMEOUT_MS = 60_000

@@ -1,8 +1,8 @@
 // Compares the log files of a partition's replicas. When writes have stopped, they must be identical byte for byte.
 
 import type { Weir } from '../../src/client/types.ts'
-import { DiskError } from '../../src/ports.ts'
-import { batchBytes, baseOffset, checkBatch, partitionLeaderEpoch, recordCount } from '../../src/records/batch.ts'
+import { DiskError } from '../../src/lib/ports.ts'
+import { batchBytes, baseOffset, checkBatch, partitionLeaderEpoch, recordCount } from '../../src/lib/records/batch.ts'
 import type { Cluster, TestNode } from '../../src/testing/cluster.ts'
 import { until } from './ledger.ts'
 import { withoutPreallocation } from './log-bytes.ts'

@@ -3,11 +3,11 @@
 
 import { randomUUID } from 'node:crypto'
 
-import { errorName, type ErrorName } from '../../src/base/error-code.ts'
-import { shareAcknowledge, shareFetch } from '../../src/kafka/messages/share-fetch-messages.ts'
-import type { Received, Sent } from '../../src/kafka/schema.ts'
-import { AcknowledgeTypeCode, ShareAcquireMode } from '../../src/kafka/share-protocol.ts'
-import { recordsIn } from '../../src/records/record.ts'
+import { errorName, type ErrorName } from '../../src/lib/base/error-code.ts'
+import { shareAcknowledge, shareFetch } from '../../src/lib/kafka/messages/share-fetch-messages.ts'
+import type { Received, Sent } from '../../src/lib/kafka/schema.ts'
+import { AcknowledgeTypeCode, ShareAcquireMode } from '../../src/lib/kafka/share-protocol.ts'
+import { recordsIn } from '../../src/lib/records/record.ts'
 import type { KafkaClient } from './kafka-client.ts'
 
 export type FetchFields = Partial<Sent<typeof shareFetch.request>>

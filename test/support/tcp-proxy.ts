@@ -3,10 +3,10 @@
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 
-import { parseAddress } from '../../src/base/address.ts'
-import { PortReservations } from '../../src/os/port-reservations.ts'
-import { systemClock, systemTimers } from '../../src/os/system.ts'
-import type { Clock, Timer, Timers } from '../../src/ports.ts'
+import { parseAddress } from '../../src/lib/base/address.ts'
+import { PortReservations } from '../../src/lib/os/port-reservations.ts'
+import { systemClock, systemTimers } from '../../src/lib/os/system.ts'
+import type { Clock, Timer, Timers } from '../../src/lib/ports.ts'
 
 const HOST = '127.0.0.1'
 /** The proxy stops reading from a sender while this many of its chunks are waiting for delivery. */

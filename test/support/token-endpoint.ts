@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
 
-import { bind } from '../../src/os/sockets.ts'
+import { bind } from '../../src/lib/os/sockets.ts'
 
 export interface TokenEndpoint extends AsyncDisposable {
   readonly url: string

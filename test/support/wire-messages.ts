@@ -1,9 +1,9 @@
 // Passes messages through the protobuf codec, for tests that call gRPC handlers directly.
 
-import type { Method } from '../../src/ports.ts'
-import type { WireRecord } from '../../src/rpc/messages.ts'
-import { methods, withIndexedRecords } from '../../src/rpc/protos.ts'
-import type { Indexed, RecordIndex } from '../../src/rpc/record-index.ts'
+import type { Method } from '../../src/lib/ports.ts'
+import type { WireRecord } from '../../src/lib/rpc/messages.ts'
+import { methods, withIndexedRecords } from '../../src/lib/rpc/protos.ts'
+import type { Indexed, RecordIndex } from '../../src/lib/rpc/record-index.ts'
 
 /** Returns a request as a handler with indexed records receives it. */
 export function indexedRequest<Req, Res>(method: Method<Req, Res>, request: Req): Indexed<Req> {

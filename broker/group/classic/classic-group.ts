@@ -6,9 +6,9 @@
 // requests wait for the leader's assignment, which is replicated before any member receives it. Each rebalance starts a
 // new generation, and requests from older generations are rejected.
 
-import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import { StringMap, type StringSet } from '../../../src/base/string-map.ts'
-import type { Timer } from '../../../src/ports.ts'
+import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { StringMap, type StringSet } from '../../../src/lib/base/string-map.ts'
+import type { Timer } from '../../../src/lib/ports.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { checkClassicJoin, joinErrorResponse } from './classic-join.ts'
 import {

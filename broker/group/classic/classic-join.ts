@@ -1,6 +1,6 @@
 // Validates JoinGroup requests for classic groups and builds the error response.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { commonProtocols } from './classic-member.ts'
 import type { ClassicGroupView } from './classic-view.ts'
 import type { ClassicJoinResponse, ClassicJoinRequest, ClassicProtocol } from '../requests.ts'

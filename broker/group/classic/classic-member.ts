@@ -1,7 +1,7 @@
 // A member of a classic group, including its pending JoinGroup and SyncGroup requests.
 
-import type { Result } from '../../../src/base/error-code.ts'
-import type { Random } from '../../../src/ports.ts'
+import type { Result } from '../../../src/lib/base/error-code.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import type { SessionMember } from '../member-sessions.ts'
 import type { ClassicMemberRecord } from '../group-records.ts'
 import type {

@@ -1,7 +1,7 @@
 // Read-only views of a classic group: its stored record, its description and its subscribed topics.
 
-import { StringSet } from '../../../src/base/string-map.ts'
-import { readConsumerAssignment, readSubscribedTopics } from '../../../src/kafka/consumer-protocol.ts'
+import { StringSet } from '../../../src/lib/base/string-map.ts'
+import { readConsumerAssignment, readSubscribedTopics } from '../../../src/lib/kafka/consumer-protocol.ts'
 import { metadataOf, type ClassicMember } from './classic-member.ts'
 import type { ClassicMemberRegistry } from './member-registry.ts'
 import type { ClassicGroupRecord } from '../group-records.ts'

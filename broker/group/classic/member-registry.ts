@@ -1,9 +1,9 @@
 // The members of a classic group, indexed by member id and by instance id. Also tracks pending member ids. An id is
 // pending if it was issued to a new member but has not yet been used to join the group.
 
-import { err, ok, type Result } from '../../../src/base/error-code.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import type { Timer, Timers } from '../../../src/ports.ts'
+import { err, ok, type Result } from '../../../src/lib/base/error-code.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import type { Timer, Timers } from '../../../src/lib/ports.ts'
 import type { ClassicMember } from './classic-member.ts'
 import type { MemberIdentity } from '../requests.ts'
 

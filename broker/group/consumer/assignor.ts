@@ -1,7 +1,7 @@
 // The input and output types of the server-side assignors. Assignors iterate over distinct subscriptions instead of
 // members, because 1,000 members with the same 1,000 topics would otherwise take a million steps.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { Partitions } from './partition-sets.ts'
 
 export interface AssignorMember {

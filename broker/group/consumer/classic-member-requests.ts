@@ -2,15 +2,15 @@
 // protocol. As in Kafka, such a member sees a classic group in which it is never the leader. It joins, syncs to receive
 // its partitions, and is told to rejoin for every reconciliation step.
 
-import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import { StringSet } from '../../../src/base/string-map.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { StringSet } from '../../../src/lib/base/string-map.ts'
 import {
   readConsumerSubscription,
   writeConsumerAssignment,
   type ConsumerSubscription
-} from '../../../src/kafka/consumer-protocol.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { Random } from '../../../src/ports.ts'
+} from '../../../src/lib/kafka/consumer-protocol.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import { joinErrorResponse } from '../classic/classic-join.ts'
 import { commonProtocols } from '../classic/classic-member.ts'
 import { NO_EXPRESSIONS, type ConsumerGroup, type MemberStep } from './consumer-group.ts'

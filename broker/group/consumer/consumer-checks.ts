@@ -1,6 +1,6 @@
 // Validates ConsumerGroupHeartbeat requests, with the same order of checks and the same error codes as Kafka.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { ASSIGNORS } from './assignor-registry.ts'
 import type { ConsumerMember } from './consumer-state.ts'
 import { isSubset } from './partition-sets.ts'

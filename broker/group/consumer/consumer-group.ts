@@ -5,10 +5,10 @@
 // reconciliation.ts), until it reaches its target assignment and the group epoch. Consumer protocol members are handled
 // in consumer-heartbeats.ts, and classic protocol members are handled in classic-member-requests.ts.
 
-import { isSameList } from '../../../src/base/compare.ts'
-import { fault, type Fault, type Result } from '../../../src/base/error-code.ts'
-import type { StringSet } from '../../../src/base/string-map.ts'
-import type { Timer } from '../../../src/ports.ts'
+import { isSameList } from '../../../src/lib/base/compare.ts'
+import { fault, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import type { StringSet } from '../../../src/lib/base/string-map.ts'
+import type { Timer } from '../../../src/lib/ports.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { ShardContext, ShardWrite } from '../../coordinator/shard.ts'
 import { deliveryAfter, mustSendAssignment } from './assignment-delivery.ts'

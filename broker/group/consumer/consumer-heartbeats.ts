@@ -1,9 +1,9 @@
 // Handles ConsumerGroupHeartbeat. In the consumer protocol, a member uses this one request to join a group, to keep its
 // session alive, and to leave.
 
-import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { Random } from '../../../src/ports.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import { JOIN_EPOCH, STATIC_LEAVE_EPOCH, checkEpoch } from './consumer-checks.ts'
 import type { ConsumerGroup, MatchingTopics, MemberStep } from './consumer-group.ts'
 import { blankMember, type ConsumerMember } from './consumer-state.ts'

@@ -1,7 +1,7 @@
 // The durable state of a consumer protocol group. It changes only by replaying records, so every coordinator that loads
 // the group arrives at the same state.
 
-import { StringMap } from '../../../src/base/string-map.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
 import { difference, intersection, union, type Partitions } from './partition-sets.ts'
 import { UNASSIGNED } from './reconciliation.ts'
 import type { ConsumerMemberRecord, CurrentAssignment, GroupRecord } from '../group-records.ts'

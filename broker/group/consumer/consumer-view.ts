@@ -1,7 +1,7 @@
 // Derives a consumer protocol member's metadata from its heartbeats, and builds the description of its group.
 
-import type { Principal } from '../../../src/base/principal.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { ConsumerMember, ConsumerState } from './consumer-state.ts'
 import { union, type Partitions } from './partition-sets.ts'
 import type { ConsumerMemberRecord } from '../group-records.ts'

@@ -1,10 +1,10 @@
 // The transient state of a consumer protocol group's members: session timeouts, rebalance timeouts, assignment
 // delivery, and the watchers to notify when a member needs reconciliation.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { SUBSCRIBER_CLIENT_ID_PREFIX, SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/base/records-service.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import type { Timer, Timers } from '../../../src/ports.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { SUBSCRIBER_CLIENT_ID_PREFIX, SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/lib/base/records-service.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import type { Timer, Timers } from '../../../src/lib/ports.ts'
 import type { AssignmentDelivery } from './assignment-delivery.ts'
 import type { ConsumerMember } from './consumer-state.ts'
 import { MemberSessions, type SessionMember } from '../member-sessions.ts'

@@ -1,6 +1,6 @@
 // Tracks which member of a consumer group owns each partition, including partitions that are pending revocation.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { PartitionFilter, Partitions } from './partition-sets.ts'
 import type { CurrentAssignment } from '../group-records.ts'
 

@@ -1,8 +1,8 @@
 // The range assignor: each member gets consecutive partitions of each of its topics. Topics with the same number of
 // partitions and the same subscribers are divided in the same way.
 
-import { byText } from '../../../src/base/compare.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
+import { byText } from '../../../src/lib/base/compare.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
 import { subscriptionsOf, type Assignor } from './assignor.ts'
 import type { TopicPartitions } from '../group-records.ts'
 

@@ -1,9 +1,9 @@
 // Limits a regex subscription to the topics that its member may describe.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { ConsumerState } from './consumer-state.ts'
 import type { ConsumerMemberRecord } from '../group-records.ts'
 

@@ -1,10 +1,10 @@
 // Resolves regex subscriptions to topic names. Topics are matched in slices, so that a large cluster does not block the
 // event loop.
 
-import { err, ok, type Result } from '../../../src/base/error-code.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { Timers } from '../../../src/ports.ts'
+import { err, ok, type Result } from '../../../src/lib/base/error-code.ts'
+import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 
 export interface TopicPattern {
   /** The approximate cost of matching one topic name. */

@@ -1,8 +1,8 @@
 // Computes the target assignment of a consumer protocol group, using the assignor that most members request.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { StringMap, StringSet } from '../../../src/base/string-map.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { ASSIGNORS, DEFAULT_ASSIGNOR } from './assignor-registry.ts'
 import type { ConsumerState } from './consumer-state.ts'
 import type { Partitions } from './partition-sets.ts'

@@ -2,10 +2,10 @@
 // partition only if the balance requires it. It runs on the broker's event loop, so it uses heaps to pick the member
 // and partition for each move; scanning all members or partitions would take quadratic time.
 
-import { byNumber } from '../../../src/base/compare.ts'
-import { Heap } from '../../../src/base/heap.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
+import { byNumber } from '../../../src/lib/base/compare.ts'
+import { Heap } from '../../../src/lib/base/heap.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
 import { subscriptionsOf, type Assignor, type AssignorMember, type SharedSubscription } from './assignor.ts'
 
 /** The partitions assigned to one member. */

@@ -1,6 +1,6 @@
 // The committed offsets of all groups in one shard.
 
-import { StringMap } from '../../../src/base/string-map.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
 import type { CommittedOffset, GroupRecord } from '../group-records.ts'
 
 type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>

@@ -1,10 +1,10 @@
 // Keeps the offsets of deleted topics. Offsets are stored by name, so the commits of a successor would overwrite them.
 // They therefore move to the name `NAME:ID`, which no topic can have, and move back after an undelete.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { ProducerIdAndEpoch } from '../../../src/base/producer-id-and-epoch.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { ProducerIdAndEpoch } from '../../../src/lib/base/producer-id-and-epoch.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import type { GroupRecord } from '../group-records.ts'
 import type { CommittedOffsets } from './committed-offsets.ts'

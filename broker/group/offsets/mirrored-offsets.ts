@@ -3,9 +3,9 @@
 // A group has moved here, as to one topic, if a member subscribes to the topic or if one of its offsets there is not a
 // copy. Its offsets in that topic are then left alone. Deleting the group or those offsets resumes the copying.
 
-import { errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import { topicByName, type TopicImage } from '../../../src/metadata/image.ts'
-import { isMirrored } from '../../../src/metadata/mirror.ts'
+import { errFrom, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { topicByName, type TopicImage } from '../../../src/lib/metadata/image.ts'
+import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import type { CommittedOffset, GroupRecord } from '../group-records.ts'
 import type { GroupRegistry } from '../group-registry.ts'

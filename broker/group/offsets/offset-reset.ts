@@ -1,13 +1,13 @@
 // Resets the committed offsets of a group, or computes the new offsets for a dry run.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { runAuthorized } from '../../../src/access/batch-authorization.ts'
-import { fault, valueOf, weirError, type Fault, type WeirError } from '../../../src/base/error-code.ts'
-import { pacer } from '../../../src/base/pacer.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { Timers } from '../../../src/ports.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { runAuthorized } from '../../../src/lib/access/batch-authorization.ts'
+import { fault, valueOf, weirError, type Fault, type WeirError } from '../../../src/lib/base/error-code.ts'
+import { pacer } from '../../../src/lib/base/pacer.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 import type { GroupCoordinator } from '../group-coordinator.ts'
 import { NOT_A_MEMBER, type FetchedOffset, type MemberDescription } from '../requests.ts'
 

@@ -1,9 +1,9 @@
 // Offsets committed in transactions that are still open. They take effect at the commit marker, unless a later offset
 // for the same group and partition has taken effect in the meantime.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { ProducerIdAndEpoch } from '../../../src/base/producer-id-and-epoch.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { ProducerIdAndEpoch } from '../../../src/lib/base/producer-id-and-epoch.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
 import type { GroupRecord } from '../group-records.ts'
 
 export type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>

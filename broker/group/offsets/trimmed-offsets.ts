@@ -1,8 +1,8 @@
 // Raises copied offsets to the log start after a forced promotion. The source may have deleted records after a commit
 // that was never copied. The earlier commit is then out of range, and `auto.offset.reset=latest` would skip the log.
 
-import { err, ok, type Result } from '../../../src/base/error-code.ts'
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
+import { err, ok, type Result } from '../../../src/lib/base/error-code.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
 import type { FetchedOffset } from '../requests.ts'
 
 /** Omits the partitions whose leader is unavailable. */

@@ -1,9 +1,9 @@
 // Keeps a coordinator that has not seen an undelete yet from reporting no offset, which would reset a consumer.
 
-import { fault, WeirError, type Fault } from '../../../src/base/error-code.ts'
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
-import { deletedTopicsNamed } from '../../../src/metadata/deleted-topics.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { fault, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
+import { deletedTopicsNamed } from '../../../src/lib/metadata/deleted-topics.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 
 /** Returns undefined, without waiting, unless a partition has the name of a deleted topic. */
 export type UndeleteBarrier = (partitions: readonly TopicPartition[]) => Promise<Fault | undefined> | undefined

@@ -3,8 +3,8 @@
 //
 // Format 1 is format 0 followed by the optional fields. Records that wait for a long time are in pages instead.
 
-import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
-import { err, ok, type Result } from '../../../src/base/error-code.ts'
+import { ByteReader, ByteWriter } from '../../../src/lib/base/bytes.ts'
+import { err, ok, type Result } from '../../../src/lib/base/error-code.ts'
 import { readLocks, writeLocks, type StoredLock } from './stored-locks.ts'
 import { readLosses, writeLosses, type PendingLoss } from './stored-losses.ts'
 

@@ -3,7 +3,7 @@
 // A partition leader gets permits before it acquires records, and reports how many it has used once they are delivered.
 // A permit is free again one period after that report, so a delay between grant and delivery cannot cause a burst.
 
-import type { Clock } from '../../../src/ports.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
 import type { RateLimit } from './share-settings.ts'
 
 /** A leader must deliver within this time of its request. Without a report, all permits count as used at its end. */

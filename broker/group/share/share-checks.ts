@@ -1,8 +1,8 @@
 // The checks of share group requests that do not depend on the group's state, with Kafka's error codes.
 
-import { ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
-import { MEMBER_ID_LENGTH_MAX } from '../../../src/kafka/share-protocol.ts'
-import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
+import { ErrorCode, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { MEMBER_ID_LENGTH_MAX } from '../../../src/lib/kafka/share-protocol.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import { checkStoredStrings, JOIN_EPOCH, LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
 import type { GroupClient } from '../requests.ts'
 import type { ShareHeartbeat } from './share-requests.ts'

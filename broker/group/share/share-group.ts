@@ -1,9 +1,9 @@
 // One share group (KIP-932): its members, their sessions and assignments, and its stored delivery states. Members share
 // partitions, so a new assignment takes effect at once, without revocation.
 
-import { isSameList } from '../../../src/base/compare.ts'
-import { errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
+import { isSameList } from '../../../src/lib/base/compare.ts'
+import { errFrom, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { JOIN_EPOCH, LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
 import { samePartitions, type Partitions } from '../consumer/partition-sets.ts'

@@ -1,13 +1,13 @@
 // Holds the share groups of one `__consumer_offsets` partition, and handles the requests for them. A share group never
 // expires, and is never converted to or from another kind of group.
 
-import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import { isPurged } from '../../../src/metadata/deleted-topics.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { isMirrored } from '../../../src/metadata/mirror.ts'
-import { BATCH_HEADER_BYTES } from '../../../src/records/batch.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import { isPurged } from '../../../src/lib/metadata/deleted-topics.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
+import { BATCH_HEADER_BYTES } from '../../../src/lib/records/batch.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { JOIN_EPOCH } from '../consumer/consumer-checks.ts'

@@ -1,7 +1,7 @@
 // The records of share groups in `__consumer_offsets`. Their contents differ from Kafka's, so they have key versions
 // that Kafka does not use. Assignments and member epochs are not stored: a new coordinator computes them again.
 
-import { bool, bytes, int32, int64, int8, list, string, uuid } from '../../../src/kafka/schema.ts'
+import { bool, bytes, int32, int64, int8, list, string, uuid } from '../../../src/lib/kafka/schema.ts'
 import type { RateRecord } from './rate-window.ts'
 import type { PositionRecord } from './redrive-position.ts'
 

@@ -1,7 +1,7 @@
 // The requests and responses of the group coordinator for share groups.
 
-import type { Fault } from '../../../src/base/error-code.ts'
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
 import type { GroupListing, MemberDescription } from '../requests.ts'
 import type { DeliveryState } from './delivery-state.ts'
 

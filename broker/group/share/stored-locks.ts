@@ -1,6 +1,6 @@
 // The locks in a delivery state. A member with many locks is written only once.
 
-import type { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
+import type { ByteReader, ByteWriter } from '../../../src/lib/base/bytes.ts'
 
 export interface LockMember {
   /** A digest of the principal and the member id. Only this owner can reclaim the lock. */

@@ -1,8 +1,8 @@
 // The losses of jobs that the controller has not recorded yet. They are stored with the delivery state that drops the
 // jobs, so a crash cannot forget them, and the queue need not wait for a controller.
 
-import type { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
-import { JOB_LOSS_CAUSES, type JobLossReport } from '../../../src/metadata/job-loss.ts'
+import type { ByteReader, ByteWriter } from '../../../src/lib/base/bytes.ts'
+import { JOB_LOSS_CAUSES, type JobLossReport } from '../../../src/lib/metadata/job-loss.ts'
 
 export type PendingLoss = Pick<JobLossReport, 'cause' | 'fromOffset' | 'toOffset'>
 

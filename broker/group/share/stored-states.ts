@@ -1,8 +1,8 @@
 // The delivery states that the coordinator stores for one share group, and the rules by which they may be overwritten.
 
-import { err, errFrom, fault, ok, type Result } from '../../../src/base/error-code.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import { isMirrored } from '../../../src/metadata/mirror.ts'
+import { err, errFrom, fault, ok, type Result } from '../../../src/lib/base/error-code.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
 import {
   decodeDeliveryState,
   encodeDeliveryState,

@@ -1,8 +1,8 @@
 // The members of a share group that subscribe to the same topics, and their target assignment. Each subscription is
 // assigned on its own, so the cost of a rebalance does not depend on the rest of the group.
 
-import { StringSet } from '../../../src/base/string-map.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+import { StringSet } from '../../../src/lib/base/string-map.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { Partitions } from '../consumer/partition-sets.ts'
 import { assignSimply } from './simple-assignor.ts'
 

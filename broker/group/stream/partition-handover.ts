@@ -1,8 +1,8 @@
 // Tracks the partitions that the client of a gRPC group member owns. Each assignment change is sent to the client as a
 // numbered step. The client must confirm a revocation before the partition can go to another member.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { TopicPartitions } from '../group-records.ts'
 import type { MemberPartition } from './stream-messages.ts'
 

@@ -1,10 +1,10 @@
 // Tracks the stream members that are connected to this broker, which is the coordinator of their groups.
 
-import { err, errFrom, type Result } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Random } from '../../../src/ports.ts'
+import { err, errFrom, type Result } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import type { PartitionCommitResult } from '../requests.ts'
 import {
   StreamMember,

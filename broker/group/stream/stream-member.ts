@@ -1,8 +1,8 @@
 // A group member whose client is connected by a gRPC stream. The broker sends consumer protocol heartbeats to the
 // coordinator on the client's behalf, and pushes assignments and revocations to the client.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { deferred, yieldToEventLoop, sleep } from '../../../src/base/async.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { deferred, yieldToEventLoop, sleep } from '../../../src/lib/base/async.ts'
 import {
   err,
   errFrom,
@@ -12,12 +12,12 @@ import {
   ok,
   type Fault,
   type Result
-} from '../../../src/base/error-code.ts'
-import { pacer, sortedNames } from '../../../src/base/pacer.ts'
-import { hostOf, type Principal } from '../../../src/base/principal.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { checkTopicLengths } from '../../../src/metadata/topic-name.ts'
-import type { Caller, Clock, Timers } from '../../../src/ports.ts'
+} from '../../../src/lib/base/error-code.ts'
+import { pacer, sortedNames } from '../../../src/lib/base/pacer.ts'
+import { hostOf, type Principal } from '../../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { checkTopicLengths } from '../../../src/lib/metadata/topic-name.ts'
+import type { Caller, Clock, Timers } from '../../../src/lib/ports.ts'
 import { JOIN_EPOCH, LEAVE_EPOCH, STATIC_LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
 import type { CommitTransaction, GroupCoordinator } from '../group-coordinator.ts'
 import {

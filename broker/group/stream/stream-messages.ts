@@ -1,8 +1,8 @@
 // The messages that a stream member exchanges with its client. The gRPC listener translates them to and from the
 // messages of `Groups.Join`.
 
-import type { Fault } from '../../../src/base/error-code.ts'
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
 
 /** A partition that is assigned to, or revoked from, a stream member. */
 export interface MemberPartition extends TopicPartition {

@@ -2,8 +2,8 @@
 // either exited or become unresponsive, for example because its event loop is blocked. The session tells these cases
 // apart. An unresponsive client keeps its partitions, but a client that has exited loses them.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { Clock, Timer, Timers } from '../../../src/ports.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Clock, Timer, Timers } from '../../../src/lib/ports.ts'
 
 const TIMEOUT_MS_MIN = 6_000
 const TIMEOUT_MS_MAX = 1_800_000

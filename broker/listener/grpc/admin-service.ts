@@ -1,7 +1,7 @@
 // The broker's gRPC Admin service, which forwards every call to the active controller.
 
-import { unary, type Caller, type Handler, type Method } from '../../../src/ports.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { unary, type Caller, type Handler, type Method } from '../../../src/lib/ports.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 
 type Forward = (request: unknown, caller: Caller) => Promise<unknown>

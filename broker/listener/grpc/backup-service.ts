@@ -1,12 +1,12 @@
 // The gRPC Backups service: authorization, auditing, and hiding the topics that the caller may not describe.
 
-import type { ActionName } from '../../../src/access/actions.ts'
-import { NO_METADATA, type Access } from '../../../src/access/authorizer.ts'
-import { withoutCredentials } from '../../../src/base/bucket-url.ts'
-import { throwIf, valueOf } from '../../../src/base/error-code.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { checkItemCount } from '../../../src/metadata/item-limit.ts'
-import { unary, type Handler, type Method } from '../../../src/ports.ts'
+import type { ActionName } from '../../../src/lib/access/actions.ts'
+import { NO_METADATA, type Access } from '../../../src/lib/access/authorizer.ts'
+import { withoutCredentials } from '../../../src/lib/base/bucket-url.ts'
+import { throwIf, valueOf } from '../../../src/lib/base/error-code.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { checkItemCount } from '../../../src/lib/metadata/item-limit.ts'
+import { unary, type Handler, type Method } from '../../../src/lib/ports.ts'
 import type {
   BackupDamage,
   BackupProblem,
@@ -18,8 +18,8 @@ import type {
   RestoreTopicRequest,
   VerifyBackupRequest,
   VerifyBackupResponse
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { RoutedCaller } from '../../cluster/coordinator-routing.ts'
 

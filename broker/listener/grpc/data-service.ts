@@ -5,13 +5,13 @@
 // - ProduceStream responds in request order, even if replication completes in a different order.
 // - A partition error is reported in that partition's status. Only an invalid request fails the whole call.
 
-import { yieldToEventLoop, noop } from '../../../src/base/async.ts'
-import { fault, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
-import { Fifo } from '../../../src/base/fifo.ts'
-import { principalText, type Principal } from '../../../src/base/principal.ts'
-import { TaskQueue } from '../../../src/base/task-queue.ts'
-import { streamBoundary } from '../../../src/error-boundary.ts'
-import { stream, unary, type Caller, type Handler, type MessageStream } from '../../../src/ports.ts'
+import { yieldToEventLoop, noop } from '../../../src/lib/base/async.ts'
+import { fault, WeirError, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { Fifo } from '../../../src/lib/base/fifo.ts'
+import { principalText, type Principal } from '../../../src/lib/base/principal.ts'
+import { TaskQueue } from '../../../src/lib/base/task-queue.ts'
+import { streamBoundary } from '../../../src/lib/error-boundary.ts'
+import { stream, unary, type Caller, type Handler, type MessageStream } from '../../../src/lib/ports.ts'
 import type {
   FetchPartition,
   FetchRequest as WireFetch,
@@ -23,9 +23,9 @@ import type {
   ListOffsetsResponse,
   ListOffsetsResult,
   ProduceResponse
-} from '../../../src/rpc/messages.ts'
-import { methods, withIndexedRecords } from '../../../src/rpc/protos.ts'
-import type { WithEncodedRecords } from '../../../src/rpc/record-encoder.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods, withIndexedRecords } from '../../../src/lib/rpc/protos.ts'
+import type { WithEncodedRecords } from '../../../src/lib/rpc/record-encoder.ts'
 import { fetch, quotaBytesMax, type FetchDependencies } from '../../replica/fetch/fetch.ts'
 import { lookUpOffset } from '../../replica/fetch/list-offsets.ts'
 import { checkNotAborted, readPacer } from '../../replica/fetch/read-pacer.ts'
@@ -41,8 +41,8 @@ import { serveFetchStream } from './fetch-stream-handler.ts'
 import { ProduceStreamQueue } from './produce-stream-queue.ts'
 import { describeMetadata } from './metadata-view.ts'
 import { acksOf, ProduceIntake, sizeOf, timeoutOf, type IndexedProduce } from './produce-intake.ts'
-import { QuotaWaits, WAITING_BYTES_MAX } from '../../../src/access/quota-waits.ts'
-import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
+import { QuotaWaits, WAITING_BYTES_MAX } from '../../../src/lib/access/quota-waits.ts'
+import { okStatus, statusOf } from '../../../src/lib/rpc/status-codec.ts'
 
 const PRODUCE_TIMEOUT_MS_MAX = 300_000
 const PARTITIONS_MAX = 10_000

@@ -1,12 +1,12 @@
 // Keeps the responses of Data.Fetch and Data.FetchStream within the message size that gRPC libraries accept by default.
 
-import { splitBySize } from '../../../src/base/split-by-size.ts'
-import type { Fault } from '../../../src/base/error-code.ts'
-import { baseOffset, batchBytes } from '../../../src/records/batch.ts'
-import { batchesIn } from '../../../src/records/record.ts'
-import type { FetchResult } from '../../../src/rpc/messages.ts'
-import type { WithEncodedRecords } from '../../../src/rpc/record-encoder.ts'
-import { faultOf } from '../../../src/rpc/status-codec.ts'
+import { splitBySize } from '../../../src/lib/base/split-by-size.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
+import { baseOffset, batchBytes } from '../../../src/lib/records/batch.ts'
+import { batchesIn } from '../../../src/lib/records/record.ts'
+import type { FetchResult } from '../../../src/lib/rpc/messages.ts'
+import type { WithEncodedRecords } from '../../../src/lib/rpc/record-encoder.ts'
+import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
 
 /** The default limit of gRPC libraries for a received message. */
 export const RESPONSE_BYTES_DEFAULT = 4 * 1024 * 1024

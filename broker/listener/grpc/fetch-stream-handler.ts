@@ -2,13 +2,18 @@
 // new records up to the high watermark. An error cancels the affected subscription, and the client then resubscribes at
 // the current leader.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { TaskQueue } from '../../../src/base/task-queue.ts'
-import { streamBoundary, type ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Caller, MessageStream } from '../../../src/ports.ts'
-import type { FetchPartition, FetchResult, FetchStreamRequest, FetchStreamResponse } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import type { WithEncodedRecords } from '../../../src/rpc/record-encoder.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { TaskQueue } from '../../../src/lib/base/task-queue.ts'
+import { streamBoundary, type ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Caller, MessageStream } from '../../../src/lib/ports.ts'
+import type {
+  FetchPartition,
+  FetchResult,
+  FetchStreamRequest,
+  FetchStreamResponse
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import type { WithEncodedRecords } from '../../../src/lib/rpc/record-encoder.ts'
 import { withoutAborted } from '../../replica/fetch/committed-batches.ts'
 import { consumerPolicy, quotaBytesMax, type FetchDependencies } from '../../replica/fetch/fetch.ts'
 import { authorizeAndFindLeader, leadershipFault } from '../../replica/lookup.ts'
@@ -17,7 +22,7 @@ import { isolationOf } from '../../replica/fetch/partition-read.ts'
 import type { Push, PushPolicy, PushSubscription } from '../../replica/push-policy.ts'
 import { PushStream } from '../../replica/push-stream.ts'
 import { FIRST_BATCH_BYTES, RecordDecoder } from '../../replica/fetch/record-decoder.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import { splitIntoMessages } from './fetch-response-size.ts'
 
 const CREDIT_BYTES_MIN = 1024

@@ -1,13 +1,13 @@
 // Serves the calls with which a mirror's manager stores the source's offsets and job states on a group coordinator.
 
-import { valueOf, weirError } from '../../../src/base/error-code.ts'
+import { valueOf, weirError } from '../../../src/lib/base/error-code.ts'
 import type {
   CopyGroupsRequest,
   CopyGroupsResponse,
   CopyShareStatesRequest,
   SyncShareStatesResponse
-} from '../../../src/rpc/messages.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { wireStateResult } from './share-state-sync.ts'
 

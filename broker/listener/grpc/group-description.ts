@@ -1,16 +1,16 @@
 // Builds the gRPC description of a group: its members and their assignments, its lag, and its recent rebalances.
 
-import { valueOf, type Fault } from '../../../src/base/error-code.ts'
-import type { Clock } from '../../../src/ports.ts'
-import { wireMember } from '../../../src/rpc/member-codec.ts'
+import { valueOf, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
+import { wireMember } from '../../../src/lib/rpc/member-codec.ts'
 import type {
   GroupDescription as WireDescription,
   GroupLag,
   GroupListing as WireListing,
   PartitionLag
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { okStatus, statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCalls, BrokerCaller } from '../../cluster/broker-calls.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { NOT_A_MEMBER, type FetchedOffset, type GroupListing, type MemberDescription } from '../../group/requests.ts'

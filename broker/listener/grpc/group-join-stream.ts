@@ -1,12 +1,12 @@
 // Serves the `Groups.Join` gRPC stream. It passes incoming messages to a `StreamMember`, and sends that member's
 // messages to the client.
 
-import { fault } from '../../../src/base/error-code.ts'
-import { streamBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
-import type { Caller, MessageStream } from '../../../src/ports.ts'
-import type { JoinRequest, JoinResponse } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+import { fault } from '../../../src/lib/base/error-code.ts'
+import { streamBoundary, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
+import type { Caller, MessageStream } from '../../../src/lib/ports.ts'
+import type { JoinRequest, JoinResponse } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { StreamMemberRegistry } from '../../group/stream/stream-member-registry.ts'
 import type { StreamMember } from '../../group/stream/stream-member.ts'
 import type { MemberStream } from '../../group/stream/stream-messages.ts'

@@ -1,9 +1,9 @@
 // Serves `Groups.ResetOffsets`: translates between gRPC messages and the offset reset of the group coordinator.
 
-import { pacer } from '../../../src/base/pacer.ts'
-import { wireMember } from '../../../src/rpc/member-codec.ts'
-import type { ResetOffsetsRequest, ResetOffsetsResponse } from '../../../src/rpc/messages.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+import { pacer } from '../../../src/lib/base/pacer.ts'
+import { wireMember } from '../../../src/lib/rpc/member-codec.ts'
+import type { ResetOffsetsRequest, ResetOffsetsResponse } from '../../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCalls, BrokerCaller } from '../../cluster/broker-calls.ts'
 import { offsetLister } from '../../cluster/offset-lister.ts'
 import { resetOffsets, type OffsetResetDependencies } from '../../group/offsets/offset-reset.ts'

@@ -1,12 +1,12 @@
 // The gRPC Groups service. It routes each request to the group's coordinator and translates the messages.
 
-import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
-import { throwIf, valueOf, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
-import { pacer } from '../../../src/base/pacer.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { BoundaryDependencies } from '../../../src/error-boundary.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import { stream, unary, type Caller, type Handler } from '../../../src/ports.ts'
+import { sleep, yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { throwIf, valueOf, WeirError, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { pacer } from '../../../src/lib/base/pacer.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { stream, unary, type Caller, type Handler } from '../../../src/lib/ports.ts'
 import type {
   CommitOffsetsRequest,
   CommitOffsetsResponse,
@@ -15,10 +15,10 @@ import type {
   GroupDescription,
   ListGroupsRequest,
   ListGroupsResponse
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { checkRepeatedIds, checkRepeatedOffsets } from '../../../src/metadata/repeated-names.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { checkRepeatedIds, checkRepeatedOffsets } from '../../../src/lib/metadata/repeated-names.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import { isPending, NOT_A_MEMBER } from '../../group/requests.ts'
 import { StreamMemberRegistry } from '../../group/stream/stream-member-registry.ts'
 import { describeGroup, NO_DESCRIPTION, wireListing, type GroupDescriptionDependencies } from './group-description.ts'

@@ -1,13 +1,13 @@
 // The Data service methods that inspect or trim this broker's logs and report its configuration: TrimPartition,
 // AcceptLoss, DescribeProducers, DescribeLag, DescribeReplicas, DescribeLogDir, DescribeStaticConfig and PreviewRetention.
 
-import { forEachYielding } from '../../../src/base/async.ts'
-import { WeirError, weirError } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { unary, type Handler, type Timers } from '../../../src/ports.ts'
-import type { LagPartition, PartitionLag } from '../../../src/rpc/messages.ts'
-import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
+import { WeirError, weirError } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { unary, type Handler, type Timers } from '../../../src/lib/ports.ts'
+import type { LagPartition, PartitionLag } from '../../../src/lib/rpc/messages.ts'
+import { okStatus, statusOf } from '../../../src/lib/rpc/status-codec.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { describeLogDir, type LogDirDependencies } from '../../replica/status/log-dir.ts'
 import { authorizeAndFindLeader, authorizeAndFindReplica } from '../../replica/lookup.ts'
 import { acceptLoss, NO_LOSS, type LossDependencies } from '../../replica/recovery/accept-loss.ts'

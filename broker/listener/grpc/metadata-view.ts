@@ -1,18 +1,18 @@
 // Builds the GetMetadata response, with the brokers and partition leaders, from the metadata image.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { findTopic, visibleTopics } from '../../../src/access/visible-topics.ts'
-import { forEachYielding } from '../../../src/base/async.ts'
-import type { Fault } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import { isReservedName } from '../../../src/metadata/topic-name.ts'
-import type { Timers } from '../../../src/ports.ts'
-import type { GetMetadataResponse, TopicMetadata } from '../../../src/rpc/messages.ts'
-import { repeatedTopicChecker } from '../../../src/metadata/repeated-names.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
-import { topicMetadata } from '../../../src/rpc/topic-metadata.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { findTopic, visibleTopics } from '../../../src/lib/access/visible-topics.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
+import { isReservedName } from '../../../src/lib/metadata/topic-name.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
+import type { GetMetadataResponse, TopicMetadata } from '../../../src/lib/rpc/messages.ts'
+import { repeatedTopicChecker } from '../../../src/lib/metadata/repeated-names.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
+import { topicMetadata } from '../../../src/lib/rpc/topic-metadata.ts'
 
 export interface MetadataQuery {
   readonly image: MetadataImage

@@ -1,13 +1,13 @@
 // The gRPC Mirrors service: authorization, auditing and routing.
 
-import { NO_METADATA, type Access } from '../../../src/access/authorizer.ts'
-import { fault, isRetriable, throwIf, valueOf, weirError, type Fault } from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { WILDCARD } from '../../../src/metadata/acl.ts'
-import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
-import { MIRROR_LEVEL, mirroredTopics } from '../../../src/metadata/mirror.ts'
-import { unary, type Handler, type Method } from '../../../src/ports.ts'
+import { NO_METADATA, type Access } from '../../../src/lib/access/authorizer.ts'
+import { fault, isRetriable, throwIf, valueOf, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { WILDCARD } from '../../../src/lib/metadata/acl.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
+import { MIRROR_LEVEL, mirroredTopics } from '../../../src/lib/metadata/mirror.ts'
+import { unary, type Handler, type Method } from '../../../src/lib/ports.ts'
 import type {
   CreateMirrorRequest,
   DescribeMirrorRequest,
@@ -16,8 +16,8 @@ import type {
   PromoteMirrorResponse,
   VerifyMirrorRequest,
   VerifyMirrorResponse
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { RoutedCaller } from '../../cluster/coordinator-routing.ts'
 import { MetadataBarrier } from '../../cluster/metadata-barrier.ts'

@@ -1,12 +1,12 @@
 // Serves Replica.ListMirroredOffsets, with which a mirror's manager reads this cluster's side of a comparison of groups.
 
-import { valueOf, weirError } from '../../../src/base/error-code.ts'
-import { pacer } from '../../../src/base/pacer.ts'
-import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { Timers } from '../../../src/ports.ts'
-import type { ListMirroredOffsetsRequest, ListMirroredOffsetsResponse } from '../../../src/rpc/messages.ts'
+import { valueOf, weirError } from '../../../src/lib/base/error-code.ts'
+import { pacer } from '../../../src/lib/base/pacer.ts'
+import { coordinatorTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
+import type { ListMirroredOffsetsRequest, ListMirroredOffsetsResponse } from '../../../src/lib/rpc/messages.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 

@@ -1,13 +1,13 @@
 // The broker's gRPC Node service. It reports the broker's local state, so it works even when no controller is
 // reachable.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { WeirError } from '../../../src/base/error-code.ts'
-import { isStalled, STALL_MS } from '../../../src/base/stall.ts'
-import { OWN_RELEASE } from '../../../src/metadata/feature-level.ts'
-import { unary, type Handler } from '../../../src/ports.ts'
-import type { BucketStatus, DescribeNodeResponse, NodeEndpoint } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
+import { isStalled, STALL_MS } from '../../../src/lib/base/stall.ts'
+import { OWN_RELEASE } from '../../../src/lib/metadata/feature-level.ts'
+import { unary, type Handler } from '../../../src/lib/ports.ts'
+import type { BucketStatus, DescribeNodeResponse, NodeEndpoint } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { BrokerReadiness } from '../../cluster/broker-readiness.ts'
 import type { MetadataLoader } from '../../cluster/metadata-loader.ts'
 import type { PeerMonitor } from '../../cluster/peer-monitor.ts'

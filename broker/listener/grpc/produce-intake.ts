@@ -2,12 +2,12 @@
 // request with very many partitions or records is spread over several event loop iterations, and later requests on the
 // same connection wait until it has been appended.
 
-import { yieldToEventLoop, noop } from '../../../src/base/async.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Caller, Timers } from '../../../src/ports.ts'
-import type { ProduceRequest } from '../../../src/rpc/messages.ts'
-import type { Indexed } from '../../../src/rpc/record-index.ts'
+import { yieldToEventLoop, noop } from '../../../src/lib/base/async.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Caller, Timers } from '../../../src/lib/ports.ts'
+import type { ProduceRequest } from '../../../src/lib/rpc/messages.ts'
+import type { Indexed } from '../../../src/lib/rpc/record-index.ts'
 import {
   produce,
   type ProduceDependencies,

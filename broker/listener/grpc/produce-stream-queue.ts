@@ -1,11 +1,11 @@
 // Starts the requests of a ProduceStream in order. A request is queued while its client exceeds its quota, or while an
 // earlier request is still being converted. The stream is paused while requests are queued, which bounds the queue.
 
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Caller } from '../../../src/ports.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Caller } from '../../../src/lib/ports.ts'
 import type { ProduceDependencies, ProduceOutcome } from '../../replica/produce/produce.ts'
 import type { IndexedProduce, ProduceIntake } from './produce-intake.ts'
-import type { Lease } from '../../../src/base/memory/memory-pool.ts'
+import type { Lease } from '../../../src/lib/base/memory/memory-pool.ts'
 
 type ReportOutcomes = (outcomes: ProduceOutcome[]) => void
 

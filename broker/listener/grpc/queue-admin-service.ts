@@ -1,17 +1,17 @@
 // The admin methods of the gRPC Queues service. Each request is routed to the coordinator of its share group.
 
-import { findTopic } from '../../../src/access/visible-topics.ts'
-import { ErrorCode, throwIf, valueOf, weirError } from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import { unary, type Caller, type Handler, type Method } from '../../../src/ports.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
+import { findTopic } from '../../../src/lib/access/visible-topics.ts'
+import { ErrorCode, throwIf, valueOf, weirError } from '../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { unary, type Caller, type Handler, type Method } from '../../../src/lib/ports.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
 import type {
   CountUnfinishedJobsRequest,
   CountUnfinishedJobsResponse,
   ListQueuesResponse
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { checkShareGroupsEnabled } from '../../group/share/share-checks.ts'
 import { CoordinatorRouting, type CoordinatorRoutingDependencies } from '../../cluster/coordinator-routing.ts'

@@ -2,11 +2,11 @@
 // acknowledges them. This file only translates messages. The replication logic is in
 // broker/replica/replication/follower-stream.ts.
 
-import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
-import { streamBoundary, type BoundaryDependencies, type ErrorBoundary } from '../../../src/error-boundary.ts'
-import { stream, unary, type Handler, type MessageStream } from '../../../src/ports.ts'
-import type { ReplicaPush, ReplicaRequest, ReplicaResponse, ReplicaSubscribe } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { ErrorCode, type Fault } from '../../../src/lib/base/error-code.ts'
+import { streamBoundary, type BoundaryDependencies, type ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import { stream, unary, type Handler, type MessageStream } from '../../../src/lib/ports.ts'
+import type { ReplicaPush, ReplicaRequest, ReplicaResponse, ReplicaSubscribe } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { mustRebuild } from '../../replica/replication/follower-rebuild.ts'
 import { tierStateFor } from '../../replica/replication/follower-restart.ts'
@@ -15,7 +15,7 @@ import type { Push } from '../../replica/push-policy.ts'
 import { readProducers } from '../../replica/recovery/producer-repairs.ts'
 import { readCopy } from '../../replica/recovery/read-copy.ts'
 import type { ReplicationThrottle } from '../../replica/replication/replication-throttle.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 
 /** The maximum number of subscriptions on one follower stream. */
 const SUBSCRIPTIONS_MAX = 100_000

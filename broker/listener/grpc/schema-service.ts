@@ -1,8 +1,8 @@
 // The gRPC Schemas service. The registry itself validates, authorizes and audits each request.
 
-import type { Principal } from '../../../src/base/principal.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { unary, type Caller, type Handler } from '../../../src/ports.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { unary, type Caller, type Handler } from '../../../src/lib/ports.ts'
 import { OPERATIONS } from '../../schema/operations.ts'
 import type { RegistryRouter } from '../../schema/registry-router.ts'
 

@@ -1,8 +1,12 @@
 // Serves Replica.SyncShareStates, with which a partition leader stores delivery states on a share group's coordinator.
 
-import { ok, type Result } from '../../../src/base/error-code.ts'
-import type { ShareStateResult, SyncShareStatesRequest, SyncShareStatesResponse } from '../../../src/rpc/messages.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+import { ok, type Result } from '../../../src/lib/base/error-code.ts'
+import type {
+  ShareStateResult,
+  SyncShareStatesRequest,
+  SyncShareStatesResponse
+} from '../../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { NOT_OPENED, type OpenedState } from '../../group/share/share-requests.ts'
 

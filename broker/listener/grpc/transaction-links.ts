@@ -1,12 +1,12 @@
 // The inter-broker calls for transactions: writing markers on partition leaders, and adding or verifying a partition on
 // the transaction coordinator.
 
-import { forEachYielding, noop } from '../../../src/base/async.ts'
-import type { Fault } from '../../../src/base/error-code.ts'
-import { unary, type Handler } from '../../../src/ports.ts'
-import type { MarkerResult } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+import { forEachYielding, noop } from '../../../src/lib/base/async.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
+import { unary, type Handler } from '../../../src/lib/ports.ts'
+import type { MarkerResult } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import { writeMarker, type MarkerDependencies } from '../../replica/produce/write-marker.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 

@@ -1,18 +1,18 @@
 // The gRPC Transactions service. It routes each request to the transaction coordinator and translates the messages.
 
-import { throwIf, valueOf, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import { unary, type Caller, type Handler } from '../../../src/ports.ts'
+import { throwIf, valueOf, WeirError, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { TRANSACTIONS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { unary, type Caller, type Handler } from '../../../src/lib/ports.ts'
 import type {
   InitProducerIdRequest,
   ListTransactionsResponse,
   TransactionDescription,
   TransactionListing
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { checkRepeatedIds } from '../../../src/metadata/repeated-names.ts'
-import { errorOf, okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { checkRepeatedIds } from '../../../src/lib/metadata/repeated-names.ts'
+import { errorOf, okStatus, statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import type { MarkerDependencies } from '../../replica/produce/write-marker.ts'
 import { abortHangingTransaction, type HangingTransaction } from '../../replica/produce/hanging-transaction.ts'

@@ -1,10 +1,10 @@
 // Validates the messages that a client sends on a `Queues.Work` stream.
 
-import { DELAY_MS_MAX } from '../../../src/base/due-time.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { topicNameFault } from '../../../src/metadata/topic-name.ts'
-import type { Settlement, WorkOpen, WorkRequest } from '../../../src/rpc/messages.ts'
-import { CLAIMS_MAX, CONCURRENCY_MAX, JobOutcome, WORKER_TOPICS_MAX } from '../../../src/rpc/work-protocol.ts'
+import { DELAY_MS_MAX } from '../../../src/lib/base/due-time.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
+import type { Settlement, WorkOpen, WorkRequest } from '../../../src/lib/rpc/messages.ts'
+import { CLAIMS_MAX, CONCURRENCY_MAX, JobOutcome, WORKER_TOPICS_MAX } from '../../../src/lib/rpc/work-protocol.ts'
 
 const RESPONSE_BYTES_MIN = 64 * 1024
 const GROUP_ID_BYTES_MAX = 32_767

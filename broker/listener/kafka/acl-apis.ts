@@ -1,9 +1,9 @@
 // Handlers for CreateAcls, DescribeAcls and DeleteAcls. They convert between Kafka's numeric codes and Weir's enum
 // names, and forward the request to the active controller. ACLs on subjects are neither listed nor deleted.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { createAcls, deleteAcls, describeAcls } from '../../../src/kafka/messages/access-messages.ts'
-import type { Received } from '../../../src/kafka/schema.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { createAcls, deleteAcls, describeAcls } from '../../../src/lib/kafka/messages/access-messages.ts'
+import type { Received } from '../../../src/lib/kafka/schema.ts'
 import {
   isKafkaAcl,
   OPERATIONS,
@@ -13,7 +13,7 @@ import {
   type Operation,
   type PatternType,
   type Permission
-} from '../../../src/metadata/acl.ts'
+} from '../../../src/lib/metadata/acl.ts'
 import { resultOf, type AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, type AdminDependencies } from './admin-requests.ts'
 import { handler, type ApiHandler } from './dispatch.ts'

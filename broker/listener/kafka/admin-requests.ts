@@ -1,10 +1,10 @@
 // Helpers for the admin request handlers. They compute controller timeouts and fill in the error fields of responses.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { type Fault } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { Random } from '../../../src/ports.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { type Fault } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
 
 export interface AdminDependencies {

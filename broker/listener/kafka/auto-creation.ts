@@ -1,10 +1,10 @@
 // Creates a missing topic when a Kafka client first requests its metadata (auto.create.topics.enable).
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import type { Fault } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { METADATA_TOPIC, topicNameFault } from '../../../src/metadata/topic-name.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import { METADATA_TOPIC, topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
 import { createMissingTopics, type TopicCreationDependencies } from '../../cluster/topic-creation.ts'
 import type { MapPaced } from './paced-handler.ts'
 

@@ -1,10 +1,10 @@
 // Kafka's broker logger resource. A broker has one logger, `root`. As in Kafka, a level that is set here is not stored.
 // It applies until the broker restarts or its log.level changes.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { BROKER_KEYS, BrokerConfig } from '../../../src/config/keys.ts'
-import type { LiveConfig } from '../../../src/config/live-config.ts'
-import type { Logger } from '../../../src/ports.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { BROKER_KEYS, BrokerConfig } from '../../../src/lib/config/keys.ts'
+import type { LiveConfig } from '../../../src/lib/config/live-config.ts'
+import type { Logger } from '../../../src/lib/ports.ts'
 
 export const ROOT_LOGGER = 'root'
 

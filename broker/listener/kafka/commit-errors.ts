@@ -1,11 +1,11 @@
 // Computes the per-partition error codes of OffsetCommit and TxnOffsetCommit. As in Kafka, the error for an
 // unauthorized or unknown partition takes precedence over a group-level error.
 
-import type { ActionName } from '../../../src/access/actions.ts'
-import type { Access } from '../../../src/access/authorizer.ts'
-import { ErrorCode, type Result } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { ActionName } from '../../../src/lib/access/actions.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { ErrorCode, type Result } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { PartitionCommitResult, OffsetToCommit } from '../../group/requests.ts'
 

@@ -1,11 +1,11 @@
 // What the handlers of Kafka's configuration APIs share: the resource types, and the processing of a list of resources.
 
-import { authorizeConfigs } from '../../../src/access/config-access.ts'
-import { fault, type Fault, type Result } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { AdminResource, AdminScope } from '../../../src/config/admin-resources.ts'
-import type { BROKER_KEYS } from '../../../src/config/keys.ts'
-import type { LiveConfig } from '../../../src/config/live-config.ts'
+import { authorizeConfigs } from '../../../src/lib/access/config-access.ts'
+import { fault, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { AdminResource, AdminScope } from '../../../src/lib/config/admin-resources.ts'
+import type { BROKER_KEYS } from '../../../src/lib/config/keys.ts'
+import type { LiveConfig } from '../../../src/lib/config/live-config.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { AdminDependencies } from './admin-requests.ts'
 import type { BrokerLoggers } from './broker-loggers.ts'

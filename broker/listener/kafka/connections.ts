@@ -4,16 +4,16 @@
 // that the next batch can be appended while the previous one waits for replication and fsync. While no request can
 // start, the listener stops reading from the socket, and TCP backpressure slows the client down.
 
-import type { Quotas } from '../../../src/access/quotas.ts'
-import { Fifo } from '../../../src/base/fifo.ts'
-import { AUTHENTICATION_ENDED, userPrincipal, type Principal } from '../../../src/base/principal.ts'
-import type { ClientMemory } from '../../../src/base/memory/client-memory.ts'
-import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
-import { ALLOWANCE_BYTES, type Account, type Lease } from '../../../src/base/memory/memory-pool.ts'
-import { TransferMemory } from '../../../src/base/memory/transfer-memory.ts'
-import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
-import type { AuthenticatedSession } from '../../../src/authentication/authenticator.ts'
-import type { SaslExchange } from '../../../src/authentication/sasl.ts'
+import type { Quotas } from '../../../src/lib/access/quotas.ts'
+import { Fifo } from '../../../src/lib/base/fifo.ts'
+import { AUTHENTICATION_ENDED, userPrincipal, type Principal } from '../../../src/lib/base/principal.ts'
+import type { ClientMemory } from '../../../src/lib/base/memory/client-memory.ts'
+import type { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
+import { ALLOWANCE_BYTES, type Account, type Lease } from '../../../src/lib/base/memory/memory-pool.ts'
+import { TransferMemory } from '../../../src/lib/base/memory/transfer-memory.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
+import type { AuthenticatedSession } from '../../../src/lib/authentication/authenticator.ts'
+import type { SaslExchange } from '../../../src/lib/authentication/sasl.ts'
 import type {
   Clock,
   Connection,
@@ -25,7 +25,7 @@ import type {
   Tcp,
   TcpListener,
   Timer
-} from '../../../src/ports.ts'
+} from '../../../src/lib/ports.ts'
 import { CloseConnection, NO_RESPONSE, type DispatchResult, type ConnectionContext, type Dispatch } from './dispatch.ts'
 import { FrameReader } from './frame-reader.ts'
 import { detectProtocol } from './protocol-sniffer.ts'

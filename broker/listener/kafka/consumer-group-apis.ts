@@ -1,11 +1,11 @@
 // Handlers for the consumer protocol (KIP-848). The APIs that it shares with the classic protocol are in group-apis.ts
 // and offset-apis.ts.
 
-import { sortedNames } from '../../../src/base/pacer.ts'
-import type { Access } from '../../../src/access/authorizer.ts'
-import { errFrom, fault, type Result } from '../../../src/base/error-code.ts'
-import { consumerGroupDescribe, consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { sortedNames } from '../../../src/lib/base/pacer.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { errFrom, fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { consumerGroupDescribe, consumerGroupHeartbeat } from '../../../src/lib/kafka/messages/group-messages.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { MemberDescription } from '../../group/requests.ts'
 import type { VisibleDescription } from '../../group/visible-description.ts'

@@ -1,9 +1,12 @@
 // Handlers for DescribeUserScramCredentials and AlterUserScramCredentials, which are forwarded to the active
 // controller.
 
-import { fault } from '../../../src/base/error-code.ts'
-import { alterUserScramCredentials, describeUserScramCredentials } from '../../../src/kafka/messages/access-messages.ts'
-import { scramKeys } from '../../../src/authentication/scram-keys.ts'
+import { fault } from '../../../src/lib/base/error-code.ts'
+import {
+  alterUserScramCredentials,
+  describeUserScramCredentials
+} from '../../../src/lib/kafka/messages/access-messages.ts'
+import { scramKeys } from '../../../src/lib/authentication/scram-keys.ts'
 import { resultOf, type AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, type AdminDependencies } from './admin-requests.ts'
 import type { ApiHandler } from './dispatch.ts'

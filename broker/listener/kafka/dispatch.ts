@@ -1,11 +1,11 @@
 // Decodes a Kafka request, runs the handler for its API and encodes the response. This module performs no socket I/O.
 
-import { runSliced } from '../../../src/base/async.ts'
-import type { ResponsePart } from '../../../src/base/file-range.ts'
-import { ByteReader } from '../../../src/base/bytes.ts'
-import { ErrorCode, WeirError, type Fault } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { ClientMemory } from '../../../src/base/memory/client-memory.ts'
+import { runSliced } from '../../../src/lib/base/async.ts'
+import type { ResponsePart } from '../../../src/lib/base/file-range.ts'
+import { ByteReader } from '../../../src/lib/base/bytes.ts'
+import { ErrorCode, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { ClientMemory } from '../../../src/lib/base/memory/client-memory.ts'
 import {
   readLargeRequest,
   readRequest,
@@ -16,15 +16,15 @@ import {
   writeResponse,
   type Api,
   type RequestHeader
-} from '../../../src/kafka/api.ts'
-import { apiVersions } from '../../../src/kafka/messages/cluster-messages.ts'
-import { fetch, produce } from '../../../src/kafka/messages/record-messages.ts'
-import { shareFetch } from '../../../src/kafka/messages/share-fetch-messages.ts'
-import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
-import type { AuthenticatedSession } from '../../../src/authentication/authenticator.ts'
-import type { SaslExchange } from '../../../src/authentication/sasl.ts'
-import type { RequestMetrics } from '../../../src/observe/request-metrics.ts'
-import type { Ports, Timers } from '../../../src/ports.ts'
+} from '../../../src/lib/kafka/api.ts'
+import { apiVersions } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import { fetch, produce } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { shareFetch } from '../../../src/lib/kafka/messages/share-fetch-messages.ts'
+import type { Received, Sent, Shape } from '../../../src/lib/kafka/schema.ts'
+import type { AuthenticatedSession } from '../../../src/lib/authentication/authenticator.ts'
+import type { SaslExchange } from '../../../src/lib/authentication/sasl.ts'
+import type { RequestMetrics } from '../../../src/lib/observe/request-metrics.ts'
+import type { Ports, Timers } from '../../../src/lib/ports.ts'
 import { messageOf } from './admin-requests.ts'
 import { firstErrorCode, translateErrors } from './error-codes.ts'
 import { errorResponse } from './error-responses.ts'

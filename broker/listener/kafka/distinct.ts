@@ -1,7 +1,7 @@
 // Removes duplicates from requests. Otherwise a small request that repeats a large topic or group could produce a
 // response of several gigabytes. This is safe because clients look up response entries by name, not by position.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { MapPaced } from './paced-handler.ts'
 
 /** Collects the distinct partitions of a request by topic, merging repeated entries for the same topic. */

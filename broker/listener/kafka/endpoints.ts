@@ -1,10 +1,10 @@
 // Computes the broker addresses that are advertised to Kafka clients.
 
-import { bareHost, isLoopback, isWildcard, parseAddress } from '../../../src/base/address.ts'
-import { readListeners } from '../../../src/base/listeners.ts'
-import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { isActive, type BrokerImage, type MetadataImage } from '../../../src/metadata/image.ts'
+import { bareHost, isLoopback, isWildcard, parseAddress } from '../../../src/lib/base/address.ts'
+import { readListeners } from '../../../src/lib/base/listeners.ts'
+import { ErrorCode, type Fault } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { isActive, type BrokerImage, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { ConnectionContext } from './dispatch.ts'
 
 export interface BrokerEndpoint {

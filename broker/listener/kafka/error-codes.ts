@@ -1,8 +1,8 @@
 // Translates Weir's error codes to the codes that a Kafka broker would send. Clients expect specific codes for each API
 // and version. An unexpected code can make them stop retrying, throw, or wrongly report records as lost.
 
-import { ErrorCode, type ErrorName, type Fault } from '../../../src/base/error-code.ts'
-import type { Api } from '../../../src/kafka/api.ts'
+import { ErrorCode, type ErrorName, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Api } from '../../../src/lib/kafka/api.ts'
 import {
   alterClientQuotas,
   alterUserScramCredentials,
@@ -11,9 +11,13 @@ import {
   describeAcls,
   describeClientQuotas,
   describeUserScramCredentials
-} from '../../../src/kafka/messages/access-messages.ts'
-import { describeConfigs, alterConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
-import { describeQuorum, updateFeatures } from '../../../src/kafka/messages/cluster-messages.ts'
+} from '../../../src/lib/kafka/messages/access-messages.ts'
+import {
+  describeConfigs,
+  alterConfigs,
+  incrementalAlterConfigs
+} from '../../../src/lib/kafka/messages/config-messages.ts'
+import { describeQuorum, updateFeatures } from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import {
   consumerGroupHeartbeat,
   deleteGroups,
@@ -22,7 +26,7 @@ import {
   offsetCommit,
   offsetDelete,
   syncGroup
-} from '../../../src/kafka/messages/group-messages.ts'
+} from '../../../src/lib/kafka/messages/group-messages.ts'
 import {
   deleteRecords,
   describeProducers,
@@ -31,8 +35,8 @@ import {
   listOffsets,
   offsetForLeaderEpoch,
   produce
-} from '../../../src/kafka/messages/record-messages.ts'
-import { shareGroupHeartbeat } from '../../../src/kafka/messages/share-group-messages.ts'
+} from '../../../src/lib/kafka/messages/record-messages.ts'
+import { shareGroupHeartbeat } from '../../../src/lib/kafka/messages/share-group-messages.ts'
 import {
   alterPartitionReassignments,
   createPartitions,
@@ -41,14 +45,14 @@ import {
   electLeaders,
   listPartitionReassignments,
   unregisterBroker
-} from '../../../src/kafka/messages/topic-messages.ts'
+} from '../../../src/lib/kafka/messages/topic-messages.ts'
 import {
   addOffsetsToTxn,
   addPartitionsToTxn,
   endTxn,
   txnOffsetCommit
-} from '../../../src/kafka/messages/transaction-messages.ts'
-import type { Shape } from '../../../src/kafka/schema.ts'
+} from '../../../src/lib/kafka/messages/transaction-messages.ts'
+import type { Shape } from '../../../src/lib/kafka/schema.ts'
 
 interface TranslationRule {
   readonly apis: readonly { readonly key: number }[]

@@ -1,8 +1,8 @@
 // Builds the response to a request that failed as a whole, with the error code in every field that clients check.
 
-import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import type { Api } from '../../../src/kafka/api.ts'
+import { ErrorCode, type Fault } from '../../../src/lib/base/error-code.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import type { Api } from '../../../src/lib/kafka/api.ts'
 import {
   alterClientQuotas,
   alterUserScramCredentials,
@@ -11,7 +11,7 @@ import {
   describeAcls,
   describeClientQuotas,
   describeUserScramCredentials
-} from '../../../src/kafka/messages/access-messages.ts'
+} from '../../../src/lib/kafka/messages/access-messages.ts'
 import {
   apiVersions,
   describeCluster,
@@ -22,13 +22,13 @@ import {
   saslAuthenticate,
   saslHandshake,
   updateFeatures
-} from '../../../src/kafka/messages/cluster-messages.ts'
+} from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import {
   alterConfigs,
   describeConfigs,
   incrementalAlterConfigs,
   listConfigResources
-} from '../../../src/kafka/messages/config-messages.ts'
+} from '../../../src/lib/kafka/messages/config-messages.ts'
 import {
   consumerGroupDescribe,
   consumerGroupHeartbeat,
@@ -43,7 +43,7 @@ import {
   offsetDelete,
   offsetFetch,
   syncGroup
-} from '../../../src/kafka/messages/group-messages.ts'
+} from '../../../src/lib/kafka/messages/group-messages.ts'
 import {
   deleteRecords,
   describeProducers,
@@ -52,15 +52,15 @@ import {
   listOffsets,
   offsetForLeaderEpoch,
   produce
-} from '../../../src/kafka/messages/record-messages.ts'
+} from '../../../src/lib/kafka/messages/record-messages.ts'
 import {
   alterShareGroupOffsets,
   deleteShareGroupOffsets,
   describeShareGroupOffsets,
   shareGroupDescribe,
   shareGroupHeartbeat
-} from '../../../src/kafka/messages/share-group-messages.ts'
-import { shareAcknowledge, shareFetch } from '../../../src/kafka/messages/share-fetch-messages.ts'
+} from '../../../src/lib/kafka/messages/share-group-messages.ts'
+import { shareAcknowledge, shareFetch } from '../../../src/lib/kafka/messages/share-fetch-messages.ts'
 import {
   alterPartitionReassignments,
   createPartitions,
@@ -69,7 +69,7 @@ import {
   electLeaders,
   listPartitionReassignments,
   unregisterBroker
-} from '../../../src/kafka/messages/topic-messages.ts'
+} from '../../../src/lib/kafka/messages/topic-messages.ts'
 import {
   addOffsetsToTxn,
   addPartitionsToTxn,
@@ -78,9 +78,9 @@ import {
   listTransactions,
   txnOffsetCommit,
   writeTxnMarkers
-} from '../../../src/kafka/messages/transaction-messages.ts'
-import { tunnel } from '../../../src/kafka/messages/tunnel-messages.ts'
-import { NO_UUID, type Received, type Sent, type Shape } from '../../../src/kafka/schema.ts'
+} from '../../../src/lib/kafka/messages/transaction-messages.ts'
+import { tunnel } from '../../../src/lib/kafka/messages/tunnel-messages.ts'
+import { NO_UUID, type Received, type Sent, type Shape } from '../../../src/lib/kafka/schema.ts'
 import { errorFields } from './admin-requests.ts'
 
 const NO_BYTES = new Uint8Array(0)

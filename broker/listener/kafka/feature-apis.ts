@@ -1,11 +1,15 @@
 // The features that ApiVersions advertises, and the UpdateFeatures handler. Kafka's tools see Weir's feature level as
 // the feature `weir.version`. They map `metadata.version` to a Kafka release, so it names the one that Weir matches.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import { updateFeatures } from '../../../src/kafka/messages/cluster-messages.ts'
-import { DISK_FAULT_LEVEL, NEWEST_FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import { updateFeatures } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import {
+  DISK_FAULT_LEVEL,
+  NEWEST_FEATURE_LEVEL,
+  OLDEST_FEATURE_LEVEL
+} from '../../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { checkShareGroupsEnabled } from '../../group/share/share-checks.ts'
 import { adminCaller, type AdminDependencies } from './admin-requests.ts'

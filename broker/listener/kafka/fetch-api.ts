@@ -1,14 +1,14 @@
 // The Fetch handler for consumers. Weir replicas use the gRPC Replica service, so a Kafka follower is treated as a
 // consumer.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { Fault } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { SLICE_ELEMENTS } from '../../../src/kafka/message-codec.ts'
-import { fetch as fetchApi } from '../../../src/kafka/messages/record-messages.ts'
-import type { Received, Sent } from '../../../src/kafka/schema.ts'
-import type { Random, Timers } from '../../../src/ports.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { SLICE_ELEMENTS } from '../../../src/lib/kafka/message-codec.ts'
+import { fetch as fetchApi } from '../../../src/lib/kafka/messages/record-messages.ts'
+import type { Received, Sent } from '../../../src/lib/kafka/schema.ts'
+import type { Random, Timers } from '../../../src/lib/ports.ts'
 import { abortedIn } from '../../replica/fetch/committed-batches.ts'
 import { findPreferredReadReplica } from '../../replica/fetch/preferred-read-replica.ts'
 import {

@@ -2,8 +2,8 @@
 // Responses omit the partitions that have not changed. Unlike in Kafka, such partitions are not even read: a partition
 // whose consumer has reached its end is idle until its replica reports a change.
 
-import { err, ok, type Result } from '../../../src/base/error-code.ts'
-import type { Clock, Random } from '../../../src/ports.ts'
+import { err, ok, type Result } from '../../../src/lib/base/error-code.ts'
+import type { Clock, Random } from '../../../src/lib/ports.ts'
 import type { Watcher, Watchers } from '../../replica/watchers.ts'
 import type { MapPaced } from './paced-handler.ts'
 

@@ -3,7 +3,7 @@
 // Received bytes are copied straight into their frame. Its buffer grows with the data until its memory has been reserved,
 // so a length prefix alone allocates nothing.
 
-import { free } from '../../../src/base/free.ts'
+import { free } from '../../../src/lib/base/free.ts'
 
 const LENGTH_BYTES = 4
 const NO_BYTES = Buffer.alloc(0)

@@ -1,10 +1,10 @@
 // Handlers for the classic group protocol, group administration and FindCoordinator. FindCoordinator also creates the
 // coordinator's internal topic on first use.
 
-import type { ActionName } from '../../../src/access/actions.ts'
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { ErrorCode, fault, type Fault, type Result } from '../../../src/base/error-code.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
+import type { ActionName } from '../../../src/lib/access/actions.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { ErrorCode, fault, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
 import {
   deleteGroups,
   describeGroups,
@@ -14,9 +14,9 @@ import {
   leaveGroup,
   listGroups,
   syncGroup
-} from '../../../src/kafka/messages/group-messages.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+} from '../../../src/lib/kafka/messages/group-messages.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
 import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 import type { GroupClient, GroupDescription, MemberLeaveResult } from '../../group/requests.ts'

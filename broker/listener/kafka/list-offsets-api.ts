@@ -1,10 +1,10 @@
 // The ListOffsets handler, which looks up offsets by timestamp on the partition leader.
 
-import { withTimeout } from '../../../src/base/async.ts'
-import { err, ErrorCode, ok, type Result } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
+import { withTimeout } from '../../../src/lib/base/async.ts'
+import { err, ErrorCode, ok, type Result } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { listOffsets } from '../../../src/lib/kafka/messages/record-messages.ts'
 import {
   EARLIEST,
   EARLIEST_LOCAL,

@@ -1,8 +1,8 @@
 // Handlers for DescribeLogDirs and DescribeProducers, which describe the replicas on this broker.
 
-import { describeLogDirs } from '../../../src/kafka/messages/cluster-messages.ts'
-import { describeProducers } from '../../../src/kafka/messages/record-messages.ts'
-import { topicNameFault } from '../../../src/metadata/topic-name.ts'
+import { describeLogDirs } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import { describeProducers } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
 import { describeLogDir, type LogDirDependencies } from '../../replica/status/log-dir.ts'
 import { authorizeAndFindReplica, type LookupDependencies } from '../../replica/lookup.ts'
 import { byTopic, errorFields } from './admin-requests.ts'

@@ -1,7 +1,7 @@
 // Distinguishes offset resets from regular commits for the audit log. Kafka's admin client resets offsets with the same
 // OffsetCommit request that a standalone consumer sends, but a consumer reuses its connection and its offsets increase.
 
-import type { Result } from '../../../src/base/error-code.ts'
+import type { Result } from '../../../src/lib/base/error-code.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { PartitionCommitResult, CommitRequest } from '../../group/requests.ts'
 import type { ConnectionContext } from './dispatch.ts'

@@ -1,8 +1,8 @@
 // Defines handlers that process the items of a large request across several event loop iterations.
 
-import { pacer, type MapPaced } from '../../../src/base/pacer.ts'
-import type { Api } from '../../../src/kafka/api.ts'
-import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
+import { pacer, type MapPaced } from '../../../src/lib/base/pacer.ts'
+import type { Api } from '../../../src/lib/kafka/api.ts'
+import type { Received, Sent, Shape } from '../../../src/lib/kafka/schema.ts'
 import { handler, type RequestContext, type ApiHandler } from './dispatch.ts'
 
 export { pacer, type MapPaced }

@@ -1,7 +1,7 @@
 // List operations for large requests. They yield to the event loop periodically.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { StringMap, StringSet } from '../../../src/base/string-map.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
 import type { MapPaced } from './paced-handler.ts'
 
 /** Maps every partition of every topic to a result, and returns the results as one list in request order. */

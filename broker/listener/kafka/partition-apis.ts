@@ -1,11 +1,11 @@
 // Handlers for ElectLeaders, DeleteRecords and OffsetForLeaderEpoch.
 
-import { ok, weirError, type Result } from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
-import { deleteRecords, offsetForLeaderEpoch } from '../../../src/kafka/messages/record-messages.ts'
-import { electLeaders } from '../../../src/kafka/messages/topic-messages.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { ok, weirError, type Result } from '../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
+import { deleteRecords, offsetForLeaderEpoch } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { electLeaders } from '../../../src/lib/kafka/messages/topic-messages.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { resultOf, type AdminCaller } from '../../cluster/admin-calls.ts'
 import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import { deleteRecordsBefore, type DeleteRecordsDependencies } from '../../replica/delete-records.ts'

@@ -1,12 +1,12 @@
 // Handlers for Produce and InitProducerId.
 
-import { yieldToEventLoop, noop } from '../../../src/base/async.ts'
-import { ErrorCode, fault, valueOf, weirError, WeirError, type Fault } from '../../../src/base/error-code.ts'
-import { free } from '../../../src/base/free.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { initProducerId, produce as produceApi } from '../../../src/kafka/messages/record-messages.ts'
-import type { Received } from '../../../src/kafka/schema.ts'
-import type { Timers } from '../../../src/ports.ts'
+import { yieldToEventLoop, noop } from '../../../src/lib/base/async.ts'
+import { ErrorCode, fault, valueOf, weirError, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { free } from '../../../src/lib/base/free.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { initProducerId, produce as produceApi } from '../../../src/lib/kafka/messages/record-messages.ts'
+import type { Received } from '../../../src/lib/kafka/schema.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 import {
   BATCH_HEADER_BYTES,
   BATCH_MAGIC,
@@ -14,8 +14,8 @@ import {
   codecOf,
   isTransactional,
   magic
-} from '../../../src/records/batch.ts'
-import { checkSingleBatch } from '../../../src/records/validate.ts'
+} from '../../../src/lib/records/batch.ts'
+import { checkSingleBatch } from '../../../src/lib/records/validate.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import {

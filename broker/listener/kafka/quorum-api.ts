@@ -1,10 +1,10 @@
 // The DescribeQuorum handler. It reports the voters of the metadata log, and learners and brokers as its observers.
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
-import { bareHost, parseAddress } from '../../../src/base/address.ts'
-import { describeQuorum } from '../../../src/kafka/messages/cluster-messages.ts'
-import { METADATA_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { Clock } from '../../../src/ports.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import { bareHost, parseAddress } from '../../../src/lib/base/address.ts'
+import { describeQuorum } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import { METADATA_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
 import { resultOf, type AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, type AdminDependencies } from './admin-requests.ts'
 import { handler, type ApiHandler } from './dispatch.ts'

@@ -1,9 +1,9 @@
 // Handlers for DescribeClientQuotas and AlterClientQuotas, which are forwarded to the active controller.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { alterClientQuotas, describeClientQuotas } from '../../../src/kafka/messages/access-messages.ts'
-import type { Received } from '../../../src/kafka/schema.ts'
-import { quotaEntityOf, quotaKeysFor } from '../../../src/metadata/quota.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { alterClientQuotas, describeClientQuotas } from '../../../src/lib/kafka/messages/access-messages.ts'
+import type { Received } from '../../../src/lib/kafka/schema.ts'
+import { quotaEntityOf, quotaKeysFor } from '../../../src/lib/metadata/quota.ts'
 import { resultOf, type AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, type AdminDependencies } from './admin-requests.ts'
 import { handler, type ApiHandler } from './dispatch.ts'

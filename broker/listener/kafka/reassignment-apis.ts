@@ -1,15 +1,15 @@
 // Handlers for AlterPartitionReassignments, ListPartitionReassignments and UnregisterBroker. As in Kafka, a reassignment
 // starts immediately. Queued moves are listed as in progress, so that Kafka's tools wait for them and can cancel them.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { listAllMoves } from '../../../src/base/move-pages.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { listAllMoves } from '../../../src/lib/base/move-pages.ts'
 import {
   alterPartitionReassignments,
   listPartitionReassignments,
   unregisterBroker
-} from '../../../src/kafka/messages/topic-messages.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import { originalReplicas } from '../../../src/metadata/reassignment.ts'
+} from '../../../src/lib/kafka/messages/topic-messages.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { originalReplicas } from '../../../src/lib/metadata/reassignment.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
 import { adminCaller, byTopic, errorFields, type AdminDependencies } from './admin-requests.ts'

@@ -2,7 +2,7 @@
 // event loop iteration. Entries that would have the same outcome are merged, so the list is bounded by the number of
 // existing partitions rather than by the size of the request.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { MapPaced } from './paced-handler.ts'
 
 const UNREDUCED_MAX = 1_000

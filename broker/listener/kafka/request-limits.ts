@@ -3,32 +3,32 @@
 // A request that is small enough to decode in one event loop iteration never exceeds these limits. Within them,
 // split-calls.ts divides a request into parts that the controller accepts.
 
-import { fault, type ErrorName, type Fault } from '../../../src/base/error-code.ts'
-import type { Api } from '../../../src/kafka/api.ts'
-import { SLICE_ELEMENTS } from '../../../src/kafka/message-codec.ts'
-import { alterClientQuotas, createAcls, deleteAcls } from '../../../src/kafka/messages/access-messages.ts'
-import { describeQuorum, updateFeatures } from '../../../src/kafka/messages/cluster-messages.ts'
+import { fault, type ErrorName, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Api } from '../../../src/lib/kafka/api.ts'
+import { SLICE_ELEMENTS } from '../../../src/lib/kafka/message-codec.ts'
+import { alterClientQuotas, createAcls, deleteAcls } from '../../../src/lib/kafka/messages/access-messages.ts'
+import { describeQuorum, updateFeatures } from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import {
   alterConfigs,
   incrementalAlterConfigs,
   listConfigResources
-} from '../../../src/kafka/messages/config-messages.ts'
-import { joinGroup, leaveGroup, syncGroup } from '../../../src/kafka/messages/group-messages.ts'
-import { shareAcknowledge, shareFetch } from '../../../src/kafka/messages/share-fetch-messages.ts'
+} from '../../../src/lib/kafka/messages/config-messages.ts'
+import { joinGroup, leaveGroup, syncGroup } from '../../../src/lib/kafka/messages/group-messages.ts'
+import { shareAcknowledge, shareFetch } from '../../../src/lib/kafka/messages/share-fetch-messages.ts'
 import {
   alterShareGroupOffsets,
   deleteShareGroupOffsets,
   describeShareGroupOffsets
-} from '../../../src/kafka/messages/share-group-messages.ts'
+} from '../../../src/lib/kafka/messages/share-group-messages.ts'
 import {
   alterPartitionReassignments,
   createPartitions,
   createTopics,
   deleteTopics,
   electLeaders
-} from '../../../src/kafka/messages/topic-messages.ts'
-import type { Received, Shape } from '../../../src/kafka/schema.ts'
-import { RESOURCE_SETTINGS_MAX } from '../../../src/metadata/item-limit.ts'
+} from '../../../src/lib/kafka/messages/topic-messages.ts'
+import type { Received, Shape } from '../../../src/lib/kafka/schema.ts'
+import { RESOURCE_SETTINGS_MAX } from '../../../src/lib/metadata/item-limit.ts'
 import { SESSION_PARTITIONS_MAX } from './share-sessions.ts'
 
 /** The maximum length of the lists that are short in every real request. */

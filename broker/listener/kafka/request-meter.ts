@@ -1,8 +1,8 @@
 // Measures how much event loop time a request uses. That time counts against the client's request_percentage quota.
 
-import { schedule, type Slice } from '../../../src/base/scheduler.ts'
-import type { Quotas, QuotaClient } from '../../../src/access/quotas.ts'
-import type { Clock, Timer, Timers } from '../../../src/ports.ts'
+import { schedule, type Slice } from '../../../src/lib/base/scheduler.ts'
+import type { Quotas, QuotaClient } from '../../../src/lib/access/quotas.ts'
+import type { Clock, Timer, Timers } from '../../../src/lib/ports.ts'
 
 /** The processing time per second, in ms, that one percent of the request_percentage quota allows. */
 export const MS_PER_PERCENT = 10

@@ -1,11 +1,11 @@
 // Handlers for SaslHandshake and SaslAuthenticate, and the check that blocks other APIs until a client authenticates.
 
-import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
-import type { Api } from '../../../src/kafka/api.ts'
-import { apiVersions, saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
-import type { Authenticator } from '../../../src/authentication/authenticator.ts'
-import { createSaslExchange, type SaslMechanism } from '../../../src/authentication/sasl.ts'
-import type { Random } from '../../../src/ports.ts'
+import { ErrorCode, WeirError } from '../../../src/lib/base/error-code.ts'
+import type { Api } from '../../../src/lib/kafka/api.ts'
+import { apiVersions, saslAuthenticate, saslHandshake } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import type { Authenticator } from '../../../src/lib/authentication/authenticator.ts'
+import { createSaslExchange, type SaslMechanism } from '../../../src/lib/authentication/sasl.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import {
   CloseConnection,
   handler,

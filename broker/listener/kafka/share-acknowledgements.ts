@@ -1,10 +1,10 @@
 // Validates and applies the acknowledgements in a ShareFetch or ShareAcknowledge request.
 
-import { err, ErrorCode, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { shareAcknowledge } from '../../../src/kafka/messages/share-fetch-messages.ts'
-import type { Received } from '../../../src/kafka/schema.ts'
+import { err, ErrorCode, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { shareAcknowledge } from '../../../src/lib/kafka/messages/share-fetch-messages.ts'
+import type { Received } from '../../../src/lib/kafka/schema.ts'
 import { authorizeAndFindLeader, type LookupDependencies } from '../../replica/lookup.ts'
 import type { Acknowledgement, AcknowledgeType, PartitionId, ShareConsumer } from '../../share/share-types.ts'
 import { partitionKey } from './share-sessions.ts'

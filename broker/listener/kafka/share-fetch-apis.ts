@@ -1,14 +1,14 @@
 // The handlers for ShareFetch and ShareAcknowledge (KIP-932), which the members of a share group send to partition
 // leaders. Version 2 adds lock renewal (KIP-1222) and a strict record limit (KIP-1206).
 
-import { err, errFrom, ErrorCode, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { BrokerConfig } from '../../../src/config/keys.ts'
-import { shareAcknowledge, shareFetch } from '../../../src/kafka/messages/share-fetch-messages.ts'
-import type { Received, Sent } from '../../../src/kafka/schema.ts'
-import { MEMBER_ID_LENGTH_MAX, ShareAcquireMode, ShareSessionEpoch } from '../../../src/kafka/share-protocol.ts'
-import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
-import type { Timers } from '../../../src/ports.ts'
+import { err, errFrom, ErrorCode, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
+import { shareAcknowledge, shareFetch } from '../../../src/lib/kafka/messages/share-fetch-messages.ts'
+import type { Received, Sent } from '../../../src/lib/kafka/schema.ts'
+import { MEMBER_ID_LENGTH_MAX, ShareAcquireMode, ShareSessionEpoch } from '../../../src/lib/kafka/share-protocol.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 import { GROUP_ID_BYTES_MAX } from '../../group/group-coordinator.ts'
 import type { FetchDependencies } from '../../replica/fetch/fetch.ts'
 import type { Acquisition, PartitionId, Shares } from '../../share/share-types.ts'

@@ -1,8 +1,8 @@
 // The long poll of one ShareFetch request. It acquires records from the partitions of a share session in turn.
 
-import { noop, yieldToEventLoop } from '../../../src/base/async.ts'
-import type { Fault } from '../../../src/base/error-code.ts'
-import type { Timers } from '../../../src/ports.ts'
+import { noop, yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 import { quotaBytesMax, type FetchDependencies } from '../../replica/fetch/fetch.ts'
 import type { AcquireLimits, Acquisition, OffsetRange, PartitionId } from '../../share/share-types.ts'
 import type { ConnectionContext } from './dispatch.ts'

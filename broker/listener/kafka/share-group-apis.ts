@@ -1,10 +1,10 @@
 // Handlers for the membership of share groups (KIP-932). ListGroups and DeleteGroups are in group-apis.ts.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { errFrom, type Result } from '../../../src/base/error-code.ts'
-import { sortedNames } from '../../../src/base/pacer.ts'
-import { shareGroupDescribe, shareGroupHeartbeat } from '../../../src/kafka/messages/share-group-messages.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { errFrom, type Result } from '../../../src/lib/base/error-code.ts'
+import { sortedNames } from '../../../src/lib/base/pacer.ts'
+import { shareGroupDescribe, shareGroupHeartbeat } from '../../../src/lib/kafka/messages/share-group-messages.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { checkShareGroupsEnabled } from '../../group/share/share-checks.ts'
 import type { VisibleShareGroup } from '../../group/share/share-requests.ts'

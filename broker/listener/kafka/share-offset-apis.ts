@@ -1,14 +1,14 @@
 // Handlers that describe, set and delete the positions of share groups.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { errFrom, ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { errFrom, ErrorCode, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
 import {
   alterShareGroupOffsets,
   deleteShareGroupOffsets,
   describeShareGroupOffsets
-} from '../../../src/kafka/messages/share-group-messages.ts'
-import { NO_UUID } from '../../../src/kafka/schema.ts'
+} from '../../../src/lib/kafka/messages/share-group-messages.ts'
+import { NO_UUID } from '../../../src/lib/kafka/schema.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import { fetchHighWatermarks } from '../../cluster/high-watermarks.ts'
 import { lagOf, startOffsetOf } from '../../group/share/delivery-state.ts'

@@ -1,14 +1,14 @@
 // Share sessions (KIP-932). A session is one group member's state on this broker: the partitions that it fetches, the
 // epoch of its next request, and the locks on its records. It ends when the connection that opened it closes.
 
-import { err, errFrom, fault, ok, type Result } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { principalText } from '../../../src/base/principal.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import type { BrokerConfig } from '../../../src/config/keys.ts'
-import { ShareSessionEpoch } from '../../../src/kafka/share-protocol.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { Metrics } from '../../../src/ports.ts'
+import { err, errFrom, fault, ok, type Result } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { principalText } from '../../../src/lib/base/principal.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
+import { ShareSessionEpoch } from '../../../src/lib/kafka/share-protocol.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Metrics } from '../../../src/lib/ports.ts'
 import type { OffsetRange, PartitionId, ShareConsumer, Shares } from '../../share/share-types.ts'
 import type { ConnectionContext } from './dispatch.ts'
 

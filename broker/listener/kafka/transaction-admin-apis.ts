@@ -1,12 +1,12 @@
 // Handlers for transaction administration: ListTransactions, DescribeTransactions, and WriteTxnMarkers, which operators
 // use to abort a hanging transaction.
 
-import { valueOf, weirError, type Result } from '../../../src/base/error-code.ts'
+import { valueOf, weirError, type Result } from '../../../src/lib/base/error-code.ts'
 import {
   describeTransactions,
   listTransactions,
   writeTxnMarkers
-} from '../../../src/kafka/messages/transaction-messages.ts'
+} from '../../../src/lib/kafka/messages/transaction-messages.ts'
 import type { TopicPattern } from '../../group/consumer/regex-subscriptions.ts'
 import { writeMarker, type MarkerDependencies } from '../../replica/produce/write-marker.ts'
 import { STATUSES } from '../../transaction/transaction-records.ts'

@@ -1,15 +1,15 @@
 // Handlers for the transactional producer APIs: AddPartitionsToTxn, AddOffsetsToTxn, EndTxn and TxnOffsetCommit.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { err, fault, type Fault } from '../../../src/base/error-code.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { err, fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import {
   addOffsetsToTxn,
   addPartitionsToTxn,
   endTxn,
   txnOffsetCommit
-} from '../../../src/kafka/messages/transaction-messages.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+} from '../../../src/lib/kafka/messages/transaction-messages.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
 import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'

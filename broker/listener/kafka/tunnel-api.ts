@@ -1,16 +1,16 @@
 // Serves the read-only gRPC calls that a mirror sends through the Kafka listener. Each call runs the handler of the gRPC
 // listener with the principal of the Kafka connection, so that handler authorizes it.
 
-import { runSliced, withTimeout } from '../../../src/base/async.ts'
-import { weirError, WeirError } from '../../../src/base/error-code.ts'
-import { printable } from '../../../src/base/printable.ts'
+import { runSliced, withTimeout } from '../../../src/lib/base/async.ts'
+import { weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import { printable } from '../../../src/lib/base/printable.ts'
 import {
   tunnel,
   TUNNEL_REQUEST_BYTES_MAX,
   TUNNEL_RESPONSE_BYTES_MAX
-} from '../../../src/kafka/messages/tunnel-messages.ts'
-import type { Received } from '../../../src/kafka/schema.ts'
-import type { Caller, Handler, Method, Timers } from '../../../src/ports.ts'
+} from '../../../src/lib/kafka/messages/tunnel-messages.ts'
+import type { Received } from '../../../src/lib/kafka/schema.ts'
+import type { Caller, Handler, Method, Timers } from '../../../src/lib/ports.ts'
 import { adminTimeoutMs } from './admin-requests.ts'
 import { handler, type ApiHandler, type RequestContext } from './dispatch.ts'
 

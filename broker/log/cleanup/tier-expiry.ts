@@ -1,6 +1,6 @@
 // Searches a remote tier for its first segment that is within the retention limits.
 
-import type { StoredHead } from '../../../src/storage/tier-state.ts'
+import type { StoredHead } from '../../../src/lib/storage/tier-state.ts'
 import { isExpired, type RetentionInput } from '../retention.ts'
 import type { RemoteRecords } from '../tier/remote-records.ts'
 import type { TierExpiry } from './plan.ts'

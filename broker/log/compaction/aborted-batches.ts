@@ -1,8 +1,8 @@
 // Determines which batches of a log belong to aborted transactions. Batches must be queried in offset order.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { baseOffset, isControl, isTransactional, producerId } from '../../../src/records/batch.ts'
-import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { baseOffset, isControl, isTransactional, producerId } from '../../../src/lib/records/batch.ts'
+import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 
 export class AbortedBatches {
   /** The aborted transactions of each producer id, in offset order. */

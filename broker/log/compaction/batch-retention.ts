@@ -16,12 +16,17 @@ import {
   producerEpoch,
   producerId,
   recordCount
-} from '../../../src/records/batch.ts'
-import { emptiedBatch, filterBatch, withDeleteHorizon, type RecordFilter } from '../../../src/records/filter-batch.ts'
-import { isLossPadding } from '../../../src/records/padding.ts'
-import { markerAt } from '../../../src/records/record.ts'
-import type { RecordKeyWalker } from '../../../src/records/record-key-walker.ts'
-import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
+} from '../../../src/lib/records/batch.ts'
+import {
+  emptiedBatch,
+  filterBatch,
+  withDeleteHorizon,
+  type RecordFilter
+} from '../../../src/lib/records/filter-batch.ts'
+import { isLossPadding } from '../../../src/lib/records/padding.ts'
+import { markerAt } from '../../../src/lib/records/record.ts'
+import type { RecordKeyWalker } from '../../../src/lib/records/record-key-walker.ts'
+import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 import { AbortedBatches } from './aborted-batches.ts'
 import type { OffsetMap } from './offset-map.ts'
 

@@ -1,7 +1,7 @@
 // Writes the new segment that replaces existing segments after compaction or a repair.
 
-import { assert } from '../../../src/base/assert.ts'
-import { DiskError, type Disk } from '../../../src/ports.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { DiskError, type Disk } from '../../../src/lib/ports.ts'
 import {
   CLEANED_SUFFIX,
   GAP_INDEX_SUFFIX,
@@ -9,7 +9,7 @@ import {
   LOG_SUFFIX,
   offsetFileName,
   TIME_INDEX_SUFFIX
-} from '../../../src/storage/file-names.ts'
+} from '../../../src/lib/storage/file-names.ts'
 import { FilePool } from '../segment/file-pool.ts'
 import { Segment } from '../segment/segment.ts'
 

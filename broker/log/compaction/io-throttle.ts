@@ -1,7 +1,7 @@
 // Throttles background file I/O to a given number of bytes per second.
 
-import { sleep } from '../../../src/base/async.ts'
-import type { Clock, Timers } from '../../../src/ports.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import type { Clock, Timers } from '../../../src/lib/ports.ts'
 
 /** The longest single sleep. It bounds how long it takes to notice an abort. */
 const SLEEP_MAX_MS = 100

@@ -1,8 +1,8 @@
 // Schedules log compaction. Logs are compacted one at a time, starting with the highest dirty ratio. A failed
 // compaction is retried with exponential backoff.
 
-import { backoffMs, SerialQueue } from '../../../src/base/async.ts'
-import { DiskError, type Clock, type Logger, type Metrics, type Random, type Timers } from '../../../src/ports.ts'
+import { backoffMs, SerialQueue } from '../../../src/lib/base/async.ts'
+import { DiskError, type Clock, type Logger, type Metrics, type Random, type Timers } from '../../../src/lib/ports.ts'
 import type { HostedLog } from '../hosted-log.ts'
 import type { PassLimits, PassResult } from './log-compaction.ts'
 import type { PartitionLog } from '../partition-log.ts'

@@ -1,11 +1,11 @@
 // Tracks how far one partition log has been compacted and runs its compaction passes. The file I/O is delegated to a
 // `SegmentCleaning`. Appends, reads, flushes and retention continue during a pass, but a truncation aborts it.
 
-import { assert } from '../../../src/base/assert.ts'
-import { noop } from '../../../src/base/async.ts'
-import { DiskError, type Clock, type Logger } from '../../../src/ports.ts'
-import { CLEANED_SUFFIX } from '../../../src/storage/file-names.ts'
-import type { LogOffsets } from '../../../src/storage/replica-state.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { DiskError, type Clock, type Logger } from '../../../src/lib/ports.ts'
+import { CLEANED_SUFFIX } from '../../../src/lib/storage/file-names.ts'
+import type { LogOffsets } from '../../../src/lib/storage/replica-state.ts'
 import type { Removal } from '../cleanup/hold.ts'
 import { firstHeld, type CleanupPlan } from '../cleanup/plan.ts'
 import { cleanableRange, groupSegments, type CleanableRange } from './cleanable.ts'

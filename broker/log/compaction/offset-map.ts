@@ -1,7 +1,7 @@
 // A fixed-size hash table that maps each key in a range of a log to its latest offset. It stores 96 bits of each key's
 // hash instead of the key, so an entry takes 16 bytes. With ten million keys, the probability of a collision is 10^-15.
 
-import type { Random } from '../../../src/ports.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import { hashKey } from './key-hash.ts'
 
 /** The number of 32-bit words per slot: three for the key's hash and one for the offset. */

@@ -3,14 +3,14 @@
 //
 // Source: Kafka's Cleaner.
 
-import { assert } from '../../../src/base/assert.ts'
-import { WeirError } from '../../../src/base/error-code.ts'
-import { DiskError, type Clock, type Disk, type Random, type Timers } from '../../../src/ports.ts'
-import { isControl, lastOffset } from '../../../src/records/batch.ts'
-import { RecordKeyWalker } from '../../../src/records/record-key-walker.ts'
-import { LOG_SUFFIX, offsetFileName } from '../../../src/storage/file-names.ts'
-import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
-import type { EpochStart } from '../../../src/storage/checkpoint-format.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
+import { DiskError, type Clock, type Disk, type Random, type Timers } from '../../../src/lib/ports.ts'
+import { isControl, lastOffset } from '../../../src/lib/records/batch.ts'
+import { RecordKeyWalker } from '../../../src/lib/records/record-key-walker.ts'
+import { LOG_SUFFIX, offsetFileName } from '../../../src/lib/storage/file-names.ts'
+import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
+import type { EpochStart } from '../../../src/lib/storage/checkpoint-format.ts'
 import type { RemovedRecords } from '../cleanup/hold.ts'
 import { AbortedBatches } from './aborted-batches.ts'
 import { scanBatches, type ScanRequest } from '../segment/batch-scan.ts'

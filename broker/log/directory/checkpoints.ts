@@ -5,9 +5,9 @@
 // uncommitted records. This module therefore tracks an upper bound for both, and a truncation waits until they are low
 // enough.
 
-import type { Disk, Logger } from '../../../src/ports.ts'
-import { crc32c } from '../../../src/records/crc32c.ts'
-import { REPLICA_STATE_FILES, retainedTopicId } from '../../../src/storage/file-names.ts'
+import type { Disk, Logger } from '../../../src/lib/ports.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
+import { REPLICA_STATE_FILES, retainedTopicId } from '../../../src/lib/storage/file-names.ts'
 import {
   EMPTY_RECORD,
   encodeReplicaState,
@@ -15,9 +15,9 @@ import {
   type LogDamage,
   type ReplicaRecord,
   type ReplicaState
-} from '../../../src/storage/replica-state.ts'
-import { writeSmallFile } from '../../../src/storage/small-file.ts'
-import { readBytesOrEmpty } from '../../../src/storage/unreadable-file.ts'
+} from '../../../src/lib/storage/replica-state.ts'
+import { writeSmallFile } from '../../../src/lib/storage/small-file.ts'
+import { readBytesOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import { worseOf } from '../log-integrity.ts'
 import { writeCopies } from './mirrored-file.ts'
 import { encodeOffsetFile, OFFSET_FILES } from './offset-files.ts'

@@ -1,16 +1,16 @@
 // Opens a broker's data directory: locks it, verifies its identity, and decides which of the stored state to believe.
 
-import { DiskError, type Random } from '../../../src/ports.ts'
-import { REPLICA_STATE_FILES } from '../../../src/storage/file-names.ts'
-import { rejectKafkaDirectory } from '../../../src/storage/kafka-directory.ts'
-import type { LogSummary } from '../../../src/storage/log-summaries.ts'
+import { DiskError, type Random } from '../../../src/lib/ports.ts'
+import { REPLICA_STATE_FILES } from '../../../src/lib/storage/file-names.ts'
+import { rejectKafkaDirectory } from '../../../src/lib/storage/kafka-directory.ts'
+import type { LogSummary } from '../../../src/lib/storage/log-summaries.ts'
 import {
   CHECKSUM_MISMATCH,
   decodeReplicaState,
   EMPTY_RECORD,
   UNKNOWN_PURGED_OFFSET,
   type ReplicaRecord
-} from '../../../src/storage/replica-state.ts'
+} from '../../../src/lib/storage/replica-state.ts'
 import { uncertain } from '../log-integrity.ts'
 import { Checkpoints } from './checkpoints.ts'
 import { FreeSpace, type FreeSpaceDependencies } from './free-space.ts'

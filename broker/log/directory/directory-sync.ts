@@ -1,7 +1,7 @@
 // Batches fsyncs of one directory. All callers that arrive during an fsync share the next one.
 
-import { noop } from '../../../src/base/async.ts'
-import type { Disk } from '../../../src/ports.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import type { Disk } from '../../../src/lib/ports.ts'
 
 export class DirectorySync {
   readonly #disk: Pick<Disk, 'syncDir'>

@@ -2,9 +2,9 @@
 // While any disk in the cluster is suspect, every broker makes test writes, so that an idle disk cannot pass for a
 // working one. Detection uses only a timer, so it works when hung calls have exhausted the thread pool.
 
-import { DiskState, isSuspectDisk } from '../../../src/base/disk-state.ts'
-import { DiskError, type Disk, type Ports, type Timer } from '../../../src/ports.ts'
-import { PROBE_FILE } from '../../../src/storage/file-names.ts'
+import { DiskState, isSuspectDisk } from '../../../src/lib/base/disk-state.ts'
+import { DiskError, type Disk, type Ports, type Timer } from '../../../src/lib/ports.ts'
+import { PROBE_FILE } from '../../../src/lib/storage/file-names.ts'
 import { watchedDisk } from './watched-disk.ts'
 
 const TICK_MS = 250

@@ -3,10 +3,10 @@
 // Another program can still fill the volume, so the broker keeps a small reserve file. When the disk is full, the
 // broker deletes that file to make room for persisting a record deletion or a new leader epoch.
 
-import { DiskError, type Disk, type DiskSpace, type Logger, type Metrics } from '../../../src/ports.ts'
-import { PREALLOCATION_BYTES_MAX } from '../../../src/records/preallocation.ts'
-import { RESERVE_FILE } from '../../../src/storage/file-names.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { DiskError, type Disk, type DiskSpace, type Logger, type Metrics } from '../../../src/lib/ports.ts'
+import { PREALLOCATION_BYTES_MAX } from '../../../src/lib/records/preallocation.ts'
+import { RESERVE_FILE } from '../../../src/lib/storage/file-names.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { spaceThresholds } from './space-thresholds.ts'
 
 const MIB = 1024 * 1024

@@ -1,14 +1,14 @@
 // Tracks which node owns a data directory (`meta.properties` and the lock file), and whether the previous process shut
 // down cleanly.
 
-import { WeirError, weirError } from '../../../src/base/error-code.ts'
-import { DiskError, type Disk, type DiskLock, type Logger, type Random } from '../../../src/ports.ts'
-import { CLEAN_SHUTDOWN_FILE } from '../../../src/storage/file-names.ts'
-import { encodeProperties, IDENTITY_FILE, parseProperties } from '../../../src/storage/properties.ts'
-import type { DataDirIdentity } from '../../../src/storage/replica-state.ts'
-import { readSmallFile, writeSmallFile } from '../../../src/storage/small-file.ts'
-import { readTextOrEmpty } from '../../../src/storage/unreadable-file.ts'
-import { parseUuidText, uuidText } from '../../../src/storage/uuid-text.ts'
+import { WeirError, weirError } from '../../../src/lib/base/error-code.ts'
+import { DiskError, type Disk, type DiskLock, type Logger, type Random } from '../../../src/lib/ports.ts'
+import { CLEAN_SHUTDOWN_FILE } from '../../../src/lib/storage/file-names.ts'
+import { encodeProperties, IDENTITY_FILE, parseProperties } from '../../../src/lib/storage/properties.ts'
+import type { DataDirIdentity } from '../../../src/lib/storage/replica-state.ts'
+import { readSmallFile, writeSmallFile } from '../../../src/lib/storage/small-file.ts'
+import { readTextOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
+import { parseUuidText, uuidText } from '../../../src/lib/storage/uuid-text.ts'
 
 export const LOCK_FILE = '.lock'
 /**

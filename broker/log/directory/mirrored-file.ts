@@ -1,9 +1,9 @@
 // Stores a small file twice. A checksum detects corruption, but only a second copy reveals that a file is missing or
 // has reverted to an earlier version, and says what it should contain.
 
-import { DiskError } from '../../../src/ports.ts'
-import { createSmallFile, readSmallBytes } from '../../../src/storage/small-file.ts'
-import { tryRead } from '../../../src/storage/unreadable-file.ts'
+import { DiskError } from '../../../src/lib/ports.ts'
+import { createSmallFile, readSmallBytes } from '../../../src/lib/storage/small-file.ts'
+import { tryRead } from '../../../src/lib/storage/unreadable-file.ts'
 import type { LogLocation } from '../clear-marker.ts'
 
 export interface Copies<T> {

@@ -1,10 +1,10 @@
 // A replica's copy of the transaction outcomes that it missed while its topic was deleted. It outlives a recovery of the
 // metadata, which can lose the originals. The functions take a partition directory, and reject with DiskError.
 
-import type { Disk, Logger } from '../../../src/ports.ts'
-import { decodeCheckedJson, encodeCheckedJson } from '../../../src/storage/checked-json.ts'
-import { writeSmallFile } from '../../../src/storage/small-file.ts'
-import { readTextOrEmpty } from '../../../src/storage/unreadable-file.ts'
+import type { Disk, Logger } from '../../../src/lib/ports.ts'
+import { decodeCheckedJson, encodeCheckedJson } from '../../../src/lib/storage/checked-json.ts'
+import { writeSmallFile } from '../../../src/lib/storage/small-file.ts'
+import { readTextOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 
 const FILE = 'missed-markers'
 const VERSION = 0

@@ -1,8 +1,8 @@
 // Reads and encodes the checkpoint files in Kafka's format, each of which holds one offset of every log. They have no
 // checksum, so they are read only until the data directory has a replica state file.
 
-import type { Disk, Logger } from '../../../src/ports.ts'
-import { decodeOffsets, encodeOffsets, type CheckpointEntry } from '../../../src/storage/checkpoint-format.ts'
+import type { Disk, Logger } from '../../../src/lib/ports.ts'
+import { decodeOffsets, encodeOffsets, type CheckpointEntry } from '../../../src/lib/storage/checkpoint-format.ts'
 import {
   CLEANED_OFFSETS_FILE,
   HIGH_WATERMARKS_FILE,
@@ -13,9 +13,9 @@ import {
   RECOVERY_POINTS_FILE,
   REPAIRED_OFFSETS_FILE,
   retainedTopicId
-} from '../../../src/storage/file-names.ts'
-import { EMPTY_RECORD, type LogOffsets, type ReplicaRecord } from '../../../src/storage/replica-state.ts'
-import { readTextOrEmpty } from '../../../src/storage/unreadable-file.ts'
+} from '../../../src/lib/storage/file-names.ts'
+import { EMPTY_RECORD, type LogOffsets, type ReplicaRecord } from '../../../src/lib/storage/replica-state.ts'
+import { readTextOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 
 /** The offset that each file holds, in the order in which the files are written. */
 export const OFFSET_FILES = [

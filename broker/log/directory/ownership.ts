@@ -1,13 +1,13 @@
 // Holds the lock of a data directory, and tells the loss of the directory from the loss of one of the two files that
 // mark it as this broker's. A single file is restored.
 
-import { SerialQueue } from '../../../src/base/async.ts'
-import { DiskError, type DiskLock } from '../../../src/ports.ts'
-import { REPLICA_STATE_FILES } from '../../../src/storage/file-names.ts'
-import { IDENTITY_FILE } from '../../../src/storage/properties.ts'
-import type { DataDirIdentity } from '../../../src/storage/replica-state.ts'
-import { writeSmallFile } from '../../../src/storage/small-file.ts'
-import { readTextOrEmpty } from '../../../src/storage/unreadable-file.ts'
+import { SerialQueue } from '../../../src/lib/base/async.ts'
+import { DiskError, type DiskLock } from '../../../src/lib/ports.ts'
+import { REPLICA_STATE_FILES } from '../../../src/lib/storage/file-names.ts'
+import { IDENTITY_FILE } from '../../../src/lib/storage/properties.ts'
+import type { DataDirIdentity } from '../../../src/lib/storage/replica-state.ts'
+import { writeSmallFile } from '../../../src/lib/storage/small-file.ts'
+import { readTextOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import type { Checkpoints, DataDir } from './checkpoints.ts'
 import { encodeIdentity, LOCK_FILE } from './identity.ts'
 

@@ -1,7 +1,7 @@
 // Creates and deletes the partition directories in a data directory, and checks their topic ids. A stray directory is
 // renamed with a `-stray` suffix rather than deleted. Methods reject with DiskError on an I/O failure.
 
-import { DiskError, type Disk, type Logger, type Random } from '../../../src/ports.ts'
+import { DiskError, type Disk, type Logger, type Random } from '../../../src/lib/ports.ts'
 import {
   CLEAN_SHUTDOWN_FILE,
   LOG_SUFFIX,
@@ -9,14 +9,14 @@ import {
   parseOffsetFileName,
   parsePartitionDir,
   suffixedDirName
-} from '../../../src/storage/file-names.ts'
+} from '../../../src/lib/storage/file-names.ts'
 import {
   decodePartitionMetadata,
   encodePartitionMetadata,
   PARTITION_METADATA_FILE
-} from '../../../src/storage/properties.ts'
-import { createSmallFile, writeSmallFile } from '../../../src/storage/small-file.ts'
-import { readTextOrEmpty } from '../../../src/storage/unreadable-file.ts'
+} from '../../../src/lib/storage/properties.ts'
+import { createSmallFile, writeSmallFile } from '../../../src/lib/storage/small-file.ts'
+import { readTextOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import { STALE } from '../segment/file-pool.ts'
 import { DirectorySync } from './directory-sync.ts'
 import { StrayDirs } from './stray-dirs.ts'

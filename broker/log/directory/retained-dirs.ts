@@ -2,9 +2,9 @@
 // state. The record is durable under the new name before the directory has that name. A record without a directory
 // therefore proves that the files were lost. Methods reject with DiskError, and can be repeated after an error or a crash.
 
-import { partitionDirName, retainedDirName } from '../../../src/storage/file-names.ts'
-import { decodeLayout, encodeLayout } from '../../../src/storage/log-layout.ts'
-import { EMPTY_RECORD, type ReplicaRecord } from '../../../src/storage/replica-state.ts'
+import { partitionDirName, retainedDirName } from '../../../src/lib/storage/file-names.ts'
+import { decodeLayout, encodeLayout } from '../../../src/lib/storage/log-layout.ts'
+import { EMPTY_RECORD, type ReplicaRecord } from '../../../src/lib/storage/replica-state.ts'
 import { LeaderEpochs } from '../leader-epochs.ts'
 import { incomplete } from '../log-integrity.ts'
 import { LOST_RECORD, type DataDirectory } from './data-directory.ts'

@@ -1,6 +1,6 @@
 // The order in which a broker gives things up as its volume fills.
 
-import { lowSpaceBytes } from '../../../src/base/low-space.ts'
+import { lowSpaceBytes } from '../../../src/lib/base/low-space.ts'
 
 const MOVE_MARGIN_BYTES_MAX = 256 * 1024 * 1024
 

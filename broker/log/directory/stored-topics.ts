@@ -1,11 +1,11 @@
 // Lists the topics stored in a data directory, so that the controller can verify that they belong to its cluster.
 
-import { REGISTRATION_TOPIC_IDS_MAX } from '../../../src/base/size-limits.ts'
-import { DiskError, type Disk } from '../../../src/ports.ts'
-import { parsePartitionDir } from '../../../src/storage/file-names.ts'
-import type { LogSummary } from '../../../src/storage/log-summaries.ts'
-import { decodePartitionMetadata, PARTITION_METADATA_FILE } from '../../../src/storage/properties.ts'
-import { readSmallFile } from '../../../src/storage/small-file.ts'
+import { REGISTRATION_TOPIC_IDS_MAX } from '../../../src/lib/base/size-limits.ts'
+import { DiskError, type Disk } from '../../../src/lib/ports.ts'
+import { parsePartitionDir } from '../../../src/lib/storage/file-names.ts'
+import type { LogSummary } from '../../../src/lib/storage/log-summaries.ts'
+import { decodePartitionMetadata, PARTITION_METADATA_FILE } from '../../../src/lib/storage/properties.ts'
+import { readSmallFile } from '../../../src/lib/storage/small-file.ts'
 
 export interface StoredTopics {
   /** True if the data directory contains any partition directory, even if no topic id could be read. */

@@ -1,7 +1,7 @@
 // Tracks the `-stray` directories of a data directory for health reports. An operator can delete them at any time.
 
-import { DiskError, type Disk, type Timers } from '../../../src/ports.ts'
-import { parsePartitionDir } from '../../../src/storage/file-names.ts'
+import { DiskError, type Disk, type Timers } from '../../../src/lib/ports.ts'
+import { parsePartitionDir } from '../../../src/lib/storage/file-names.ts'
 
 /** A health check must get its response even if the disk hangs. */
 const LISTING_WAIT_MS = 250

@@ -1,9 +1,9 @@
 // Writes the summaries of all logs during a clean shutdown and reads them at the next startup.
 
-import { DiskError } from '../../../src/ports.ts'
-import { LOG_SUMMARIES_FILE } from '../../../src/storage/file-names.ts'
-import { decodeSummaries, encodeSummaries, type LogSummary } from '../../../src/storage/log-summaries.ts'
-import { readSmallBytes, writeSmallFile } from '../../../src/storage/small-file.ts'
+import { DiskError } from '../../../src/lib/ports.ts'
+import { LOG_SUMMARIES_FILE } from '../../../src/lib/storage/file-names.ts'
+import { decodeSummaries, encodeSummaries, type LogSummary } from '../../../src/lib/storage/log-summaries.ts'
+import { readSmallBytes, writeSmallFile } from '../../../src/lib/storage/small-file.ts'
 import type { HostedLog } from '../hosted-log.ts'
 import type { DataDir } from './checkpoints.ts'
 

@@ -1,7 +1,7 @@
 // Wraps a Disk so that an observer sees each asynchronous call. Synchronous calls are not observed: one that hangs also
 // stops the heartbeats, so the controller fences the broker.
 
-import type { Disk, DiskFile, FilePages, WriteThroughFile } from '../../../src/ports.ts'
+import type { Disk, DiskFile, FilePages, WriteThroughFile } from '../../../src/lib/ports.ts'
 
 /** Must return a promise with the same outcome as `call`. */
 export type WatchCall = <T>(operation: string, path: string, call: Promise<T>) => Promise<T>

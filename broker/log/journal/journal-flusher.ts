@@ -1,7 +1,7 @@
 // Group commit through the journal. All logs that request a flush while one frame is being written share the next
 // frame. A log with much unflushed data syncs its own segment instead, which is cheaper than writing the data twice.
 
-import { DiskError, type Timers } from '../../../src/ports.ts'
+import { DiskError, type Timers } from '../../../src/lib/ports.ts'
 import type { Flushable, Flusher } from '../flusher.ts'
 import type { JournalCursor } from './journal-cursor.ts'
 import type { Journal } from './journal.ts'

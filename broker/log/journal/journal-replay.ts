@@ -1,13 +1,13 @@
 // Copies the live entries of the journal back into their segment files, and syncs those files. An entry holds bytes
 // that the file once had at that position, so a replay can be interrupted and repeated.
 
-import { forEachYielding, noop } from '../../../src/base/async.ts'
-import { DiskError, type Disk, type Timers } from '../../../src/ports.ts'
-import { JOURNAL_FILES, LOG_SUFFIX, offsetFileName } from '../../../src/storage/file-names.ts'
-import { BLOCK_BYTES, type JournalEntry, type JournalState } from '../../../src/storage/journal-format.ts'
-import { scanFrames, type FrameHandler } from '../../../src/storage/journal-scan.ts'
-import { unlessMissing } from '../../../src/storage/small-file.ts'
-import { tryRead } from '../../../src/storage/unreadable-file.ts'
+import { forEachYielding, noop } from '../../../src/lib/base/async.ts'
+import { DiskError, type Disk, type Timers } from '../../../src/lib/ports.ts'
+import { JOURNAL_FILES, LOG_SUFFIX, offsetFileName } from '../../../src/lib/storage/file-names.ts'
+import { BLOCK_BYTES, type JournalEntry, type JournalState } from '../../../src/lib/storage/journal-format.ts'
+import { scanFrames, type FrameHandler } from '../../../src/lib/storage/journal-scan.ts'
+import { unlessMissing } from '../../../src/lib/storage/small-file.ts'
+import { tryRead } from '../../../src/lib/storage/unreadable-file.ts'
 import type { FilePool, PooledFile } from '../segment/file-pool.ts'
 
 const SYNC_CONCURRENCY = 16

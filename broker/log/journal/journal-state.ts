@@ -1,15 +1,15 @@
 // Reads the journal state that the previous process left. An outdated state would let a replay overwrite newer bytes, so
 // from feature level 3 on the state file has a mirror.
 
-import { DiskError, type Disk, type Logger } from '../../../src/ports.ts'
-import { JOURNAL_FILES, JOURNAL_STATE_FILES } from '../../../src/storage/file-names.ts'
+import { DiskError, type Disk, type Logger } from '../../../src/lib/ports.ts'
+import { JOURNAL_FILES, JOURNAL_STATE_FILES } from '../../../src/lib/storage/file-names.ts'
 import {
   decodeJournalState,
   FRAME_HEADER_BYTES,
   newestJournalState,
   type JournalState
-} from '../../../src/storage/journal-format.ts'
-import { tryRead } from '../../../src/storage/unreadable-file.ts'
+} from '../../../src/lib/storage/journal-format.ts'
+import { tryRead } from '../../../src/lib/storage/unreadable-file.ts'
 import { readCopies } from '../directory/mirrored-file.ts'
 
 export function stateFileNames(isMirrored: boolean): readonly string[] {

@@ -2,11 +2,11 @@
 // other one are synced, and then they swap roles. A file grows on demand and is overwritten from then on, because a
 // write that does not change the file size need not wait for the file system's own journal.
 
-import { alignedBuffer } from '../../../src/base/aligned-buffer.ts'
-import { assert } from '../../../src/base/assert.ts'
-import { noop } from '../../../src/base/async.ts'
-import { DiskError, type Disk, type DiskFile, type WriteThroughFile } from '../../../src/ports.ts'
-import { JOURNAL_FILES } from '../../../src/storage/file-names.ts'
+import { alignedBuffer } from '../../../src/lib/base/aligned-buffer.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { DiskError, type Disk, type DiskFile, type WriteThroughFile } from '../../../src/lib/ports.ts'
+import { JOURNAL_FILES } from '../../../src/lib/storage/file-names.ts'
 import {
   BLOCK_BYTES,
   entryHeaderBytes,
@@ -16,7 +16,7 @@ import {
   sealFrame,
   writeEntryHeader,
   type EntryTarget
-} from '../../../src/storage/journal-format.ts'
+} from '../../../src/lib/storage/journal-format.ts'
 import type { FreeSpace } from '../directory/free-space.ts'
 
 /** A write that grows a file also preallocates as many bytes as the file has, up to this limit. */

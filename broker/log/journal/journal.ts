@@ -10,12 +10,12 @@
 //
 // While the journal is absent, full or stopped, each log syncs its own segment files.
 
-import { assert } from '../../../src/base/assert.ts'
-import { SerialQueue } from '../../../src/base/async.ts'
-import { DiskError, isOutOfSpace, type Clock, type Logger, type Metrics, type Random } from '../../../src/ports.ts'
-import { JOURNAL_FILES, JOURNAL_STATE_FILES, TEMPORARY_SUFFIX } from '../../../src/storage/file-names.ts'
-import type { JournalState } from '../../../src/storage/journal-format.ts'
-import { tryRead } from '../../../src/storage/unreadable-file.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { SerialQueue } from '../../../src/lib/base/async.ts'
+import { DiskError, isOutOfSpace, type Clock, type Logger, type Metrics, type Random } from '../../../src/lib/ports.ts'
+import { JOURNAL_FILES, JOURNAL_STATE_FILES, TEMPORARY_SUFFIX } from '../../../src/lib/storage/file-names.ts'
+import type { JournalState } from '../../../src/lib/storage/journal-format.ts'
+import { tryRead } from '../../../src/lib/storage/unreadable-file.ts'
 import type { FreeSpace } from '../directory/free-space.ts'
 import { fileBytes } from '../quarantine/file-copy.ts'
 import type { Quarantine } from '../quarantine/quarantine.ts'

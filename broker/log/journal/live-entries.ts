@@ -1,9 +1,9 @@
 // Tracks which logs have live entries in the journal, and stores the journal's state file. An entry is live if a replay
 // after a crash would apply it. Entries therefore stay live until the state file on disk says otherwise.
 
-import { SerialQueue } from '../../../src/base/async.ts'
-import type { Disk, DiskError } from '../../../src/ports.ts'
-import { encodeJournalState, type JournalState } from '../../../src/storage/journal-format.ts'
+import { SerialQueue } from '../../../src/lib/base/async.ts'
+import type { Disk, DiskError } from '../../../src/lib/ports.ts'
+import { encodeJournalState, type JournalState } from '../../../src/lib/storage/journal-format.ts'
 import { writeCopies } from '../directory/mirrored-file.ts'
 import { stateFileNames } from './journal-state.ts'
 

@@ -1,8 +1,8 @@
 // Runs the syncs of a checkpoint just fast enough to finish before the journal is full. A fixed concurrency cannot do
 // that: each sync takes at least one event loop iteration, and iterations are longest when the journal fills fastest.
 
-import { noop, yieldToEventLoop } from '../../../src/base/async.ts'
-import { Priority, type EventLoop } from '../../../src/base/scheduler.ts'
+import { noop, yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { Priority, type EventLoop } from '../../../src/lib/base/scheduler.ts'
 
 /** On schedule, most of the thread pool is left for the writes that producers wait on. */
 const CONCURRENCY_MIN = 2

@@ -5,11 +5,11 @@
 // snapshot for the same offset. Recovery finds later aborts by replaying the batches after the snapshot. Kafka's
 // format has no checksum, so the replica state holds one for the entries of all files.
 
-import { crc32c } from '../../../src/records/crc32c.ts'
-import { decodeAborted, encodeAborted, type AbortedTransaction } from '../../../src/storage/aborted-index.ts'
-import { LOG_SUFFIX, offsetFileName, offsetsOfFiles, TXN_INDEX_SUFFIX } from '../../../src/storage/file-names.ts'
-import { writeSmallFile } from '../../../src/storage/small-file.ts'
-import { readBytesOrEmpty } from '../../../src/storage/unreadable-file.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
+import { decodeAborted, encodeAborted, type AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
+import { LOG_SUFFIX, offsetFileName, offsetsOfFiles, TXN_INDEX_SUFFIX } from '../../../src/lib/storage/file-names.ts'
+import { writeSmallFile } from '../../../src/lib/storage/small-file.ts'
+import { readBytesOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import type { LogLocation } from '../clear-marker.ts'
 
 export interface CorruptTxnIndex {

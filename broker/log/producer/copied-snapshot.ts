@@ -1,7 +1,7 @@
 // Converts the producer snapshot of another cluster, whose producer ids mean nothing in this one.
 
-import { COPIED_COORDINATOR_EPOCH } from '../../../src/records/record.ts'
-import { decodeProducers, encodeProducers } from '../../../src/storage/producer-snapshot.ts'
+import { COPIED_COORDINATOR_EPOCH } from '../../../src/lib/records/record.ts'
+import { decodeProducers, encodeProducers } from '../../../src/lib/storage/producer-snapshot.ts'
 
 const COPIED = { lastSequence: -1, lastOffset: -1, offsetDelta: 0, coordinatorEpoch: COPIED_COORDINATOR_EPOCH }
 

@@ -1,8 +1,8 @@
 // Records that a log was replayed without a snapshot of its deleted batches, until another replica has supplied their
 // producers. The marker file is needed because the snapshots that are written in the meantime look complete.
 
-import { isOutOfSpace } from '../../../src/ports.ts'
-import { LOST_PRODUCERS_FILE } from '../../../src/storage/file-names.ts'
+import { isOutOfSpace } from '../../../src/lib/ports.ts'
+import { LOST_PRODUCERS_FILE } from '../../../src/lib/storage/file-names.ts'
 import type { LogLocation } from '../clear-marker.ts'
 import type { ProducerState } from './producer-state.ts'
 

@@ -1,7 +1,7 @@
 // Checks the transaction indexes and producer snapshots of an open log, and restores them from memory. A clean restart
 // never reads these files, so their damage would otherwise accumulate until a crash.
 
-import { readBytesOrEmpty } from '../../../src/storage/unreadable-file.ts'
+import { readBytesOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import type { LogCore } from '../log-core.ts'
 import { isValidSnapshot, listSnapshots, snapshotPath } from './producer-snapshots.ts'
 import { mirrorStartSnapshot } from './start-snapshot.ts'

@@ -1,9 +1,9 @@
 // Rebuilds the producer and transaction state of a log from its snapshots, transaction indexes and batches. Functions
 // reject with DiskError.
 
-import { batchBytes } from '../../../src/records/batch.ts'
-import { LOST_PRODUCERS_FILE } from '../../../src/storage/file-names.ts'
-import type { ProducerChecksums, ReplicaRecord } from '../../../src/storage/replica-state.ts'
+import { batchBytes } from '../../../src/lib/records/batch.ts'
+import { LOST_PRODUCERS_FILE } from '../../../src/lib/storage/file-names.ts'
+import type { ProducerChecksums, ReplicaRecord } from '../../../src/lib/storage/replica-state.ts'
 import { CorruptRangeError, type CorruptRange } from '../segment/corruption.ts'
 import { markProducersLost } from './lost-producers.ts'
 import { loadSnapshot, removeSnapshots, saveProducers, type SnapshotDependencies } from './producer-snapshots.ts'

@@ -1,7 +1,7 @@
 // Manages the producer snapshot files next to the segments of a log. Each file holds the producer state as of the
 // offset in its name. A snapshot may have a mirror (see start-snapshot.ts), and exists for as long as either file does.
 
-import type { Clock, Logger } from '../../../src/ports.ts'
+import type { Clock, Logger } from '../../../src/lib/ports.ts'
 import {
   MIRROR_SUFFIX,
   offsetFileName,
@@ -9,11 +9,11 @@ import {
   originalName,
   SNAPSHOT_SUFFIX,
   withMirror
-} from '../../../src/storage/file-names.ts'
-import { decodeProducers, snapshotChecksum } from '../../../src/storage/producer-snapshot.ts'
-import type { ProducerChecksums } from '../../../src/storage/replica-state.ts'
-import { writeSmallFile } from '../../../src/storage/small-file.ts'
-import { readBytesOrEmpty } from '../../../src/storage/unreadable-file.ts'
+} from '../../../src/lib/storage/file-names.ts'
+import { decodeProducers, snapshotChecksum } from '../../../src/lib/storage/producer-snapshot.ts'
+import type { ProducerChecksums } from '../../../src/lib/storage/replica-state.ts'
+import { writeSmallFile } from '../../../src/lib/storage/small-file.ts'
+import { readBytesOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import type { LogLocation } from '../clear-marker.ts'
 import type { ProducerState } from './producer-state.ts'
 

@@ -5,7 +5,7 @@
 // The batches that a mirror has copied carry the producer ids of another cluster, which this cluster assigns too. Only
 // their transactions are tracked. No check ever sees their sequence numbers or epochs.
 
-import { err, ok, type Err, type Result } from '../../../src/base/error-code.ts'
+import { err, ok, type Err, type Result } from '../../../src/lib/base/error-code.ts'
 import {
   baseOffset,
   baseSequence,
@@ -18,10 +18,15 @@ import {
   producerEpoch,
   producerId,
   sequenceAfter
-} from '../../../src/records/batch.ts'
-import { COPIED_COORDINATOR_EPOCH, markerAt, NO_COORDINATOR_EPOCH, type Marker } from '../../../src/records/record.ts'
-import { decodeProducers, encodeProducers, type ProducerEntry } from '../../../src/storage/producer-snapshot.ts'
-import type { ProducerChecksums } from '../../../src/storage/replica-state.ts'
+} from '../../../src/lib/records/batch.ts'
+import {
+  COPIED_COORDINATOR_EPOCH,
+  markerAt,
+  NO_COORDINATOR_EPOCH,
+  type Marker
+} from '../../../src/lib/records/record.ts'
+import { decodeProducers, encodeProducers, type ProducerEntry } from '../../../src/lib/storage/producer-snapshot.ts'
+import type { ProducerChecksums } from '../../../src/lib/storage/replica-state.ts'
 import { AbortedTransactions } from './aborted-transactions.ts'
 import { OpenTransactions } from './open-transactions.ts'
 

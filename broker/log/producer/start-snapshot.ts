@@ -2,11 +2,11 @@
 // snapshot, but this one describes deleted batches, whose retries would be appended again without it. If both
 // are lost, only another replica can help; see lost-producers.ts.
 
-import { isOutOfSpace } from '../../../src/ports.ts'
-import { MIRROR_SUFFIX, withMirror } from '../../../src/storage/file-names.ts'
-import { decodeProducers, snapshotChecksum } from '../../../src/storage/producer-snapshot.ts'
-import { writeSmallFile } from '../../../src/storage/small-file.ts'
-import { readBytesOrEmpty } from '../../../src/storage/unreadable-file.ts'
+import { isOutOfSpace } from '../../../src/lib/ports.ts'
+import { MIRROR_SUFFIX, withMirror } from '../../../src/lib/storage/file-names.ts'
+import { decodeProducers, snapshotChecksum } from '../../../src/lib/storage/producer-snapshot.ts'
+import { writeSmallFile } from '../../../src/lib/storage/small-file.ts'
+import { readBytesOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
 import type { LogCore } from '../log-core.ts'
 import { isValidSnapshot, snapshotPath } from './producer-snapshots.ts'
 

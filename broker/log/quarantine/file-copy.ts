@@ -1,6 +1,6 @@
 // Links and copies files that may be missing or partly unreadable. The functions reject with DiskError.
 
-import { DiskError, type Disk, type DiskFile } from '../../../src/ports.ts'
+import { DiskError, type Disk, type DiskFile } from '../../../src/lib/ports.ts'
 
 const CHUNK_BYTES = 1024 * 1024
 const BLOCK_BYTES = 4096

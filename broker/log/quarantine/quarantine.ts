@@ -3,9 +3,9 @@
 // The quarantine never changes its sources. It links or copies them durably, and the caller removes them afterward. A
 // crash therefore leaves the data in the log, in the quarantine, or in both.
 
-import { SerialQueue } from '../../../src/base/async.ts'
-import { DiskError, isOutOfSpace, type Clock, type Disk, type Logger, type Metrics } from '../../../src/ports.ts'
-import { partitionDirName } from '../../../src/storage/file-names.ts'
+import { SerialQueue } from '../../../src/lib/base/async.ts'
+import { DiskError, isOutOfSpace, type Clock, type Disk, type Logger, type Metrics } from '../../../src/lib/ports.ts'
+import { partitionDirName } from '../../../src/lib/storage/file-names.ts'
 import {
   encodeManifest,
   entryName,
@@ -16,8 +16,8 @@ import {
   type EntryName,
   type Manifest,
   type QuarantineKind
-} from '../../../src/storage/quarantine-format.ts'
-import { writeSmallFile } from '../../../src/storage/small-file.ts'
+} from '../../../src/lib/storage/quarantine-format.ts'
+import { writeSmallFile } from '../../../src/lib/storage/small-file.ts'
 import { DirectorySync } from '../directory/directory-sync.ts'
 import type { FreeSpace } from '../directory/free-space.ts'
 import { copyRange, fileBytes, linkFile } from './file-copy.ts'

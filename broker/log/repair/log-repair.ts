@@ -1,8 +1,8 @@
 // Scrubs and repairs one partition log. This work is coordinated with the log's flushes, truncations, retention and
 // compaction, so that they do not interfere with each other.
 
-import { DiskError } from '../../../src/ports.ts'
-import { decodeProducers } from '../../../src/storage/producer-snapshot.ts'
+import { DiskError } from '../../../src/lib/ports.ts'
+import { decodeProducers } from '../../../src/lib/storage/producer-snapshot.ts'
 import { listSnapshots, loadSnapshot, removeSnapshots } from '../producer/producer-snapshots.ts'
 import type { PartitionLogDependencies } from '../log-core.ts'
 import { LossPlanner, type LossPlan } from './loss-plan.ts'

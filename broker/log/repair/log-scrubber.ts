@@ -1,7 +1,7 @@
 // Periodically reads all logs of a broker at a limited rate, to detect corruption in records that no client reads. The
 // regular read path validates the batches and reports any corruption.
 
-import type { Clock, Metrics, Timer, Timers } from '../../../src/ports.ts'
+import type { Clock, Metrics, Timer, Timers } from '../../../src/lib/ports.ts'
 import { CorruptRangeError } from '../segment/corruption.ts'
 import type { HostedLog } from '../hosted-log.ts'
 import { releaseBuffer } from '../buffer-pool.ts'

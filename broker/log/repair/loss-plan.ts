@@ -4,7 +4,7 @@
 // next marker would decide it. Complete producer state still knows the outcome. Otherwise the transaction is aborted,
 // because losing its records is safer than exposing aborted ones.
 
-import { weirError } from '../../../src/base/error-code.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
 import {
   baseOffset,
   isControl,
@@ -13,9 +13,9 @@ import {
   partitionLeaderEpoch,
   producerEpoch,
   producerId
-} from '../../../src/records/batch.ts'
-import { COPIED_COORDINATOR_EPOCH, markerAt } from '../../../src/records/record.ts'
-import type { ProducerEntry } from '../../../src/storage/producer-snapshot.ts'
+} from '../../../src/lib/records/batch.ts'
+import { COPIED_COORDINATOR_EPOCH, markerAt } from '../../../src/lib/records/record.ts'
+import type { ProducerEntry } from '../../../src/lib/storage/producer-snapshot.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
 import type { LostRange, SubstituteMarker, Substitution } from './substitutes.ts'
 

@@ -11,9 +11,9 @@ import {
   lastOffset,
   maxTimestamp,
   recordCount
-} from '../../../src/records/batch.ts'
-import { isPadding, isSubstituteMarker, paddingBatch } from '../../../src/records/padding.ts'
-import { offsetFault } from '../../../src/storage/batch-format.ts'
+} from '../../../src/lib/records/batch.ts'
+import { isPadding, isSubstituteMarker, paddingBatch } from '../../../src/lib/records/padding.ts'
+import { offsetFault } from '../../../src/lib/storage/batch-format.ts'
 import { CleanedSegment, type CleanedSegmentOptions } from '../compaction/cleaned-segment.ts'
 import {
   baseOffsetAfter,

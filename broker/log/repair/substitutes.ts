@@ -1,8 +1,8 @@
 // Builds the *substitutes* for offsets that no replica can supply: padding, and markers for the transactions that may
 // have ended there. They are ordinary batches, so that clients, followers and uploads need no knowledge of the loss.
 
-import { buildControlBatch, type MarkerOptions } from '../../../src/records/builder.ts'
-import { PADDING_OFFSETS_MAX, paddingBatch } from '../../../src/records/padding.ts'
+import { buildControlBatch, type MarkerOptions } from '../../../src/lib/records/builder.ts'
+import { PADDING_OFFSETS_MAX, paddingBatch } from '../../../src/lib/records/padding.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
 
 export interface LostRange {

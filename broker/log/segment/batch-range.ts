@@ -1,7 +1,7 @@
 // Finds batches that can be sent straight from the page cache. Only the headers around both ends are read.
 
-import type { FilePosition, FileRange } from '../../../src/base/file-range.ts'
-import { DiskError, type Metrics, type Timers } from '../../../src/ports.ts'
+import type { FilePosition, FileRange } from '../../../src/lib/base/file-range.ts'
+import { DiskError, type Metrics, type Timers } from '../../../src/lib/ports.ts'
 import { CorruptRangeError, type LogExpectations } from './corruption.ts'
 import type { SegmentContent } from './segment-content.ts'
 import { SegmentReader, WALK_BYTES, type SegmentReadRequest } from './segment-reader.ts'

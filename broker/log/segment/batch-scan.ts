@@ -7,9 +7,9 @@ import {
   checkBatch,
   lastOffset,
   partitionLeaderEpoch
-} from '../../../src/records/batch.ts'
-import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../../src/records/preallocation.ts'
-import { epochFault, frameFault, offsetFault } from '../../../src/storage/batch-format.ts'
+} from '../../../src/lib/records/batch.ts'
+import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../../src/lib/records/preallocation.ts'
+import { epochFault, frameFault, offsetFault } from '../../../src/lib/storage/batch-format.ts'
 import type { ReadableFile } from './salvaging-reader.ts'
 
 const CHUNK_BYTES = 1024 * 1024

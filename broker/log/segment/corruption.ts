@@ -12,8 +12,8 @@ import {
   magic,
   partitionLeaderEpoch,
   recordCount
-} from '../../../src/records/batch.ts'
-import { headerFault } from '../../../src/storage/batch-format.ts'
+} from '../../../src/lib/records/batch.ts'
+import { headerFault } from '../../../src/lib/storage/batch-format.ts'
 import type { BatchBoundary } from './batch-scan.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
 import type { GapIndex } from './gap-index.ts'

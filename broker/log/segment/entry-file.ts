@@ -2,8 +2,8 @@
 // increase from one entry to the next. Lookups search the file on disk, so memory use does not grow with the log. New
 // entries are buffered and written in groups.
 
-import { assert } from '../../../src/base/assert.ts'
-import { DiskError } from '../../../src/ports.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { DiskError } from '../../../src/lib/ports.ts'
 import { STALE, type PooledFile } from './file-pool.ts'
 
 const PENDING_MAX = 64

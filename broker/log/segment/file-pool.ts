@@ -5,9 +5,9 @@
 // pinned: it keeps its descriptor until it is synced. If too many files are pinned, a file keeps checksums of its writes
 // instead, and repeats them before the fsync (see unsynced-ranges.ts).
 
-import { noop, Semaphore } from '../../../src/base/async.ts'
-import type { FilePosition } from '../../../src/base/file-range.ts'
-import { DiskError, type Disk, type DiskFile } from '../../../src/ports.ts'
+import { noop, Semaphore } from '../../../src/lib/base/async.ts'
+import type { FilePosition } from '../../../src/lib/base/file-range.ts'
+import { DiskError, type Disk, type DiskFile } from '../../../src/lib/ports.ts'
 import { TrustedRanges } from './trusted-ranges.ts'
 import { UnsyncedRanges } from './unsynced-ranges.ts'
 import { WriteBehindBuffers, type BufferedWrite } from './write-behind.ts'

@@ -3,9 +3,9 @@
 //
 // A gap can be unlisted if it was written below feature level 3, or if the file was lost. The scrubber then adds it.
 
-import { DiskError } from '../../../src/ports.ts'
-import { GAP_INDEX_SUFFIX, offsetFileName } from '../../../src/storage/file-names.ts'
-import { GAP_ENTRY_BYTES, readGapEntry, writeGapEntry } from '../../../src/storage/log-layout.ts'
+import { DiskError } from '../../../src/lib/ports.ts'
+import { GAP_INDEX_SUFFIX, offsetFileName } from '../../../src/lib/storage/file-names.ts'
+import { GAP_ENTRY_BYTES, readGapEntry, writeGapEntry } from '../../../src/lib/storage/log-layout.ts'
 import { EntryFile, type IndexEntry } from './entry-file.ts'
 import { STALE, type FilePool, type PooledFile } from './file-pool.ts'
 

@@ -1,6 +1,6 @@
 // Compares the indexes of a segment with batches that have been validated.
 
-import { baseOffset, batchBytes, lastOffset, maxTimestamp } from '../../../src/records/batch.ts'
+import { baseOffset, batchBytes, lastOffset, maxTimestamp } from '../../../src/lib/records/batch.ts'
 import type { BatchBoundary } from './batch-scan.ts'
 import type { SegmentContent } from './segment-content.ts'
 

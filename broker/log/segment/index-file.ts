@@ -1,7 +1,7 @@
 // The two sparse indexes of a segment, which map offsets to file positions and timestamps to offsets. The indexes have
 // no checksums, so callers must verify an entry against the batch that it points to. Methods throw DiskError.
 
-import { assert } from '../../../src/base/assert.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
 import {
   OFFSET_ENTRY_BYTES,
   readOffsetEntry,
@@ -10,7 +10,7 @@ import {
   TIME_ENTRY_BYTES,
   writeOffsetEntry,
   writeTimeEntry
-} from '../../../src/storage/index-format.ts'
+} from '../../../src/lib/storage/index-format.ts'
 import { EntryFile, type IndexEntry, type EntryFormat } from './entry-file.ts'
 import type { PooledFile } from './file-pool.ts'
 

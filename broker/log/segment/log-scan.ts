@@ -2,9 +2,9 @@
 // flushed become corrupt ranges, and everything after them is kept. An invalid batch that may not have been flushed is
 // a torn write, and the log is truncated there. Whatever is removed goes to the quarantine first.
 
-import { DiskError, type Clock, type Disk, type Logger, type Metrics } from '../../../src/ports.ts'
-import { BATCH_HEADER_BYTES, batchBytes, lastOffset } from '../../../src/records/batch.ts'
-import { headerFault } from '../../../src/storage/batch-format.ts'
+import { DiskError, type Clock, type Disk, type Logger, type Metrics } from '../../../src/lib/ports.ts'
+import { BATCH_HEADER_BYTES, batchBytes, lastOffset } from '../../../src/lib/records/batch.ts'
+import { headerFault } from '../../../src/lib/storage/batch-format.ts'
 import {
   GAP_INDEX_SUFFIX,
   INDEX_SUFFIX,
@@ -12,8 +12,8 @@ import {
   offsetFileName,
   offsetsOfFiles,
   SNAPSHOT_SUFFIX
-} from '../../../src/storage/file-names.ts'
-import type { LogLayout, SealedSegment } from '../../../src/storage/log-layout.ts'
+} from '../../../src/lib/storage/file-names.ts'
+import type { LogLayout, SealedSegment } from '../../../src/lib/storage/log-layout.ts'
 import type { EpochRecovery } from '../epoch-recovery.ts'
 import { replay } from '../producer/producer-recovery.ts'
 import type { Quarantine } from '../quarantine/quarantine.ts'

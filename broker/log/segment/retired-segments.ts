@@ -1,7 +1,7 @@
 // Holds segments that have been removed from a log. Their files are renamed immediately and deleted after a delay, so
 // that in-flight reads can finish.
 
-import { DiskError, type Disk, type Logger, type Timer, type Timers } from '../../../src/ports.ts'
+import { DiskError, type Disk, type Logger, type Timer, type Timers } from '../../../src/lib/ports.ts'
 import type { Segment } from './segment.ts'
 
 export interface RetiredSegmentsDependencies {

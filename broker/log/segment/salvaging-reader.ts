@@ -1,7 +1,7 @@
 // Reads a .log file around its unreadable sectors. Such a sector is returned as filler bytes, which fail the validation
 // of its batches. A read error thus becomes a corrupt range, exactly like a checksum mismatch.
 
-import { DiskError, type DiskFile } from '../../../src/ports.ts'
+import { DiskError, type DiskFile } from '../../../src/lib/ports.ts'
 import type { PooledFile } from './file-pool.ts'
 
 const SECTOR_BYTES = 512

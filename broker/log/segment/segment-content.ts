@@ -1,7 +1,7 @@
 // The in-memory state of one segment: its end, timestamps, indexes and corrupt ranges. Appends and recovery update this
 // state, and reads use it.
 
-import { batchBytes, lastOffset, maxTimestamp, recordCount } from '../../../src/records/batch.ts'
+import { batchBytes, lastOffset, maxTimestamp, recordCount } from '../../../src/lib/records/batch.ts'
 import type { BatchBoundary } from './batch-scan.ts'
 import type { CorruptRange } from './corruption.ts'
 import type { PooledFile } from './file-pool.ts'

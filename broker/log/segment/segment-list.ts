@@ -4,9 +4,9 @@
 // Modifications other than `roll` must not run concurrently. Every modification except `replace` updates the list in
 // memory before it changes the files.
 
-import { assert } from '../../../src/base/assert.ts'
-import { DiskError, type Disk, type Logger, type Timers } from '../../../src/ports.ts'
-import { LOG_SUFFIX, parseOffsetFileName, replacementFileName } from '../../../src/storage/file-names.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { DiskError, type Disk, type Logger, type Timers } from '../../../src/lib/ports.ts'
+import { LOG_SUFFIX, parseOffsetFileName, replacementFileName } from '../../../src/lib/storage/file-names.ts'
 import { STALE } from './file-pool.ts'
 import { RetiredSegments } from './retired-segments.ts'
 import type { Segment } from './segment.ts'

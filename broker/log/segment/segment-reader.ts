@@ -4,9 +4,9 @@
 // Every batch is validated before it is returned. If validation fails, a scan determines the corrupt range. Later reads
 // stop before that range, and reads that start after it succeed.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { Priority } from '../../../src/base/scheduler.ts'
-import { DiskError, type Timers } from '../../../src/ports.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { Priority } from '../../../src/lib/base/scheduler.ts'
+import { DiskError, type Timers } from '../../../src/lib/ports.ts'
 import {
   BATCH_HEADER_BYTES,
   baseOffset,
@@ -14,8 +14,8 @@ import {
   checkBatch,
   lastOffset,
   maxTimestamp
-} from '../../../src/records/batch.ts'
-import { headerFault, offsetFault } from '../../../src/storage/batch-format.ts'
+} from '../../../src/lib/records/batch.ts'
+import { headerFault, offsetFault } from '../../../src/lib/storage/batch-format.ts'
 import { HeaderWindow, scanBatches, type BatchBoundary } from './batch-scan.ts'
 import {
   CorruptRangeError,

@@ -2,10 +2,10 @@
 // the file is scanned, a torn tail is truncated, and the indexes are rebuilt. The functions in this module reject with
 // DiskError.
 
-import { assert } from '../../../src/base/assert.ts'
-import { batchBytes, lastOffset, maxTimestamp } from '../../../src/records/batch.ts'
-import { headerFault } from '../../../src/storage/batch-format.ts'
-import type { SealedSegment } from '../../../src/storage/log-layout.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { batchBytes, lastOffset, maxTimestamp } from '../../../src/lib/records/batch.ts'
+import { headerFault } from '../../../src/lib/storage/batch-format.ts'
+import type { SealedSegment } from '../../../src/lib/storage/log-layout.ts'
 import { scanBatches, type BatchBoundary } from './batch-scan.ts'
 import {
   headerAt,

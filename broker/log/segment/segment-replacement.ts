@@ -5,8 +5,8 @@
 // deletes overlapped segments only if it finds such a file. It cannot rely on the offsets in the batches, because a
 // corrupt base offset, which the checksum does not cover, can make one segment appear to overlap another.
 
-import type { Disk } from '../../../src/ports.ts'
-import { unfinishedReplacements } from '../../../src/storage/file-names.ts'
+import type { Disk } from '../../../src/lib/ports.ts'
+import { unfinishedReplacements } from '../../../src/lib/storage/file-names.ts'
 
 /**
  * Finishes any interrupted segment replacements in `dir`. `names` lists the files in that directory, and the promise

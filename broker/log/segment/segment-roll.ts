@@ -1,7 +1,7 @@
 // Decides when a partition log rolls, that is, seals its active segment and starts a new one.
 
-import { seededRandom } from '../../../src/base/seeded-random.ts'
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
+import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
 import type { LogConfig } from '../log-config.ts'
 import type { Segment } from './segment.ts'
 

@@ -7,17 +7,17 @@
 // A new log does not create its index files until the first batch is appended, because file creation is the main cost
 // of a new partition.
 
-import { assert } from '../../../src/base/assert.ts'
-import { noop } from '../../../src/base/async.ts'
-import { DiskError, type Timers } from '../../../src/ports.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { DiskError, type Timers } from '../../../src/lib/ports.ts'
 import {
   BATCH_HEADER_BYTES,
   baseOffset as batchBaseOffset,
   batchBytes,
   lastOffset
-} from '../../../src/records/batch.ts'
-import { preallocation } from '../../../src/records/preallocation.ts'
-import { headerFault, offsetFault } from '../../../src/storage/batch-format.ts'
+} from '../../../src/lib/records/batch.ts'
+import { preallocation } from '../../../src/lib/records/preallocation.ts'
+import { headerFault, offsetFault } from '../../../src/lib/storage/batch-format.ts'
 import {
   DELETED_SUFFIX,
   INDEX_SUFFIX,
@@ -25,9 +25,9 @@ import {
   offsetFileName,
   TIME_INDEX_SUFFIX,
   type CLEANED_SUFFIX
-} from '../../../src/storage/file-names.ts'
-import type { SegmentSummary } from '../../../src/storage/log-summaries.ts'
-import type { ListedSegment, SealedSegment } from '../../../src/storage/log-layout.ts'
+} from '../../../src/lib/storage/file-names.ts'
+import type { SegmentSummary } from '../../../src/lib/storage/log-summaries.ts'
+import type { ListedSegment, SealedSegment } from '../../../src/lib/storage/log-layout.ts'
 import { findBatchRange, type BatchRange, type RangeDependencies, type RangeRequest } from './batch-range.ts'
 import { headerAt, type CorruptRange, type LogExpectations } from './corruption.ts'
 import type { PooledFile } from './file-pool.ts'
@@ -62,7 +62,7 @@ export interface SegmentOptions extends GapIndexOptions {
   /** The approximate number of log bytes between two index entries (at least 0). */
   readonly indexIntervalBytes: number
   /**
-   * Whether to preallocate file space, which is faster if every append is synced (see src/records/preallocation.ts).
+   * Whether to preallocate file space, which is faster if every append is synced (see src/lib/records/preallocation.ts).
    */
   readonly preallocates: boolean
 }

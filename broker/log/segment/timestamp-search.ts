@@ -1,8 +1,8 @@
 // Searches complete batches for the first record with a given timestamp.
 
-import { WeirError } from '../../../src/base/error-code.ts'
-import { batchBytes, maxTimestamp } from '../../../src/records/batch.ts'
-import { RecordWalker } from '../../../src/records/record.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
+import { batchBytes, maxTimestamp } from '../../../src/lib/records/batch.ts'
+import { RecordWalker } from '../../../src/lib/records/record.ts'
 import type { TimestampOffset } from './index-file.ts'
 
 /** The maximum uncompressed size of a batch that is searched on the event loop. */

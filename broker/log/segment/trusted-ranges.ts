@@ -2,7 +2,7 @@
 // they have stayed in the page cache since. A page that was evicted and read back comes from the disk again, so every
 // operation that may read from the disk first checks the ranges that it could bring back.
 
-import type { FilePages } from '../../../src/ports.ts'
+import type { FilePages } from '../../../src/lib/ports.ts'
 
 const RANGES_MAX = 32
 /** The kernel reads whole pages, which are at most this large. */

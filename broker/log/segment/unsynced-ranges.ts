@@ -4,8 +4,8 @@
 // was open at the time is certain to get the error. The checksums reveal dropped pages, and writing the ranges again
 // makes the remaining pages dirty, so that an fsync on the new descriptor covers them.
 
-import { DiskError, type DiskFile } from '../../../src/ports.ts'
-import { crc32c } from '../../../src/records/crc32c.ts'
+import { DiskError, type DiskFile } from '../../../src/lib/ports.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
 
 const RANGE_BYTES_MAX = 64 * 1024
 /** Shared by all files, for synchronous use only. */

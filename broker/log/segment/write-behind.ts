@@ -1,8 +1,8 @@
 // The write-behind buffers of a broker's segment files. A file collects small appends in one such buffer, and writes
 // them with a single system call. The number of buffers is limited, and a file that gets none writes immediately.
 
-import { forEachYielding } from '../../../src/base/async.ts'
-import { DiskError, type Timers } from '../../../src/ports.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
+import { DiskError, type Timers } from '../../../src/lib/ports.ts'
 
 /**
  * The size of a file's buffer depends on the append that starts it. An append that is too large for both is written

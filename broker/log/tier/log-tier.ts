@@ -3,8 +3,8 @@
 // The records in [logStartOffset, localStartOffset) exist only in the bucket. A head that does not account for them is
 // ignored, so outdated or rolled-back metadata never moves the log start offset.
 
-import { DiskError, ObjectStoreError } from '../../../src/ports.ts'
-import type { StoredHead, TierState } from '../../../src/storage/tier-state.ts'
+import { DiskError, ObjectStoreError } from '../../../src/lib/ports.ts'
+import type { StoredHead, TierState } from '../../../src/lib/storage/tier-state.ts'
 import type { Hold } from '../cleanup/hold.ts'
 import type { LogCore } from '../log-core.ts'
 import { readUploaded } from './tiered-reads.ts'

@@ -1,8 +1,8 @@
 // What a partition log needs in order to read the records that are only in the bucket.
 
-import { ObjectStoreError } from '../../../src/ports.ts'
-import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
-import type { TierRoot } from '../../../src/storage/tier-state.ts'
+import { ObjectStoreError } from '../../../src/lib/ports.ts'
+import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
+import type { TierRoot } from '../../../src/lib/storage/tier-state.ts'
 import type { TimestampOffset } from '../segment/index-file.ts'
 import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
 

@@ -1,8 +1,8 @@
 // Reads a log that has a remote tier. One read returns either local or remote batches, never both.
 
-import { withTimeout } from '../../../src/base/async.ts'
-import { ObjectStoreError } from '../../../src/ports.ts'
-import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
+import { withTimeout } from '../../../src/lib/base/async.ts'
+import { ObjectStoreError } from '../../../src/lib/ports.ts'
+import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 import type { LogCore } from '../log-core.ts'
 import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
 import { RemoteReadError, type RemoteRecords } from './remote-records.ts'

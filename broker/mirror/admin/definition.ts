@@ -1,12 +1,12 @@
 // Creates, updates and resumes mirrors. Any broker can do this, with a connection that lasts for one request.
 
-import { withTimeout } from '../../../src/base/async.ts'
-import { throwIf, valueOf, weirError, WeirError } from '../../../src/base/error-code.ts'
-import type { KafkaSource, SourceConfig } from '../../../src/kafka-client/kafka-source.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { MirrorConnection, TopicResumption } from '../../../src/metadata/mirror-changes.ts'
-import { checkMirrorConnection, checkMirrorName, checkMirrorSettings } from '../../../src/metadata/mirror-checks.ts'
-import { applyPatch, type MirrorPatch } from '../../../src/metadata/mirror-patch.ts'
+import { withTimeout } from '../../../src/lib/base/async.ts'
+import { throwIf, valueOf, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import type { KafkaSource, SourceConfig } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { MirrorConnection, TopicResumption } from '../../../src/lib/metadata/mirror-changes.ts'
+import { checkMirrorConnection, checkMirrorName, checkMirrorSettings } from '../../../src/lib/metadata/mirror-checks.ts'
+import { applyPatch, type MirrorPatch } from '../../../src/lib/metadata/mirror-patch.ts'
 import {
   hasSecrets,
   mirroredTopics,
@@ -15,7 +15,7 @@ import {
   type MirrorImage,
   type MirrorRegistry,
   type MirrorSettings
-} from '../../../src/metadata/mirror.ts'
+} from '../../../src/lib/metadata/mirror.ts'
 import type {
   CreateMirrorRequest,
   CreateMirrorResponse,
@@ -23,7 +23,7 @@ import type {
   ResumeMirrorRequest,
   ResumeMirrorResponse,
   UpdateMirrorRequest
-} from '../../../src/rpc/messages.ts'
+} from '../../../src/lib/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'

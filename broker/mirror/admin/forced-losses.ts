@@ -1,7 +1,7 @@
 // Describes what a forced promotion may leave out.
 
-import { durationText } from '../../../src/base/quantities.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { durationText } from '../../../src/lib/base/quantities.ts'
+import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 import { compare, HALTED } from '../compare/comparison.ts'
 import { mergeFindings, problem, tombstoneWarnings } from '../manager/problems.ts'
 import { schemaProblem, type SchemaFindings } from '../schemas/schema-findings.ts'

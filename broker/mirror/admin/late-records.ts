@@ -1,11 +1,11 @@
 // Finds the records and tombstones that promoted copies may lack. A mirror cannot fence the source's producers.
 
-import { ErrorCode, errorName } from '../../../src/base/error-code.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import type { TopicImage } from '../../../src/metadata/image.ts'
-import { checkMirrorSecrets } from '../../../src/metadata/mirror-checks.ts'
-import type { MirrorImage } from '../../../src/metadata/mirror.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { ErrorCode, errorName } from '../../../src/lib/base/error-code.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { TopicImage } from '../../../src/lib/metadata/image.ts'
+import { checkMirrorSecrets } from '../../../src/lib/metadata/mirror-checks.ts'
+import type { MirrorImage } from '../../../src/lib/metadata/mirror.ts'
+import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'

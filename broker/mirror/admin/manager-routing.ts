@@ -1,8 +1,8 @@
 // Routes a request to the broker that manages a mirror.
 
-import { deferred } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
-import type { Method } from '../../../src/ports.ts'
+import { deferred } from '../../../src/lib/base/async.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import type { Method } from '../../../src/lib/ports.ts'
 import { retryAtCoordinator, type RoutedCaller } from '../../cluster/coordinator-routing.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
 

@@ -1,11 +1,11 @@
 // Reports what a new mirror would copy, using the rules that its manager applies.
 
-import { weirError } from '../../../src/base/error-code.ts'
-import { readListeners } from '../../../src/base/listeners.ts'
-import type { KafkaSource, SourceMetadata, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { ALL_ACLS_LEVEL, type MirrorImage } from '../../../src/metadata/mirror.ts'
-import type { CreateMirrorResponse } from '../../../src/rpc/messages.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import { readListeners } from '../../../src/lib/base/listeners.ts'
+import type { KafkaSource, SourceMetadata, SourceTopic } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { ALL_ACLS_LEVEL, type MirrorImage } from '../../../src/lib/metadata/mirror.ts'
+import type { CreateMirrorResponse } from '../../../src/lib/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { compare, listDifferences } from '../compare/comparison.ts'
 import type { Sides } from '../compare/difference.ts'

@@ -1,8 +1,8 @@
 // Checks that a promotion would lose nothing: the source is quiet, everything is copied, and the clusters agree.
 
-import { sleep } from '../../../src/base/async.ts'
-import { durationText } from '../../../src/base/quantities.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import { durationText } from '../../../src/lib/base/quantities.ts'
+import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 import { compare, NOT_COMPARED, type Comparison } from '../compare/comparison.ts'
 import type { GroupReport } from '../groups/group-report.ts'
 import { problem, problemOf } from '../manager/problems.ts'

@@ -1,10 +1,10 @@
 // Builds the listing and the status of a mirror.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { groupByKey } from '../../../src/base/maps.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import { isFollowing, mirroredTopics, type MirrorImage } from '../../../src/metadata/mirror.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
+import { isFollowing, mirroredTopics, type MirrorImage } from '../../../src/lib/metadata/mirror.ts'
 import type {
   DescribeMirrorResponse,
   MirrorListing,
@@ -12,7 +12,7 @@ import type {
   MirrorProblem,
   MirrorProgress,
   MirrorTopicStatus
-} from '../../../src/rpc/messages.ts'
+} from '../../../src/lib/rpc/messages.ts'
 import { HALTED, listDifferences } from '../compare/comparison.ts'
 import { areaOf } from '../compare/difference.ts'
 import type { GroupProgress } from '../groups/group-report.ts'

@@ -1,7 +1,7 @@
 // The one comparison of a mirror's two clusters, which serves the dry run, the status, verification and promotion.
 
-import { withTimeout } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
+import { withTimeout } from '../../../src/lib/base/async.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { compareAccess } from './access.ts'
 import { difference, type CompareArea, type Difference, type Sides } from './difference.ts'

@@ -1,9 +1,9 @@
 // A difference between the two clusters of a mirror, which would change what applications see after a promotion.
 
-import { printable } from '../../../src/base/printable.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import type { MirrorImage } from '../../../src/metadata/mirror.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { printable } from '../../../src/lib/base/printable.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { MirrorImage } from '../../../src/lib/metadata/mirror.ts'
+import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
 import { problem, type Findings } from '../manager/problems.ts'
 import type { SelectedTopic, Selector } from '../manager/topic-selection.ts'

@@ -1,15 +1,15 @@
 // Compares the jobs of queues. A Weir source shows the state of every job. Kafka and earlier releases show only the
 // first unfinished offset, and how many records are unfinished.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { ErrorCode, throwIf, valueOf, weirError, type Result } from '../../../src/base/error-code.ts'
-import { groupByKey } from '../../../src/base/maps.ts'
-import { StringMap, StringSet } from '../../../src/base/string-map.ts'
-import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { matchesFilter } from '../../../src/metadata/mirror-filter.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { ErrorCode, throwIf, valueOf, weirError, type Result } from '../../../src/lib/base/error-code.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
+import { coordinatorTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { matchesFilter } from '../../../src/lib/metadata/mirror-filter.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { fetchHighWatermarks } from '../../cluster/high-watermarks.ts'
 import {

@@ -1,9 +1,9 @@
 // Compares the schema registries of both clusters.
 
-import { weirError } from '../../../src/base/error-code.ts'
-import type { SourceMetadata } from '../../../src/kafka-client/kafka-source.ts'
-import { selectsAllTopics, SOURCE_REGISTRY } from '../../../src/metadata/mirror.ts'
-import { SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import type { SourceMetadata } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { selectsAllTopics, SOURCE_REGISTRY } from '../../../src/lib/metadata/mirror.ts'
+import { SCHEMAS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import type { CopyRun } from '../schemas/registry-client.ts'
 import { passConfigs, passVersions } from '../schemas/registry-pass.ts'
 import { hiddenDifferences, schemaDifference } from '../schemas/schema-findings.ts'

@@ -1,14 +1,14 @@
 // Finds out what decides access at a source besides its ACLs. Kafka hides the values of its authorizer's settings, and
 // only shows whether they are set.
 
-import { parseSuperUsers } from '../../../src/access/access.ts'
-import { ErrorCode } from '../../../src/base/error-code.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { describeCluster } from '../../../src/kafka/messages/cluster-messages.ts'
-import { describeConfigs } from '../../../src/kafka/messages/config-messages.ts'
-import { describeGroups } from '../../../src/kafka/messages/group-messages.ts'
-import { describeTransactions } from '../../../src/kafka/messages/transaction-messages.ts'
-import { OPERATIONS } from '../../../src/metadata/acl.ts'
+import { parseSuperUsers } from '../../../src/lib/access/access.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { describeCluster } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import { describeConfigs } from '../../../src/lib/kafka/messages/config-messages.ts'
+import { describeGroups } from '../../../src/lib/kafka/messages/group-messages.ts'
+import { describeTransactions } from '../../../src/lib/kafka/messages/transaction-messages.ts'
+import { OPERATIONS } from '../../../src/lib/metadata/acl.ts'
 import { coveredNames } from '../manager/acl-plan.ts'
 import type { SourceAcl } from '../manager/source-acls.ts'
 

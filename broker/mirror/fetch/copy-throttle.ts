@@ -1,7 +1,7 @@
 // Limits the rate at which one broker copies for one mirror. The size of a response is not known in advance, so a fetch
 // loop is charged afterwards and then waits until all charges up to its own are paid. The loops therefore take turns.
 
-import type { Clock } from '../../../src/ports.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
 
 /** Limits the size of a fetch, and the burst after an idle period. */
 const BURST_MS = 250

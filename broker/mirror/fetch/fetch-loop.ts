@@ -1,13 +1,13 @@
 // Fetches a mirror's partitions from one source broker, over one connection. The next fetch overlaps the replication and
 // flushing of the previous ones. The loop ends when its connection fails or it has no partitions left.
 
-import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
-import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
-import { free } from '../../../src/base/free.ts'
-import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
-import { ALLOWANCE_BYTES, type Account } from '../../../src/base/memory/memory-pool.ts'
-import type { FetchResult, KafkaSource, SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
-import type { Ports } from '../../../src/ports.ts'
+import { sleep, yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { ErrorCode, WeirError } from '../../../src/lib/base/error-code.ts'
+import { free } from '../../../src/lib/base/free.ts'
+import type { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
+import { ALLOWANCE_BYTES, type Account } from '../../../src/lib/base/memory/memory-pool.ts'
+import type { FetchResult, KafkaSource, SourceConnection } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
 import type { Watcher } from '../../replica/watchers.ts'
 import type { CopyThrottle } from './copy-throttle.ts'
 import { Sleeper } from './sleeper.ts'

@@ -16,9 +16,9 @@ import {
   producerEpoch,
   producerId,
   recordCount
-} from '../../../src/records/batch.ts'
-import { isPadding, isSubstituteMarker, paddingBatch } from '../../../src/records/padding.ts'
-import { RecordWalker } from '../../../src/records/record.ts'
+} from '../../../src/lib/records/batch.ts'
+import { isPadding, isSubstituteMarker, paddingBatch } from '../../../src/lib/records/padding.ts'
+import { RecordWalker } from '../../../src/lib/records/record.ts'
 
 /** All message formats have their magic byte within this many bytes. */
 const MAGIC_END = 17

@@ -2,7 +2,7 @@
 // base offset is too low, and one that is too high hides the batches after it. Only a response that has two neighbors
 // shows that they are out of order.
 
-import { baseOffset, BATCH_HEADER_BYTES, crcOf } from '../../../src/records/batch.ts'
+import { baseOffset, BATCH_HEADER_BYTES, crcOf } from '../../../src/lib/records/batch.ts'
 import type { FetchedBatches } from './fetched-batches.ts'
 
 type ReadBatch = (offset: number, maxBytes: number) => Promise<FetchedBatches>

@@ -1,9 +1,9 @@
 // Copies records into the mirrored partitions that this broker leads. Nothing runs while it leads none.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import { isMirrored } from '../../../src/metadata/mirror.ts'
-import type { MetricSamples } from '../../../src/ports.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
+import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
+import type { MetricSamples } from '../../../src/lib/ports.ts'
 import { MirrorFetcher, type MirrorFetcherDependencies } from './mirror-fetcher.ts'
 import type { CopyProgress, PartitionProgress } from './progress.ts'
 

@@ -1,8 +1,8 @@
 // The copy of one source partition during one local leader epoch: its progress, its failures and its link to the source.
 
-import type { MirrorChanges } from '../../../src/metadata/mirror-changes.ts'
-import type { TopicMirror } from '../../../src/metadata/mirror.ts'
-import type { Ports } from '../../../src/ports.ts'
+import type { MirrorChanges } from '../../../src/lib/metadata/mirror-changes.ts'
+import type { TopicMirror } from '../../../src/lib/metadata/mirror.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
 import { firstHeld } from '../../log/cleanup/plan.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'

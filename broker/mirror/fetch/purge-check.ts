@@ -12,9 +12,9 @@ import {
   isTransactional,
   lastOffset,
   producerId
-} from '../../../src/records/batch.ts'
-import { RecordKeyWalker } from '../../../src/records/record-key-walker.ts'
-import { batchesIn, markerAt } from '../../../src/records/record.ts'
+} from '../../../src/lib/records/batch.ts'
+import { RecordKeyWalker } from '../../../src/lib/records/record-key-walker.ts'
+import { batchesIn, markerAt } from '../../../src/lib/records/record.ts'
 import { shortKeyHash } from '../../log/compaction/key-hash.ts'
 import { compareBatches } from './fetched-batches.ts'
 

@@ -1,10 +1,10 @@
 // Runs the purge checks of one mirror (see purge-check.ts). They read both logs, so they run one at a time, over a
 // separate connection, and count against the throttle.
 
-import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
-import { valueOf, weirError } from '../../../src/base/error-code.ts'
-import type { KafkaSource, SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
-import type { Ports } from '../../../src/ports.ts'
+import { sleep, yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { valueOf, weirError } from '../../../src/lib/base/error-code.ts'
+import type { KafkaSource, SourceConnection } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
 import type { CopyThrottle } from './copy-throttle.ts'
 import { scanBatches } from './fetched-batches.ts'
 import { findPurged, findReplaced, type PurgeCheck } from './purge-check.ts'

@@ -1,7 +1,7 @@
 // A leader's view of one element of `TopicMirror.purgeMarks`. The mark lets it copy across holes and look for missed
 // tombstones only once, at the end, because a successor inherits that duty.
 
-import { isUnchecked } from '../../../src/metadata/mirror.ts'
+import { isUnchecked } from '../../../src/lib/metadata/mirror.ts'
 
 export class PurgeMark {
   readonly #store: (mark: number) => Promise<unknown>

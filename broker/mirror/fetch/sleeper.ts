@@ -1,6 +1,6 @@
 // A sleep that can be cut short. It serves one background loop.
 
-import type { Timers } from '../../../src/ports.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 
 export class Sleeper {
   readonly #timers: Timers

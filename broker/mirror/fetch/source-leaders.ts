@@ -1,11 +1,11 @@
 // Finds the leaders of source partitions. A broker that is cut off from its cluster keeps serving old metadata, so each
 // lookup asks another broker.
 
-import { err, errorName, ok, type Result } from '../../../src/base/error-code.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { metadata } from '../../../src/kafka/messages/cluster-messages.ts'
-import type { Received } from '../../../src/kafka/schema.ts'
-import type { Timers } from '../../../src/ports.ts'
+import { err, errorName, ok, type Result } from '../../../src/lib/base/error-code.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { metadata } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import type { Received } from '../../../src/lib/kafka/schema.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 import { Sleeper } from './sleeper.ts'
 import { failureReason } from './source-requests.ts'
 

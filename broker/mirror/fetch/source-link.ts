@@ -1,11 +1,11 @@
 // Copies one partition from one source leader over one connection. Any failure ends the link, and a new link appends
 // nothing until it has found that the source's log still continues the copy.
 
-import { assert } from '../../../src/base/assert.ts'
-import { noop } from '../../../src/base/async.ts'
-import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts'
-import type { SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
-import type { Clock } from '../../../src/ports.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { ErrorCode, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import type { SourceConnection } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
 import {
   baseOffset,
   batchBytes,
@@ -13,7 +13,7 @@ import {
   partitionLeaderEpoch,
   producerId,
   recordCount
-} from '../../../src/records/batch.ts'
+} from '../../../src/lib/records/batch.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import { RemoteReadError } from '../../log/tier/remote-records.ts'
 import { compareBatches, scanBatches, trimPadding, withoutUnconfirmed, type FetchedBatches } from './fetched-batches.ts'

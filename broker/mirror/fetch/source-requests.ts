@@ -1,11 +1,11 @@
 // The requests that a mirror sends to the leader of a source partition. Each names the expected leader epoch, so that a
 // broker with other metadata rejects it.
 
-import { err, errorName, ok, weirError, WeirError, type Err, type Result } from '../../../src/base/error-code.ts'
-import { groupByKey } from '../../../src/base/maps.ts'
-import type { FetchResult, SourceConnection } from '../../../src/kafka-client/kafka-source.ts'
-import { listOffsets, offsetForLeaderEpoch, type fetch } from '../../../src/kafka/messages/record-messages.ts'
-import { NO_UUID, type Sent } from '../../../src/kafka/schema.ts'
+import { err, errorName, ok, weirError, WeirError, type Err, type Result } from '../../../src/lib/base/error-code.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import type { FetchResult, SourceConnection } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { listOffsets, offsetForLeaderEpoch, type fetch } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { NO_UUID, type Sent } from '../../../src/lib/kafka/schema.ts'
 import { scanBatches, type FetchedBatches } from './fetched-batches.ts'
 import type { FetchPosition } from './source-session.ts'
 

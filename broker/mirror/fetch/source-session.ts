@@ -1,8 +1,8 @@
 // The client side of an incremental fetch session (KIP-227), in which idle partitions add nothing to a request or a
 // response. If the source declines to create a session, every request lists all partitions.
 
-import type { fetch } from '../../../src/kafka/messages/record-messages.ts'
-import type { Sent } from '../../../src/kafka/schema.ts'
+import type { fetch } from '../../../src/lib/kafka/messages/record-messages.ts'
+import type { Sent } from '../../../src/lib/kafka/schema.ts'
 
 type FetchRequest = Sent<typeof fetch.request>
 

@@ -1,7 +1,7 @@
 // Detects consumers that assign their partitions manually. They commit without joining, so their group looks empty.
 
-import { groupByKey } from '../../../src/base/maps.ts'
-import { StringMap, StringSet } from '../../../src/base/string-map.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
 import type { SourceGroup } from './source-groups.ts'
 import type { SourceOffset } from './source-offsets.ts'
 

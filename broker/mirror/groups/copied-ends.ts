@@ -1,10 +1,10 @@
 // Finds how far the partitions have been copied in which groups have offsets.
 
-import { getOrCreate, groupByKey } from '../../../src/base/maps.ts'
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
-import type { TopicImage } from '../../../src/metadata/image.ts'
+import { getOrCreate, groupByKey } from '../../../src/lib/base/maps.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { listOffsets } from '../../../src/lib/kafka/messages/record-messages.ts'
+import type { TopicImage } from '../../../src/lib/metadata/image.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import { fetchHighWatermarks } from '../../cluster/high-watermarks.ts'

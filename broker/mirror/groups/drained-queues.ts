@@ -1,7 +1,7 @@
 // Corrects the positions of queues that have finished every record. Kafka stores a start offset before it advances it, so
 // the reported one precedes the records that were acknowledged last. Only a lag of 0 proves that those are finished.
 
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
 import type { CopiedEnds } from './copied-ends.ts'
 import type { SourceGroup } from './source-groups.ts'
 import { readSourceOffsets, type SourceOffset } from './source-offsets.ts'

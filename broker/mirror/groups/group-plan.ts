@@ -1,6 +1,6 @@
 // Decides which offsets to store for a group, and what to report about it. It performs no I/O.
 
-import { ErrorCode, errorName, type Fault } from '../../../src/base/error-code.ts'
+import { ErrorCode, errorName, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { CopiedEnds } from './copied-ends.ts'
 import type { GroupProgress } from './group-report.ts'
 import type { SourceGroup } from './source-groups.ts'

@@ -1,6 +1,6 @@
 // The outcome of one round of copying a mirror's groups.
 
-import type { Fault } from '../../../src/base/error-code.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
 
 /**
  * - `copied`: the offsets here are those that were read from the source.

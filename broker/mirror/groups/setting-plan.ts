@@ -4,7 +4,7 @@
 // therefore been changed in this cluster, and does not follow the source until it has that value again.
 // That change also records the values of this cluster that it replaces, so that they can be reported and restored.
 
-import { command, shellWord } from '../../../src/base/shell-word.ts'
+import { command, shellWord } from '../../../src/lib/base/shell-word.ts'
 import {
   COPIED_SETTINGS_KEY,
   GROUP_KEYS,
@@ -12,8 +12,8 @@ import {
   parseValue,
   REPLACED_SETTINGS_KEY,
   WORKER_OPTIONS_KEY
-} from '../../../src/config/keys.ts'
-import type { ConfigEntries } from '../../../src/metadata/image.ts'
+} from '../../../src/lib/config/keys.ts'
+import type { ConfigEntries } from '../../../src/lib/metadata/image.ts'
 
 export interface SettingPlan {
   readonly settings: ConfigEntries

@@ -1,12 +1,12 @@
 // Lists the groups of a mirror's source, and finds their coordinators.
 
-import { ErrorCode, errorName, fault, throwIf, type Fault } from '../../../src/base/error-code.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { describeGroups, findCoordinator, listGroups } from '../../../src/kafka/messages/group-messages.ts'
-import { matchesFilter } from '../../../src/metadata/mirror-filter.ts'
-import type { NameFilter } from '../../../src/metadata/mirror.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { ErrorCode, errorName, fault, throwIf, type Fault } from '../../../src/lib/base/error-code.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { describeGroups, findCoordinator, listGroups } from '../../../src/lib/kafka/messages/group-messages.ts'
+import { matchesFilter } from '../../../src/lib/metadata/mirror-filter.ts'
+import type { NameFilter } from '../../../src/lib/metadata/mirror.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 
 export interface SourceGroup {

@@ -1,10 +1,10 @@
 // Reads the committed offsets of consumer groups and the positions of queues from one coordinator of the source.
 
-import { err, errFrom, ErrorCode, ok, type Result } from '../../../src/base/error-code.ts'
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
-import { describeShareGroupOffsets } from '../../../src/kafka/messages/share-group-messages.ts'
+import { err, errFrom, ErrorCode, ok, type Result } from '../../../src/lib/base/error-code.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { offsetFetch } from '../../../src/lib/kafka/messages/group-messages.ts'
+import { describeShareGroupOffsets } from '../../../src/lib/kafka/messages/share-group-messages.ts'
 import { sourceFault, type SourceGroup } from './source-groups.ts'
 
 export interface SourceOffset extends TopicPartition {

@@ -1,11 +1,11 @@
 // Reads the topics to which the members of a group subscribe at the source. A group keeps its offsets in a topic that it
 // no longer reads, and its members must not delay that topic's promotion.
 
-import { StringSet } from '../../../src/base/string-map.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { readSubscribedTopics } from '../../../src/kafka/consumer-protocol.ts'
-import { consumerGroupDescribe, describeGroups } from '../../../src/kafka/messages/group-messages.ts'
-import { shareGroupDescribe } from '../../../src/kafka/messages/share-group-messages.ts'
+import { StringSet } from '../../../src/lib/base/string-map.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { readSubscribedTopics } from '../../../src/lib/kafka/consumer-protocol.ts'
+import { consumerGroupDescribe, describeGroups } from '../../../src/lib/kafka/messages/group-messages.ts'
+import { shareGroupDescribe } from '../../../src/lib/kafka/messages/share-group-messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { SourceGroup } from './source-groups.ts'
 

@@ -1,8 +1,8 @@
 // Tells the operator how to create the ACLs of a source that a mirror does not copy unchanged.
 
-import { groupByKey } from '../../../src/base/maps.ts'
-import { shellWord } from '../../../src/base/shell-word.ts'
-import { WILDCARD, type Acl } from '../../../src/metadata/acl.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import { shellWord } from '../../../src/lib/base/shell-word.ts'
+import { WILDCARD, type Acl } from '../../../src/lib/metadata/acl.ts'
 
 /** Returns one command for the ACLs that differ only in their operation. */
 export function aclCommands(acls: readonly Acl[]): string[] {

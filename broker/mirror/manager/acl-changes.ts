@@ -1,7 +1,7 @@
 // Decides which ACLs a mirror adds and removes. It removes only those that it has created or adopted, because any other
 // may be the operator's. The comparison reports those.
 
-import type { Acl } from '../../../src/metadata/acl.ts'
+import type { Acl } from '../../../src/lib/metadata/acl.ts'
 import { aclScopeOf, coveredNames, isGrant, isLiteral, planAcls, type AclPlan, type CopiedNames } from './acl-plan.ts'
 import type { MirrorDependencies } from './managed-mirror.ts'
 import type { SourceAcls } from './source-acls.ts'

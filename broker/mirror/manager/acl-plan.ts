@@ -1,12 +1,12 @@
 // Derives this cluster's ACLs from those of a source. If the mirror fills an empty cluster, they are copied unchanged.
 // Otherwise each copy is literal and names a copied topic or group, so that none applies to this cluster's own resources.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { aclKey, aclOf, WILDCARD, type Acl } from '../../../src/metadata/acl.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { isFollowing, isMirrored, type MirrorImage } from '../../../src/metadata/mirror.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { aclKey, aclOf, WILDCARD, type Acl } from '../../../src/lib/metadata/acl.ts'
+import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { isFollowing, isMirrored, type MirrorImage } from '../../../src/lib/metadata/mirror.ts'
+import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 import { aclCommands } from './acl-advice.ts'
 import { localPrincipalsOf, type LocalPrincipals } from './certificate-names.ts'
 import type { MirrorDependencies } from './managed-mirror.ts'

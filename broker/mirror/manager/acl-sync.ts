@@ -1,9 +1,9 @@
 // Adds and removes ACLs so that they match the source's.
 
-import { throwIf } from '../../../src/base/error-code.ts'
-import type { Acl } from '../../../src/metadata/acl.ts'
-import { mirroredTopics } from '../../../src/metadata/mirror.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { throwIf } from '../../../src/lib/base/error-code.ts'
+import type { Acl } from '../../../src/lib/metadata/acl.ts'
+import { mirroredTopics } from '../../../src/lib/metadata/mirror.ts'
+import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { aclCommands } from './acl-advice.ts'
 import { aclChangesOf, isOn } from './acl-changes.ts'

@@ -1,7 +1,7 @@
 // Kafka names a certificate user by the whole subject, such as `CN=bob,O=Acme`. Unless this cluster has the same
 // `ssl.principal.mapping.rules`, it has another name for that user, which other certificates and a password may share.
 
-import { parsePrincipalMapping } from '../../../src/base/principal-mapping.ts'
+import { parsePrincipalMapping } from '../../../src/lib/base/principal-mapping.ts'
 
 const USER = 'User:'
 const SUBJECT = /^(CN|OU?|C|L|ST|STREET|DC|UID|\d+(\.\d+)+)=/

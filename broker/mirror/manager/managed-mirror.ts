@@ -1,9 +1,9 @@
 // What the parts of a mirror's manager have in common.
 
-import type { KafkaSource, SourceConfig } from '../../../src/kafka-client/kafka-source.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { MirrorImage } from '../../../src/metadata/mirror.ts'
-import type { Ports } from '../../../src/ports.ts'
+import type { KafkaSource, SourceConfig } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { MirrorImage } from '../../../src/lib/metadata/mirror.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'

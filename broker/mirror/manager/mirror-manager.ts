@@ -1,11 +1,11 @@
 // The manager of one mirror. It is replaced whenever the mirror's manager epoch, state, source or settings change, so
 // no result that it returns rests on an earlier definition.
 
-import { weirError } from '../../../src/base/error-code.ts'
-import { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import type { MirrorImage } from '../../../src/metadata/mirror.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { MirrorImage } from '../../../src/lib/metadata/mirror.ts'
+import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 import { compare, type Comparison } from '../compare/comparison.ts'
 import type { Sides } from '../compare/difference.ts'
 import { GroupCopier } from '../groups/group-copier.ts'

@@ -1,7 +1,7 @@
 // Runs a manager for each mirror that the controller has assigned to this broker.
 
-import { weirError } from '../../../src/base/error-code.ts'
-import type { MetricSamples } from '../../../src/ports.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import type { MetricSamples } from '../../../src/lib/ports.ts'
 import { AclSync } from './acl-sync.ts'
 import type { MirrorDependencies } from './managed-mirror.ts'
 import { MirrorManager } from './mirror-manager.ts'

@@ -1,10 +1,10 @@
 // The problems and warnings that a mirror reports to its operator.
 
-import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
-import { printable } from '../../../src/base/printable.ts'
-import type { TopicImage } from '../../../src/metadata/image.ts'
-import { isUnchecked } from '../../../src/metadata/mirror.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { ErrorCode, type Fault } from '../../../src/lib/base/error-code.ts'
+import { printable } from '../../../src/lib/base/printable.ts'
+import type { TopicImage } from '../../../src/lib/metadata/image.ts'
+import { isUnchecked } from '../../../src/lib/metadata/mirror.ts'
+import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 
 const MESSAGE_CHARS_MAX = 1_500
 

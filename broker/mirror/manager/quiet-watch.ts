@@ -1,6 +1,6 @@
 // Remembers since when the source's end offsets have not changed. Record timestamps cannot tell, as producers set them.
 
-import type { SourceMetadata } from '../../../src/kafka-client/kafka-source.ts'
+import type { SourceMetadata } from '../../../src/lib/kafka-client/kafka-source.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { ManagedMirror } from './managed-mirror.ts'
 import { readOffsets } from './source-offsets.ts'

@@ -1,8 +1,8 @@
 // Repeats a task in the background and on request, one round at a time.
 
-import { SerialQueue } from '../../../src/base/async.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Clock, Timer } from '../../../src/ports.ts'
+import { SerialQueue } from '../../../src/lib/base/async.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Clock, Timer } from '../../../src/lib/ports.ts'
 
 /** The pause after a slow round is this many times its duration, which limits the load on a large source. */
 const PAUSE_FACTOR = 5

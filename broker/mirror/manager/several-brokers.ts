@@ -1,9 +1,9 @@
 // Sends the same read to several brokers of a source. A broker that is cut off from its controller keeps serving old
 // topics, leaders and ACLs, so one response proves nothing.
 
-import { deferred } from '../../../src/base/async.ts'
-import type { SourceMetadata } from '../../../src/kafka-client/kafka-source.ts'
-import type { Ports } from '../../../src/ports.ts'
+import { deferred } from '../../../src/lib/base/async.ts'
+import type { SourceMetadata } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
 
 const BROKERS_ASKED = 3
 const RESPONSES_MIN = 2

@@ -1,9 +1,9 @@
 // Reads the ACLs of a source.
 
-import { ErrorCode, errorName, weirError } from '../../../src/base/error-code.ts'
-import { groupByKey } from '../../../src/base/maps.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { describeAcls } from '../../../src/kafka/messages/access-messages.ts'
+import { ErrorCode, errorName, weirError } from '../../../src/lib/base/error-code.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { describeAcls } from '../../../src/lib/kafka/messages/access-messages.ts'
 import {
   aclOf,
   KAFKA_RESOURCE_TYPES,
@@ -11,8 +11,8 @@ import {
   PATTERN_TYPES,
   PERMISSIONS,
   type Acl
-} from '../../../src/metadata/acl.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+} from '../../../src/lib/metadata/acl.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { askSeveral, type SamplingPorts } from './several-brokers.ts'
 
 const ANY = 1

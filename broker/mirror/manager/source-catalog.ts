@@ -1,10 +1,10 @@
 // Reads the list of a source's topics, with the newest state that any of several brokers knows.
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
-import { METADATA_OPTIONS } from '../../../src/kafka-client/broker-connection.ts'
-import type { KafkaSource, SourceMetadata, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
-import { sourceMetadataOf } from '../../../src/kafka-client/source-metadata.ts'
-import { metadata } from '../../../src/kafka/messages/cluster-messages.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import { METADATA_OPTIONS } from '../../../src/lib/kafka-client/broker-connection.ts'
+import type { KafkaSource, SourceMetadata, SourceTopic } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { sourceMetadataOf } from '../../../src/lib/kafka-client/source-metadata.ts'
+import { metadata } from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import { askSeveral, type SamplingPorts } from './several-brokers.ts'
 
 const ALL_TOPICS = { topics: null, allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true }

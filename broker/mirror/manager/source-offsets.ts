@@ -1,12 +1,12 @@
 // Reads offsets of topics from their leaders at the source.
 
-import { err, errFrom, errorName, ok, type Result } from '../../../src/base/error-code.ts'
-import { groupByKey } from '../../../src/base/maps.ts'
-import { METADATA_OPTIONS } from '../../../src/kafka-client/broker-connection.ts'
-import type { KafkaSource, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
-import { sourceMetadataOf } from '../../../src/kafka-client/source-metadata.ts'
-import { metadata } from '../../../src/kafka/messages/cluster-messages.ts'
-import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
+import { err, errFrom, errorName, ok, type Result } from '../../../src/lib/base/error-code.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import { METADATA_OPTIONS } from '../../../src/lib/kafka-client/broker-connection.ts'
+import type { KafkaSource, SourceTopic } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { sourceMetadataOf } from '../../../src/lib/kafka-client/source-metadata.ts'
+import { metadata } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import { listOffsets } from '../../../src/lib/kafka/messages/record-messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 
 const PARTITIONS_PER_REQUEST = 1_000

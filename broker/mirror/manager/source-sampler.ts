@@ -1,9 +1,9 @@
 // Reads the high watermarks of all of a mirror's topics at the source, repeatedly. The methods reject with WeirError.
 
-import { valueOf, weirError } from '../../../src/base/error-code.ts'
-import type { KafkaSource, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
-import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import { hasLostOriginal, type MirrorImage } from '../../../src/metadata/mirror.ts'
+import { valueOf, weirError } from '../../../src/lib/base/error-code.ts'
+import type { KafkaSource, SourceTopic } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
+import { hasLostOriginal, type MirrorImage } from '../../../src/lib/metadata/mirror.ts'
 import type { SamplingPorts } from './several-brokers.ts'
 import { readCatalog } from './source-catalog.ts'
 import { readOffsets } from './source-offsets.ts'

@@ -1,7 +1,7 @@
 // Continues the copy of a repartition topic after Kafka Streams has deleted records that it had processed.
 
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import type { TopicResumption } from '../../../src/metadata/mirror-changes.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { TopicResumption } from '../../../src/lib/metadata/mirror-changes.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { listSourceGroups } from '../groups/source-groups.ts'
 import { readSourceOffsets, type SourceOffset } from '../groups/source-offsets.ts'

@@ -1,13 +1,18 @@
 // Compares a source's topics with those of this cluster, and decides what a mirror can do with each.
 
-import { ErrorCode, errorName } from '../../../src/base/error-code.ts'
-import type { SourceMetadata, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
-import { OPERATIONS } from '../../../src/metadata/acl.ts'
-import { topicByName, type MetadataImage, type TopicImage } from '../../../src/metadata/image.ts'
-import { matchesFilter, selectsTopic } from '../../../src/metadata/mirror-filter.ts'
-import { mirroredTopics, type MirrorImage, type MirrorStop, type TopicMirror } from '../../../src/metadata/mirror.ts'
-import { topicNameFault } from '../../../src/metadata/topic-name.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { ErrorCode, errorName } from '../../../src/lib/base/error-code.ts'
+import type { SourceMetadata, SourceTopic } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { OPERATIONS } from '../../../src/lib/metadata/acl.ts'
+import { topicByName, type MetadataImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
+import { matchesFilter, selectsTopic } from '../../../src/lib/metadata/mirror-filter.ts'
+import {
+  mirroredTopics,
+  type MirrorImage,
+  type MirrorStop,
+  type TopicMirror
+} from '../../../src/lib/metadata/mirror.ts'
+import { topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
+import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 import { problem } from './problems.ts'
 
 /** The source's own state, which not every source marks as internal. */

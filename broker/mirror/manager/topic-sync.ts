@@ -1,8 +1,8 @@
 // Follows a source's topics, partitions, settings and ACLs, one round at a time.
 
-import type { SourceMetadata, SourceTopic } from '../../../src/kafka-client/kafka-source.ts'
-import type { MirrorChanges, TopicStop } from '../../../src/metadata/mirror-changes.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import type { SourceMetadata, SourceTopic } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { MirrorChanges, TopicStop } from '../../../src/lib/metadata/mirror-changes.ts'
+import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { AclSync, GroupTopics } from './acl-sync.ts'
 import { CONTROLLER_CALL, type ManagedMirror } from './managed-mirror.ts'

@@ -3,9 +3,9 @@
 // The state ends with the copied records. After a forced promotion, new jobs get the later offsets, and must not inherit
 // what the source knew about its own jobs there.
 
-import { noop } from '../../../src/base/async.ts'
-import { throwIf, valueOf, weirError } from '../../../src/base/error-code.ts'
-import { getOrCreate, groupByKey } from '../../../src/base/maps.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { throwIf, valueOf, weirError } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate, groupByKey } from '../../../src/lib/base/maps.ts'
 import {
   PageKind,
   totalsOf,

@@ -1,6 +1,6 @@
 // Counts the jobs that differ between two states of a queue's partition. It performs no I/O.
 
-import { valueOf } from '../../../src/base/error-code.ts'
+import { valueOf } from '../../../src/lib/base/error-code.ts'
 import { PageKind, stateStartingAt } from '../../group/share/delivery-state.ts'
 import { decodeLetterPage } from '../../share/dead/letter-index.ts'
 import { isLetterPage } from '../../share/queue/exported-state.ts'

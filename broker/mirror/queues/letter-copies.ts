@@ -1,8 +1,8 @@
 // Copies the dead letters of one queue's partition into this cluster's internal topic, and translates the pages that
 // refer to them. A page keeps its number, so a change at the source changes one page here.
 
-import { weirError } from '../../../src/base/error-code.ts'
-import type { ExportedDeadLetter } from '../../../src/rpc/messages.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import type { ExportedDeadLetter } from '../../../src/lib/rpc/messages.ts'
 import type { SharePage } from '../../group/share/share-requests.ts'
 import { contentOf, NO_CONTENT } from '../../share/dead/letter-format.ts'
 import { decodeLetterPage, encodeLetterPage, isIn } from '../../share/dead/letter-index.ts'

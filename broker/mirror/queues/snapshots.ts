@@ -1,22 +1,22 @@
 // Reads the job states of queues from their coordinators, in either cluster. Only what has changed since an earlier
 // snapshot is transferred.
 
-import { err, errFrom, ok, valueOf, type Result } from '../../../src/base/error-code.ts'
-import { groupByKey } from '../../../src/base/maps.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { splitBySize } from '../../../src/base/split-by-size.ts'
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { err, errFrom, ok, valueOf, type Result } from '../../../src/lib/base/error-code.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { splitBySize } from '../../../src/lib/base/split-by-size.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import type {
   ExportedQueueState,
   ExportQueueStatesRequest,
   ExportQueueStatesResponse,
   KnownQueueState
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf } from '../../../src/rpc/status-codec.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'

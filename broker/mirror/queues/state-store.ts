@@ -1,14 +1,14 @@
 // Replaces the states of one copied queue on its coordinator. The manager opens and writes a state as a partition leader
 // does, so each change is atomic, and a leader that has loaded the earlier state is fenced.
 
-import { fault, throwIf, valueOf, weirError, WeirError } from '../../../src/base/error-code.ts'
-import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { partitionOfId } from '../../../src/metadata/partition-of-id.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { Random } from '../../../src/ports.ts'
-import type { ShareStateResult } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf } from '../../../src/rpc/status-codec.ts'
+import { fault, throwIf, valueOf, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import { coordinatorTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import { partitionOfId } from '../../../src/lib/metadata/partition-of-id.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import type { Random } from '../../../src/lib/ports.ts'
+import type { ShareStateResult } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { CopyRound } from '../../group/offsets/copy-requests.ts'
 import { recordBytesOf, SHARE_BATCH_BYTES } from '../../group/share/share-records.ts'
 import { NO_STATE, type SharePage, type ShareStateUpdate } from '../../group/share/share-requests.ts'

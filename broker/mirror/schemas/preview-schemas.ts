@@ -1,18 +1,18 @@
 // Decides whether a mirror can follow a schema registry, without changing anything.
 
-import { withTimeout } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
-import { printable } from '../../../src/base/printable.ts'
-import { TUNNEL_LEVEL } from '../../../src/metadata/feature-level.ts'
-import type { KafkaSource, SourceConfig } from '../../../src/kafka-client/kafka-source.ts'
+import { withTimeout } from '../../../src/lib/base/async.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import { printable } from '../../../src/lib/base/printable.ts'
+import { TUNNEL_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import type { KafkaSource, SourceConfig } from '../../../src/lib/kafka-client/kafka-source.ts'
 import {
   isFollowing,
   selectsAllTopics,
   SOURCE_REGISTRY,
   type MirrorDefinition,
   type MirrorRegistry
-} from '../../../src/metadata/mirror.ts'
-import { findWritableTopic, schemaMirrorOf } from '../../../src/metadata/schema-registry.ts'
+} from '../../../src/lib/metadata/mirror.ts'
+import { findWritableTopic, schemaMirrorOf } from '../../../src/lib/metadata/schema-registry.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
 import { NO_FINDINGS } from '../manager/problems.ts'

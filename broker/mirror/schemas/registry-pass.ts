@@ -1,7 +1,7 @@
 // One pass of the importer from a source's schema registry to this cluster's. A dry run only compares them.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import type { RegistrySummary } from '../../../src/rpc/messages.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import type { RegistrySummary } from '../../../src/lib/rpc/messages.ts'
 import type { MirrorDependencies } from '../manager/managed-mirror.ts'
 import type { CopiedVersions, CopyOptions, CopyRun } from './registry-client.ts'
 import { loadRegistryClient, readSummary, type SourceRegistry } from './source-registry.ts'

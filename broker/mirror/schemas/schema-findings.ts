@@ -1,6 +1,6 @@
 // Words what a pass over two schema registries has found.
 
-import type { RegistrySummary, MirrorProblem } from '../../../src/rpc/messages.ts'
+import type { RegistrySummary, MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 import { difference, type Difference, type Effect } from '../compare/difference.ts'
 import { mergeFindings, problem, type Findings } from '../manager/problems.ts'
 import type { CopyRun, ImportProblem } from './registry-client.ts'

@@ -3,10 +3,10 @@
 // long, so they run beside the probes: at intervals, on request, and when a probe fails. A built-in registry also has a
 // revision, which tells a probe that anything has changed.
 
-import { isRetriable, weirError, WeirError } from '../../../src/base/error-code.ts'
-import { durationText } from '../../../src/base/quantities.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import { SOURCE_REGISTRY } from '../../../src/metadata/mirror.ts'
+import { isRetriable, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import { durationText } from '../../../src/lib/base/quantities.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import { SOURCE_REGISTRY } from '../../../src/lib/metadata/mirror.ts'
 import { NO_FINDINGS } from '../manager/problems.ts'
 import { Rounds } from '../manager/rounds.ts'
 import { passConfigs, passVersions } from './registry-pass.ts'

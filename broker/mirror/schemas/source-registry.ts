@@ -1,12 +1,12 @@
 // Connects to a source's schema registry: an external one by its URL, or a Weir cluster's own through its Kafka listener.
 
-import { noop } from '../../../src/base/async.ts'
-import { throwIf, weirError } from '../../../src/base/error-code.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { checkMirrorRegistry } from '../../../src/metadata/mirror-checks.ts'
-import { SOURCE_REGISTRY, type MirrorRegistry } from '../../../src/metadata/mirror.ts'
-import type { RegistrySummary } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { throwIf, weirError } from '../../../src/lib/base/error-code.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { checkMirrorRegistry } from '../../../src/lib/metadata/mirror-checks.ts'
+import { SOURCE_REGISTRY, type MirrorRegistry } from '../../../src/lib/metadata/mirror.ts'
+import type { RegistrySummary } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import type * as client from './registry-client.ts'
 
 export const REGISTRY_TIMEOUT_MS = 10_000

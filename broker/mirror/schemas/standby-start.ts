@@ -1,11 +1,11 @@
 // Starts a mirror's following of a schema registry. Clients can write to this cluster's registry while it is being
 // compared, so the decision counts only if it still holds once the registry is locked.
 
-import { sleep } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
-import { printable } from '../../../src/base/printable.ts'
-import { command } from '../../../src/base/shell-word.ts'
-import type { MirrorProblem } from '../../../src/rpc/messages.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import { printable } from '../../../src/lib/base/printable.ts'
+import { command } from '../../../src/lib/base/shell-word.ts'
+import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
 import { CONTROLLER_CALL, type ManagedMirror, type MirrorDependencies } from '../manager/managed-mirror.ts'
 import { clashOf, compareNamed, planStandby } from './preview-schemas.ts'
 import { schemaProblem } from './schema-findings.ts'

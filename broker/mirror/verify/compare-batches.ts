@@ -2,11 +2,11 @@
 //
 // The two sides compact independently, so a batch may differ in its bytes and still be a true copy.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { WeirError } from '../../../src/base/error-code.ts'
-import type { Timers } from '../../../src/ports.ts'
-import * as batch from '../../../src/records/batch.ts'
-import { RecordWalker } from '../../../src/records/record.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
+import * as batch from '../../../src/lib/records/batch.ts'
+import { RecordWalker } from '../../../src/lib/records/record.ts'
 import type { VerifiedPage } from './verify-page.ts'
 
 export interface ComparedRange {

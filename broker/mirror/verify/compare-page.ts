@@ -1,9 +1,9 @@
 // Reads one page from both sides and compares it.
 
-import { weirError } from '../../../src/base/error-code.ts'
-import type { Timers } from '../../../src/ports.ts'
-import * as batch from '../../../src/records/batch.ts'
-import { batchesIn } from '../../../src/records/record.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
+import * as batch from '../../../src/lib/records/batch.ts'
+import { batchesIn } from '../../../src/lib/records/record.ts'
 import { scanBatches } from '../fetch/fetched-batches.ts'
 import { compareBatches, type ComparedRange } from './compare-batches.ts'
 import type { PageReader } from './page-reads.ts'

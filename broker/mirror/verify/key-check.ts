@@ -3,12 +3,12 @@
 //
 // A pass collects a bounded number of such keys and markers, and then scans the copy and the source for them.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { Ports, Timers } from '../../../src/ports.ts'
-import * as batch from '../../../src/records/batch.ts'
-import { RecordKeyWalker } from '../../../src/records/record-key-walker.ts'
-import { markerAt } from '../../../src/records/record.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { Ports, Timers } from '../../../src/lib/ports.ts'
+import * as batch from '../../../src/lib/records/batch.ts'
+import { RecordKeyWalker } from '../../../src/lib/records/record-key-walker.ts'
+import { markerAt } from '../../../src/lib/records/record.ts'
 import { shortKeyHash } from '../../log/compaction/key-hash.ts'
 import type { Side, WalkedRecord } from './compare-batches.ts'
 import { comparePage, readBatches, type ComparedPartition } from './compare-page.ts'

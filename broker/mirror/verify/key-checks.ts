@@ -1,8 +1,8 @@
 // Keeps the key checks in progress between requests. A check that is lost or has expired starts again.
 
-import { SerialQueue } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
-import type { Ports, Timer } from '../../../src/ports.ts'
+import { SerialQueue } from '../../../src/lib/base/async.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import type { Ports, Timer } from '../../../src/lib/ports.ts'
 import { NOTHING, type ComparedPartition } from './compare-page.ts'
 import { KeyCheck } from './key-check.ts'
 import type { VerifiedPage } from './verify-page.ts'

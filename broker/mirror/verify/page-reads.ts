@@ -1,14 +1,14 @@
 // Reads one page of a partition from its leader in this cluster, and from its leader at the source.
 
-import { ErrorCode, throwIf, weirError } from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { describeConfigs } from '../../../src/kafka/messages/config-messages.ts'
-import { fetch, listOffsets } from '../../../src/kafka/messages/record-messages.ts'
-import { NO_UUID } from '../../../src/kafka/schema.ts'
-import type { TopicImage } from '../../../src/metadata/image.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf } from '../../../src/rpc/status-codec.ts'
+import { ErrorCode, throwIf, weirError } from '../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { describeConfigs } from '../../../src/lib/kafka/messages/config-messages.ts'
+import { fetch, listOffsets } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { NO_UUID } from '../../../src/lib/kafka/schema.ts'
+import type { TopicImage } from '../../../src/lib/metadata/image.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import { sourceFault } from '../groups/source-groups.ts'
 

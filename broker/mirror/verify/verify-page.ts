@@ -1,6 +1,6 @@
 // One page of the comparison of a mirrored partition with its source.
 
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
 
 export interface VerifyRequest extends TopicPartition {
   /** 0 for the first page, then the `nextOffset` of the previous page. */

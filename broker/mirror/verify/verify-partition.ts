@@ -1,11 +1,11 @@
 // Compares one page of a mirrored partition with its source.
 
-import { sleep } from '../../../src/base/async.ts'
-import { ErrorCode, isRetriable, WeirError, weirError } from '../../../src/base/error-code.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import { firstLocalEpoch } from '../../../src/metadata/mirror.ts'
-import type { Ports } from '../../../src/ports.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import { ErrorCode, isRetriable, WeirError, weirError } from '../../../src/lib/base/error-code.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { firstLocalEpoch } from '../../../src/lib/metadata/mirror.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import { comparePage, differs } from './compare-page.ts'
 import { KeyChecks } from './key-checks.ts'

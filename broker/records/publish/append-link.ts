@@ -1,10 +1,10 @@
 // The stream on which an entry broker forwards published batches to one leader. All calls and users share it.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { MessageStream, NetworkError } from '../../../src/ports.ts'
-import type { AppendPublishedRequest, AppendPublishedResponse } from '../../../src/rpc/messages.ts'
-import { faultOf } from '../../../src/rpc/status-codec.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { MessageStream, NetworkError } from '../../../src/lib/ports.ts'
+import type { AppendPublishedRequest, AppendPublishedResponse } from '../../../src/lib/rpc/messages.ts'
+import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
 import { sizeOf, type BatchResult, type LeaderAppend } from './leader-append.ts'
 
 interface Forwarded {

@@ -1,20 +1,20 @@
 // Appends published batches on their leader, on behalf of the client. The entry broker may be this broker or another.
 
-import { ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
-import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { streamBoundary } from '../../../src/error-boundary.ts'
-import type { Caller, MessageStream } from '../../../src/ports.ts'
-import { BATCH_HEADER_BYTES, producerId } from '../../../src/records/batch.ts'
+import { ErrorCode, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { streamBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Caller, MessageStream } from '../../../src/lib/ports.ts'
+import { BATCH_HEADER_BYTES, producerId } from '../../../src/lib/records/batch.ts'
 import type {
   AppendPublishedRequest,
   AppendPublishedResponse,
   PublishedBatch,
   PublishedResult
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
-import type { QuotaWaits } from '../../../src/access/quota-waits.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
+import type { QuotaWaits } from '../../../src/lib/access/quota-waits.ts'
 import { produce, type ProduceDependencies, type ProduceOutcome } from '../../replica/produce/produce.ts'
 import { checkNotEvicted, checkTokenAge, staleToken } from './producer-token.ts'
 import { checkSameAsStored } from './stored-duplicate.ts'

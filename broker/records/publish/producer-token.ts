@@ -1,11 +1,11 @@
 // The producer token of `Records.Publish`. It holds everything that determines the batches of a call, so that any broker
 // builds the same batches for a repeated request. See docs/internals/records-service.md.
 
-import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
-import { err, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import { ANONYMOUS, principalText, type Principal } from '../../../src/base/principal.ts'
-import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import { crc32c } from '../../../src/records/crc32c.ts'
+import { ByteReader, ByteWriter } from '../../../src/lib/base/bytes.ts'
+import { err, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { ANONYMOUS, principalText, type Principal } from '../../../src/lib/base/principal.ts'
+import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
 import { PRODUCERS_MAX } from '../../log/producer/producer-state.ts'
 
 const VERSION = 1

@@ -1,10 +1,10 @@
 // Confirms that a published batch whose sequence numbers are already in the log has the same records as the stored one.
 // The sequence numbers hold only a 31-bit checksum of the request, so two requests can share them.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { baseOffset, codecOf, recordCount } from '../../../src/records/batch.ts'
-import { RecordWalker } from '../../../src/records/record.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { baseOffset, codecOf, recordCount } from '../../../src/lib/records/batch.ts'
+import { RecordWalker } from '../../../src/lib/records/record.ts'
 import { readPartition, type ReadDependencies, type ReadPosition } from '../../replica/fetch/partition-read.ts'
 import { compressionFault } from '../../replica/produce/batch-recompression.ts'
 import { staleToken } from './producer-token.ts'

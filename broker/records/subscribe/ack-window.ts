@@ -1,6 +1,6 @@
 // Tracks the responses that a subscriber in a group has not acknowledged yet, and limits them.
 
-import { Fifo } from '../../../src/base/fifo.ts'
+import { Fifo } from '../../../src/lib/base/fifo.ts'
 import type { FetchedPartition } from '../../../src/client/consumer/fetched-partition.ts'
 
 /** A larger window would hide more latency, but a rebalance waits until all of it has been processed. */

@@ -1,13 +1,13 @@
 // Transcodes fetched batches into the record lists of Subscribe responses. It transcodes up to 1 MiB at once and cuts
 // responses from the result, so that a small `max_records` does not decompress a batch again for each response.
 
-import { throwIf } from '../../../src/base/error-code.ts'
-import type { TaskQueue } from '../../../src/base/task-queue.ts'
+import { throwIf } from '../../../src/lib/base/error-code.ts'
+import type { TaskQueue } from '../../../src/lib/base/task-queue.ts'
 import type { FetchedChunk } from '../../../src/client/consumer/chunk-queue.ts'
-import { codecOf } from '../../../src/records/batch.ts'
-import { batchesIn } from '../../../src/records/record.ts'
-import { OFFSET_TAG } from '../../../src/rpc/record-fields.ts'
-import { WireReader } from '../../../src/rpc/wire-reader.ts'
+import { codecOf } from '../../../src/lib/records/batch.ts'
+import { batchesIn } from '../../../src/lib/records/record.ts'
+import { OFFSET_TAG } from '../../../src/lib/rpc/record-fields.ts'
+import { WireReader } from '../../../src/lib/rpc/wire-reader.ts'
 import { RecordDecoder, type DecodedRecords } from '../../replica/fetch/record-decoder.ts'
 import type { RecompressBatch } from '../../replica/produce/batch-recompression.ts'
 

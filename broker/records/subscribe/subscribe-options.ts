@@ -1,9 +1,9 @@
 // Validates the first message of a Subscribe stream, and derives the settings of its consumer.
 
-import { fault, throwIf, type Fault } from '../../../src/base/error-code.ts'
+import { fault, throwIf, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { Position } from '../../../src/client/consumer/consumer-types.ts'
-import { checkTopicLengths, topicNameFault } from '../../../src/metadata/topic-name.ts'
-import type { StartOffset, SubscribeOpen } from '../../../src/rpc/messages.ts'
+import { checkTopicLengths, topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
+import type { StartOffset, SubscribeOpen } from '../../../src/lib/rpc/messages.ts'
 
 const TOPICS_MAX = 1_000
 const OFFSETS_MAX = 10_000

@@ -1,10 +1,10 @@
 // Builds the responses, notices and errors of a Subscribe stream.
 
-import { ErrorCode, fault, type Fault, type WeirError } from '../../../src/base/error-code.ts'
+import { ErrorCode, fault, type Fault, type WeirError } from '../../../src/lib/base/error-code.ts'
 import type { FetchedChunk } from '../../../src/client/consumer/chunk-queue.ts'
 import type { FetchedPartition } from '../../../src/client/consumer/fetched-partition.ts'
-import type { SubscribeNotice, SubscribeResponse } from '../../../src/rpc/messages.ts'
-import type { WithEncodedRecords } from '../../../src/rpc/record-encoder.ts'
+import type { SubscribeNotice, SubscribeResponse } from '../../../src/lib/rpc/messages.ts'
+import type { WithEncodedRecords } from '../../../src/lib/rpc/record-encoder.ts'
 import type { RecordList } from './response-cutter.ts'
 
 const MEMBERSHIP_LOST: ReadonlySet<number> = new Set([

@@ -1,14 +1,14 @@
 // Connects the SDK's consumer to the cluster from inside a broker, with the identity of a subscriber.
 
-import { noop } from '../../../src/base/async.ts'
-import { delegatedMethod, type DelegatedUser } from '../../../src/base/delegation.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { delegatedMethod, type DelegatedUser } from '../../../src/lib/base/delegation.ts'
 import { ClusterClient } from '../../../src/client/cluster/cluster-client.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import { topicByName, type MetadataImage, type TopicImage } from '../../../src/metadata/image.ts'
-import type { Clock, MessageStream, Method, Network, Peer, Random } from '../../../src/ports.ts'
-import type { GetMetadataRequest, GetMetadataResponse } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { topicMetadata } from '../../../src/rpc/topic-metadata.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import { topicByName, type MetadataImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
+import type { Clock, MessageStream, Method, Network, Peer, Random } from '../../../src/lib/ports.ts'
+import type { GetMetadataRequest, GetMetadataResponse } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { topicMetadata } from '../../../src/lib/rpc/topic-metadata.ts'
 
 const TIMEOUT_MS = 30_000
 

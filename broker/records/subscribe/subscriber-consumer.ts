@@ -1,7 +1,7 @@
 // Starts the SDK consumer that reads for a subscription.
 
-import { noop } from '../../../src/base/async.ts'
-import { SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/base/records-service.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { SUBSCRIBER_SESSION_TIMEOUT_MS } from '../../../src/lib/base/records-service.ts'
 import type { ClusterClient } from '../../../src/client/cluster/cluster-client.ts'
 import type { ChunkSource } from '../../../src/client/consumer/chunk-source.ts'
 import { consumerSettings } from '../../../src/client/consumer/consumer-settings.ts'

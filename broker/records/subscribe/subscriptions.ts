@@ -1,16 +1,16 @@
 // Accepts the Subscribe streams of a broker, and ends them when their topics, permissions or broker go away.
 
-import { SerialQueue, sleep } from '../../../src/base/async.ts'
-import { fault, throwIf, WeirError, type Fault } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
-import { hostOf, type Principal } from '../../../src/base/principal.ts'
-import { SUBSCRIBER_CLIENT_ID_PREFIX } from '../../../src/base/records-service.ts'
-import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../../src/error-boundary.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { Caller, Network, Peer, Random, Timer } from '../../../src/ports.ts'
-import type { SubscribeOpen } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { SerialQueue, sleep } from '../../../src/lib/base/async.ts'
+import { fault, throwIf, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
+import { hostOf, type Principal } from '../../../src/lib/base/principal.ts'
+import { SUBSCRIBER_CLIENT_ID_PREFIX } from '../../../src/lib/base/records-service.ts'
+import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Caller, Network, Peer, Random, Timer } from '../../../src/lib/ports.ts'
+import type { SubscribeOpen } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import {
   checkConnected,
   checkExists,

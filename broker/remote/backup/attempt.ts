@@ -1,12 +1,12 @@
 // The calls with which the coordinator leads the brokers through one attempt at a round. They reject with WeirError.
 
-import { deferred, forEachYielding, noop } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
-import { groupByKey } from '../../../src/base/maps.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { deferred, forEachYielding, noop } from '../../../src/lib/base/async.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { coordinatorTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { TRANSACTIONS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import type {
   BackupProblem,
   CopyCut,
@@ -15,8 +15,8 @@ import type {
   TopicToBackUp,
   UploadBackupRequest,
   UploadBackupResponse
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { ROUND_MAX_MS, uploadTimeoutMs, type BackupDependencies } from './dependencies.ts'
 import { HOLD_MS, stuckCommit } from './local-cut.ts'
 import { problemOf } from './problems.ts'

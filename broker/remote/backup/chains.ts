@@ -1,7 +1,7 @@
 // Pure rules for a partition's chain of extents: what stays valid, and what is rewritten to keep the chain small.
 
-import { batchBytesOf, type Extent } from '../../../src/archive/backup/extent.ts'
-import { chainEnd, type Chain, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
+import { batchBytesOf, type Extent } from '../../../src/lib/archive/backup/extent.ts'
+import { chainEnd, type Chain, type PartitionBackup } from '../../../src/lib/archive/backup/partition-index.ts'
 
 /** Smaller extents share packs and are later merged, because each request has a cost. */
 export const SMALL_BYTES = 64 * 1024

@@ -2,8 +2,8 @@
 // its commit markers or none. No batch names its transaction, so two parts with the same producer count as one
 // transaction unless one is provably later. docs/internals/backup.md has the argument.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { CopyReport, TransactionPart } from '../../../src/rpc/messages.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { CopyReport, TransactionPart } from '../../../src/lib/rpc/messages.ts'
 
 /** A sample is not atomic, so only a whole sample between two batches shows which was written first. */
 const APART = 2

@@ -1,9 +1,9 @@
 // Schedules the rounds of one archive while this broker is the backup coordinator, and keeps their status.
 
-import { ErrorBoundary, INTERNAL_ERROR } from '../../../src/error-boundary.ts'
-import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
-import type { Timer } from '../../../src/ports.ts'
-import type { BackupFindings, BackupProblem } from '../../../src/rpc/messages.ts'
+import { ErrorBoundary, INTERNAL_ERROR } from '../../../src/lib/error-boundary.ts'
+import { currentBackup, type RoundRef } from '../../../src/lib/metadata/backup.ts'
+import type { Timer } from '../../../src/lib/ports.ts'
+import type { BackupFindings, BackupProblem } from '../../../src/lib/rpc/messages.ts'
 import { Delegation } from './delegation.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { GATHER_MS, NOT_COORDINATING, PointRequests } from './last-point.ts'

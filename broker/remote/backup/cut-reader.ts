@@ -1,8 +1,8 @@
 // Reads the batches of one partition of a cut, in the form in which they are uploaded.
 
-import { concat } from '../../../src/base/bytes.ts'
-import { WeirError } from '../../../src/base/error-code.ts'
-import { trimBatches, type OnUntrimmed } from '../../../src/records/filter-batch.ts'
+import { concat } from '../../../src/lib/base/bytes.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
+import { trimBatches, type OnUntrimmed } from '../../../src/lib/records/filter-batch.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import type { JobFilter } from './job-filter.ts'

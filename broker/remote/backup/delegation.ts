@@ -1,17 +1,17 @@
 // Lets another broker run the rounds and the maintenance while the coordinator cannot use the bucket. The controller
 // accepts only a round that continues the latest one, so a late delegate cannot fork the backup.
 
-import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { currentArchive } from '../../../src/metadata/remote.ts'
-import { ObjectStoreError, type Timer } from '../../../src/ports.ts'
+import { ErrorCode, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { currentArchive } from '../../../src/lib/metadata/remote.ts'
+import { ObjectStoreError, type Timer } from '../../../src/lib/ports.ts'
 import type {
   BackupFindings,
   BackupProblem,
   RunBackupRoundRequest,
   RunBackupRoundResponse
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { openArchive, uploadTimeoutMs, type BackupDependencies } from './dependencies.ts'
 import { BackupMaintenance } from './maintenance.ts'
 import { problemOf } from './problems.ts'

@@ -1,12 +1,12 @@
 // What the components of the backup need from the broker, and the helpers that they share.
 
-import type { Walk } from '../../../src/archive/walk.ts'
-import { weirError } from '../../../src/base/error-code.ts'
-import type { BrokerConfig } from '../../../src/config/keys.ts'
-import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import type { MirrorImage } from '../../../src/metadata/mirror.ts'
-import { ObjectStoreError, type Ports } from '../../../src/ports.ts'
-import type { CommitBackupRequest } from '../../../src/rpc/messages.ts'
+import type { Walk } from '../../../src/lib/archive/walk.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
+import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
+import type { MirrorImage } from '../../../src/lib/metadata/mirror.ts'
+import { ObjectStoreError, type Ports } from '../../../src/lib/ports.ts'
+import type { CommitBackupRequest } from '../../../src/lib/rpc/messages.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { Archives, WritableArchive } from '../archives.ts'
 

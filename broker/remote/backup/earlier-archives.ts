@@ -1,15 +1,15 @@
 // Decides from the verifier's findings which earlier archives are still needed. In doubt, an archive is needed.
 
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import {
   changedHeads,
   currentArchive,
   NO_REMOTE,
   recoveredSequence,
   type TierHead
-} from '../../../src/metadata/remote.ts'
-import { isRestoring } from '../../../src/metadata/restore.ts'
-import type { BackupProblem, DescribeBackupResponse } from '../../../src/rpc/messages.ts'
+} from '../../../src/lib/metadata/remote.ts'
+import { isRestoring } from '../../../src/lib/metadata/restore.ts'
+import type { BackupProblem, DescribeBackupResponse } from '../../../src/lib/rpc/messages.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { PROBLEMS_MAX } from './problems.ts'
 import { isExcluded } from '../excluded-topics.ts'

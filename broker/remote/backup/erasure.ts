@@ -1,6 +1,6 @@
 // Decides when a chain drops the data that its log no longer has. Doing so at once would upload the rest in every round.
 
-import type { Chain } from '../../../src/archive/backup/partition-index.ts'
+import type { Chain } from '../../../src/lib/archive/backup/partition-index.ts'
 import { sequenceOf, type Move } from './extent-mover.ts'
 import type { JobSources } from './job-filter.ts'
 

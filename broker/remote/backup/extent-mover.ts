@@ -1,11 +1,11 @@
 // Replaces extents anywhere in a chain, and rewrites the pages above them.
 
-import { readExtent, readPage, type Extent } from '../../../src/archive/backup/extent.ts'
-import { sequenceOfBackupKey } from '../../../src/archive/backup/keys.ts'
-import type { Chain } from '../../../src/archive/backup/partition-index.ts'
-import type { Bucket } from '../../../src/archive/bucket.ts'
-import { crc32c } from '../../../src/records/crc32c.ts'
-import { trimBatches } from '../../../src/records/filter-batch.ts'
+import { readExtent, readPage, type Extent } from '../../../src/lib/archive/backup/extent.ts'
+import { sequenceOfBackupKey } from '../../../src/lib/archive/backup/keys.ts'
+import type { Chain } from '../../../src/lib/archive/backup/partition-index.ts'
+import type { Bucket } from '../../../src/lib/archive/bucket.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
+import { trimBatches } from '../../../src/lib/records/filter-batch.ts'
 import type { CutReader } from './cut-reader.ts'
 import { PACK_BYTES, type PackWriter } from './pack-writer.ts'
 

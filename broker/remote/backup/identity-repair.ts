@@ -1,11 +1,11 @@
 // Writes the identity object of the current archive again. Without it, no broker writes to the archive.
 
-import { readRound } from '../../../src/archive/backup/point.ts'
-import type { Bucket } from '../../../src/archive/bucket.ts'
-import { encodeObject } from '../../../src/archive/envelope.ts'
-import { ARCHIVE_IDENTITY, identityKey, readIdentity, type ArchiveIdentity } from '../../../src/archive/identity.ts'
-import { damageCodeOf } from '../../../src/archive/object-checks.ts'
-import { currentBackup, UPKEEP_LEVEL, upkeepOf } from '../../../src/metadata/backup.ts'
+import { readRound } from '../../../src/lib/archive/backup/point.ts'
+import type { Bucket } from '../../../src/lib/archive/bucket.ts'
+import { encodeObject } from '../../../src/lib/archive/envelope.ts'
+import { ARCHIVE_IDENTITY, identityKey, readIdentity, type ArchiveIdentity } from '../../../src/lib/archive/identity.ts'
+import { damageCodeOf } from '../../../src/lib/archive/object-checks.ts'
+import { currentBackup, UPKEEP_LEVEL, upkeepOf } from '../../../src/lib/metadata/backup.ts'
 import type { BackupDependencies } from './dependencies.ts'
 
 /** Returns a function that repairs the identity if necessary. It rejects with WeirError or ObjectStoreError. */

@@ -1,12 +1,17 @@
 // Keeps the jobs of topics that are not backed up out of the backup of one partition of a filtered topic.
 
-import { concat } from '../../../src/base/bytes.ts'
-import { isDeadJobsTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { isBackupDisabled, isFiltered, localTopicId, mayHaveLetters } from '../../../src/metadata/filtered-topics.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import { batchBytes } from '../../../src/records/batch.ts'
-import { batchesIn } from '../../../src/records/record.ts'
+import { concat } from '../../../src/lib/base/bytes.ts'
+import { isDeadJobsTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import {
+  isBackupDisabled,
+  isFiltered,
+  localTopicId,
+  mayHaveLetters
+} from '../../../src/lib/metadata/filtered-topics.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { batchBytes } from '../../../src/lib/records/batch.ts'
+import { batchesIn } from '../../../src/lib/records/record.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 import { isExcluded } from '../excluded-topics.ts'
 

@@ -1,10 +1,10 @@
 // One broker's part in the cut of a round: the offsets of the partitions that it leads, and its hold on commits.
 
-import { withTimeout } from '../../../src/base/async.ts'
-import { weirError, type WeirError } from '../../../src/base/error-code.ts'
-import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
-import { OFFSETS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { Timer, Timers } from '../../../src/ports.ts'
+import { withTimeout } from '../../../src/lib/base/async.ts'
+import { weirError, type WeirError } from '../../../src/lib/base/error-code.ts'
+import { partitionKey } from '../../../src/lib/archive/backup/partition-index.ts'
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import type { Timer, Timers } from '../../../src/lib/ports.ts'
 import type { LogPin } from '../../log/log-pin.ts'
 import type { CopiedTransactions } from '../../replica/copied-transactions.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'

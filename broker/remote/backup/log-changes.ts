@@ -1,11 +1,16 @@
 // Tells the coordinator what the logs of this broker have gained since a restore point, so that a partial point can
 // leave out whatever a transaction connects with a stale partition.
 
-import { forEachYielding } from '../../../src/base/async.ts'
-import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
-import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import { batchesIn, recordsOf } from '../../../src/records/record.ts'
-import type { BackedUpLog, InspectBackupRequest, InspectBackupResponse, LogChange } from '../../../src/rpc/messages.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
+import { partitionKey } from '../../../src/lib/archive/backup/partition-index.ts'
+import { TRANSACTIONS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { batchesIn, recordsOf } from '../../../src/lib/records/record.ts'
+import type {
+  BackedUpLog,
+  InspectBackupRequest,
+  InspectBackupResponse,
+  LogChange
+} from '../../../src/lib/rpc/messages.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { transactionCodec } from '../../transaction/transaction-record-codec.ts'

@@ -1,10 +1,10 @@
 // Runs the coordinator's work beside the rounds: verification, sweeps and content scans, and describes their results.
 
-import type { Damage } from '../../../src/archive/walk.ts'
-import { ErrorBoundary } from '../../../src/error-boundary.ts'
-import { currentBackup, upkeepOf } from '../../../src/metadata/backup.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { BackupFindings, BackupProblem } from '../../../src/rpc/messages.ts'
+import type { Damage } from '../../../src/lib/archive/walk.ts'
+import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import { currentBackup, upkeepOf } from '../../../src/lib/metadata/backup.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { BackupFindings, BackupProblem } from '../../../src/lib/rpc/messages.ts'
 import type { WritableArchive } from '../archives.ts'
 import { DAMAGE_MAX, withTopicName } from '../point-check.ts'
 import { ContentScan } from './content-scan.ts'

@@ -1,15 +1,15 @@
 // Collects batches and pages in packs, and uploads a few packs at a time.
 
-import { PAGE_FORMAT, batchBytesOf, type Extent, type Pack } from '../../../src/archive/backup/extent.ts'
-import type { PackSuffix } from '../../../src/archive/backup/keys.ts'
-import { putWithCopy } from '../../../src/archive/copies.ts'
-import { encodeObject } from '../../../src/archive/envelope.ts'
-import type { ObjectSink } from '../../../src/archive/object-ref.ts'
-import { noop } from '../../../src/base/async.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { batchBytes, lastOffset, partitionLeaderEpoch } from '../../../src/records/batch.ts'
-import { batchesCrc } from '../../../src/records/batches-crc.ts'
-import { crc32c } from '../../../src/records/crc32c.ts'
+import { PAGE_FORMAT, batchBytesOf, type Extent, type Pack } from '../../../src/lib/archive/backup/extent.ts'
+import type { PackSuffix } from '../../../src/lib/archive/backup/keys.ts'
+import { putWithCopy } from '../../../src/lib/archive/copies.ts'
+import { encodeObject } from '../../../src/lib/archive/envelope.ts'
+import type { ObjectSink } from '../../../src/lib/archive/object-ref.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { batchBytes, lastOffset, partitionLeaderEpoch } from '../../../src/lib/records/batch.ts'
+import { batchesCrc } from '../../../src/lib/records/batches-crc.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 
 export const PACK_BYTES = 8 * 1024 * 1024

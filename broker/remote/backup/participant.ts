@@ -1,16 +1,16 @@
 // Handles the calls of the backup coordinator. A broker takes part in one attempt at a time.
 
-import { forEachYielding, sleep } from '../../../src/base/async.ts'
-import { valueOf, weirError, WeirError } from '../../../src/base/error-code.ts'
-import { EMPTY_IMAGE } from '../../../src/metadata/image.ts'
-import { ObjectStoreError } from '../../../src/ports.ts'
+import { forEachYielding, sleep } from '../../../src/lib/base/async.ts'
+import { valueOf, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import { EMPTY_IMAGE } from '../../../src/lib/metadata/image.ts'
+import { ObjectStoreError } from '../../../src/lib/ports.ts'
 import type {
   CopyReport,
   CutBackupRequest,
   CutBackupResponse,
   UploadBackupRequest,
   UploadBackupResponse
-} from '../../../src/rpc/messages.ts'
+} from '../../../src/lib/rpc/messages.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { CommitHold } from '../../transaction/commit-gate.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'

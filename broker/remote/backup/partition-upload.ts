@@ -1,9 +1,9 @@
 // Continues the backup of one partition in one round.
 
-import { chainEnd, type Chain, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { OnUntrimmed } from '../../../src/records/filter-batch.ts'
-import type { CopyCut } from '../../../src/rpc/messages.ts'
+import { chainEnd, type Chain, type PartitionBackup } from '../../../src/lib/archive/backup/partition-index.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import type { OnUntrimmed } from '../../../src/lib/records/filter-batch.ts'
+import type { CopyCut } from '../../../src/lib/rpc/messages.ts'
 import {
   canExtend,
   mayLackKeys,

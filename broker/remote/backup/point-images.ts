@@ -1,8 +1,8 @@
 // Reads the metadata of restore points, and keeps the last result.
 
-import { readMetadata, readRound } from '../../../src/archive/backup/point.ts'
-import type { RoundRef } from '../../../src/metadata/backup.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { readMetadata, readRound } from '../../../src/lib/archive/backup/point.ts'
+import type { RoundRef } from '../../../src/lib/metadata/backup.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { BackupDependencies } from './dependencies.ts'
 
 export class PointImages {

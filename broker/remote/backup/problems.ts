@@ -1,8 +1,8 @@
 // The reasons why a round does not produce a complete restore point.
 
-import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
-import { ObjectStoreError } from '../../../src/ports.ts'
-import type { BackupProblem } from '../../../src/rpc/messages.ts'
+import { ErrorCode, WeirError } from '../../../src/lib/base/error-code.ts'
+import { ObjectStoreError } from '../../../src/lib/ports.ts'
+import type { BackupProblem } from '../../../src/lib/rpc/messages.ts'
 
 export const PROBLEMS_MAX = 20
 /** The code of a round that has run out of time. The next round continues it at once. */

@@ -8,8 +8,8 @@ import {
   type IndexSuffix,
   type PointTimes,
   type RoundTarget
-} from '../../../src/archive/backup/keys.ts'
-import { INDEX_FORMAT, partitionKey, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
+} from '../../../src/lib/archive/backup/keys.ts'
+import { INDEX_FORMAT, partitionKey, type PartitionBackup } from '../../../src/lib/archive/backup/partition-index.ts'
 import {
   backedUpMetadata,
   encodeMetadata,
@@ -18,17 +18,17 @@ import {
   readRound,
   ROUND_FORMAT,
   type Round
-} from '../../../src/archive/backup/point.ts'
-import { encodeSliced, readSliced } from '../../../src/archive/backup/slices.ts'
-import { putWithCopy } from '../../../src/archive/copies.ts'
-import { encodeObject } from '../../../src/archive/envelope.ts'
-import { putObject, type ObjectRef } from '../../../src/archive/object-ref.ts'
-import type { Damage } from '../../../src/archive/walk.ts'
-import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { isRestoring } from '../../../src/metadata/restore.ts'
-import { ObjectStoreError } from '../../../src/ports.ts'
-import type { BackupProblem, UploadBackupResponse } from '../../../src/rpc/messages.ts'
+} from '../../../src/lib/archive/backup/point.ts'
+import { encodeSliced, readSliced } from '../../../src/lib/archive/backup/slices.ts'
+import { putWithCopy } from '../../../src/lib/archive/copies.ts'
+import { encodeObject } from '../../../src/lib/archive/envelope.ts'
+import { putObject, type ObjectRef } from '../../../src/lib/archive/object-ref.ts'
+import type { Damage } from '../../../src/lib/archive/walk.ts'
+import { currentBackup, type RoundRef } from '../../../src/lib/metadata/backup.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { isRestoring } from '../../../src/lib/metadata/restore.ts'
+import { ObjectStoreError } from '../../../src/lib/ports.ts'
+import type { BackupProblem, UploadBackupResponse } from '../../../src/lib/rpc/messages.ts'
 import type { WritableArchive } from '../archives.ts'
 import { copiesMarkers } from '../copy-repair.ts'
 import { withEarlierHeads } from '../backup-segments.ts'

@@ -1,8 +1,8 @@
 // Routes a client's request to the backup coordinator, or to a broker that can read the bucket.
 
-import { ErrorCode, weirError, WeirError } from '../../../src/base/error-code.ts'
-import type { VerifyBackupRequest, VerifyBackupResponse } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { ErrorCode, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import type { VerifyBackupRequest, VerifyBackupResponse } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { retryAtCoordinator, type CoordinatorCall, type RoutedCaller } from '../../cluster/coordinator-routing.ts'
 import type { BackupDependencies } from './dependencies.ts'
 import { backupCoordinatorOf } from './selection.ts'

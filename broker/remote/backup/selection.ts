@@ -1,11 +1,11 @@
 // Decides from the metadata what is backed up, and by which broker.
 
-import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import { NO_TIER, tierHeadOf } from '../../../src/metadata/remote.ts'
-import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { BackupProblem, CopyCut, TopicToBackUp } from '../../../src/rpc/messages.ts'
+import { partitionKey } from '../../../src/lib/archive/backup/partition-index.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
+import { NO_TIER, tierHeadOf } from '../../../src/lib/metadata/remote.ts'
+import { TRANSACTIONS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import type { BackupProblem, CopyCut, TopicToBackUp } from '../../../src/lib/rpc/messages.ts'
 import { isObsolete } from '../backup-segments.ts'
 import { isExcluded } from '../excluded-topics.ts'
 import { partitionProblem, PROBLEMS_MAX } from './problems.ts'

@@ -1,7 +1,7 @@
 // Pure rules for a partial point: which partitions must stay as they were in the previous point.
 
-import { groupByKey } from '../../../src/base/maps.ts'
-import type { LogChange } from '../../../src/rpc/messages.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import type { LogChange } from '../../../src/lib/rpc/messages.ts'
 
 export interface PartitionFacts {
   /** See `partitionName`. */

@@ -1,12 +1,12 @@
 // The objects that a read on this broker has found missing or corrupt. A read can race with expiry, so only a pass of the
 // verifier decides. What no verifier on this broker takes goes to the metadata, where it outlasts any coordinator.
 
-import { parseMarkerKey, sequenceOfBackupKey } from '../../../src/archive/backup/keys.ts'
-import { archiveIdOf, parseTierKey } from '../../../src/archive/keys.ts'
-import { WeirError } from '../../../src/base/error-code.ts'
-import { ErrorBoundary } from '../../../src/error-boundary.ts'
-import { currentBackup, DAMAGED_KEYS_MAX, UPKEEP_LEVEL, upkeepOf } from '../../../src/metadata/backup.ts'
-import type { Timer } from '../../../src/ports.ts'
+import { parseMarkerKey, sequenceOfBackupKey } from '../../../src/lib/archive/backup/keys.ts'
+import { archiveIdOf, parseTierKey } from '../../../src/lib/archive/keys.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
+import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import { currentBackup, DAMAGED_KEYS_MAX, UPKEEP_LEVEL, upkeepOf } from '../../../src/lib/metadata/backup.ts'
+import type { Timer } from '../../../src/lib/ports.ts'
 import type { BackupDependencies, Suspects } from './dependencies.ts'
 import { FINDINGS_MAX } from './verification-pass.ts'
 

@@ -3,13 +3,19 @@
 // A round only reaches its own objects and those of the round or the point before it. So an object whose sequence is not
 // above the floor's, and that the floor does not reach, is never needed again, however outdated the sweeper's floor is.
 
-import { backupPrefix, sequenceOfBackupKey } from '../../../src/archive/backup/keys.ts'
-import { listPoints } from '../../../src/archive/backup/point.ts'
-import { originalKey, otherKey } from '../../../src/archive/copies.ts'
-import { walkRound, type Walk } from '../../../src/archive/walk.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { currentBackup, UPKEEP_LEVEL, upkeepOf, type BackupState, type RoundRef } from '../../../src/metadata/backup.ts'
-import { pinnedSequence } from '../../../src/metadata/restore.ts'
+import { backupPrefix, sequenceOfBackupKey } from '../../../src/lib/archive/backup/keys.ts'
+import { listPoints } from '../../../src/lib/archive/backup/point.ts'
+import { originalKey, otherKey } from '../../../src/lib/archive/copies.ts'
+import { walkRound, type Walk } from '../../../src/lib/archive/walk.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import {
+  currentBackup,
+  UPKEEP_LEVEL,
+  upkeepOf,
+  type BackupState,
+  type RoundRef
+} from '../../../src/lib/metadata/backup.ts'
+import { pinnedSequence } from '../../../src/lib/metadata/restore.ts'
 import type { WritableArchive } from '../archives.ts'
 import { deleteExpired } from '../garbage.ts'
 import type { BackupDependencies } from './dependencies.ts'

@@ -1,22 +1,22 @@
 // Uploads the new batches of all partitions that this broker leads, and the index that locates them.
 
-import { newBackupKey } from '../../../src/archive/backup/keys.ts'
-import { INDEX_FORMAT, partitionKey, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
-import { readRound } from '../../../src/archive/backup/point.ts'
-import { encodeSliced, readSliced } from '../../../src/archive/backup/slices.ts'
-import { putObject, type ObjectRef } from '../../../src/archive/object-ref.ts'
-import { forEachYielding } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { currentBackup } from '../../../src/metadata/backup.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { NO_TIER, tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
+import { newBackupKey } from '../../../src/lib/archive/backup/keys.ts'
+import { INDEX_FORMAT, partitionKey, type PartitionBackup } from '../../../src/lib/archive/backup/partition-index.ts'
+import { readRound } from '../../../src/lib/archive/backup/point.ts'
+import { encodeSliced, readSliced } from '../../../src/lib/archive/backup/slices.ts'
+import { putObject, type ObjectRef } from '../../../src/lib/archive/object-ref.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { currentBackup } from '../../../src/lib/metadata/backup.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { NO_TIER, tierHeadOf, type TierHead } from '../../../src/lib/metadata/remote.ts'
 import type {
   BackupDamage,
   BackupProblem,
   UploadBackupRequest,
   UploadBackupResponse
-} from '../../../src/rpc/messages.ts'
+} from '../../../src/lib/rpc/messages.ts'
 import type { WritableArchive } from '../archives.ts'
 import { continuesHead } from '../backup-segments.ts'
 import { warnOfUntrimmed } from '../untrimmed.ts'

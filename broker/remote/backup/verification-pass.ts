@@ -1,11 +1,11 @@
 // One check of the existence of everything that the latest round, the newest point, the tiers and the floor need, and
 // of the points in between that may be damaged.
 
-import { parseMarkerKey, sequenceOfBackupKey, type ListedPoint } from '../../../src/archive/backup/keys.ts'
-import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
-import { listPoints, readRound } from '../../../src/archive/backup/point.ts'
-import { archiveIdOf, parseTierKey } from '../../../src/archive/keys.ts'
-import { ObjectChecks } from '../../../src/archive/object-checks.ts'
+import { parseMarkerKey, sequenceOfBackupKey, type ListedPoint } from '../../../src/lib/archive/backup/keys.ts'
+import { partitionKey } from '../../../src/lib/archive/backup/partition-index.ts'
+import { listPoints, readRound } from '../../../src/lib/archive/backup/point.ts'
+import { archiveIdOf, parseTierKey } from '../../../src/lib/archive/keys.ts'
+import { ObjectChecks } from '../../../src/lib/archive/object-checks.ts'
 import {
   tiersOf,
   walkRound,
@@ -15,11 +15,11 @@ import {
   type Needed,
   type TierRange,
   type Walk
-} from '../../../src/archive/walk.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { changedHeads, currentArchive, NO_REMOTE } from '../../../src/metadata/remote.ts'
+} from '../../../src/lib/archive/walk.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { currentBackup, type RoundRef } from '../../../src/lib/metadata/backup.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { changedHeads, currentArchive, NO_REMOTE } from '../../../src/lib/metadata/remote.ts'
 import type { Archives, WritableArchive } from '../archives.ts'
 import { isObsolete } from '../backup-segments.ts'
 import { isExcluded } from '../excluded-topics.ts'

@@ -3,18 +3,18 @@
 // A pass never overlaps a sweep, so its objects cannot expire. It therefore does not wait for the request budget, and
 // the next pass waits instead.
 
-import { archiveIdOf } from '../../../src/archive/keys.ts'
-import type { Damage, Walk } from '../../../src/archive/walk.ts'
-import { weirError } from '../../../src/base/error-code.ts'
+import { archiveIdOf } from '../../../src/lib/archive/keys.ts'
+import type { Damage, Walk } from '../../../src/lib/archive/walk.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
 import {
   currentBackup,
   DAMAGED_KEYS_MAX,
   UPKEEP_LEVEL,
   upkeepOf,
   type BackupState
-} from '../../../src/metadata/backup.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { isRestoring } from '../../../src/metadata/restore.ts'
+} from '../../../src/lib/metadata/backup.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { isRestoring } from '../../../src/lib/metadata/restore.ts'
 import type { WritableArchive } from '../archives.ts'
 import { copyRepair } from '../copy-repair.ts'
 import type { BackupDependencies } from './dependencies.ts'

@@ -1,25 +1,25 @@
 // Verifies restore points on request. A job outlasts a call, and runs for as long as its client polls it.
 
-import { listPoints, pointAt } from '../../../src/archive/backup/point.ts'
-import type { Bucket } from '../../../src/archive/bucket.ts'
-import { originalKey } from '../../../src/archive/copies.ts'
-import { archiveIdOf } from '../../../src/archive/keys.ts'
-import { ObjectChecks, type DamagedCopy } from '../../../src/archive/object-checks.ts'
-import { noop, withTimeout } from '../../../src/base/async.ts'
-import { bucketUrlFault } from '../../../src/base/bucket-url.ts'
-import { throwIf, weirError } from '../../../src/base/error-code.ts'
-import { timeText } from '../../../src/base/time-text.ts'
-import { currentBackup, type RoundRef } from '../../../src/metadata/backup.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { checkItemCount } from '../../../src/metadata/item-limit.ts'
-import { topicNameFault } from '../../../src/metadata/topic-name.ts'
-import { ObjectStoreError } from '../../../src/ports.ts'
+import { listPoints, pointAt } from '../../../src/lib/archive/backup/point.ts'
+import type { Bucket } from '../../../src/lib/archive/bucket.ts'
+import { originalKey } from '../../../src/lib/archive/copies.ts'
+import { archiveIdOf } from '../../../src/lib/archive/keys.ts'
+import { ObjectChecks, type DamagedCopy } from '../../../src/lib/archive/object-checks.ts'
+import { noop, withTimeout } from '../../../src/lib/base/async.ts'
+import { bucketUrlFault } from '../../../src/lib/base/bucket-url.ts'
+import { throwIf, weirError } from '../../../src/lib/base/error-code.ts'
+import { timeText } from '../../../src/lib/base/time-text.ts'
+import { currentBackup, type RoundRef } from '../../../src/lib/metadata/backup.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { checkItemCount } from '../../../src/lib/metadata/item-limit.ts'
+import { topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
+import { ObjectStoreError } from '../../../src/lib/ports.ts'
 import type {
   BackupDamage,
   BackupProblem,
   VerifyBackupRequest,
   VerifyBackupResponse
-} from '../../../src/rpc/messages.ts'
+} from '../../../src/lib/rpc/messages.ts'
 import { DAMAGE_MAX, findEarlierPoint, openPoint, withTopicName, type PointCheck } from '../point-check.ts'
 import { forecastLosses } from '../restore/loss-forecast.ts'
 import { asDamage, salvagePoint } from '../restore/point-reader.ts'

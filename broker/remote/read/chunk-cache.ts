@@ -3,8 +3,8 @@
 // A chunk is pinned from the start of its download until it has been read. Otherwise, more readers than fit into the
 // cache would evict each other's chunks before using them, and none would advance.
 
-import { deferred, type Deferred } from '../../../src/base/async.ts'
-import type { Ports, Timer } from '../../../src/ports.ts'
+import { deferred, type Deferred } from '../../../src/lib/base/async.ts'
+import type { Ports, Timer } from '../../../src/lib/ports.ts'
 
 /** How long a downloaded chunk stays pinned, and how long a partition counts as being read. */
 export const PIN_MS = 5_000

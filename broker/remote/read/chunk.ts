@@ -1,11 +1,11 @@
 // Consecutive blocks of one part, which are downloaded with one request and cached together.
 
-import { partKey } from '../../../src/archive/keys.ts'
-import { verifyBytes, type ObjectSource } from '../../../src/archive/object-ref.ts'
-import type { Block } from '../../../src/archive/segment-index.ts'
-import { free } from '../../../src/base/free.ts'
-import { batchBytes, lastOffset } from '../../../src/records/batch.ts'
-import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
+import { partKey } from '../../../src/lib/archive/keys.ts'
+import { verifyBytes, type ObjectSource } from '../../../src/lib/archive/object-ref.ts'
+import type { Block } from '../../../src/lib/archive/segment-index.ts'
+import { free } from '../../../src/lib/base/free.ts'
+import { batchBytes, lastOffset } from '../../../src/lib/records/batch.ts'
+import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 import { borrowBuffer } from '../../log/buffer-pool.ts'
 import type { SegmentRead, SegmentReadRequest } from '../../log/segment/segment-reader.ts'
 import type { CacheEntry, ChunkCache } from './chunk-cache.ts'

@@ -1,9 +1,9 @@
 // Caches decoded manifest nodes and segment indexes. Objects never change, so an entry is never stale.
 
-import { readNode, type LoadNode } from '../../../src/archive/manifest-node.ts'
-import type { ObjectRef, ObjectSource } from '../../../src/archive/object-ref.ts'
-import { readSegmentIndex, type SegmentIndex } from '../../../src/archive/segment-index.ts'
-import { Semaphore } from '../../../src/base/async.ts'
+import { readNode, type LoadNode } from '../../../src/lib/archive/manifest-node.ts'
+import type { ObjectRef, ObjectSource } from '../../../src/lib/archive/object-ref.ts'
+import { readSegmentIndex, type SegmentIndex } from '../../../src/lib/archive/segment-index.ts'
+import { Semaphore } from '../../../src/lib/base/async.ts'
 
 const DOWNLOADS_MAX = 32
 /** Estimates of heap sizes. */

@@ -1,11 +1,11 @@
 // Reads one partition's remote tier through the broker's caches, and downloads ahead of sequential readers. A download
 // belongs to no request: it finishes into the cache even if it takes longer than the fetch that started it.
 
-import { parseTierKey } from '../../../src/archive/keys.ts'
-import { firstSegment, segmentsOf, type EntryFilter, type FoundSegment } from '../../../src/archive/manifest.ts'
-import type { ObjectRef, ObjectSource } from '../../../src/archive/object-ref.ts'
-import { noop } from '../../../src/base/async.ts'
-import { ObjectStoreError, type Ports } from '../../../src/ports.ts'
+import { parseTierKey } from '../../../src/lib/archive/keys.ts'
+import { firstSegment, segmentsOf, type EntryFilter, type FoundSegment } from '../../../src/lib/archive/manifest.ts'
+import type { ObjectRef, ObjectSource } from '../../../src/lib/archive/object-ref.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { ObjectStoreError, type Ports } from '../../../src/lib/ports.ts'
 import type { TimestampOffset } from '../../log/segment/index-file.ts'
 import type { SegmentReadRequest } from '../../log/segment/segment-reader.ts'
 import type { SearchBatches } from '../../log/segment/timestamp-search.ts'

@@ -1,8 +1,8 @@
 // Owns the caches that all remote reads of a broker share, and reports the objects that cannot be read.
 
-import type { LoadNode } from '../../../src/archive/manifest-node.ts'
-import type { ObjectRef, ObjectSource } from '../../../src/archive/object-ref.ts'
-import { ObjectStoreError, type Ports } from '../../../src/ports.ts'
+import type { LoadNode } from '../../../src/lib/archive/manifest-node.ts'
+import type { ObjectRef, ObjectSource } from '../../../src/lib/archive/object-ref.ts'
+import { ObjectStoreError, type Ports } from '../../../src/lib/ports.ts'
 import type { SearchBatches } from '../../log/segment/timestamp-search.ts'
 import { ChunkCache } from './chunk-cache.ts'
 import { MetadataCache } from './metadata-cache.ts'

@@ -1,8 +1,8 @@
 // Searches a remote tier by timestamp. The manifest and the indexes narrow a search down to about one block.
 
-import { segmentsOf } from '../../../src/archive/manifest.ts'
-import type { ManifestEntry } from '../../../src/archive/manifest-node.ts'
-import type { ObjectRef } from '../../../src/archive/object-ref.ts'
+import { segmentsOf } from '../../../src/lib/archive/manifest.ts'
+import type { ManifestEntry } from '../../../src/lib/archive/manifest-node.ts'
+import type { ObjectRef } from '../../../src/lib/archive/object-ref.ts'
 import { largestTimestampIn } from '../../log/log-reader.ts'
 import type { TimestampOffset } from '../../log/segment/index-file.ts'
 import { searchTimestamp, type SearchBatches } from '../../log/segment/timestamp-search.ts'

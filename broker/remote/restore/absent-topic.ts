@@ -1,12 +1,12 @@
 // Tells how to get back a topic that a restore point lacks.
 
-import type { ListedPoint } from '../../../src/archive/backup/keys.ts'
-import { listPoints, pointAt } from '../../../src/archive/backup/point.ts'
-import { archiveIdOf } from '../../../src/archive/keys.ts'
-import { weirError } from '../../../src/base/error-code.ts'
-import { exactTimeText, timeText } from '../../../src/base/time-text.ts'
-import { deletedTopicsNamed } from '../../../src/metadata/deleted-topics.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+import type { ListedPoint } from '../../../src/lib/archive/backup/keys.ts'
+import { listPoints, pointAt } from '../../../src/lib/archive/backup/point.ts'
+import { archiveIdOf } from '../../../src/lib/archive/keys.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import { exactTimeText, timeText } from '../../../src/lib/base/time-text.ts'
+import { deletedTopicsNamed } from '../../../src/lib/metadata/deleted-topics.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { isExcluded } from '../excluded-topics.ts'
 import { openPoint, type PointCheck } from '../point-check.ts'
 

@@ -1,6 +1,6 @@
 // Limits the concurrent downloads of a restore. A partition keeps its slot until it is complete, which can take hours.
 
-import { Semaphore } from '../../../src/base/async.ts'
+import { Semaphore } from '../../../src/lib/base/async.ts'
 
 const SMALL_BYTES_MAX = 16 * 1024 * 1024
 

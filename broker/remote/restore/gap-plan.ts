@@ -1,11 +1,11 @@
 // Decides how a gap ends the transactions that are open at its start. The restore and its forecast share this rule.
 
-import type { PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
-import type { RestorePoint } from '../../../src/archive/backup/point.ts'
-import { readNode } from '../../../src/archive/manifest-node.ts'
-import { segmentAt } from '../../../src/archive/manifest.ts'
-import { corruptObject, type ObjectSource } from '../../../src/archive/object-ref.ts'
-import { readSegmentIndex } from '../../../src/archive/segment-index.ts'
+import type { PartitionBackup } from '../../../src/lib/archive/backup/partition-index.ts'
+import type { RestorePoint } from '../../../src/lib/archive/backup/point.ts'
+import { readNode } from '../../../src/lib/archive/manifest-node.ts'
+import { segmentAt } from '../../../src/lib/archive/manifest.ts'
+import { corruptObject, type ObjectSource } from '../../../src/lib/archive/object-ref.ts'
+import { readSegmentIndex } from '../../../src/lib/archive/segment-index.ts'
 import { inheritedHead } from './restored-topics.ts'
 
 /** A tier has only stable records, so it knows the outcome of every transaction that begins in it. */

@@ -1,12 +1,12 @@
 // Adapts the restored records of one `__consumer_offsets` partition to the new cluster, before its coordinator loads
 // them. A repair overwrites its key, so repeating the scan after a failover yields only the missing repairs.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { UNKNOWN_END } from '../../../src/metadata/restore.ts'
-import { isControl, isTransactional, producerId } from '../../../src/records/batch.ts'
-import { batchesIn, markerAt, recordsOf } from '../../../src/records/record.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { UNKNOWN_END } from '../../../src/lib/metadata/restore.ts'
+import { isControl, isTransactional, producerId } from '../../../src/lib/records/batch.ts'
+import { batchesIn, markerAt, recordsOf } from '../../../src/lib/records/record.ts'
 import { recordCodec } from '../../group/group-record-codec.ts'
 import type { GroupRecord } from '../../group/group-records.ts'
 

@@ -2,12 +2,12 @@
 // batch before it, so replication cannot tell it from the real batches. Each gap is therefore committed to the metadata
 // before it is written, and every later leader writes it too.
 
-import { throwIf, valueOf, weirError } from '../../../src/base/error-code.ts'
-import { TOPIC_RESTORE_LEVEL, type RestoreGap } from '../../../src/metadata/restore.ts'
-import { ObjectStoreError } from '../../../src/ports.ts'
-import { batchBytes, lastOffset } from '../../../src/records/batch.ts'
-import { PADDING_OFFSETS_MAX, paddingBatch } from '../../../src/records/padding.ts'
-import { COPIED_COORDINATOR_EPOCH } from '../../../src/records/record.ts'
+import { throwIf, valueOf, weirError } from '../../../src/lib/base/error-code.ts'
+import { TOPIC_RESTORE_LEVEL, type RestoreGap } from '../../../src/lib/metadata/restore.ts'
+import { ObjectStoreError } from '../../../src/lib/ports.ts'
+import { batchBytes, lastOffset } from '../../../src/lib/records/batch.ts'
+import { PADDING_OFFSETS_MAX, paddingBatch } from '../../../src/lib/records/padding.ts'
+import { COPIED_COORDINATOR_EPOCH } from '../../../src/lib/records/record.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import { buildSubstitutes } from '../../log/repair/substitutes.ts'
 import type { PreparationRun } from '../../replica/leader-preparations.ts'

@@ -1,18 +1,18 @@
 // Reads a restore point and its batches. Damage is returned instead of thrown, so that a restore can continue after it.
 
-import { readExtent, readPage, type Extent } from '../../../src/archive/backup/extent.ts'
-import { isOverridingIndex } from '../../../src/archive/backup/keys.ts'
-import { INDEX_FORMAT, partitionKey, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
-import { readMetadata, readRound, type RestorePoint } from '../../../src/archive/backup/point.ts'
-import { readSliced, type Pause } from '../../../src/archive/backup/slices.ts'
-import { partKey } from '../../../src/archive/keys.ts'
-import { readNode } from '../../../src/archive/manifest-node.ts'
-import { damageCodeOf } from '../../../src/archive/object-checks.ts'
-import type { ObjectRef, ObjectSource } from '../../../src/archive/object-ref.ts'
-import { readSegmentIndex } from '../../../src/archive/segment-index.ts'
-import { noop } from '../../../src/base/async.ts'
-import { tierHeadOf } from '../../../src/metadata/remote.ts'
-import { ObjectStoreError } from '../../../src/ports.ts'
+import { readExtent, readPage, type Extent } from '../../../src/lib/archive/backup/extent.ts'
+import { isOverridingIndex } from '../../../src/lib/archive/backup/keys.ts'
+import { INDEX_FORMAT, partitionKey, type PartitionBackup } from '../../../src/lib/archive/backup/partition-index.ts'
+import { readMetadata, readRound, type RestorePoint } from '../../../src/lib/archive/backup/point.ts'
+import { readSliced, type Pause } from '../../../src/lib/archive/backup/slices.ts'
+import { partKey } from '../../../src/lib/archive/keys.ts'
+import { readNode } from '../../../src/lib/archive/manifest-node.ts'
+import { damageCodeOf } from '../../../src/lib/archive/object-checks.ts'
+import type { ObjectRef, ObjectSource } from '../../../src/lib/archive/object-ref.ts'
+import { readSegmentIndex } from '../../../src/lib/archive/segment-index.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { tierHeadOf } from '../../../src/lib/metadata/remote.ts'
+import { ObjectStoreError } from '../../../src/lib/ports.ts'
 
 export interface SalvagedPoint extends RestorePoint {
   /** Set if an index is damaged. `partitions` then lacks its entries. */

@@ -1,13 +1,13 @@
 // Selects the topics of a restore point that a restore creates.
 
-import { partitionKey, type PartitionBackup } from '../../../src/archive/backup/partition-index.ts'
-import type { RestorePoint } from '../../../src/archive/backup/point.ts'
-import { byText } from '../../../src/base/compare.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import type { TopicImage } from '../../../src/metadata/image.ts'
-import { replicationFactor } from '../../../src/metadata/reassignment.ts'
-import { tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
-import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { partitionKey, type PartitionBackup } from '../../../src/lib/archive/backup/partition-index.ts'
+import type { RestorePoint } from '../../../src/lib/archive/backup/point.ts'
+import { byText } from '../../../src/lib/base/compare.ts'
+import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import type { TopicImage } from '../../../src/lib/metadata/image.ts'
+import { replicationFactor } from '../../../src/lib/metadata/reassignment.ts'
+import { tierHeadOf, type TierHead } from '../../../src/lib/metadata/remote.ts'
+import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 
 export interface SelectedTopic extends TopicImage {
   readonly replicationFactor: number

@@ -1,14 +1,14 @@
 // Finds the restore point that a request means. Several clusters may have written to one URL.
 
-import { backupPrefix, type ListedPoint } from '../../../src/archive/backup/keys.ts'
-import { listPoints, pointAt, readMetadata, readRound } from '../../../src/archive/backup/point.ts'
-import type { Bucket } from '../../../src/archive/bucket.ts'
-import { weirError } from '../../../src/base/error-code.ts'
-import { timeText } from '../../../src/base/time-text.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { ObjectStoreError } from '../../../src/ports.ts'
-import type { BackupProblem } from '../../../src/rpc/messages.ts'
+import { backupPrefix, type ListedPoint } from '../../../src/lib/archive/backup/keys.ts'
+import { listPoints, pointAt, readMetadata, readRound } from '../../../src/lib/archive/backup/point.ts'
+import type { Bucket } from '../../../src/lib/archive/bucket.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import { timeText } from '../../../src/lib/base/time-text.ts'
+import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { ObjectStoreError } from '../../../src/lib/ports.ts'
+import type { BackupProblem } from '../../../src/lib/rpc/messages.ts'
 import { asDamage } from './point-reader.ts'
 
 const ARCHIVE_ID = /^[0-9a-f]{32}$/

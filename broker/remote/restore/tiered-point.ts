@@ -1,7 +1,7 @@
 // Presents a restore point as if every topic with segments in the bucket had been tiered. A restore then borrows them.
 
-import type { RestorePoint } from '../../../src/archive/backup/point.ts'
-import { isTieringEnabled } from '../../../src/metadata/remote.ts'
+import type { RestorePoint } from '../../../src/lib/archive/backup/point.ts'
+import { isTieringEnabled } from '../../../src/lib/metadata/remote.ts'
 import { backsUpSegments } from '../backup-segments.ts'
 
 /** Settings that had no effect before must not start to delete local records, or to stop uploads. */

@@ -1,11 +1,11 @@
 // Keeps the records of a restored topic under the ACLs of the original.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { throwIf, weirError } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { aclKey, matchesAcl, WILDCARD, type Acl } from '../../../src/metadata/acl.ts'
-import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import type { BackupProblem } from '../../../src/rpc/messages.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { throwIf, weirError } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { aclKey, matchesAcl, WILDCARD, type Acl } from '../../../src/lib/metadata/acl.ts'
+import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
+import type { BackupProblem } from '../../../src/lib/rpc/messages.ts'
 
 /** No ACL and no entry of super.users can name this user. */
 const STRANGER: Principal = { type: 'User', name: '' }

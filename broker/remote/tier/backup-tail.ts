@@ -1,6 +1,6 @@
 // Decides which records of a log that is not tiered move from the backup's packs into segments.
 
-import { PART_BYTES_MAX } from '../../../src/archive/segment-writer.ts'
+import { PART_BYTES_MAX } from '../../../src/lib/archive/segment-writer.ts'
 import { localNewestMs, type RetentionInput } from '../../log/retention.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { DueSegment } from './upload-plan.ts'

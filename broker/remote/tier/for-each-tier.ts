@@ -1,7 +1,7 @@
 // Runs a task for many tiers, so that the failure of one does not hold up the others.
 
-import { forEachYielding } from '../../../src/base/async.ts'
-import type { Timers } from '../../../src/ports.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 import type { LedTier } from './led-tier.ts'
 
 const CONCURRENCY = 8

@@ -1,11 +1,11 @@
 // Sends the new heads of a broker's partitions to the controller, in batches.
 
-import { deferred, SerialQueue, sleep, type Deferred } from '../../../src/base/async.ts'
-import { weirError, type Fault } from '../../../src/base/error-code.ts'
-import type { HeadProposal } from '../../../src/metadata/remote.ts'
-import type { CommitTiersRequest, TierProposal } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf } from '../../../src/rpc/status-codec.ts'
+import { deferred, SerialQueue, sleep, type Deferred } from '../../../src/lib/base/async.ts'
+import { weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { HeadProposal } from '../../../src/lib/metadata/remote.ts'
+import type { CommitTiersRequest, TierProposal } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { TierContext } from './tier-context.ts'
 
 const PROPOSALS_PER_CALL = 500

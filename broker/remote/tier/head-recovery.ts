@@ -1,13 +1,13 @@
 // Reconciles a leader with its tier when one of them has gone back in time: the log, after an unclean election or the
 // loss of a disk, or the metadata, after a quorum recovery or a metadata restore.
 
-import { segmentAt } from '../../../src/archive/manifest.ts'
-import { readSegmentIndex } from '../../../src/archive/segment-index.ts'
-import { Semaphore } from '../../../src/base/async.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { finalHead, NO_TIER, recoveredSequence, tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
-import { ObjectStoreError } from '../../../src/ports.ts'
-import { encodeProducers } from '../../../src/storage/producer-snapshot.ts'
+import { segmentAt } from '../../../src/lib/archive/manifest.ts'
+import { readSegmentIndex } from '../../../src/lib/archive/segment-index.ts'
+import { Semaphore } from '../../../src/lib/base/async.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { finalHead, NO_TIER, recoveredSequence, tierHeadOf, type TierHead } from '../../../src/lib/metadata/remote.ts'
+import { ObjectStoreError } from '../../../src/lib/ports.ts'
+import { encodeProducers } from '../../../src/lib/storage/producer-snapshot.ts'
 import type { LeaderPreparation, PreparationRun } from '../../replica/leader-preparations.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { isTierDiscarded } from '../../replica/topic-log-config.ts'

@@ -1,14 +1,14 @@
 // The segments of one partition in the bucket, during one leadership. It prepares and commits one head after another.
 // The heads of a topic that is not tiered are backup-only.
 
-import { readIdentity } from '../../../src/archive/identity.ts'
-import { archiveIdOf, type TierTarget } from '../../../src/archive/keys.ts'
-import type { ManifestEntry } from '../../../src/archive/manifest-node.ts'
-import { updateManifest, type Replacement } from '../../../src/archive/manifest-update.ts'
-import { uploadMemory } from '../../../src/archive/segment-writer.ts'
-import { assert } from '../../../src/base/assert.ts'
-import { throwIf, weirError } from '../../../src/base/error-code.ts'
-import { finalHead, NO_TIER, tierHeadOf, type HeadProposal, type TierHead } from '../../../src/metadata/remote.ts'
+import { readIdentity } from '../../../src/lib/archive/identity.ts'
+import { archiveIdOf, type TierTarget } from '../../../src/lib/archive/keys.ts'
+import type { ManifestEntry } from '../../../src/lib/archive/manifest-node.ts'
+import { updateManifest, type Replacement } from '../../../src/lib/archive/manifest-update.ts'
+import { uploadMemory } from '../../../src/lib/archive/segment-writer.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { throwIf, weirError } from '../../../src/lib/base/error-code.ts'
+import { finalHead, NO_TIER, tierHeadOf, type HeadProposal, type TierHead } from '../../../src/lib/metadata/remote.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { WritableArchive } from '../archives.ts'

@@ -1,14 +1,14 @@
 // Writes a damaged tier object again under its own key, which also repairs every restore point that needs it. The
 // checksums in the manifest ensure that the key gets no other content.
 
-import { encodeObject } from '../../../src/archive/envelope.ts'
-import { archiveIdOf } from '../../../src/archive/keys.ts'
-import { MANIFEST_NODE } from '../../../src/archive/manifest-node.ts'
-import { damageCodeOf } from '../../../src/archive/object-checks.ts'
-import { getObject, verifyBytes, type ObjectRef } from '../../../src/archive/object-ref.ts'
-import { readSegmentIndex } from '../../../src/archive/segment-index.ts'
-import { partsOf, readPart, type Part } from '../../../src/archive/segment-parts.ts'
-import { noop } from '../../../src/base/async.ts'
+import { encodeObject } from '../../../src/lib/archive/envelope.ts'
+import { archiveIdOf } from '../../../src/lib/archive/keys.ts'
+import { MANIFEST_NODE } from '../../../src/lib/archive/manifest-node.ts'
+import { damageCodeOf } from '../../../src/lib/archive/object-checks.ts'
+import { getObject, verifyBytes, type ObjectRef } from '../../../src/lib/archive/object-ref.ts'
+import { readSegmentIndex } from '../../../src/lib/archive/segment-index.ts'
+import { partsOf, readPart, type Part } from '../../../src/lib/archive/segment-parts.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import type { TierContext } from './tier-context.ts'
 

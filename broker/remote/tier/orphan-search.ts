@@ -1,8 +1,8 @@
 // Finds the objects of the current archive that no metadata leads to: uploads that ended after the last sweep of their
 // purged topic, and the objects of interrupted probes.
 
-import { probePrefix, tierPrefix, tiersPrefix } from '../../../src/archive/keys.ts'
-import { isOrphanedTier } from '../../../src/metadata/deleted-topics.ts'
+import { probePrefix, tierPrefix, tiersPrefix } from '../../../src/lib/archive/keys.ts'
+import { isOrphanedTier } from '../../../src/lib/metadata/deleted-topics.ts'
 import type { WritableArchive } from '../archives.ts'
 import { sweepPeriodMs } from '../backup/sweeper.ts'
 import { deleteProbes } from '../garbage.ts'

@@ -1,12 +1,12 @@
 // Reads the tier heads of restore points. All methods reject with ObjectStoreError.
 
-import { listPoints, readMetadata, readRound } from '../../../src/archive/backup/point.ts'
-import { readIdentity } from '../../../src/archive/identity.ts'
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { currentBackup } from '../../../src/metadata/backup.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { finalHead, tierHeadOf, type RemoteImage, type TierHead } from '../../../src/metadata/remote.ts'
-import type { Timers } from '../../../src/ports.ts'
+import { listPoints, readMetadata, readRound } from '../../../src/lib/archive/backup/point.ts'
+import { readIdentity } from '../../../src/lib/archive/identity.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { currentBackup } from '../../../src/lib/metadata/backup.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { finalHead, tierHeadOf, type RemoteImage, type TierHead } from '../../../src/lib/metadata/remote.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 import { findRolledBack, type Archives } from '../archives.ts'
 
 export type PointImage = Pick<MetadataImage, 'offset' | 'remote'>

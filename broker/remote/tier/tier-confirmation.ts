@@ -1,10 +1,10 @@
 // Checks the objects that are about to replace local segments. The check uses no cache.
 
-import { readIdentity } from '../../../src/archive/identity.ts'
-import { archiveIdOf, parseTierKey } from '../../../src/archive/keys.ts'
-import { PART_BYTES_MAX } from '../../../src/archive/segment-writer.ts'
-import { walkTier, type Damage, type Walk } from '../../../src/archive/walk.ts'
-import { noop } from '../../../src/base/async.ts'
+import { readIdentity } from '../../../src/lib/archive/identity.ts'
+import { archiveIdOf, parseTierKey } from '../../../src/lib/archive/keys.ts'
+import { PART_BYTES_MAX } from '../../../src/lib/archive/segment-writer.ts'
+import { walkTier, type Damage, type Walk } from '../../../src/lib/archive/walk.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import type { CheckRemote } from '../../log/tier/remote-records.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { copyRepair } from '../copy-repair.ts'

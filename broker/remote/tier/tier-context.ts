@@ -1,9 +1,9 @@
 // What the components of tiered storage share.
 
-import type { LoadNode } from '../../../src/archive/manifest-node.ts'
-import type { BrokerConfig } from '../../../src/config/keys.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { Ports } from '../../../src/ports.ts'
+import type { LoadNode } from '../../../src/lib/archive/manifest-node.ts'
+import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
 import type { BrokerIdentity } from '../../cluster/admin-calls.ts'
 import type { ControllerLink } from '../../cluster/controller-link.ts'
 import type { Archives } from '../archives.ts'

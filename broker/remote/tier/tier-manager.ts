@@ -1,10 +1,10 @@
 // Runs the segment uploads, the tiers' retention and the sweeps of the partitions that this broker leads, and all repairs.
 
-import { firstSegment } from '../../../src/archive/manifest.ts'
-import { forEachYielding } from '../../../src/base/async.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { finalHead, NO_TIER, tierHeadOf } from '../../../src/metadata/remote.ts'
-import type { MetricSamples } from '../../../src/ports.ts'
+import { firstSegment } from '../../../src/lib/archive/manifest.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { finalHead, NO_TIER, tierHeadOf } from '../../../src/lib/metadata/remote.ts'
+import type { MetricSamples } from '../../../src/lib/ports.ts'
 import { PeriodicTask } from '../../log/periodic-task.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'

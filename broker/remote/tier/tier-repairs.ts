@@ -1,10 +1,10 @@
 // Repairs the damaged tier objects of the partitions on this broker, for as long as it has their records.
 
-import { parseTierKey, type TierKey } from '../../../src/archive/keys.ts'
-import { entryOf } from '../../../src/archive/manifest.ts'
-import type { Damage } from '../../../src/archive/walk.ts'
-import { forEachYielding } from '../../../src/base/async.ts'
-import { tierHeadOf } from '../../../src/metadata/remote.ts'
+import { parseTierKey, type TierKey } from '../../../src/lib/archive/keys.ts'
+import { entryOf } from '../../../src/lib/archive/manifest.ts'
+import type { Damage } from '../../../src/lib/archive/walk.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
+import { tierHeadOf } from '../../../src/lib/metadata/remote.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { TaskFault } from '../task-fault.ts'

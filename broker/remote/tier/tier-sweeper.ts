@@ -1,12 +1,12 @@
 // Deletes the tier objects that no retained restore point needs: expired segments, replaced manifest nodes, uploads that
 // were never committed, and the tiers of purged topics.
 
-import { originalKey } from '../../../src/archive/copies.ts'
-import { parseTierKey, tierPrefix } from '../../../src/archive/keys.ts'
-import { isReachable } from '../../../src/archive/manifest.ts'
-import { isPurged } from '../../../src/metadata/deleted-topics.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { tierHeadOf, type TierHead } from '../../../src/metadata/remote.ts'
+import { originalKey } from '../../../src/lib/archive/copies.ts'
+import { parseTierKey, tierPrefix } from '../../../src/lib/archive/keys.ts'
+import { isReachable } from '../../../src/lib/archive/manifest.ts'
+import { isPurged } from '../../../src/lib/metadata/deleted-topics.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { tierHeadOf, type TierHead } from '../../../src/lib/metadata/remote.ts'
 import { brokersWithBucket } from '../archive-keeper.ts'
 import type { WritableArchive } from '../archives.ts'
 import { deleteExpired, deletePurged } from '../garbage.ts'

@@ -1,6 +1,6 @@
 // Decides which local segments are due for upload.
 
-import type { TopicConfig } from '../../../src/config/keys.ts'
+import type { TopicConfig } from '../../../src/lib/config/keys.ts'
 import { localNewestMs, type RetainedSegment } from '../../log/retention.ts'
 
 const COMMIT_SEGMENTS = 32

@@ -1,9 +1,9 @@
 // Hides the records of aborted transactions from `read_committed` consumers. For gRPC clients, the broker removes the
 // records. Kafka clients get a list of aborted transactions and remove the records themselves.
 
-import { baseOffset, batchBytes, recordCount } from '../../../src/records/batch.ts'
-import { batchesIn } from '../../../src/records/record.ts'
-import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
+import { baseOffset, batchBytes, recordCount } from '../../../src/lib/records/batch.ts'
+import { batchesIn } from '../../../src/lib/records/record.ts'
+import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 import { AbortedBatches } from '../../log/compaction/aborted-batches.ts'
 
 /** Returns views of `parts` that leave out the aborted batches. Each part must consist of whole batches, in order. */

@@ -1,11 +1,11 @@
 // Handles fetch requests for the Kafka and gRPC listeners. Consumers read up to the high watermark and long-poll for
 // more records.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { ErrorCode } from '../../../src/base/error-code.ts'
-import type { Quotas, QuotaClient } from '../../../src/access/quotas.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { Caller, Clock, Metrics, Timers } from '../../../src/ports.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import type { Quotas, QuotaClient } from '../../../src/lib/access/quotas.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { Caller, Clock, Metrics, Timers } from '../../../src/lib/ports.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 import { authorizeAndFindReplica, type ReadScope } from '../lookup.ts'
 import { downloadWaitMs, failOverdueDownloads } from './download-wait.ts'

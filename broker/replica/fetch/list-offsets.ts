@@ -1,7 +1,7 @@
 // Implements Kafka's ListOffsets for the Kafka and gRPC listeners. It looks up the earliest offset, the latest offset
 // or the offset for a timestamp.
 
-import { err, errFrom, ok, type Result } from '../../../src/base/error-code.ts'
+import { err, errFrom, ok, type Result } from '../../../src/lib/base/error-code.ts'
 import { RemoteReadError } from '../../log/tier/remote-records.ts'
 import { bucketFault, unknownOutcomesFault } from './read-fault.ts'
 import type { Isolation } from './partition-read.ts'

@@ -1,11 +1,11 @@
 // Reads as many whole batches from one partition as the limits of a fetch allow, from memory, disk or the bucket.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { FileRange } from '../../../src/base/file-range.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { Ports } from '../../../src/ports.ts'
-import { isOnlyPadding } from '../../../src/records/padding.ts'
-import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { FileRange } from '../../../src/lib/base/file-range.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
+import { isOnlyPadding } from '../../../src/lib/records/padding.ts'
+import type { AbortedTransaction } from '../../../src/lib/storage/aborted-index.ts'
 import type { LogRead } from '../../log/partition-log.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import { RemoteReadError } from '../../log/tier/remote-records.ts'

@@ -1,7 +1,7 @@
 // Finds a replica in the same rack as a consumer that sets client.rack (KIP-392).
 
-import { readListeners } from '../../../src/base/listeners.ts'
-import { isActive, type MetadataImage } from '../../../src/metadata/image.ts'
+import { readListeners } from '../../../src/lib/base/listeners.ts'
+import { isActive, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { Partition } from '../partition.ts'
 
 /**

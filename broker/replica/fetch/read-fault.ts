@@ -1,6 +1,6 @@
 // Builds the error that a consumer receives when it reads corrupt or unavailable records.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import { RemoteReadError, UnreadableObjectError } from '../../log/tier/remote-records.ts'
 import type { Partition } from '../partition.ts'

@@ -1,9 +1,9 @@
 // Leases response memory for a consumer's log reads, before their buffers are allocated. The transport leases it again
 // when it sends the records.
 
-import type { ClientMemory } from '../../../src/base/memory/client-memory.ts'
-import type { Lease } from '../../../src/base/memory/memory-pool.ts'
-import type { Timers } from '../../../src/ports.ts'
+import type { ClientMemory } from '../../../src/lib/base/memory/client-memory.ts'
+import type { Lease } from '../../../src/lib/base/memory/memory-pool.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 
 /**
  * How long a fetch waits for memory before it returns no records. It is below the request timeouts of clients. The

@@ -1,9 +1,9 @@
 // Paces lookups in partition logs. A lookup may read and decompress a whole batch, so the number of lookups says
 // little about their cost in time or memory.
 
-import { Semaphore, yieldToEventLoop } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
-import type { Clock, Timers } from '../../../src/ports.ts'
+import { Semaphore, yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import type { Clock, Timers } from '../../../src/lib/ports.ts'
 
 /**
  * The maximum number of lookups in progress, each of which may hold a batch in memory. Reading a large batch takes at

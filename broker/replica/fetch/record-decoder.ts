@@ -1,12 +1,12 @@
 // Decodes stored batches into the structured records of one gRPC response. A few compressed kilobytes can expand to
 // hundreds of megabytes, so the limits apply to the output, and a response may end in the middle of a batch.
 
-import { noop } from '../../../src/base/async.ts'
-import { fault, WeirError, type Fault } from '../../../src/base/error-code.ts'
-import { baseOffset, batchBytes, codecOf, isControl, lastOffset } from '../../../src/records/batch.ts'
-import { batchesIn, RecordWalker } from '../../../src/records/record.ts'
-import type { RecordCursor } from '../../../src/records/record-cursor.ts'
-import { RecordEncoder } from '../../../src/rpc/record-encoder.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { fault, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { baseOffset, batchBytes, codecOf, isControl, lastOffset } from '../../../src/lib/records/batch.ts'
+import { batchesIn, RecordWalker } from '../../../src/lib/records/record.ts'
+import type { RecordCursor } from '../../../src/lib/records/record-cursor.ts'
+import { RecordEncoder } from '../../../src/lib/rpc/record-encoder.ts'
 import type { RecompressBatch } from '../produce/batch-recompression.ts'
 
 /**

@@ -1,11 +1,11 @@
 // Recompresses the batches of one partition when compression.type requires it. Batches stay in arrival order, so a
 // batch that needs no recompression still waits for the batches before it.
 
-import { SerialQueue } from '../../../src/base/async.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { TopicConfig } from '../../../src/config/keys.ts'
-import { codecOf } from '../../../src/records/batch.ts'
-import { codecByName, type CompressionCodec } from '../../../src/records/compression.ts'
+import { SerialQueue } from '../../../src/lib/base/async.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { TopicConfig } from '../../../src/lib/config/keys.ts'
+import { codecOf } from '../../../src/lib/records/batch.ts'
+import { codecByName, type CompressionCodec } from '../../../src/lib/records/compression.ts'
 
 /** The maximum number of batches per partition that may wait for recompression. */
 export const RECOMPRESSION_QUEUE_MAX = 100

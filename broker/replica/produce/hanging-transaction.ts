@@ -1,8 +1,8 @@
 // Aborts a hanging transaction. A transaction is hanging if it is open in a partition but no coordinator will ever
 // write a marker for it.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
 import { authorizeAndFindLeader, checkWritable } from '../lookup.ts'
 import type { Partition } from '../partition.ts'
 import { writeMarker, type MarkerDependencies } from './write-marker.ts'

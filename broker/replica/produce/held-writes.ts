@@ -1,6 +1,6 @@
 // The error for a partition that rejects writes because its unfinished jobs fill a disk.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { PlannedHold } from '../../log/cleanup/plan.ts'
 
 export interface HeldWrites {

@@ -1,12 +1,12 @@
 // Records in the metadata that a topic may have jobs. Only then do its replicas check for unfinished ones before they
 // remove records, so the first delayed job of a topic is not appended until the mark is committed.
 
-import { fault, WeirError, type Fault } from '../../../src/base/error-code.ts'
-import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { JOB_TOPIC_LEVEL } from '../../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { NetworkError, type Timer } from '../../../src/ports.ts'
+import { fault, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
+import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import { JOB_TOPIC_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { NetworkError, type Timer } from '../../../src/lib/ports.ts'
 
 /** The stored ids of the topics that could not be marked. */
 export interface PendingMarks {

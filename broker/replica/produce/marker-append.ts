@@ -1,12 +1,12 @@
 // Fences transaction markers and appends them to a leader's log, without waiting for replication.
 
-import { ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
-import type { ProducerIdAndEpoch } from '../../../src/base/producer-id-and-epoch.ts'
-import type { Clock } from '../../../src/ports.ts'
-import type { MissedMarker } from '../../../src/metadata/records.ts'
-import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
-import { buildControlBatch } from '../../../src/records/builder.ts'
-import { NO_COORDINATOR_EPOCH } from '../../../src/records/record.ts'
+import { ErrorCode, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../../src/lib/base/producer-id-and-epoch.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
+import type { MissedMarker } from '../../../src/lib/metadata/records.ts'
+import { RECOVERY_GAP } from '../../../src/lib/metadata/recovered-partition.ts'
+import { buildControlBatch } from '../../../src/lib/records/builder.ts'
+import { NO_COORDINATOR_EPOCH } from '../../../src/lib/records/record.ts'
 import type { Partition } from '../partition.ts'
 import { epochBeforeRecovery } from './recovered-transactions.ts'
 

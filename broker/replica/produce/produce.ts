@@ -4,23 +4,23 @@
 // With acks=0 or 1, the request completes once the leader has appended the batch. With acks=-1, it completes once the
 // high watermark has passed the batch. With flush.mode=sync, every in-sync replica then has the batch on disk.
 
-import type { Quotas } from '../../../src/access/quotas.ts'
-import { assert } from '../../../src/base/assert.ts'
-import { fault, isRetriable, type Fault } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { ProducerIdAndEpoch } from '../../../src/base/producer-id-and-epoch.ts'
-import { DEAD_LETTER_ALLOWANCE_BYTES } from '../../../src/base/size-limits.ts'
-import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../../src/error-boundary.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import type { Clock, Metrics, Timer } from '../../../src/ports.ts'
-import { DEAD_JOBS_NAMES, internalTopicFault } from '../../../src/metadata/topic-name.ts'
-import { baseSequence, isTransactional, producerEpoch, producerId } from '../../../src/records/batch.ts'
+import type { Quotas } from '../../../src/lib/access/quotas.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { fault, isRetriable, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { ProducerIdAndEpoch } from '../../../src/lib/base/producer-id-and-epoch.ts'
+import { DEAD_LETTER_ALLOWANCE_BYTES } from '../../../src/lib/base/size-limits.ts'
+import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
+import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import type { Clock, Metrics, Timer } from '../../../src/lib/ports.ts'
+import { DEAD_JOBS_NAMES, internalTopicFault } from '../../../src/lib/metadata/topic-name.ts'
+import { baseSequence, isTransactional, producerEpoch, producerId } from '../../../src/lib/records/batch.ts'
 import {
   OVER_ALLOWANCE,
   validateProduceBatch,
   type Allowance,
   type BatchLimits
-} from '../../../src/records/validate.ts'
+} from '../../../src/lib/records/validate.ts'
 import type { AppendOrigin } from '../../log/partition-log.ts'
 import { compressionLevel, RECOMPRESSION_QUEUE_MAX } from './batch-recompression.ts'
 import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'

@@ -1,10 +1,10 @@
 // Builds a record batch from the structured records of a gRPC client. ../fetch/record-decoder.ts does the reverse.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { BATCH_HEADER_BYTES } from '../../../src/records/batch.ts'
-import { BatchBuilder, type BatchOptions } from '../../../src/records/builder.ts'
-import { codecByName, type CompressionCodec } from '../../../src/records/compression.ts'
-import type { RecordIndex } from '../../../src/rpc/record-index.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { BATCH_HEADER_BYTES } from '../../../src/lib/records/batch.ts'
+import { BatchBuilder, type BatchOptions } from '../../../src/lib/records/builder.ts'
+import { codecByName, type CompressionCodec } from '../../../src/lib/records/compression.ts'
+import type { RecordIndex } from '../../../src/lib/rpc/record-index.ts'
 import { compressionFault, type RecompressBatch } from './batch-recompression.ts'
 
 /**

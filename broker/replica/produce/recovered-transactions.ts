@@ -1,7 +1,7 @@
 // Recognizes the transactions that have been open since before a recovery of the metadata, which may have lost their
 // outcome.
 
-import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
+import { RECOVERY_GAP } from '../../../src/lib/metadata/recovered-partition.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 
 /**

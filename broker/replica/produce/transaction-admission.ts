@@ -2,9 +2,9 @@
 // transaction. The coordinator writes markers only to the partitions that it knows about. Without this check, a
 // transaction could stay open in this partition forever. The producer's later batches are queued after the first.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { ProducerIdAndEpoch } from '../../../src/base/producer-id-and-epoch.ts'
-import { INTERNAL_ERROR } from '../../../src/error-boundary.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../../src/lib/base/producer-id-and-epoch.ts'
+import { INTERNAL_ERROR } from '../../../src/lib/error-boundary.ts'
 import type { LogProducers } from '../../log/log-producers.ts'
 
 /** The transaction-related fields of a produce request. */

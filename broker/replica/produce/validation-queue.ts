@@ -4,16 +4,16 @@
 // Large compressed batches are first offloaded: another thread validates them with the allowance of one slice. They
 // have their own queue, so that ordinary traffic never waits for the expensive batches of other partitions.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { EventLoop } from '../../../src/base/scheduler.ts'
-import { TaskQueue, type Task } from '../../../src/base/task-queue.ts'
-import { codecOf } from '../../../src/records/batch.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { EventLoop } from '../../../src/lib/base/scheduler.ts'
+import { TaskQueue, type Task } from '../../../src/lib/base/task-queue.ts'
+import { codecOf } from '../../../src/lib/records/batch.ts'
 import {
   OVER_ALLOWANCE,
   validateProduceBatch,
   type Allowance,
   type BatchLimits
-} from '../../../src/records/validate.ts'
+} from '../../../src/lib/records/validate.ts'
 
 const MIB = 1024 * 1024
 /** The listeners' backpressure normally keeps the queue below this size. */

@@ -1,11 +1,11 @@
 // Appends a commit or abort marker to a partition that this broker leads. The marker completes the transaction in that
 // partition.
 
-import { assert } from '../../../src/base/assert.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { NODE, type Principal } from '../../../src/base/principal.ts'
-import { awaitParked } from '../../../src/base/timed-wait.ts'
-import type { Clock, Timers } from '../../../src/ports.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { NODE, type Principal } from '../../../src/lib/base/principal.ts'
+import { awaitParked } from '../../../src/lib/base/timed-wait.ts'
+import type { Clock, Timers } from '../../../src/lib/ports.ts'
 import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'
 import type { Partition } from '../partition.ts'
 import { appendControlBatch, checkFencing, markerType, type TransactionMarkerRequest } from './marker-append.ts'

@@ -4,13 +4,13 @@
 // then copy like any other repair. All ranges are handled together, because one can hide the markers of transactions
 // that another interrupts. They are replaced in offset order, so a repetition after a crash finds a consistent prefix.
 
-import { sleep } from '../../../src/base/async.ts'
-import { errFrom, fault, ok, WeirError, weirError, type Fault, type Result } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { checkFeatureLevel, LINEAGE_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { DiskError, type Logger } from '../../../src/ports.ts'
-import type { AcceptLossResponse } from '../../../src/rpc/messages.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import { errFrom, fault, ok, WeirError, weirError, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import { checkFeatureLevel, LINEAGE_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { DiskError, type Logger } from '../../../src/lib/ports.ts'
+import type { AcceptLossResponse } from '../../../src/lib/rpc/messages.ts'
 import type { ReportMissingRecords } from '../../cluster/missing-records-reporter.ts'
 import type { LossPlan } from '../../log/repair/loss-plan.ts'
 import type { LostRange } from '../../log/repair/substitutes.ts'

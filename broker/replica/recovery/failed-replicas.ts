@@ -1,10 +1,10 @@
 // Recovers replicas whose log has failed. Each failure is reported to the controller immediately, so that leadership
 // moves to another broker. The log is then reopened with exponential backoff. Other replicas are not affected.
 
-import { sleep } from '../../../src/base/async.ts'
-import { errorName, WeirError } from '../../../src/base/error-code.ts'
-import { NetworkError, type Clock, type DiskError, type Logger, type Timers } from '../../../src/ports.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import { errorName, WeirError } from '../../../src/lib/base/error-code.ts'
+import { NetworkError, type Clock, type DiskError, type Logger, type Timers } from '../../../src/lib/ports.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from '../../cluster/controller-link.ts'
 
 const REQUEST_TIMEOUT_MS = 1_000

@@ -1,8 +1,8 @@
 // Describes a replica's log for the comparison that precedes an election after an outage.
 
-import { REPORTED_EPOCHS_MAX, type LogCondition } from '../../../src/base/log-condition.ts'
-import type { PartitionImage } from '../../../src/metadata/image.ts'
-import type { LogEnd } from '../../../src/rpc/messages.ts'
+import { REPORTED_EPOCHS_MAX, type LogCondition } from '../../../src/lib/base/log-condition.ts'
+import type { PartitionImage } from '../../../src/lib/metadata/image.ts'
+import type { LogEnd } from '../../../src/lib/rpc/messages.ts'
 import type { Partition } from '../partition.ts'
 
 /**

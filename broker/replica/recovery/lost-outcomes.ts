@@ -1,12 +1,12 @@
 // A recovery of the metadata can lose the outcomes of transactions that ended while their topic was deleted. A leader
 // that was down at that time has no copy of them, so it asks the other replicas before it serves.
 
-import { sleep } from '../../../src/base/async.ts'
-import { WeirError, weirError } from '../../../src/base/error-code.ts'
-import { UNDELETE_LEVEL } from '../../../src/metadata/deleted-topics.ts'
-import { partitionOf, type MetadataImage } from '../../../src/metadata/image.ts'
-import { DiskError, NetworkError, type Ports } from '../../../src/ports.ts'
-import type { ReadMissedMarkersRequest, ReadMissedMarkersResponse } from '../../../src/rpc/messages.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import { WeirError, weirError } from '../../../src/lib/base/error-code.ts'
+import { UNDELETE_LEVEL } from '../../../src/lib/metadata/deleted-topics.ts'
+import { partitionOf, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { DiskError, NetworkError, type Ports } from '../../../src/lib/ports.ts'
+import type { ReadMissedMarkersRequest, ReadMissedMarkersResponse } from '../../../src/lib/rpc/messages.ts'
 import type { RetainedLogs } from '../../log/retained-logs.ts'
 import type { LeaderPreparation, PreparationRun } from '../leader-preparations.ts'
 import type { Partition } from '../partition.ts'

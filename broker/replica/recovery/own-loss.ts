@@ -1,10 +1,10 @@
 // Handles a replica that is elected with a damaged log that was not compared with any other. This happens to a sole
 // replica, and below feature level 3 to the last member of an ISR.
 
-import { sleep } from '../../../src/base/async.ts'
-import { DISK_FAULT_LEVEL } from '../../../src/metadata/feature-level.ts'
-import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
-import type { Ports } from '../../../src/ports.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import { DISK_FAULT_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage, PartitionImage } from '../../../src/lib/metadata/image.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
 import { REPORT_RETRY_MS, type ReportMissingRecords } from '../../cluster/missing-records-reporter.ts'
 import type { Partition } from '../partition.ts'
 

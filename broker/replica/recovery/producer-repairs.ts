@@ -1,11 +1,11 @@
 // Restores the producers of deleted batches from another replica, after a log has lost the snapshots that describe
 // them. The log still has all of its records, so it may be elected, and this works in either role.
 
-import { ErrorCode, WeirError, weirError } from '../../../src/base/error-code.ts'
-import { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { PartitionImage } from '../../../src/metadata/image.ts'
-import type { Ports, Timer } from '../../../src/ports.ts'
-import type { ReadProducersRequest, ReadProducersResponse } from '../../../src/rpc/messages.ts'
+import { ErrorCode, WeirError, weirError } from '../../../src/lib/base/error-code.ts'
+import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { PartitionImage } from '../../../src/lib/metadata/image.ts'
+import type { Ports, Timer } from '../../../src/lib/ports.ts'
+import type { ReadProducersRequest, ReadProducersResponse } from '../../../src/lib/rpc/messages.ts'
 import type { HostedLog } from '../../log/hosted-log.ts'
 import type { Partition } from '../partition.ts'
 

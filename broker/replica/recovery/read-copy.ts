@@ -1,9 +1,9 @@
 // Serves records to another replica that is repairing corruption. Any replica can do this, even one that is not in
 // sync. Records that have left its disk are read from the bucket.
 
-import { weirError } from '../../../src/base/error-code.ts'
-import { baseOffset, batchBytes, lastOffset, recordCount } from '../../../src/records/batch.ts'
-import type { ReadCopyResponse } from '../../../src/rpc/messages.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
+import { baseOffset, batchBytes, lastOffset, recordCount } from '../../../src/lib/records/batch.ts'
+import type { ReadCopyResponse } from '../../../src/lib/rpc/messages.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import type { CopyRequest } from '../../log/repair/segment-repair.ts'

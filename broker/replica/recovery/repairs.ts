@@ -5,10 +5,10 @@
 // The bucket is the last source for the uploaded records of a tiered log.
 // If no replica has a copy that fits, as when the logs were compacted differently, a follower replaces its whole log.
 
-import { WeirError, weirError } from '../../../src/base/error-code.ts'
-import { DiskError, type Clock, type Logger, type Metrics, type Timer, type Timers } from '../../../src/ports.ts'
-import type { DamagedRange, ReadCopyRequest, ReadCopyResponse } from '../../../src/rpc/messages.ts'
-import { batchBytes, lastOffset } from '../../../src/records/batch.ts'
+import { WeirError, weirError } from '../../../src/lib/base/error-code.ts'
+import { DiskError, type Clock, type Logger, type Metrics, type Timer, type Timers } from '../../../src/lib/ports.ts'
+import type { DamagedRange, ReadCopyRequest, ReadCopyResponse } from '../../../src/lib/rpc/messages.ts'
+import { batchBytes, lastOffset } from '../../../src/lib/records/batch.ts'
 import { CorruptRangeError, type CorruptRange } from '../../log/segment/corruption.ts'
 import type { HostedLog } from '../../log/hosted-log.ts'
 import type { CopyRequest } from '../../log/repair/segment-repair.ts'

@@ -1,10 +1,10 @@
 // Removes the batches that a replica downloaded as the leader of a restore, and that a later leader has given up.
 // Replication cannot detect them, because their substitutes may have the same epoch.
 
-import { noop } from '../../../src/base/async.ts'
-import type { RestoreGap } from '../../../src/metadata/restore.ts'
-import { baseOffset, batchBytes } from '../../../src/records/batch.ts'
-import { isLossPadding, isSubstituteMarker } from '../../../src/records/padding.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import type { RestoreGap } from '../../../src/lib/metadata/restore.ts'
+import { baseOffset, batchBytes } from '../../../src/lib/records/batch.ts'
+import { isLossPadding, isSubstituteMarker } from '../../../src/lib/records/padding.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 
 const READ_BYTES = 64 * 1024

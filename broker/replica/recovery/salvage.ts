@@ -1,10 +1,10 @@
 // Pieces a corrupt log together from its own intact batches, the other replicas and the bucket, and finds the offsets
 // that none of them has. Unlike a repair, it also uses copies that cover only a part of a corrupt range.
 
-import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
-import { ErrorCode, WeirError, weirError } from '../../../src/base/error-code.ts'
-import { lastOffset } from '../../../src/records/batch.ts'
-import { batchesIn } from '../../../src/records/record.ts'
+import { sleep, yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { ErrorCode, WeirError, weirError } from '../../../src/lib/base/error-code.ts'
+import { lastOffset } from '../../../src/lib/records/batch.ts'
+import { batchesIn } from '../../../src/lib/records/record.ts'
 import type { LossPlan } from '../../log/repair/loss-plan.ts'
 import type { CopyRequest, FetchCopy } from '../../log/repair/segment-repair.ts'
 import { buildSubstitutes, type LostRange } from '../../log/repair/substitutes.ts'

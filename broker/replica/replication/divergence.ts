@@ -1,13 +1,13 @@
 // Truncates a follower's log where it diverges from the leader's (KIP-101, KIP-279). Committed records are removed only
 // once the controller has recorded their loss, and are then kept in the quarantine.
 
-import { assert } from '../../../src/base/assert.ts'
-import { partitionLosses } from '../../../src/metadata/data-loss.ts'
-import { DISK_FAULT_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { partitionOf, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { LocalChange } from '../../../src/metadata/local-changes.ts'
-import type { Logger, Metrics } from '../../../src/ports.ts'
-import type { MissingRecords } from '../../../src/rpc/messages.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { partitionLosses } from '../../../src/lib/metadata/data-loss.ts'
+import { DISK_FAULT_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { partitionOf, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { LocalChange } from '../../../src/lib/metadata/local-changes.ts'
+import type { Logger, Metrics } from '../../../src/lib/ports.ts'
+import type { MissingRecords } from '../../../src/lib/rpc/messages.ts'
 import type { RemovalOptions } from '../../log/log-truncation.ts'
 import type { Divergence } from './follower-stream.ts'
 import type { Partition } from '../partition.ts'

@@ -2,7 +2,7 @@
 // is necessary if compaction purged tombstones or markers before the follower received them. The follower would
 // otherwise keep deleted keys and open transactions forever.
 
-import { errFrom, ErrorCode, ok, type Result } from '../../../src/base/error-code.ts'
+import { errFrom, ErrorCode, ok, type Result } from '../../../src/lib/base/error-code.ts'
 import { subscriptionFault, type FollowerStream, type FollowRequest } from './follower-stream.ts'
 import type { RebuildWait } from './isr.ts'
 import type { Partition } from '../partition.ts'

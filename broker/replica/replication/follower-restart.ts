@@ -1,7 +1,7 @@
 // Starts a follower at its leader's local log start, so that it copies nothing that is only in the bucket. The leader
 // supplies all the state, so this works while the bucket is down.
 
-import { decodeTierState, encodeTierState } from '../../../src/storage/tier-state.ts'
+import { decodeTierState, encodeTierState } from '../../../src/lib/storage/tier-state.ts'
 import type { RestartPoint } from '../../log/log-truncation.ts'
 import type { Partition } from '../partition.ts'
 

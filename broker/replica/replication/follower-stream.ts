@@ -1,8 +1,8 @@
 // The leader's side of a follower's replication stream. It validates the position of each subscription, limits the
 // amount of unacknowledged data, applies the throttles of both brokers, and passes acknowledgements to the partitions.
 
-import { errFrom, ErrorCode, errorName, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
+import { errFrom, ErrorCode, errorName, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
 import { LogVerifier } from './log-verifier.ts'
 import type { Partition } from '../partition.ts'
 import type { PushPolicy, PushSubscription } from '../push-policy.ts'

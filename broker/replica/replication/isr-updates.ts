@@ -1,13 +1,13 @@
 // Sends ISR proposals to the active controller. One request is in flight at a time, and carries all queued proposals.
 // `PartitionLeader` ensures that each partition has at most one pending proposal.
 
-import { sleep } from '../../../src/base/async.ts'
-import { ErrorCode, errorName, WeirError } from '../../../src/base/error-code.ts'
-import type { AlterPartition, AlterPartitionResult } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { withChange } from '../../../src/metadata/image.ts'
-import { isReassigning } from '../../../src/metadata/reassignment.ts'
-import { NetworkError, type Logger, type Timers } from '../../../src/ports.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import { ErrorCode, errorName, WeirError } from '../../../src/lib/base/error-code.ts'
+import type { AlterPartition, AlterPartitionResult } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { withChange } from '../../../src/lib/metadata/image.ts'
+import { isReassigning } from '../../../src/lib/metadata/reassignment.ts'
+import { NetworkError, type Logger, type Timers } from '../../../src/lib/ports.ts'
 import type { ControllerLink } from '../../cluster/controller-link.ts'
 import type { Partition } from '../partition.ts'
 

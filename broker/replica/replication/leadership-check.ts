@@ -2,8 +2,8 @@
 // new leader was elected, so it asks the replicas that could have been elected. Writes do not need this check, because
 // followers do not replicate writes from a former leader.
 
-import { sleep } from '../../../src/base/async.ts'
-import type { Timers } from '../../../src/ports.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 import type { PartitionLeader } from '../partition-leader.ts'
 import type { Partition } from '../partition.ts'
 

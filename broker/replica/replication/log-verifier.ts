@@ -1,8 +1,8 @@
 // Reads a leader's log before a follower is told to clear its own. The read path validates every batch, so any
 // corruption is found while the follower still has its copy.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
 import { releaseBuffer } from '../../log/buffer-pool.ts'
 import { CorruptRangeError } from '../../log/segment/corruption.ts'
 import type { Partition } from '../partition.ts'

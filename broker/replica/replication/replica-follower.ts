@@ -3,8 +3,8 @@
 //
 // See KIP-101, KIP-279 and KIP-320 (truncation by leader epoch, repeated until the logs match).
 
-import { Semaphore } from '../../../src/base/async.ts'
-import { ErrorCode, errorName, type Fault } from '../../../src/base/error-code.ts'
+import { Semaphore } from '../../../src/lib/base/async.ts'
+import { ErrorCode, errorName, type Fault } from '../../../src/lib/base/error-code.ts'
 import {
   DiskError,
   type Logger,
@@ -14,7 +14,7 @@ import {
   type NetworkError,
   type Peer,
   type Timers
-} from '../../../src/ports.ts'
+} from '../../../src/lib/ports.ts'
 import { REPORT_RETRY_MS, type ReportMissingRecords } from '../../cluster/missing-records-reporter.ts'
 import type { RemovalOptions } from '../../log/log-truncation.ts'
 import { committedFrom, truncateDiverged, truncationOffset } from './divergence.ts'
@@ -25,8 +25,8 @@ import type {
   ReplicaPush,
   ReplicaRequest,
   ReplicaResponse
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { Partition } from '../partition.ts'
 import type { ReplicationThrottle, ThrottleShare } from './replication-throttle.ts'
 

@@ -5,9 +5,9 @@
 // default rate, and extends the throttle to the replicas in Kafka's topic setting. An in-sync replica is never
 // throttled, and its traffic does not count toward the rate.
 
-import type { BrokerConfig } from '../../../src/config/keys.ts'
-import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { Clock, Metrics, Timers } from '../../../src/ports.ts'
+import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Clock, Metrics, Timers } from '../../../src/lib/ports.ts'
 import type { Partition } from '../partition.ts'
 import { SharedRate, type Flow } from './shared-rate.ts'
 

@@ -4,7 +4,7 @@
 // The excess is taken from the bucket at once, which keeps the total rate exact, and the flow skips turns until it has
 // repaid the excess, which keeps the shares equal regardless of batch sizes.
 
-import type { Clock, Timers } from '../../../src/ports.ts'
+import type { Clock, Timers } from '../../../src/lib/ports.ts'
 
 /** A flow receives this much of the rate per turn. Small turns keep the traffic smooth. */
 const QUANTUM_MS = 20

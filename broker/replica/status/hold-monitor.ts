@@ -1,14 +1,14 @@
 // Measures what holds keep on this broker, and decides which topics need attention. Health checks and alerts both report
 // this decision.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { lowSpaceBytes } from '../../../src/base/low-space.ts'
-import { groupByKey } from '../../../src/base/maps.ts'
-import { pacer } from '../../../src/base/pacer.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { Ports } from '../../../src/ports.ts'
-import { isJobHold, mergeOverlapping, sumHolds } from '../../../src/rpc/cleanup-holds.ts'
-import type { CleanupHold, HeldTopic } from '../../../src/rpc/messages.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { lowSpaceBytes } from '../../../src/lib/base/low-space.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import { pacer } from '../../../src/lib/base/pacer.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
+import { isJobHold, mergeOverlapping, sumHolds } from '../../../src/lib/rpc/cleanup-holds.ts'
+import type { CleanupHold, HeldTopic } from '../../../src/lib/rpc/messages.ts'
 import type { LogManager } from '../../log/log-manager.ts'
 import type { Partition } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'

@@ -1,9 +1,9 @@
 // Converts the holds of a cleanup plan to what operators see.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { isJobHold, mergeOverlapping } from '../../../src/rpc/cleanup-holds.ts'
-import type { CleanupHold } from '../../../src/rpc/messages.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { isJobHold, mergeOverlapping } from '../../../src/lib/rpc/cleanup-holds.ts'
+import type { CleanupHold } from '../../../src/lib/rpc/messages.ts'
 import type { CleanupPlan } from '../../log/cleanup/plan.ts'
 import type { Partition } from '../partition.ts'
 

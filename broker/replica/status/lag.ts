@@ -1,9 +1,9 @@
 // Computes consumer lag for one partition: the number of unread records and the timestamp of the oldest one.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { err, ok, WeirError, type Result } from '../../../src/base/error-code.ts'
-import type { Timers } from '../../../src/ports.ts'
-import { walkRecordsIn } from '../../../src/records/record.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { err, ok, WeirError, type Result } from '../../../src/lib/base/error-code.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
+import { walkRecordsIn } from '../../../src/lib/records/record.ts'
 import type { Partition } from '../partition.ts'
 import { checkNotAborted } from '../fetch/read-pacer.ts'
 import { unlessBucketFails } from './optional-read.ts'

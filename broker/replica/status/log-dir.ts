@@ -1,10 +1,10 @@
 // Implements Kafka's DescribeLogDirs for the Kafka and gRPC listeners. It reports the size of the data directory and
 // of each replica.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { throwIf } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { DiskError, type Disk, type DiskSpace } from '../../../src/ports.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { throwIf } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { DiskError, type Disk, type DiskSpace } from '../../../src/lib/ports.ts'
 import type { CompactionProgress } from '../../log/compaction/log-compaction.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
 

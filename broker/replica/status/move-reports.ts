@@ -1,10 +1,10 @@
 // Measures the progress of the replicas that reassignments are adding to the partitions that this broker leads. The
 // broker sends the measurements to the active controller with its heartbeats.
 
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { copyingReplicas, reassigningPartitions } from '../../../src/metadata/reassignment.ts'
-import type { Clock } from '../../../src/ports.ts'
-import type { ReplicaCopy } from '../../../src/rpc/messages.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { copyingReplicas, reassigningPartitions } from '../../../src/lib/metadata/reassignment.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
+import type { ReplicaCopy } from '../../../src/lib/rpc/messages.ts'
 import type { FollowerSyncState } from '../replication/isr.ts'
 import type { Partition } from '../partition.ts'
 

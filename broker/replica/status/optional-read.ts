@@ -1,7 +1,7 @@
 // Keeps status reports independent of the bucket, because they matter most while it fails.
 
-import { withTimeout } from '../../../src/base/async.ts'
-import type { Clock, Timers } from '../../../src/ports.ts'
+import { withTimeout } from '../../../src/lib/base/async.ts'
+import type { Clock, Timers } from '../../../src/lib/ports.ts'
 import { RemoteReadError } from '../../log/tier/remote-records.ts'
 
 const TIMEOUT_MS = 1_000

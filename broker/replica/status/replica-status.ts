@@ -1,14 +1,14 @@
 // Reports the offsets of this broker's replicas, what its leaders know about their followers, and the state that
 // decides retention and compaction. Only the holds of queues need requests to other brokers.
 
-import { forEachYielding, withTimeout } from '../../../src/base/async.ts'
-import { valueOf, weirError } from '../../../src/base/error-code.ts'
-import { pacer } from '../../../src/base/pacer.ts'
-import { isStalled } from '../../../src/base/stall.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import { findTopic } from '../../../src/access/visible-topics.ts'
-import type { BrokerConfig } from '../../../src/config/keys.ts'
-import type { Clock, Timers } from '../../../src/ports.ts'
+import { forEachYielding, withTimeout } from '../../../src/lib/base/async.ts'
+import { valueOf, weirError } from '../../../src/lib/base/error-code.ts'
+import { pacer } from '../../../src/lib/base/pacer.ts'
+import { isStalled } from '../../../src/lib/base/stall.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import { findTopic } from '../../../src/lib/access/visible-topics.ts'
+import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
+import type { Clock, Timers } from '../../../src/lib/ports.ts'
 import type {
   ConfigEntry,
   DescribeReplicasRequest,
@@ -18,8 +18,8 @@ import type {
   PartitionReplica,
   ReplicaStorage,
   SegmentDescription
-} from '../../../src/rpc/messages.ts'
-import { partitionMetadata } from '../../../src/rpc/topic-metadata.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { partitionMetadata } from '../../../src/lib/rpc/topic-metadata.ts'
 import type { RetainedSegment } from '../../log/retention.ts'
 import type { FollowerSyncState } from '../replication/isr.ts'
 import type { LookupDependencies } from '../lookup.ts'

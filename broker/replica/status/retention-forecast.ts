@@ -1,6 +1,6 @@
 // Predicts which records retention will delete soon, unless a queue holds them.
 
-import type { Timers } from '../../../src/ports.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import { unlessBucketFails } from './optional-read.ts'
 

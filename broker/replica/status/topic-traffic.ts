@@ -1,7 +1,7 @@
 // Reports the bytes that clients write to and read from each topic. It sums the counters of the partitions at each
 // scrape, so it adds no work to produce and fetch requests.
 
-import type { MetricSamples } from '../../../src/ports.ts'
+import type { MetricSamples } from '../../../src/lib/ports.ts'
 import type { Partition } from '../partition.ts'
 
 /** The maximum number of topics that have series of their own. */

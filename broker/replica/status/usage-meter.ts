@@ -1,8 +1,8 @@
 // Adds up the traffic counters and log sizes of this broker's replicas when a client asks for them, so that produce and
 // fetch requests have nothing more to count.
 
-import type { Clock, DiskSpace } from '../../../src/ports.ts'
-import type { BrokerUsage } from '../../../src/rpc/messages.ts'
+import type { Clock, DiskSpace } from '../../../src/lib/ports.ts'
+import type { BrokerUsage } from '../../../src/lib/rpc/messages.ts'
 import type { Traffic } from './topic-traffic.ts'
 
 interface MeteredReplica extends Readonly<Traffic> {

@@ -1,9 +1,9 @@
 // The dead jobs that block their keys under share.ordering.block.on.dead. They are stored as pages of the delivery
 // state, where they count as unfinished, so that the queue's hold keeps their records.
 
-import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
+import { ByteReader, ByteWriter } from '../../../src/lib/base/bytes.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { KeyIndex } from '../schedule/key-index.ts'
 import type { PageSource } from '../state-pages.ts'
 

@@ -6,11 +6,11 @@
 //
 // Jobs must not be sent back during an acquisition, which would skip those that it has not found in the log.
 
-import { assert } from '../../../src/base/assert.ts'
-import { sleep, yieldToEventLoop } from '../../../src/base/async.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Clock, LogFields, Metrics } from '../../../src/ports.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { sleep, yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Clock, LogFields, Metrics } from '../../../src/lib/ports.ts'
 import { PageKind } from '../../group/share/delivery-state.ts'
 import { redrivenCounts } from '../../group/share/held-letters.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'

@@ -1,9 +1,9 @@
 // Finishes the dead records of one share partition, which were rejected or have reached the delivery limit. Their letters
 // are written, with retries for as long as it takes, unless the group discards them.
 
-import { backoffMs, sleep } from '../../../src/base/async.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { Ports } from '../../../src/ports.ts'
+import { backoffMs, sleep } from '../../../src/lib/base/async.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
 import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import { RECORD_DELETED, sizeOf, totalSize, type Run } from '../record-runs.ts'

@@ -1,10 +1,10 @@
 // Reads the due times of dead jobs before a redrive. A redriven job is not scanned again, so it would run at once.
 // The same read proves that the job still has its record, or a letter that cleanup will not remove meanwhile.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { DELAY_MS_MAX } from '../../../src/base/due-time.ts'
-import { ErrorCode, fault, throwIf, WeirError, type Fault } from '../../../src/base/error-code.ts'
-import type { Clock, Timers } from '../../../src/ports.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { DELAY_MS_MAX } from '../../../src/lib/base/due-time.ts'
+import { ErrorCode, fault, throwIf, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Clock, Timers } from '../../../src/lib/ports.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import type { BatchReader } from '../batch-reader.ts'
 import { recordIn } from '../jobs/job-content.ts'

@@ -1,10 +1,10 @@
 // The format of a dead letter: the original record, followed by headers that describe its failure. The original headers
 // are copied as bytes, because a record can have millions.
 
-import { bufferOf, ByteWriter, concat } from '../../../src/base/bytes.ts'
-import { BATCH_HEADER_BYTES, writeBatchHeader } from '../../../src/records/batch.ts'
-import { RecordCursor } from '../../../src/records/record-cursor.ts'
-import { readHeaders, RecordWalker } from '../../../src/records/record.ts'
+import { bufferOf, ByteWriter, concat } from '../../../src/lib/base/bytes.ts'
+import { BATCH_HEADER_BYTES, writeBatchHeader } from '../../../src/lib/records/batch.ts'
+import { RecordCursor } from '../../../src/lib/records/record-cursor.ts'
+import { readHeaders, RecordWalker } from '../../../src/lib/records/record.ts'
 
 /** The headers of every letter, in order. Kafka has the first six. */
 const BASIC = ['topic', 'partition', 'offset', 'group', 'delivery.count', 'message', 'topic.id'] as const

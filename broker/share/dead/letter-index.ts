@@ -1,9 +1,9 @@
 // Maps the offsets of jobs to the positions of their dead letters, in the order in which they were added. It is stored as
 // pages of the delivery state.
 
-import { noop } from '../../../src/base/async.ts'
-import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
-import { fault, throwIf, type Fault } from '../../../src/base/error-code.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { ByteReader, ByteWriter } from '../../../src/lib/base/bytes.ts'
+import { fault, throwIf, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { IndexEntry, LetterPosition, PartitionId } from '../share-types.ts'
 import type { PageSource } from '../state-pages.ts'
 

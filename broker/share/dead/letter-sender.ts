@@ -1,7 +1,7 @@
 // Appends the dead letters of one share partition to a topic, in batches that the topic accepts.
 
-import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
-import type { Clock } from '../../../src/ports.ts'
+import { ErrorCode, WeirError } from '../../../src/lib/base/error-code.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
 import type { DeadRange } from '../record-states.ts'
 import type { IndexEntry } from '../share-types.ts'
 import { batchOf, toLetter, type Content, type ContentState } from './letter-format.ts'

@@ -1,27 +1,27 @@
 // A broker's access to the topics that hold dead letters: those that groups name, and the internal one. All methods
 // throw a WeirError if they fail.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { concat } from '../../../src/base/bytes.ts'
-import { ErrorCode, fault, throwIf, weirError, WeirError } from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { DEAD_LETTER_ALLOWANCE_BYTES } from '../../../src/base/size-limits.ts'
-import { mayBeCompacted, publishedLayers, topicConfig, topicLayers } from '../../../src/config/resolver.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { concat } from '../../../src/lib/base/bytes.ts'
+import { ErrorCode, fault, throwIf, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { DEAD_LETTER_ALLOWANCE_BYTES } from '../../../src/lib/base/size-limits.ts'
+import { mayBeCompacted, publishedLayers, topicConfig, topicLayers } from '../../../src/lib/config/resolver.ts'
 import {
   coordinatorTopic,
   deadJobsTopicName,
   isDeadJobsTopic,
   isInternalTopic
-} from '../../../src/metadata/coordinator-topic.ts'
-import { isPurged } from '../../../src/metadata/deleted-topics.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../../src/metadata/image.ts'
-import { partitionOfId } from '../../../src/metadata/partition-of-id.ts'
-import { DEAD_JOBS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import { baseOffset, batchBytes, codecOf, lastOffset } from '../../../src/records/batch.ts'
-import { RecordWalker } from '../../../src/records/record.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf } from '../../../src/rpc/status-codec.ts'
+} from '../../../src/lib/metadata/coordinator-topic.ts'
+import { isPurged } from '../../../src/lib/metadata/deleted-topics.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
+import { partitionOfId } from '../../../src/lib/metadata/partition-of-id.ts'
+import { DEAD_JOBS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { baseOffset, batchBytes, codecOf, lastOffset } from '../../../src/lib/records/batch.ts'
+import { RecordWalker } from '../../../src/lib/records/record.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import { offsetLister } from '../../cluster/offset-lister.ts'
 import { EARLIEST, LATEST } from '../../replica/fetch/list-offsets.ts'

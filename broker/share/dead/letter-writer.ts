@@ -4,11 +4,11 @@
 // A copy that the group's dead-letter topic must not or cannot have goes to the internal topic, and the group's topic
 // gets a letter without it.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { ErrorCode, fault, WeirError, type Fault } from '../../../src/base/error-code.ts'
-import type { Clock, Timers } from '../../../src/ports.ts'
-import { baseOffset, batchBytes, isControl, lastOffset } from '../../../src/records/batch.ts'
-import { RecordWalker } from '../../../src/records/record.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { ErrorCode, fault, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { Clock, Timers } from '../../../src/lib/ports.ts'
+import { baseOffset, batchBytes, isControl, lastOffset } from '../../../src/lib/records/batch.ts'
+import { RecordWalker } from '../../../src/lib/records/record.ts'
 import type { FetchOutcome } from '../../replica/fetch/partition-read.ts'
 import { isKnownJob } from '../record-runs.ts'
 import type { DeadRange } from '../record-states.ts'

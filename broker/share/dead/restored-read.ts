@@ -1,9 +1,9 @@
 // Fills in the records of redriven jobs that retention or compaction has removed from the log, from their dead letters.
 // To the rest of a share partition, such a record looks like a batch of its own at the original offset.
 
-import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
-import { baseOffset, batchBytes, isControl, lastOffset, recordCount } from '../../../src/records/batch.ts'
-import { batchesIn, RecordWalker } from '../../../src/records/record.ts'
+import { ErrorCode, WeirError } from '../../../src/lib/base/error-code.ts'
+import { baseOffset, batchBytes, isControl, lastOffset, recordCount } from '../../../src/lib/records/batch.ts'
+import { batchesIn, RecordWalker } from '../../../src/lib/records/record.ts'
 import type { FetchOutcome } from '../../replica/fetch/partition-read.ts'
 import type { DeadJobs } from './dead-jobs.ts'
 import { batchOf, contentOf } from './letter-format.ts'

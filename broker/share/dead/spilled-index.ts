@@ -2,8 +2,8 @@
 // record of the internal topic. Memory and the pages of the delivery state hold only a chunk's position and its packed
 // offsets. Those identify the jobs whose records outlive the chunk.
 
-import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
-import { fault, WeirError, type Fault } from '../../../src/base/error-code.ts'
+import { ByteReader, ByteWriter } from '../../../src/lib/base/bytes.ts'
+import { fault, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { IndexEntry, LetterPosition } from '../share-types.ts'
 import { batchOf, NO_CONTENT } from './letter-format.ts'
 import type { LetterSource, LetterTopics } from './letter-topics.ts'

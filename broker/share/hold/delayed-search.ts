@@ -1,12 +1,12 @@
 // Finds the delayed jobs of a partition that no queue reads yet. It reads only the records that are about to be removed,
 // and holds whatever it has not read.
 
-import { noop, withTimeout, yieldToEventLoop, type Semaphore } from '../../../src/base/async.ts'
-import { DUE_TIME_HEADER } from '../../../src/base/due-time.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Clock } from '../../../src/ports.ts'
-import { batchBytes } from '../../../src/records/batch.ts'
-import { batchesIn, RecordWalker } from '../../../src/records/record.ts'
+import { noop, withTimeout, yieldToEventLoop, type Semaphore } from '../../../src/lib/base/async.ts'
+import { DUE_TIME_HEADER } from '../../../src/lib/base/due-time.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
+import { batchBytes } from '../../../src/lib/records/batch.ts'
+import { batchesIn, RecordWalker } from '../../../src/lib/records/record.ts'
 import { RECORD_REMOVAL, type Hold } from '../../log/cleanup/hold.ts'
 import type { HostedLog } from '../../log/hosted-log.ts'
 import { offsetAfterUnrepairable, readFault } from '../../replica/fetch/read-fault.ts'

@@ -1,12 +1,12 @@
 // Decides which logs may have jobs. The cleanup of all other logs depends on neither their leader nor a coordinator.
 
-import { topicSetting } from '../../../src/config/resolver.ts'
-import { coordinatorTopic, isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { isLetterTopic } from '../../../src/metadata/filtered-topics.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { firstLocalEpoch } from '../../../src/metadata/mirror.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { topicSetting } from '../../../src/lib/config/resolver.ts'
+import { coordinatorTopic, isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import { JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { isLetterTopic } from '../../../src/lib/metadata/filtered-topics.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { firstLocalEpoch } from '../../../src/lib/metadata/mirror.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import type { HostedLog } from '../../log/hosted-log.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 

@@ -1,13 +1,13 @@
 // Holds the dead letters of redriven jobs, whose records may be gone. Coordinators list them with the queues of the topic
 // that has the letters.
 
-import { getOrCreate, groupByKey } from '../../../src/base/maps.ts'
-import { pacer } from '../../../src/base/pacer.ts'
-import { topicSetting } from '../../../src/config/resolver.ts'
-import { deadJobsTopicName } from '../../../src/metadata/coordinator-topic.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { Timers } from '../../../src/ports.ts'
-import type { DelayingQueue } from '../../../src/rpc/messages.ts'
+import { getOrCreate, groupByKey } from '../../../src/lib/base/maps.ts'
+import { pacer } from '../../../src/lib/base/pacer.ts'
+import { topicSetting } from '../../../src/lib/config/resolver.ts'
+import { deadJobsTopicName } from '../../../src/lib/metadata/coordinator-topic.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
+import type { DelayingQueue } from '../../../src/lib/rpc/messages.ts'
 import { PageKind, totalsOf, type DeliveryState } from '../../group/share/delivery-state.ts'
 import { heldLettersOf, type HeldLetter } from '../../group/share/held-letters.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'

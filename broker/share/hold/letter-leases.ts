@@ -1,8 +1,8 @@
 // Holds dead letters from the moment at which a redrive reads them until its coordinator lists them. Every in-sync
 // replica gets the lease, so that it survives a leader change.
 
-import type { Clock } from '../../../src/ports.ts'
-import type { DelayingQueue, HeldLetter } from '../../../src/rpc/messages.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
+import type { DelayingQueue, HeldLetter } from '../../../src/lib/rpc/messages.ts'
 import type { Partition } from '../../replica/partition.ts'
 
 interface Lease extends Pick<DelayingQueue, 'group' | 'letters'> {

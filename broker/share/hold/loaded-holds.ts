@@ -1,8 +1,8 @@
 // The holds of the share partitions that are loaded on this broker. After a queue has opened or has redriven a job, its
 // hold is lower than the one that its coordinator has reported.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
 import type { Partition } from '../../replica/partition.ts'
 
 export class LoadedHolds {

@@ -1,21 +1,21 @@
 // Keeps every unfinished job in the log, on every replica. A leader holds from the committed first unfinished offset of
 // each queue, and a follower removes only what its leader has removed. Whatever is unknown is held.
 
-import { Semaphore } from '../../../src/base/async.ts'
-import { throwIf } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { StringMap, StringSet } from '../../../src/base/string-map.ts'
-import { topicSetting } from '../../../src/config/resolver.ts'
-import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
-import { isLetterTopic } from '../../../src/metadata/filtered-topics.ts'
-import { isMirrored } from '../../../src/metadata/mirror.ts'
+import { Semaphore } from '../../../src/lib/base/async.ts'
+import { throwIf } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
+import { topicSetting } from '../../../src/lib/config/resolver.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
+import { isLetterTopic } from '../../../src/lib/metadata/filtered-topics.ts'
+import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
 import type {
   AllowCompactionRequest,
   AllowCompactionResponse,
   AnnounceJobsRequest,
   DelayingQueue
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { RECORD_REMOVAL, type Cleanup, type Hold, type Removal } from '../../log/cleanup/hold.ts'
 import type { HoldSource, HostedLog } from '../../log/hosted-log.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'

@@ -1,13 +1,17 @@
 // Lists the queues of this broker's coordinators with their first unfinished offsets. No share partition is loaded.
 
-import { valueOf, weirError } from '../../../src/base/error-code.ts'
-import { pacer } from '../../../src/base/pacer.ts'
-import { StringSet } from '../../../src/base/string-map.ts'
-import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { Timers } from '../../../src/ports.ts'
-import type { DelayingQueue, ListDelayingQueuesRequest, ListDelayingQueuesResponse } from '../../../src/rpc/messages.ts'
+import { valueOf, weirError } from '../../../src/lib/base/error-code.ts'
+import { pacer } from '../../../src/lib/base/pacer.ts'
+import { StringSet } from '../../../src/lib/base/string-map.ts'
+import { coordinatorTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
+import type {
+  DelayingQueue,
+  ListDelayingQueuesRequest,
+  ListDelayingQueuesResponse
+} from '../../../src/lib/rpc/messages.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { DELETED_QUEUES } from '../../group/share/deleted-queues.ts'
 import { startOffsetOf, stateStartingAt } from '../../group/share/delivery-state.ts'

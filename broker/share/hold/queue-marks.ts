@@ -1,12 +1,12 @@
 // Marks the topics of the queues that this broker coordinates. A leader does so only for a queue that it has
 // loaded, which an idle queue may never be.
 
-import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
-import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { Timer } from '../../../src/ports.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
+import { coordinatorTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import type { Timer } from '../../../src/lib/ports.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { StoredTopic } from '../../group/share/stored-states.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { describeQueues, type ListingDependencies } from './queue-listing.ts'

@@ -3,14 +3,14 @@
 // exception: a stored position before the log start offset is durable evidence, from which the queue records the exact
 // loss later, even if no controller is available now.
 
-import { sleep } from '../../../src/base/async.ts'
-import { pacer } from '../../../src/base/pacer.ts'
-import { topicSetting } from '../../../src/config/resolver.ts'
-import { JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
-import type { JobLossReport } from '../../../src/metadata/job-loss.ts'
-import { isMirrored } from '../../../src/metadata/mirror.ts'
-import type { Ports } from '../../../src/ports.ts'
-import type { DelayingQueue } from '../../../src/rpc/messages.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import { pacer } from '../../../src/lib/base/pacer.ts'
+import { topicSetting } from '../../../src/lib/config/resolver.ts'
+import { JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import type { JobLossReport } from '../../../src/lib/metadata/job-loss.ts'
+import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
+import type { DelayingQueue } from '../../../src/lib/rpc/messages.ts'
 import type { Removal, RemovedRecords } from '../../log/cleanup/hold.ts'
 import type { HostedLog } from '../../log/hosted-log.ts'
 import type { Partition } from '../../replica/partition.ts'

@@ -1,6 +1,6 @@
 // Measures the backlog of a share partition that may have delayed jobs. They are no backlog until they are due.
 
-import { WeirError } from '../../../src/base/error-code.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
 import { unlessBucketFails } from '../../replica/status/optional-read.ts'
 import type { JobEntry } from '../job-types.ts'
 import { isAvailable } from '../record-runs.ts'

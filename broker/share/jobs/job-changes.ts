@@ -1,8 +1,8 @@
 // Retries or cancels one job of a share partition. See `Shares.changeJob`.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { throwIf, weirError } from '../../../src/base/error-code.ts'
-import { canRetryJob, type JobState } from '../../../src/base/job-state.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { throwIf, weirError } from '../../../src/lib/base/error-code.ts'
+import { canRetryJob, type JobState } from '../../../src/lib/base/job-state.ts'
 import { RUNS_MAX } from '../record-states.ts'
 import { scan } from '../schedule/scanner.ts'
 import { describeShareJob } from './job-list.ts'

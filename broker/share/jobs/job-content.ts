@@ -1,9 +1,9 @@
 // Reads single records of a share partition, and copies their beginning for display.
 
-import { ErrorCode, throwIf } from '../../../src/base/error-code.ts'
-import { baseOffset } from '../../../src/records/batch.ts'
-import { RecordWalker } from '../../../src/records/record.ts'
-import type { Header, JobContent } from '../../../src/rpc/messages.ts'
+import { ErrorCode, throwIf } from '../../../src/lib/base/error-code.ts'
+import { baseOffset } from '../../../src/lib/records/batch.ts'
+import { RecordWalker } from '../../../src/lib/records/record.ts'
+import type { Header, JobContent } from '../../../src/lib/rpc/messages.ts'
 import { hasRecords, headerBytesOf, needsDecoding, type BatchReader } from '../batch-reader.ts'
 import { DecodedBatch } from '../decoded-batch.ts'
 

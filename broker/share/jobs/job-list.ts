@@ -1,10 +1,10 @@
 // Lists the jobs of a share partition, with their content from the log or from their dead letters.
 
-import { withTimeout, yieldToEventLoop } from '../../../src/base/async.ts'
-import { fault, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
-import type { JobState } from '../../../src/base/job-state.ts'
-import type { ListShareJobsResponse, QueueJob } from '../../../src/rpc/messages.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+import { withTimeout, yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { fault, WeirError, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { JobState } from '../../../src/lib/base/job-state.ts'
+import type { ListShareJobsResponse, QueueJob } from '../../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { StoredLetter } from '../dead/letter-topics.ts'
 import type { JobEntry } from '../job-types.ts'
 import { splitWorkerName } from '../record-runs.ts'

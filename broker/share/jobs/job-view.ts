@@ -1,7 +1,7 @@
 // The parts of a loaded share partition through which operators see and change its jobs.
 
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Clock } from '../../../src/ports.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { BatchReader } from '../batch-reader.ts'

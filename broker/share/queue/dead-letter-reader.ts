@@ -1,10 +1,10 @@
 // Reads one queue's unindexed letters from its dead-letter topic, which other queues and producers may write to as well.
 
-import { errFrom, ok, WeirError, type Result } from '../../../src/base/error-code.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { walkRecordsIn } from '../../../src/records/record.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf } from '../../../src/rpc/status-codec.ts'
+import { errFrom, ok, WeirError, type Result } from '../../../src/lib/base/error-code.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { walkRecordsIn } from '../../../src/lib/records/record.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller, BrokerCalls } from '../../cluster/broker-calls.ts'
 import { offsetLister } from '../../cluster/offset-lister.ts'
 import { contentBytes, fromLetter, type LetterHeaders } from '../dead/letter-format.ts'

@@ -1,7 +1,7 @@
 // The form in which a delivery state leaves its cluster, and the digests by which its unchanged parts are recognized.
 
-import { ok, type Result } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
+import { ok, type Result } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { decodeDeliveryState, encodeDeliveryState, PageKind } from '../../group/share/delivery-state.ts'
 import type { SharePage } from '../../group/share/share-requests.ts'
 import { FIRST_CHUNK_PAGE } from '../dead/spilled-index.ts'

@@ -1,10 +1,10 @@
 // Redrives the dead jobs that the partitions of a queue have indexed. The cursor holds a number of jobs for each
 // partition, whose leader sends back the oldest ones. A job that dies again is the newest, so every redrive ends.
 
-import type { Fault } from '../../../src/base/error-code.ts'
-import type { RedriveRange, SkippedDeadLetter } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf, statusOf } from '../../../src/rpc/status-codec.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
+import type { RedriveRange, SkippedDeadLetter } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf, statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller, BrokerCalls } from '../../cluster/broker-calls.ts'
 import { PageKind, totalsOf, type DeliveryState } from '../../group/share/delivery-state.ts'
 import { totalSize } from '../record-runs.ts'

@@ -2,10 +2,10 @@
 // partition's leader makes available again. The group's position in the dead-letter topic is stored only after that is
 // durable, so an interrupted step may be repeated, but no letter is passed over.
 
-import { throwIf, valueOf, WeirError, type Fault } from '../../../src/base/error-code.ts'
-import type { RedriveRange, RequeuedShare, SkippedDeadLetter } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf, statusOf } from '../../../src/rpc/status-codec.ts'
+import { throwIf, valueOf, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { RedriveRange, RequeuedShare, SkippedDeadLetter } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf, statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import { offsetLister } from '../../cluster/offset-lister.ts'
 import { JOB_QUEUE_LEVEL, PageKind, totalsOf } from '../../group/share/delivery-state.ts'

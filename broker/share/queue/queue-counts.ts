@@ -1,6 +1,6 @@
 // Computes the counts of a share partition from its stored state and its leader's report. This module performs no I/O.
 
-import type { QueueCounts, ShareInspection } from '../../../src/rpc/messages.ts'
+import type { QueueCounts, ShareInspection } from '../../../src/lib/rpc/messages.ts'
 import { PageKind, totalsOf, type DeliveryState } from '../../group/share/delivery-state.ts'
 
 const NO_COUNTS: QueueCounts = {

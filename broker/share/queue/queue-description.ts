@@ -1,21 +1,21 @@
 // Describes the queues of this coordinator, from their stored states and from what the partition leaders report.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { valueOf, type Fault } from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { StringSet } from '../../../src/base/string-map.ts'
-import type { Clock, Timers } from '../../../src/ports.ts'
-import { wireMember } from '../../../src/rpc/member-codec.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { valueOf, type Fault } from '../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { StringSet } from '../../../src/lib/base/string-map.ts'
+import type { Clock, Timers } from '../../../src/lib/ports.ts'
+import { wireMember } from '../../../src/lib/rpc/member-codec.ts'
 import type {
   DescribeQueueResponse,
   InspectedShare,
   QueuePartition,
   QueueSummary,
   ShareInspection
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf, okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf, okStatus, statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller, BrokerCalls } from '../../cluster/broker-calls.ts'
 import { PageKind, startOffsetOf, totalsOf } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'

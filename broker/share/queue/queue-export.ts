@@ -1,8 +1,8 @@
 // Serves the job states and the dead letters of this coordinator's queues to a mirror. Both can quote jobs, so they need
 // the permission to read the topic.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { ByteReader } from '../../../src/base/bytes.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { ByteReader } from '../../../src/lib/base/bytes.ts'
 import {
   errFrom,
   fault,
@@ -12,20 +12,20 @@ import {
   weirError,
   type Fault,
   type Result
-} from '../../../src/base/error-code.ts'
-import { pacer } from '../../../src/base/pacer.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import { unary, type Clock, type Handler, type Timers } from '../../../src/ports.ts'
+} from '../../../src/lib/base/error-code.ts'
+import { pacer } from '../../../src/lib/base/pacer.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { unary, type Clock, type Handler, type Timers } from '../../../src/lib/ports.ts'
 import type {
   ExportDeadLettersRequest,
   ExportedDeadLetter,
   ExportedQueueState,
   KnownQueueState
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { NO_STATE, type SharePage } from '../../group/share/share-requests.ts'
 import { UNAVAILABLE, type LetterTopics } from '../dead/letter-topics.ts'

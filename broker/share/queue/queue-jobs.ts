@@ -1,7 +1,15 @@
 // Lists, retries and cancels the jobs of a queue. The group's coordinator authorizes each request, and then calls the
 // partition leaders.
 
-import { ErrorCode, fault, throwIf, valueOf, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
+import {
+  ErrorCode,
+  fault,
+  throwIf,
+  valueOf,
+  WeirError,
+  weirError,
+  type Fault
+} from '../../../src/lib/base/error-code.ts'
 import {
   countJobs,
   countUnfinished,
@@ -10,10 +18,10 @@ import {
   jobName,
   JOBS_PER_PAGE_MAX,
   type JobState
-} from '../../../src/base/job-state.ts'
-import { NODE, type Principal } from '../../../src/base/principal.ts'
-import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+} from '../../../src/lib/base/job-state.ts'
+import { NODE, type Principal } from '../../../src/lib/base/principal.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type {
   AlterJobResponse,
   JobPosition,
@@ -22,9 +30,9 @@ import type {
   ListJobsResponse,
   QueueJob,
   UnlistedPartition
-} from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf, statusOf } from '../../../src/rpc/status-codec.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf, statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import { inspectQueues, type QueueDescriptionDependencies as Dependencies } from './queue-description.ts'

@@ -1,9 +1,9 @@
 // What the two kinds of redrive step share: that over the index of dead jobs, and that over the dead-letter topic.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { RedriveQueueResponse, RedriveRange } from '../../../src/rpc/messages.ts'
-import { okStatus } from '../../../src/rpc/status-codec.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { RedriveQueueResponse, RedriveRange } from '../../../src/lib/rpc/messages.ts'
+import { okStatus } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { SharePartitionState } from '../../group/share/share-requests.ts'

@@ -1,13 +1,13 @@
 // Sends a queue's dead jobs back to it. Nothing is written to the source topic: the leader of each partition makes the
 // offsets available to this one group again.
 
-import { fault, throwIf, valueOf, weirError, type Fault } from '../../../src/base/error-code.ts'
-import { NODE, type Principal } from '../../../src/base/principal.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
-import { mirroredTopicFault } from '../../../src/metadata/mirror.ts'
-import type { RedriveQueueRequest, RedriveQueueResponse } from '../../../src/rpc/messages.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+import { fault, throwIf, valueOf, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { NODE, type Principal } from '../../../src/lib/base/principal.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
+import { mirroredTopicFault } from '../../../src/lib/metadata/mirror.ts'
+import type { RedriveQueueRequest, RedriveQueueResponse } from '../../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import type { DeadLetterTopic } from './dead-letter-reader.ts'

@@ -1,11 +1,11 @@
 // Reads the members and the delivery states of share groups from the coordinator on this broker.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { mirroredTopicFault } from '../../../src/metadata/mirror.ts'
-import type { Timers } from '../../../src/ports.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { mirroredTopicFault } from '../../../src/lib/metadata/mirror.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { stateStartingAt } from '../../group/share/delivery-state.ts'
 import type { ShareGroupDescription, SharePartitionState } from '../../group/share/share-requests.ts'

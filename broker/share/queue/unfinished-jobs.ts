@@ -1,14 +1,14 @@
 // Counts the unfinished jobs that the queues of this coordinator would lose with a topic or its oldest records.
 
-import { ErrorCode, valueOf, WeirError } from '../../../src/base/error-code.ts'
-import { groupByKey } from '../../../src/base/maps.ts'
-import { NODE } from '../../../src/base/principal.ts'
+import { ErrorCode, valueOf, WeirError } from '../../../src/lib/base/error-code.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
 import type {
   CountUnfinishedJobsRequest,
   CountUnfinishedJobsResponse,
   QueueJobCount,
   ShareInspection
-} from '../../../src/rpc/messages.ts'
+} from '../../../src/lib/rpc/messages.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import { PageKind, startOffsetOf, totalsOf, type DeliveryState } from '../../group/share/delivery-state.ts'
 import { countListed, countRedriven } from './queue-counts.ts'

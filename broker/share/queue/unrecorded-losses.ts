@@ -1,9 +1,9 @@
 // Records the losses that only a queue's stored states show, before a reset or a deletion discards those states.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { pacer } from '../../../src/base/pacer.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
-import type { Logger } from '../../../src/ports.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { pacer } from '../../../src/lib/base/pacer.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import type { Logger } from '../../../src/lib/ports.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import { offsetLister } from '../../cluster/offset-lister.ts'
 import { PageKind, totalsOf, type DeliveryState } from '../../group/share/delivery-state.ts'

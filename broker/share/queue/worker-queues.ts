@@ -1,9 +1,9 @@
 // Asks the group coordinators which groups are worker queues.
 
-import { NODE } from '../../../src/base/principal.ts'
-import { findWorkerQueues } from '../../../src/config/worker-queue-lookup.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { findWorkerQueues } from '../../../src/lib/config/worker-queue-lookup.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 
 export function fetchWorkerQueues(calls: BrokerCalls, image: MetadataImage, groups: readonly string[]) {

@@ -1,7 +1,7 @@
 // Handles parked records that the log has deleted, for example in a trim. One with a due time becomes a dead letter
 // without content. It performs no I/O.
 
-import { assert } from '../../../src/base/assert.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
 import { kill, RECORD_DELETED } from '../record-runs.ts'
 import { deadRoomOf } from './admission.ts'
 import { Wait } from './parked-page.ts'

@@ -1,8 +1,8 @@
 // One page of parked records: its layout in memory, and its stored format. A parked record is unfinished, but is kept
 // outside the record states, so that it costs nothing until a consumer can have it.
 
-import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts'
-import { err, ok, type Result } from '../../../src/base/error-code.ts'
+import { ByteReader, ByteWriter } from '../../../src/lib/base/bytes.ts'
+import { err, ok, type Result } from '../../../src/lib/base/error-code.ts'
 
 /** What a record's due time comes from. The values are stored. */
 export const Wait = { none: 0, header: 1, deferral: 2, backoff: 3 } as const

@@ -1,7 +1,7 @@
 // The parked records of a share partition, in offset order. Pages split and merge like the leaves of a B-tree, so that
 // memory follows the number of records however far apart they are, and one change rewrites one page. It performs no I/O.
 
-import type { Fault } from '../../../src/base/error-code.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
 import { SetAside } from '../set-aside.ts'
 import { MinTree } from './min-tree.ts'
 import {

@@ -1,10 +1,10 @@
 // Reads the due times and keys of new records, ahead of the consumers. With delays or ordering, a record can be
 // acquired only after it has been scanned.
 
-import { checkDelay, DUE_TIME_HEADER, isDueTimeKey, parseDueTime } from '../../../src/base/due-time.ts'
-import { WeirError, type Fault } from '../../../src/base/error-code.ts'
-import { baseOffset, lastOffset } from '../../../src/records/batch.ts'
-import { RecordWalker } from '../../../src/records/record.ts'
+import { checkDelay, DUE_TIME_HEADER, isDueTimeKey, parseDueTime } from '../../../src/lib/base/due-time.ts'
+import { WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { baseOffset, lastOffset } from '../../../src/lib/records/batch.ts'
+import { RecordWalker } from '../../../src/lib/records/record.ts'
 import { hasRecords, headerBytesOf, needsDecoding, type Batch, type BatchReader } from '../batch-reader.ts'
 import { DecodedBatch } from '../decoded-batch.ts'
 import type { ScannedRecord } from './admission.ts'

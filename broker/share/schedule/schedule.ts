@@ -1,11 +1,11 @@
 // Decides when the records of a share partition become available. It connects the parked records to the log, the clock
 // and the stored pages, and scans the log in the background, so that jobs are counted even if no consumer asks for any.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import { maxDelayMs, type DelayLimits } from '../../../src/base/due-time.ts'
-import { ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Clock, LogFields, Timer } from '../../../src/ports.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { maxDelayMs, type DelayLimits } from '../../../src/lib/base/due-time.ts'
+import { ErrorCode, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Clock, LogFields, Timer } from '../../../src/lib/ports.ts'
 import { PageKind } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import type { Partition } from '../../replica/partition.ts'

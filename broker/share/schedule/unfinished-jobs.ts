@@ -1,6 +1,6 @@
 // Presents the record states and the parked records as one set of jobs. It covers the offsets before the end offset.
 
-import type { JobState } from '../../../src/base/job-state.ts'
+import type { JobState } from '../../../src/lib/base/job-state.ts'
 import type { JobEntry, JobSet } from '../job-types.ts'
 import { stateOf, workerName, type Run } from '../record-runs.ts'
 import { unixDueMs, Wait, type Instant, type ParkedRecord } from './parked-page.ts'

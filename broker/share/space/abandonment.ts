@@ -1,10 +1,10 @@
 // Lets the holds of one partition's abandoned queues yield. A hold moves only past offsets whose loss is committed, and
 // returns as soon as its coordinator no longer reports the queue as idle. An instance serves one leader epoch.
 
-import { groupByKey } from '../../../src/base/maps.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import type { Ports } from '../../../src/ports.ts'
-import type { DelayingQueue } from '../../../src/rpc/messages.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import type { Ports } from '../../../src/lib/ports.ts'
+import type { DelayingQueue } from '../../../src/lib/rpc/messages.ts'
 import type { Hold } from '../../log/cleanup/hold.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { ignoreFault } from '../hold/queue-table.ts'

@@ -1,9 +1,9 @@
 // Stops the holds of queues from filling a disk. While a replica is low on space, its leader asks abandoned queues to
 // yield, and rejects writes to the partitions that hold the most. Other partitions are not affected.
 
-import { forEachYielding } from '../../../src/base/async.ts'
-import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
-import type { Logger } from '../../../src/ports.ts'
+import { forEachYielding } from '../../../src/lib/base/async.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
+import type { Logger } from '../../../src/lib/ports.ts'
 import type { HoldKind } from '../../log/cleanup/hold.ts'
 import type { PlannedHold } from '../../log/cleanup/plan.ts'
 import type { Partition } from '../../replica/partition.ts'

@@ -1,8 +1,8 @@
 // Finds out from a log alone how long its jobs have waited. Timestamps cannot tell, because producers choose them.
 
-import { yieldToEventLoop } from '../../../src/base/async.ts'
-import type { Timers } from '../../../src/ports.ts'
-import { batchesIn, RecordWalker } from '../../../src/records/record.ts'
+import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
+import { batchesIn, RecordWalker } from '../../../src/lib/records/record.ts'
 import { readFault } from '../../replica/fetch/read-fault.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { hasRecords } from '../batch-reader.ts'

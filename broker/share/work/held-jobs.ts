@@ -1,13 +1,13 @@
 // The jobs that one worker has in one partition, at the partition's leader. It reclaims, renews and settles their locks.
 // A job's id identifies one delivery, so that a late settlement cannot affect a later delivery of the same record.
 
-import { sleep } from '../../../src/base/async.ts'
-import { ErrorCode, isRetriable, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Clock } from '../../../src/ports.ts'
-import type { JobClaim, RelayPartition } from '../../../src/rpc/messages.ts'
-import { JOB_NOT_HELD, OUTCOME_UNKNOWN } from '../../../src/rpc/work-protocol.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import { ErrorCode, isRetriable, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import type { Principal } from '../../../src/lib/base/principal.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
+import type { JobClaim, RelayPartition } from '../../../src/lib/rpc/messages.ts'
+import { JOB_NOT_HELD, OUTCOME_UNKNOWN } from '../../../src/lib/rpc/work-protocol.ts'
 import type { Acknowledgement, Acquisition, OffsetRange, PartitionId, ShareConsumer } from '../share-types.ts'
 
 /** The delay before a partition is tried again after an error, such as a leadership that has not begun yet. */

@@ -1,8 +1,8 @@
 // Decodes the acquired offsets of a partition into records, and sorts out the offsets that cannot be sent as jobs.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { RecordWalker } from '../../../src/records/record.ts'
-import type { WireRecord } from '../../../src/rpc/messages.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { RecordWalker } from '../../../src/lib/records/record.ts'
+import type { WireRecord } from '../../../src/lib/rpc/messages.ts'
 import type { Decoding, RecordDecoder, RecordSink } from '../../replica/fetch/record-decoder.ts'
 import type { Acquisition } from '../share-types.ts'
 

@@ -2,10 +2,10 @@
 // worker has finished its other jobs, and the worker receives no more until it has settled this one. Both periods are
 // limited, so that a hung job does not stop the worker.
 
-import { fault } from '../../../src/base/error-code.ts'
-import type { Job } from '../../../src/rpc/messages.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
-import { HEARTBEAT_MS } from '../../../src/rpc/work-protocol.ts'
+import { fault } from '../../../src/lib/base/error-code.ts'
+import type { Job } from '../../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
+import { HEARTBEAT_MS } from '../../../src/lib/rpc/work-protocol.ts'
 import type { StreamJob, StreamJobs } from './stream-jobs.ts'
 import type { WorkResponses } from './work-responses.ts'
 

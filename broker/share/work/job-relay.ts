@@ -1,12 +1,12 @@
 // Connects a worker's broker to the `JobSource` of a partition leader: directly if it is the same broker, and otherwise
 // through a `Replica.RelayJobs` stream, whose end closes the source.
 
-import { streamBoundary, type BoundaryDependencies, type ErrorBoundary } from '../../../src/error-boundary.ts'
-import { checkTopicLengths } from '../../../src/metadata/topic-name.ts'
-import type { MessageStream, Random } from '../../../src/ports.ts'
-import type { RelayedWorker, RelayRequest, RelayResponse } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { CLAIMS_MAX, CONCURRENCY_MAX } from '../../../src/rpc/work-protocol.ts'
+import { streamBoundary, type BoundaryDependencies, type ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import { checkTopicLengths } from '../../../src/lib/metadata/topic-name.ts'
+import type { MessageStream, Random } from '../../../src/lib/ports.ts'
+import type { RelayedWorker, RelayRequest, RelayResponse } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { CLAIMS_MAX, CONCURRENCY_MAX } from '../../../src/lib/rpc/work-protocol.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import type { ConsumerEnd } from '../share-types.ts'
 import type { JobDependencies } from './job-acquirer.ts'

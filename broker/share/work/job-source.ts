@@ -1,12 +1,12 @@
 // A partition leader's side of a worker. It follows the worker's assignment, applies its settlements, and renews its
 // locks. `JobAcquirer` fills its slots. The worker's broker calls it directly or through `Replica.RelayJobs`.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { indexedItems, indexPartitions, type PartitionIndex } from '../../../src/base/partition-index.ts'
-import { principalText, type Principal } from '../../../src/base/principal.ts'
-import { Priority } from '../../../src/base/scheduler.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Timer } from '../../../src/ports.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { indexedItems, indexPartitions, type PartitionIndex } from '../../../src/lib/base/partition-index.ts'
+import { principalText, type Principal } from '../../../src/lib/base/principal.ts'
+import { Priority } from '../../../src/lib/base/scheduler.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Timer } from '../../../src/lib/ports.ts'
 import type {
   RelayAssignment,
   RelayedWorker,
@@ -14,9 +14,9 @@ import type {
   RelayRequest,
   RelayResponse,
   Settlement
-} from '../../../src/rpc/messages.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
-import { JOB_NOT_HELD, JobOutcome } from '../../../src/rpc/work-protocol.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
+import { JOB_NOT_HELD, JobOutcome } from '../../../src/lib/rpc/work-protocol.ts'
 import type { Acknowledgement, Acquisition, ConsumerEnd, PartitionId, ShareConsumer } from '../share-types.ts'
 import { HeldJobs, partitionKey, type HeldJob, type JobHolder } from './held-jobs.ts'
 import { JobAcquirer, PARTITIONS_PER_ROUND, type JobDependencies, type PendingResponse } from './job-acquirer.ts'

@@ -1,11 +1,11 @@
 // The connection from a worker's broker to one partition leader. It tracks the jobs, settlements and slots that are at
 // that leader, and reconnects after a failure. With every partition that it adds, it claims the worker's jobs there.
 
-import { backoffMs } from '../../../src/base/async.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { indexPartitions, type PartitionIndex } from '../../../src/base/partition-index.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Timer } from '../../../src/ports.ts'
+import { backoffMs } from '../../../src/lib/base/async.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { indexPartitions, type PartitionIndex } from '../../../src/lib/base/partition-index.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Timer } from '../../../src/lib/ports.ts'
 import type {
   Job,
   RelayedWorker,
@@ -13,9 +13,9 @@ import type {
   RelayRequest,
   RelayResponse,
   Settlement
-} from '../../../src/rpc/messages.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
-import { JobOutcome } from '../../../src/rpc/work-protocol.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
+import { JobOutcome } from '../../../src/lib/rpc/work-protocol.ts'
 import type { ConsumerEnd } from '../share-types.ts'
 import { connectToLeader, EMPTY_REQUEST, type RelayConnection, type RelayDependencies } from './job-relay.ts'
 import { PersistentFault } from './persistent-fault.ts'

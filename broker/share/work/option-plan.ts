@@ -2,9 +2,9 @@
 // the previous worker's is a deploy, while a setting that differs from an unchanged option is an operator's change.
 // This module performs no I/O.
 
-import { WORKER_OPTIONS_KEY } from '../../../src/config/keys.ts'
-import type { ConfigEntries } from '../../../src/metadata/image.ts'
-import type { ConfigEntry } from '../../../src/rpc/messages.ts'
+import { WORKER_OPTIONS_KEY } from '../../../src/lib/config/keys.ts'
+import type { ConfigEntries } from '../../../src/lib/metadata/image.ts'
+import type { ConfigEntry } from '../../../src/lib/rpc/messages.ts'
 
 export interface OptionFacts {
   readonly stored: ConfigEntries

@@ -1,6 +1,6 @@
 // Translates a deadline to the monotonic clock of a peer. The result is never late, however long messages take.
 
-import type { Clock } from '../../../src/ports.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
 
 /** The peer's clock runs at least this fast, relative to the local one. */
 const RATE_MIN = 0.99

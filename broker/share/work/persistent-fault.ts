@@ -1,6 +1,6 @@
 // Decides when a repeating failure is worth a warning to the worker. A failover causes failures too, but only briefly.
 
-import type { Clock } from '../../../src/ports.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
 
 /** How long failures must continue before a warning, and between two warnings. */
 const WARNING_MS = 5_000

@@ -1,11 +1,11 @@
 // The jobs of one `Queues.Work` stream, from their delivery or claim to the result of their settlement. A job with a
 // stored lock outlives the link that delivered it: the link to the partition's next leader reclaims it.
 
-import { ErrorCode, fault } from '../../../src/base/error-code.ts'
-import type { Clock } from '../../../src/ports.ts'
-import type { Job, JobClaim, Settlement, Status } from '../../../src/rpc/messages.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
-import { HEARTBEAT_MS, JOB_NOT_HELD, JobOutcome, OUTCOME_UNKNOWN } from '../../../src/rpc/work-protocol.ts'
+import { ErrorCode, fault } from '../../../src/lib/base/error-code.ts'
+import type { Clock } from '../../../src/lib/ports.ts'
+import type { Job, JobClaim, Settlement, Status } from '../../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
+import { HEARTBEAT_MS, JOB_NOT_HELD, JobOutcome, OUTCOME_UNKNOWN } from '../../../src/lib/rpc/work-protocol.ts'
 import { PeerClock } from './peer-clock.ts'
 import type { WorkResponses } from './work-responses.ts'
 

@@ -1,6 +1,6 @@
 // Collects what a broker has to tell a worker, and splits it into responses that fit the worker's message limit.
 
-import type { FailedSettlement, Job, RenewedLock, Status, WorkResponse } from '../../../src/rpc/messages.ts'
+import type { FailedSettlement, Job, RenewedLock, Status, WorkResponse } from '../../../src/lib/rpc/messages.ts'
 import { jobBytes } from './job-decoder.ts'
 
 const ID_BYTES = 10

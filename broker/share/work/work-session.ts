@@ -2,15 +2,15 @@
 // partitions. A leader only reports that it is ready, and the session then offers it some of the worker's free slots.
 // Records are therefore never acquired for a worker that cannot start them.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import type { Quotas } from '../../../src/access/quotas.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import { AUTHENTICATION_ENDED, hostOf } from '../../../src/base/principal.ts'
-import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/keys.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { Caller, MessageStream, Timer } from '../../../src/ports.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import type { Quotas } from '../../../src/lib/access/quotas.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { AUTHENTICATION_ENDED, hostOf } from '../../../src/lib/base/principal.ts'
+import { DEAD_LETTER_TOPIC_KEY } from '../../../src/lib/config/keys.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Caller, MessageStream, Timer } from '../../../src/lib/ports.ts'
 import type {
   Job,
   RelayedWorker,
@@ -19,8 +19,8 @@ import type {
   WorkOpen,
   WorkRequest,
   WorkResponse
-} from '../../../src/rpc/messages.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import {
   CLAIMS_MAX,
   HEARTBEAT_MS,
@@ -28,7 +28,7 @@ import {
   JobOutcome,
   RESPONSE_BYTES_MAX,
   truncateReason
-} from '../../../src/rpc/work-protocol.ts'
+} from '../../../src/lib/rpc/work-protocol.ts'
 import { FIRST_BATCH_BYTES } from '../../replica/fetch/record-decoder.ts'
 import { payloadBytes } from './job-decoder.ts'
 import type { ConsumerEnd } from '../share-types.ts'

@@ -1,7 +1,7 @@
 // Keeps a worker in its share group, by sending heartbeats to the group's coordinator on the worker's behalf. A worker
 // reads all partitions of its topics, so it ignores the assignment, and keeps its jobs when it has to join again.
 
-import { backoffMs } from '../../../src/base/async.ts'
+import { backoffMs } from '../../../src/lib/base/async.ts'
 import {
   errFrom,
   ErrorCode,
@@ -12,13 +12,13 @@ import {
   weirError,
   type Fault,
   type Result
-} from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Clock, Random, Timer } from '../../../src/ports.ts'
-import type { WorkerHeartbeatRequest, WorkerHeartbeatResponse } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { WORKER_TOPICS_MAX } from '../../../src/rpc/work-protocol.ts'
+} from '../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Clock, Random, Timer } from '../../../src/lib/ports.ts'
+import type { WorkerHeartbeatRequest, WorkerHeartbeatResponse } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { WORKER_TOPICS_MAX } from '../../../src/lib/rpc/work-protocol.ts'
 import { JOIN_EPOCH, LEAVE_EPOCH } from '../../group/consumer/consumer-checks.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { CoordinatorRouting } from '../../cluster/coordinator-routing.ts'

@@ -1,14 +1,14 @@
 // Applies the group settings that a starting worker asks for. It runs on the group's coordinator, which checks, alters
 // and joins for one worker at a time, so that two workers that start together each see the other's values.
 
-import type { Access } from '../../../src/access/authorizer.ts'
-import { SerialQueue } from '../../../src/base/async.ts'
-import { ErrorCode, fault, throwIf, valueOf, weirError, type Fault } from '../../../src/base/error-code.ts'
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import { wireResource } from '../../../src/config/admin-resources.ts'
-import { groupConfig } from '../../../src/config/group-config.ts'
+import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { SerialQueue } from '../../../src/lib/base/async.ts'
+import { ErrorCode, fault, throwIf, valueOf, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import { wireResource } from '../../../src/lib/config/admin-resources.ts'
+import { groupConfig } from '../../../src/lib/config/group-config.ts'
 import {
   DEAD_LETTER_TOPIC_KEY,
   GROUP_KEYS,
@@ -16,19 +16,19 @@ import {
   parseValue,
   WORKER_OPTIONS_KEY,
   type GroupKeyName
-} from '../../../src/config/keys.ts'
-import { groupLayers, publishedLayers } from '../../../src/config/resolver.ts'
-import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
-import { NO_CONFIGS, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { Clock, Random, Timers } from '../../../src/ports.ts'
+} from '../../../src/lib/config/keys.ts'
+import { groupLayers, publishedLayers } from '../../../src/lib/config/resolver.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
+import { NO_CONFIGS, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Clock, Random, Timers } from '../../../src/lib/ports.ts'
 import type {
   ConfigEntry,
   QueueSettings,
   RelayedWorker,
   WorkerHeartbeatRequest,
   WorkerHeartbeatResponse
-} from '../../../src/rpc/messages.ts'
-import { faultOf, statusOf } from '../../../src/rpc/status-codec.ts'
+} from '../../../src/lib/rpc/messages.ts'
+import { faultOf, statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
 import { LEAVE_EPOCH } from '../../group/consumer/consumer-checks.ts'

@@ -4,10 +4,10 @@
 // Each job belongs to the worker that holds the fewest, and among equals to the one that was served longest ago. If a
 // worker is held back for another, that one is asked to offer slots or to pass. With a backlog, nobody is held back.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { StringMap } from '../../../src/base/string-map.ts'
-import type { ErrorBoundary } from '../../../src/error-boundary.ts'
-import type { Timer } from '../../../src/ports.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { StringMap } from '../../../src/lib/base/string-map.ts'
+import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import type { Timer } from '../../../src/lib/ports.ts'
 import type { PartitionId } from '../share-types.ts'
 
 /** A worker whose broker does not answer within this time has passed. */

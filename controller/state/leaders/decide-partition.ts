@@ -1,8 +1,8 @@
 // Decides a partition's leader, ISR and eligible replicas. Commands state an intent, which determines the candidates, and
 // ranking.ts chooses among them. See "Recovery decisions" in docs/internals/fault-model.md.
 
-import { LINEAGE_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { eligibleOf, type PartitionImage } from '../../../src/metadata/image.ts'
+import { LINEAGE_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { eligibleOf, type PartitionImage } from '../../../src/lib/metadata/image.ts'
 import { activeIn, unfencedIn } from '../election.ts'
 import { completeReplicas, tracksEligibility } from '../eligibility.ts'
 import { areIndependent } from '../log-comparison.ts'

@@ -1,8 +1,8 @@
 // Ties a replica's eligibility to its data directory, so that a broker that once starts without its volume loses nothing.
 // Entries exist only while the partition has no leader (see `withChange`), so nothing is committed without them.
 
-import { eligibleOf, type PartitionImage } from '../../../src/metadata/image.ts'
-import type { DisplacedReplica } from '../../../src/metadata/records.ts'
+import { eligibleOf, type PartitionImage } from '../../../src/lib/metadata/image.ts'
+import type { DisplacedReplica } from '../../../src/lib/metadata/records.ts'
 import { completeReplicas } from '../eligibility.ts'
 import type { PartitionUpdate } from './facts.ts'
 

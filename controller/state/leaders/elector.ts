@@ -1,9 +1,9 @@
 // Gives `decidePartition` its facts, and turns its decisions into records. No other file creates a partition change.
 
-import { noop } from '../../../src/base/async.ts'
-import { topicSetting } from '../../../src/config/resolver.ts'
-import type { MetadataImage, PartitionImage, TopicImage } from '../../../src/metadata/image.ts'
-import type { MetadataRecord, PartitionChangeRecord } from '../../../src/metadata/records.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { topicSetting } from '../../../src/lib/config/resolver.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../../../src/lib/metadata/image.ts'
+import type { MetadataRecord, PartitionChangeRecord } from '../../../src/lib/metadata/records.ts'
 import type { KeepAlive } from '../command-result.ts'
 import { lossRecords } from '../data-loss-commands.ts'
 import { decidePartition, type Intent } from './decide-partition.ts'

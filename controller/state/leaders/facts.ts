@@ -1,8 +1,8 @@
 // The inputs and the output of `decidePartition`.
 
-import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
-import { replicationFactor } from '../../../src/metadata/reassignment.ts'
-import type { PartitionChangeRecord } from '../../../src/metadata/records.ts'
+import type { MetadataImage, PartitionImage } from '../../../src/lib/metadata/image.ts'
+import { replicationFactor } from '../../../src/lib/metadata/reassignment.ts'
+import type { PartitionChangeRecord } from '../../../src/lib/metadata/records.ts'
 
 /** What the active controller knows from heartbeats, mostly as lists of broker ids. None of it is stored. */
 export interface Observations {

@@ -2,9 +2,9 @@
 // logs. The ISR itself then remembers who has all committed records, so it keeps its last members even when they fail.
 // This file and controller/failover/isr-cleanup.ts are needed only for as long as those levels are supported.
 
-import { topicSetting } from '../../../src/config/resolver.ts'
-import type { PartitionImage } from '../../../src/metadata/image.ts'
-import { awaitsLogEnds } from '../../../src/metadata/recovered-partition.ts'
+import { topicSetting } from '../../../src/lib/config/resolver.ts'
+import type { PartitionImage } from '../../../src/lib/metadata/image.ts'
+import { awaitsLogEnds } from '../../../src/lib/metadata/recovered-partition.ts'
 import { activeIn, uncleanElectionEnabled, unfencedIn } from '../election.ts'
 import type { PartitionDecision, PartitionFacts } from './facts.ts'
 import { bestOf } from './ranking.ts'

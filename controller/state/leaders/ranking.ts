@@ -1,8 +1,8 @@
 // Ranks the replicas that may lead a partition. The ranking never decides who has the committed records, and never
 // excludes the last candidate.
 
-import { hostOfBroker } from '../../../src/metadata/broker-host.ts'
-import type { PartitionImage } from '../../../src/metadata/image.ts'
+import { hostOfBroker } from '../../../src/lib/metadata/broker-host.ts'
+import type { PartitionImage } from '../../../src/lib/metadata/image.ts'
 import { activeIn, unfencedIn } from '../election.ts'
 import { minIsrOf, type Handicap, type PartitionFacts } from './facts.ts'
 

@@ -2,7 +2,7 @@
 // hung disk, and those that the leader cannot reach. Full and corrupt replicas stay, because they keep replicating, and
 // may have the only intact copy of some records.
 
-import { eligibleOf, type PartitionImage } from '../../../src/metadata/image.ts'
+import { eligibleOf, type PartitionImage } from '../../../src/lib/metadata/image.ts'
 import { unfencedIn } from '../election.ts'
 import { minIsrOf, type PartitionDecision, type PartitionFacts } from './facts.ts'
 import { bestOf, compareRanks, connectedReplicas, handicapOf, rankOf, reachedBy } from './ranking.ts'

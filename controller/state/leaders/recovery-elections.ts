@@ -1,9 +1,9 @@
 // Elects leaders for partitions that have no ISR member left, from the logs that their replicas report. See "Recovery
 // decisions" in docs/internals/fault-model.md.
 
-import { eligibleOf, type MetadataImage, type PartitionImage } from '../../../src/metadata/image.ts'
-import type { UnverifiedElection } from '../../../src/metadata/records.ts'
-import { awaitsLogEnds } from '../../../src/metadata/recovered-partition.ts'
+import { eligibleOf, type MetadataImage, type PartitionImage } from '../../../src/lib/metadata/image.ts'
+import type { UnverifiedElection } from '../../../src/lib/metadata/records.ts'
+import { awaitsLogEnds } from '../../../src/lib/metadata/recovered-partition.ts'
 import { activeIn, uncleanElectionEnabled, unfencedIn } from '../election.ts'
 import { completeReplicas, tracksEligibility } from '../eligibility.ts'
 import {

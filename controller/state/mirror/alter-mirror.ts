@@ -1,26 +1,26 @@
 // Fences and dispatches the changes to a mirror, and handles those that concern the mirror as a whole.
 
-import { err, errFrom, fault, valueOf, type Fault } from '../../../src/base/error-code.ts'
-import { aclKey, aclOf } from '../../../src/metadata/acl.ts'
-import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { MirrorChanges } from '../../../src/metadata/mirror-changes.ts'
+import { err, errFrom, fault, valueOf, type Fault } from '../../../src/lib/base/error-code.ts'
+import { aclKey, aclOf } from '../../../src/lib/metadata/acl.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { MirrorChanges } from '../../../src/lib/metadata/mirror-changes.ts'
 import {
   checkMirrorConnection,
   checkMirrorName,
   checkMirrorSecrets,
   checkMirrorSettings
-} from '../../../src/metadata/mirror-checks.ts'
-import { applyPatch } from '../../../src/metadata/mirror-patch.ts'
-import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
+} from '../../../src/lib/metadata/mirror-checks.ts'
+import { applyPatch } from '../../../src/lib/metadata/mirror-patch.ts'
+import { mirrorRecord } from '../../../src/lib/metadata/mirror-records.ts'
 import {
   ALL_ACLS_LEVEL,
   isFollowing,
   MIRROR_LEVEL,
   mirroredTopics,
   unknownMirror
-} from '../../../src/metadata/mirror.ts'
-import type { MetadataRecord } from '../../../src/metadata/records.ts'
+} from '../../../src/lib/metadata/mirror.ts'
+import type { MetadataRecord } from '../../../src/lib/metadata/records.ts'
 import { createAcls } from '../acl-commands.ts'
 import { checkBrokerEpoch } from '../broker-epoch.ts'
 import { accept } from '../command-result.ts'

@@ -1,24 +1,24 @@
 // The rules for starting and ceasing to follow a source's schema registry.
 
-import { err, errFrom, fault, type Fault } from '../../../src/base/error-code.ts'
-import { checkFeatureLevel, TUNNEL_LEVEL } from '../../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { MirrorChanges } from '../../../src/metadata/mirror-changes.ts'
-import { checkMirrorRegistry } from '../../../src/metadata/mirror-checks.ts'
-import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
+import { err, errFrom, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { checkFeatureLevel, TUNNEL_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { MirrorChanges } from '../../../src/lib/metadata/mirror-changes.ts'
+import { checkMirrorRegistry } from '../../../src/lib/metadata/mirror-checks.ts'
+import { mirrorRecord } from '../../../src/lib/metadata/mirror-records.ts'
 import {
   isFollowing,
   SOURCE_REGISTRY,
   type MirrorDefinition,
   type MirrorRegistry
-} from '../../../src/metadata/mirror.ts'
-import type { MetadataRecord } from '../../../src/metadata/records.ts'
+} from '../../../src/lib/metadata/mirror.ts'
+import type { MetadataRecord } from '../../../src/lib/metadata/records.ts'
 import {
   findWritableTopic,
   PROMOTION_SKIPS_MAX,
   schemaMirrorOf,
   skipSchemaIds
-} from '../../../src/metadata/schema-registry.ts'
+} from '../../../src/lib/metadata/schema-registry.ts'
 import { accept } from '../command-result.ts'
 import type { MirrorContext, MirrorResult } from './mirror-request.ts'
 

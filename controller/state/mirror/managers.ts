@@ -1,7 +1,7 @@
 // Assigns a manager to each mirror, in the same Raft entry as the change that makes a new one necessary.
 
-import { isActive, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { MetadataRecord, RecordKind } from '../../../src/metadata/records.ts'
+import { isActive, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { MetadataRecord, RecordKind } from '../../../src/lib/metadata/records.ts'
 import { imageAfter } from '../config-commands.ts'
 
 const RELEVANT: ReadonlySet<RecordKind> = new Set(['mirror', 'registerBroker', 'brokerChange', 'unregisterBroker'])

@@ -1,9 +1,9 @@
 // The command that changes a mirror, and what the handlers of its actions have in common.
 
-import type { Fault } from '../../../src/base/error-code.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { MirrorAction, MirrorChanges } from '../../../src/metadata/mirror-changes.ts'
-import type { MirrorImage } from '../../../src/metadata/mirror.ts'
+import type { Fault } from '../../../src/lib/base/error-code.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { MirrorAction, MirrorChanges } from '../../../src/lib/metadata/mirror-changes.ts'
+import type { MirrorImage } from '../../../src/lib/metadata/mirror.ts'
 import type { CommandResult } from '../command-result.ts'
 import type { CreateTopics } from '../topic-commands.ts'
 import type { GracePeriod } from '../deleted-topic-commands.ts'

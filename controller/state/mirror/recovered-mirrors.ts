@@ -1,8 +1,8 @@
 // Pauses the mirrors of a recovered quorum. The lost metadata may have included a promotion, after which the source
 // must no longer change the topic's records, settings or group offsets.
 
-import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
-import { isMirrored, type MirrorImage, type MirrorStop } from '../../../src/metadata/mirror.ts'
+import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
+import { isMirrored, type MirrorImage, type MirrorStop } from '../../../src/lib/metadata/mirror.ts'
 
 const RECOVERED: MirrorStop = {
   code: 'recovered',

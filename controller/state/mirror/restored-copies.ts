@@ -1,9 +1,9 @@
 // Restores from the brokers' inventories which batches are copies, if a topic was mirrored or promoted after the backup.
 // Otherwise the source's producer ids would pass for local ones, and new records could be dropped as duplicates.
 
-import { getOrCreate } from '../../../src/base/maps.ts'
-import { MetadataDelta } from '../../../src/metadata/delta.ts'
-import { retainRecord, withDeletedAsLive, type MetadataImage } from '../../../src/metadata/image.ts'
+import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { MetadataDelta } from '../../../src/lib/metadata/delta.ts'
+import { retainRecord, withDeletedAsLive, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { BrokerInventory } from '../restored-metadata.ts'
 
 /** A copy that the backup lacks belongs to no mirror, so it counts as promoted by `recoveryEpoch` at the latest. */

@@ -1,18 +1,18 @@
 // Stops, resumes and promotes the topics of a mirror.
 
-import { err, errFrom, fault, type Fault } from '../../../src/base/error-code.ts'
-import { printable } from '../../../src/base/printable.ts'
-import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
-import type { TopicImage } from '../../../src/metadata/image.ts'
-import type { MirrorChanges, TopicStop } from '../../../src/metadata/mirror-changes.ts'
-import { mirrorRecord } from '../../../src/metadata/mirror-records.ts'
+import { err, errFrom, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { printable } from '../../../src/lib/base/printable.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
+import type { TopicImage } from '../../../src/lib/metadata/image.ts'
+import type { MirrorChanges, TopicStop } from '../../../src/lib/metadata/mirror-changes.ts'
+import { mirrorRecord } from '../../../src/lib/metadata/mirror-records.ts'
 import {
   mirroredTopics,
   PROMOTED_ENDS_LEVEL,
   PURGE_MARK_LEVEL,
   type TopicMirror
-} from '../../../src/metadata/mirror.ts'
-import type { MetadataRecord } from '../../../src/metadata/records.ts'
+} from '../../../src/lib/metadata/mirror.ts'
+import type { MetadataRecord } from '../../../src/lib/metadata/records.ts'
 import { accept } from '../command-result.ts'
 import { renewLeaderEpoch } from '../leaders/elector.ts'
 import { NOT_FOLLOWING, skipAtPromotion, stopFollowing, succeedSource } from './followed-registry.ts'

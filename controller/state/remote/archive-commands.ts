@@ -1,9 +1,9 @@
 // Starts the archive in which a cluster stores its objects, and closes it after a rollback of the metadata.
 
-import { bucketUrlFault } from '../../../src/base/bucket-url.ts'
-import { errFrom } from '../../../src/base/error-code.ts'
-import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+import { bucketUrlFault } from '../../../src/lib/base/bucket-url.ts'
+import { errFrom } from '../../../src/lib/base/error-code.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import {
   archiveGeneration,
   needsArchive,
@@ -11,7 +11,7 @@ import {
   REMOTE_LEVEL,
   type Archive,
   type RemoteImage
-} from '../../../src/metadata/remote.ts'
+} from '../../../src/lib/metadata/remote.ts'
 import { checkBrokerEpoch } from '../broker-epoch.ts'
 import { accept, type CommandResult } from '../command-result.ts'
 

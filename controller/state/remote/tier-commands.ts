@@ -1,11 +1,11 @@
 // Commits the heads of remote tiers, and tracks the tiers of purged topics until their objects have been swept.
 
-import { err, errFrom, fault, type Fault } from '../../../src/base/error-code.ts'
-import { isOrphanedTier } from '../../../src/metadata/deleted-topics.ts'
-import { checkFeatureLevel } from '../../../src/metadata/feature-level.ts'
-import { partitionOf, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../../src/metadata/records.ts'
-import { headRecord } from '../../../src/metadata/remote-records.ts'
+import { err, errFrom, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { isOrphanedTier } from '../../../src/lib/metadata/deleted-topics.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
+import { partitionOf, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../../src/lib/metadata/records.ts'
+import { headRecord } from '../../../src/lib/metadata/remote-records.ts'
 import {
   BACKUP_HEAD_LEVEL,
   currentArchive,
@@ -14,7 +14,7 @@ import {
   recoveredSequence,
   tierHeadOf,
   type HeadProposal
-} from '../../../src/metadata/remote.ts'
+} from '../../../src/lib/metadata/remote.ts'
 import { checkBrokerEpoch } from '../broker-epoch.ts'
 import { accept, type CommandResult } from '../command-result.ts'
 

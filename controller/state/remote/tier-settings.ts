@@ -1,11 +1,11 @@
 // Validates the settings of a topic that is, was or becomes tiered.
 
-import { fault, type Fault } from '../../../src/base/error-code.ts'
-import type { TopicConfig } from '../../../src/config/keys.ts'
-import { clusterLayers, topicConfig, topicLayers } from '../../../src/config/resolver.ts'
-import { isInternalTopic } from '../../../src/metadata/coordinator-topic.ts'
-import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
-import { hasRemoteRecords, isTieringEnabled } from '../../../src/metadata/remote.ts'
+import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import type { TopicConfig } from '../../../src/lib/config/keys.ts'
+import { clusterLayers, topicConfig, topicLayers } from '../../../src/lib/config/resolver.ts'
+import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import { hasRemoteRecords, isTieringEnabled } from '../../../src/lib/metadata/remote.ts'
 
 /** `topicId` is empty for a new topic. A conflict that a changed default has caused does not block other changes. */
 export function checkTierSettings(

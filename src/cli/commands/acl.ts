@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander'
 
-import { valueOf } from '../../base/error-code.ts'
-import { aclFilterOf } from '../../metadata/acl.ts'
+import { valueOf } from '../../lib/base/error-code.ts'
+import { aclFilterOf } from '../../lib/metadata/acl.ts'
 import type { Acl, AclFilter, NewAcl } from '../../client/admin/access-types.ts'
 import type { CommandLine, CommandRun } from '../command-run.ts'
 import { quoted, UsageError } from '../parse.ts'

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 
-import type { Load } from '../../bench/context.ts'
+import type { Load } from '../bench/context.ts'
 import type { CodecName } from '../../client/types.ts'
 import { integer, oneOf, parseDuration } from '../parse.ts'
 import { option, type CommandLine } from '../command-run.ts'

@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander'
 
-import { weirError } from '../../base/error-code.ts'
-import { UNREPORTED_RELEASE } from '../../base/release.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { UNREPORTED_RELEASE } from '../../lib/base/release.ts'
 import { EXIT, option, type CommandRun, type CommandLine, type ExitCode } from '../command-run.ts'
 import { healthDocument, healthText } from '../output/health-output.ts'
 import { hostColumn } from '../output/host-column.ts'

@@ -12,7 +12,7 @@ import {
   TOPIC_KEYS,
   type Key,
   type KeyTable
-} from '../../config/keys.ts'
+} from '../../lib/config/keys.ts'
 import { collectPair, collectText, oneOf, UsageError } from '../parse.ts'
 import { alterSettings, type SettingChanges } from '../alter-settings.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'

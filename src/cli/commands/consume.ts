@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 
-import { weirError, WeirError } from '../../base/error-code.ts'
+import { weirError, WeirError } from '../../lib/base/error-code.ts'
 import type { WeirConsumer } from '../../client/consumer/consumer.ts'
 import { compileFilter } from '../../client/search/record-filter.ts'
 import type { ConsumedRecord, Consumer, GroupConsumer } from '../../client/types.ts'

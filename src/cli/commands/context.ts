@@ -4,8 +4,8 @@ import { resolve } from 'node:path'
 
 import type { Command } from 'commander'
 
-import { contextsFile, readContexts, writeContexts } from '../../os/contexts.ts'
-import type { ClientFile, ClientTls } from '../../os/client-file.ts'
+import { contextsFile, readContexts, writeContexts } from '../../lib/os/contexts.ts'
+import type { ClientFile, ClientTls } from '../../lib/os/client-file.ts'
 import type { CommandLine, CommandRun } from '../command-run.ts'
 import { quoted, UsageError } from '../parse.ts'
 import { readPassword } from '../secure/password-file.ts'

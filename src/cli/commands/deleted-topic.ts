@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander'
 
-import { WeirError } from '../../base/error-code.ts'
-import { JOBS_OF_DELETED_TOPIC } from '../../base/job-count-text.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
+import { JOBS_OF_DELETED_TOPIC } from '../../lib/base/job-count-text.ts'
 import type { Admin } from '../../client/types.ts'
 import type { CommandLine, CommandRun } from '../command-run.ts'
 import { jobWarning } from '../job-warning.ts'

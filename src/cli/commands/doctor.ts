@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 
-import { WeirError } from '../../base/error-code.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
 import type { DoctorReport } from '../../client/types.ts'
 import { EXIT, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
 import { doctorText } from '../output/diagnosis-text.ts'

@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander'
 
-import { HISTORY_PAGE_MAX, HISTORY_TYPES } from '../../base/history-kinds.ts'
-import { printable } from '../../base/printable.ts'
+import { HISTORY_PAGE_MAX, HISTORY_TYPES } from '../../lib/base/history-kinds.ts'
+import { printable } from '../../lib/base/printable.ts'
 import type { HistoryEntry, HistoryPage, HistoryType } from '../../client/types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { integer, parseTime, parseTopicOrPartition, UsageError, type TopicOrPartition } from '../parse.ts'

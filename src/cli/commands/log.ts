@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 
 import type { Command } from 'commander'
 
-import { printable } from '../../base/printable.ts'
+import { printable } from '../../lib/base/printable.ts'
 import type { DumpEntry } from '../log/log-dump.ts'
 import type { JournalView } from '../log/log-journal.ts'
 import type { QuarantineEntry } from '../log/log-quarantine.ts'

@@ -2,11 +2,11 @@
 
 import type { Command } from 'commander'
 
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
-import { offsetsText, STATE_LOSS_WARNING } from '../../base/loss-text.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
+import { offsetsText, STATE_LOSS_WARNING } from '../../lib/base/loss-text.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import type { AcceptedLoss, DataLoss, JobLoss } from '../../client/types.ts'
-import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
+import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { table } from '../output/table.ts'
 import { integer, parseTopicOrPartition, parseTopicPartition, UsageError, type TopicOrPartition } from '../parse.ts'

@@ -2,10 +2,10 @@
 
 import type { Command } from 'commander'
 
-import { WeirError } from '../../base/error-code.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
 import { count, named } from '../../client/diagnosis/wording.ts'
 import type { Admin, MirrorListing, MirrorProblem, MirrorStatus } from '../../client/types.ts'
-import { unknownMirror } from '../../metadata/mirror.ts'
+import { unknownMirror } from '../../lib/metadata/mirror.ts'
 import { EXIT, option, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
 import { addMirrorOptions, collectTopics, settingsOf, sourceOf, type MirrorOptions } from '../mirror/mirror-options.ts'
 import { supportedSource } from '../mirror/supported-source.ts'

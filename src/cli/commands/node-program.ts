@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander'
 
-import { launchNode } from '../../node/launch.ts'
-import { exit } from '../../os/process.ts'
+import { launchNode } from '../../lib/node/launch.ts'
+import { exit } from '../../lib/os/process.ts'
 import { option } from '../command-run.ts'
 import { integer, UsageError } from '../parse.ts'
 import { PORT_STEP, PROCESSES_MAX } from '../supervisor/process-numbers.ts'
@@ -25,7 +25,7 @@ function argumentsOf({ config }: NodeOptions): string[] {
   return config === undefined ? [] : ['--config', config]
 }
 
-// The node keeps running after the action returns. It handles signals and sets its own exit code (see src/node/run.ts).
+// The node keeps running after the action returns. It handles signals and sets its own exit code (see src/lib/node/run.ts).
 
 export function addController(program: Command): void {
   program

@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander'
 
-import { weirError, type WeirError } from '../../base/error-code.ts'
-import { partitionName } from '../../base/topic-partition.ts'
+import { weirError, type WeirError } from '../../lib/base/error-code.ts'
+import { partitionName } from '../../lib/base/topic-partition.ts'
 import type { Admin, CanStopOptions, Decommission, StopCheck, StopReason, TopicPartition } from '../../client/types.ts'
 import { brokerTarget, targetIds, targetName, type BrokerTarget, type HostOption } from '../broker-target.ts'
 import { hostColumn } from '../output/host-column.ts'

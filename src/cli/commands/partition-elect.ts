@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander'
 
-import { WeirError } from '../../base/error-code.ts'
-import { partitionName, type TopicPartition } from '../../base/topic-partition.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
+import { partitionName, type TopicPartition } from '../../lib/base/topic-partition.ts'
 import type { UncleanElection } from '../../client/admin/election-types.ts'
 import type { Admin } from '../../client/types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'

@@ -2,13 +2,13 @@
 
 import type { Command } from 'commander'
 
-import { WeirError, weirError } from '../../base/error-code.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import { WeirError, weirError } from '../../lib/base/error-code.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import { cancelMoves } from '../../client/admin/move-cancellation.ts'
 import { summarizeMoves } from '../../client/admin/move-summary.ts'
 import type { Admin, PartitionMove } from '../../client/types.ts'
-import { checkFeatureLevel, OLDEST_FEATURE_LEVEL } from '../../metadata/feature-level.ts'
-import { MOVE_QUEUE_LEVEL } from '../../metadata/move-queue.ts'
+import { checkFeatureLevel, OLDEST_FEATURE_LEVEL } from '../../lib/metadata/feature-level.ts'
+import { MOVE_QUEUE_LEVEL } from '../../lib/metadata/move-queue.ts'
 import { targetIds, type HostOption } from '../broker-target.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { moveProgressText, movesSummaryText, movesText, stallLines } from '../output/move-text.ts'

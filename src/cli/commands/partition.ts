@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander'
 
-import { WeirError } from '../../base/error-code.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import type { Admin, CompactionProgress, PartitionListing } from '../../client/types.ts'
 import { collectText, parseTopicPartition } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'

@@ -5,8 +5,8 @@ import { statSync } from 'node:fs'
 
 import type { Command } from 'commander'
 
-import { noop } from '../../base/async.ts'
-import { throwIf, WeirError } from '../../base/error-code.ts'
+import { noop } from '../../lib/base/async.ts'
+import { throwIf, WeirError } from '../../lib/base/error-code.ts'
 import type { WeirProducer } from '../../client/producer/producer.ts'
 import type { CodecName, ProducerOptions } from '../../client/types.ts'
 import { EXIT, option, type ExitCode, type CommandRun, type CommandLine } from '../command-run.ts'

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 
-import { JOB_STATES, jobName, JOBS_PER_PAGE_MAX, parseJobName } from '../../base/job-state.ts'
+import { JOB_STATES, jobName, JOBS_PER_PAGE_MAX, parseJobName } from '../../lib/base/job-state.ts'
 import { decodeJob } from '../../client/admin/job-decoding.ts'
 import type { RecordDecoder } from '../../client/schema/decoder-types.ts'
 import { foundParts } from '../../client/search/decoded-forms.ts'

@@ -2,9 +2,9 @@
 
 import type { Command } from 'commander'
 
-import { WeirError } from '../../base/error-code.ts'
-import { countUnfinished, releaseText, replayText } from '../../base/job-state.ts'
-import { groupByKey } from '../../base/maps.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
+import { countUnfinished, releaseText, replayText } from '../../lib/base/job-state.ts'
+import { groupByKey } from '../../lib/base/maps.ts'
 import { jobsOfQueue } from '../../client/admin/queue-admin.ts'
 import { command, count } from '../../client/diagnosis/wording.ts'
 import type { Admin, GroupReset, QueueDescription, UnfinishedJobs } from '../../client/types.ts'

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 
-import { parseAddress } from '../../base/address.ts'
+import { parseAddress } from '../../lib/base/address.ts'
 import type { ControllerAddress, QuorumDescription } from '../../client/types.ts'
 import { integer, UsageError } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'

@@ -2,10 +2,10 @@
 
 import type { Command } from 'commander'
 
-import { weirError, WeirError } from '../../base/error-code.ts'
+import { weirError, WeirError } from '../../lib/base/error-code.ts'
 import { count } from '../../client/diagnosis/wording.ts'
 import type { Admin, BackupVerification, RestorePlan, VerifyBackupOptions } from '../../client/types.ts'
-import { DEAD_JOBS_TOPIC, isReservedName } from '../../metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, isReservedName } from '../../lib/metadata/topic-name.ts'
 import { BUCKET_TIMEOUT_MS, followRestore, followVerification } from '../bucket-progress.ts'
 import { EXIT, option, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
 import { damageText, pointText, restorePlanText, topicPlanText } from '../output/bucket-text.ts'

@@ -3,7 +3,7 @@
 import { Option, type Command } from 'commander'
 
 import type { RegistryConfig, SchemaRegistry } from '../../client/schema/registry-types.ts'
-import { COMPATIBILITY_LEVELS, REGISTRY_MODES, type RegistryMode } from '../../schema/types.ts'
+import { COMPATIBILITY_LEVELS, REGISTRY_MODES, type RegistryMode } from '../../lib/schema/types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { table } from '../output/table.ts'
 import { oneOf, UsageError } from '../parse.ts'

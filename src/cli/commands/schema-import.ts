@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander'
 
-import { weirError } from '../../base/error-code.ts'
-import { printable } from '../../base/printable.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { printable } from '../../lib/base/printable.ts'
 import { count } from '../../client/diagnosis/wording.ts'
 import { EXIT, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
 import { startProgress, type ProgressDisplay } from '../output/progress-bar.ts'

@@ -2,10 +2,10 @@
 
 import type { Command } from 'commander'
 
-import { weirError } from '../../base/error-code.ts'
-import { printable } from '../../base/printable.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { printable } from '../../lib/base/printable.ts'
 import type { SchemaRegistry, VersionSelector } from '../../client/schema/registry-types.ts'
-import { SCHEMA_TYPES, type SchemaReference, type SchemaType } from '../../schema/types.ts'
+import { SCHEMA_TYPES, type SchemaReference, type SchemaType } from '../../lib/schema/types.ts'
 import { EXIT, option, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
 import { FORBIDDEN, NOT_FOUND, unlessStatus } from '../schema/expected-status.ts'
 import { registryHint } from '../schema/registry-hints.ts'

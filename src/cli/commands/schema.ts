@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 
-import { weirError } from '../../base/error-code.ts'
+import { weirError } from '../../lib/base/error-code.ts'
 import { count } from '../../client/diagnosis/wording.ts'
 import type { SchemaRegistry, SchemaVersion, VersionSelector } from '../../client/schema/registry-types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'

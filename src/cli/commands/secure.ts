@@ -6,9 +6,9 @@ import { join } from 'node:path'
 
 import type { Command } from 'commander'
 
-import { bareHost, parseAddress } from '../../base/address.ts'
-import { BROKER_KEYS, CONTROLLER_KEYS } from '../../config/keys.ts'
-import { readClientFile } from '../../os/client-file.ts'
+import { bareHost, parseAddress } from '../../lib/base/address.ts'
+import { BROKER_KEYS, CONTROLLER_KEYS } from '../../lib/config/keys.ts'
+import { readClientFile } from '../../lib/os/client-file.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { integer, parseAddresses, parseDirectory, parseInteger, quoted, UsageError } from '../parse.ts'
 import type { NodeSettings, SecuredNode } from '../secure/secure-files.ts'

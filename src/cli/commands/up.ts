@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path'
 
 import type { Command } from 'commander'
 
-import { ignoredVariables } from '../../config/environment.ts'
-import { readEnv } from '../../os/process.ts'
+import { ignoredVariables } from '../../lib/config/environment.ts'
+import { readEnv } from '../../lib/os/process.ts'
 import { findConnectFailure, isExposed, parseAdvertisedHost, parseBindHost } from '../local/local-hosts.ts'
 import { BASE_MAX, NODES_MAX } from '../local/local-ports.ts'
 import { parseBucket, type BucketOptions } from '../parse-bucket.ts'

@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander'
 
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
-import { versionText } from '../../base/release.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
+import { versionText } from '../../lib/base/release.ts'
 import { pendingNodes, unfinishedUpgradeError } from '../../client/admin/upgrade-status.ts'
 import type { NodeVersion, UpgradeStatus } from '../../client/types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'

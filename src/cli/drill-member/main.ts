@@ -3,8 +3,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { noop } from '../../base/async.ts'
-import { WeirError } from '../../base/error-code.ts'
+import { noop } from '../../lib/base/async.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
 import { connect } from '../../client/index.ts'
 import type { MemberReport } from '../../drill/group-readers.ts'
 import { ORDERED_QUEUE } from '../../drill/ordered-jobs.ts'

@@ -4,11 +4,11 @@
 import { Client, credentials, status, type Metadata, type MethodDefinition, type StatusObject } from '@grpc/grpc-js'
 import { loadSync } from '@grpc/proto-loader'
 
-import { noop } from '../../base/async.ts'
+import { noop } from '../../lib/base/async.ts'
 import { RECOVERY_MAX_MS } from '../../drill/polling.ts'
 import type { CallStatus, PublishSuccess, RecordsClient } from '../../drill/publish/records-client.ts'
-import type { PublishResponse, SubscribeResponse } from '../../rpc/messages.ts'
-import { PROTO_DIRECTORY } from '../../rpc/proto-files.ts'
+import type { PublishResponse, SubscribeResponse } from '../../lib/rpc/messages.ts'
+import { PROTO_DIRECTORY } from '../../lib/rpc/proto-files.ts'
 import { UPSTREAM_HEADER } from './nginx.ts'
 
 const SERVICE = 'weir.v1.Records'

@@ -6,10 +6,10 @@
 
 import { connect, createServer, type Server, type Socket } from 'node:net'
 
-import { parseAddress } from '../../base/address.ts'
-import { deferred, noop } from '../../base/async.ts'
+import { parseAddress } from '../../lib/base/address.ts'
+import { deferred, noop } from '../../lib/base/async.ts'
 import type { BrokerNetwork, CutDirection } from '../../drill/isolation.ts'
-import { bind } from '../../os/sockets.ts'
+import { bind } from '../../lib/os/sockets.ts'
 import { canSeeConnections, findConnectionOwner } from './port-probes.ts'
 import type { LocalNode } from './local-node.ts'
 import { freePorts } from './local-ports.ts'

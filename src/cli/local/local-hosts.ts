@@ -2,7 +2,7 @@
 
 import { connect, isIP } from 'node:net'
 
-import { bareHost, isLoopback, isWildcard, parseAddress } from '../../base/address.ts'
+import { bareHost, isLoopback, isWildcard, parseAddress } from '../../lib/base/address.ts'
 import { quoted, UsageError } from '../parse.ts'
 
 export const LOOPBACK = '127.0.0.1'

@@ -4,8 +4,8 @@ import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 
-import { lockPath } from '../../os/file-lock.ts'
-import { DiskError, type DiskLock } from '../../ports.ts'
+import { lockPath } from '../../lib/os/file-lock.ts'
+import { DiskError, type DiskLock } from '../../lib/ports.ts'
 import { UsageError } from '../parse.ts'
 
 const LOCK_FILE = 'lock'

@@ -8,11 +8,11 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 
-import { deferred, noop, type Deferred } from '../../base/async.ts'
-import { weirError } from '../../base/error-code.ts'
-import { NODE_FLAGS } from '../../node/flags.ts'
-import { LOG_FILE_VARIABLE } from '../../os/error-output.ts'
-import { PARENT_PIPE_VARIABLE } from '../../os/parent-pipe.ts'
+import { deferred, noop, type Deferred } from '../../lib/base/async.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { NODE_FLAGS } from '../../lib/node/flags.ts'
+import { LOG_FILE_VARIABLE } from '../../lib/os/error-output.ts'
+import { PARENT_PIPE_VARIABLE } from '../../lib/os/parent-pipe.ts'
 import { progressSignalsOf, STALL_MS, StartProgress } from './start-progress.ts'
 
 const POLL_MS = 40

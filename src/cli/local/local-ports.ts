@@ -1,7 +1,7 @@
 // Chooses the ports of a local cluster. They are either at fixed offsets from a base port, or any ports that are free.
 
-import { bareHost } from '../../base/address.ts'
-import { isPortFree, PortReservations } from '../../os/port-reservations.ts'
+import { bareHost } from '../../lib/base/address.ts'
+import { isPortFree, PortReservations } from '../../lib/os/port-reservations.ts'
 import { describePortOwner } from './port-probes.ts'
 import { UsageError } from '../parse.ts'
 

@@ -5,7 +5,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { dirname, join } from 'node:path'
 
 import type { DiskChange, DiskImage } from '../../drill/disk-fault/file-faults.ts'
-import { unlessMissing } from '../../os/disk-error.ts'
+import { unlessMissing } from '../../lib/os/disk-error.ts'
 import type { LocalNode } from './local-node.ts'
 
 type NodePaths = Pick<LocalNode, 'configFile' | 'dir' | 'logFile'>

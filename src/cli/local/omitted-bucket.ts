@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 
-import { readEnv } from '../../os/process.ts'
+import { readEnv } from '../../lib/os/process.ts'
 import type { BucketLocation } from '../parse-bucket.ts'
 
 /** Call it before the broker's `configFile` of the previous run is overwritten. */

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { connect } from 'node:net'
 
-import { errnoOf, tryRead } from '../../os/disk-error.ts'
+import { errnoOf, tryRead } from '../../lib/os/disk-error.ts'
 
 /** The probe timeout. An address that has not responded by then is assumed to be slow rather than unreachable. */
 const PROBE_TIMEOUT_MS = 1_000

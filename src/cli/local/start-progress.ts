@@ -3,7 +3,7 @@
 
 import { readFileSync } from 'node:fs'
 
-import { tryRead } from '../../os/disk-error.ts'
+import { tryRead } from '../../lib/os/disk-error.ts'
 
 /** Startup fails if a node makes no progress for this long. */
 export const STALL_MS = 30_000

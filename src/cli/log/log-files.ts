@@ -1,16 +1,21 @@
-// Reads the files of a data directory offline, without modifying them. The formats are defined in src/storage.
+// Reads the files of a data directory offline, without modifying them. The formats are defined in src/lib/storage.
 
 import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
 import { basename } from 'node:path'
 
-import type { Result } from '../../base/error-code.ts'
-import { BATCH_HEADER_BYTES, BATCH_MAGIC, batchBytes, checkBatch, magic } from '../../records/batch.ts'
-import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../records/preallocation.ts'
-import { frameFault, headerFault, type FrameFault } from '../../storage/batch-format.ts'
-import { decodeEpochs, decodeOffsets, type EpochStart, type CheckpointEntry } from '../../storage/checkpoint-format.ts'
-import { OFFSET_ENTRY_BYTES, readOffsetEntry, readTimeEntry, TIME_ENTRY_BYTES } from '../../storage/index-format.ts'
-import { GAP_ENTRY_BYTES, readGapEntry } from '../../storage/log-layout.ts'
-import { decodeProducers, type ProducerEntry } from '../../storage/producer-snapshot.ts'
+import type { Result } from '../../lib/base/error-code.ts'
+import { BATCH_HEADER_BYTES, BATCH_MAGIC, batchBytes, checkBatch, magic } from '../../lib/records/batch.ts'
+import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../lib/records/preallocation.ts'
+import { frameFault, headerFault, type FrameFault } from '../../lib/storage/batch-format.ts'
+import {
+  decodeEpochs,
+  decodeOffsets,
+  type EpochStart,
+  type CheckpointEntry
+} from '../../lib/storage/checkpoint-format.ts'
+import { OFFSET_ENTRY_BYTES, readOffsetEntry, readTimeEntry, TIME_ENTRY_BYTES } from '../../lib/storage/index-format.ts'
+import { GAP_ENTRY_BYTES, readGapEntry } from '../../lib/storage/log-layout.ts'
+import { decodeProducers, type ProducerEntry } from '../../lib/storage/producer-snapshot.ts'
 
 const CHUNK_BYTES = 1024 * 1024
 const BLOCK_BYTES = 4096

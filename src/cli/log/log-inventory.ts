@@ -4,20 +4,20 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import type { BrokerInventory, StoredReplica } from '../../../controller/quorum/quorum-restore.ts'
-import { weirError } from '../../base/error-code.ts'
-import { topicNameFault } from '../../metadata/topic-name.ts'
-import { partitionLeaderEpoch } from '../../records/batch.ts'
-import { LOG_SUFFIX, parseOffsetFileName, parsePartitionDir } from '../../storage/file-names.ts'
-import { decodeLayout } from '../../storage/log-layout.ts'
-import { isProcessDir } from '../../storage/process-dirs.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { topicNameFault } from '../../lib/metadata/topic-name.ts'
+import { partitionLeaderEpoch } from '../../lib/records/batch.ts'
+import { LOG_SUFFIX, parseOffsetFileName, parsePartitionDir } from '../../lib/storage/file-names.ts'
+import { decodeLayout } from '../../lib/storage/log-layout.ts'
+import { isProcessDir } from '../../lib/storage/process-dirs.ts'
 import {
   decodePartitionMetadata,
   IDENTITY_FILE,
   parseProperties,
   PARTITION_METADATA_FILE
-} from '../../storage/properties.ts'
-import { UNPROMOTED_EPOCH, type DataDirIdentity } from '../../storage/replica-state.ts'
-import { parseUuidText } from '../../storage/uuid-text.ts'
+} from '../../lib/storage/properties.ts'
+import { UNPROMOTED_EPOCH, type DataDirIdentity } from '../../lib/storage/replica-state.ts'
+import { parseUuidText } from '../../lib/storage/uuid-text.ts'
 import { batchesOfFile, readEpochs } from './log-files.ts'
 import { NO_JOURNAL, type JournalView } from './log-journal.ts'
 import { readStoredState } from './log-stored-state.ts'

@@ -4,15 +4,15 @@
 import { closeSync, openSync, readSync, fstatSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
-import { unlessMissing } from '../../os/disk-error.ts'
-import { JOURNAL_FILES, JOURNAL_STATE_FILES, LOG_SUFFIX, offsetFileName } from '../../storage/file-names.ts'
+import { unlessMissing } from '../../lib/os/disk-error.ts'
+import { JOURNAL_FILES, JOURNAL_STATE_FILES, LOG_SUFFIX, offsetFileName } from '../../lib/storage/file-names.ts'
 import {
   decodeJournalState,
   FRAME_HEADER_BYTES,
   newestJournalState,
   type JournalState
-} from '../../storage/journal-format.ts'
-import { scanFrames, type FrameHandler } from '../../storage/journal-scan.ts'
+} from '../../lib/storage/journal-format.ts'
+import { scanFrames, type FrameHandler } from '../../lib/storage/journal-scan.ts'
 import type { SegmentPatch } from './log-files.ts'
 import { readCopies } from './log-stored-state.ts'
 

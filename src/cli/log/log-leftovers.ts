@@ -3,16 +3,16 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 
-import { baseOffset, lastOffset, partitionLeaderEpoch } from '../../records/batch.ts'
+import { baseOffset, lastOffset, partitionLeaderEpoch } from '../../lib/records/batch.ts'
 import {
   INDEX_SUFFIX,
   LOG_SUFFIX,
   offsetFileName,
   offsetsOfFiles,
   parseEpochJournalName
-} from '../../storage/file-names.ts'
-import { leftoverSegments, pendingReplacements } from '../../storage/leftover-files.ts'
-import { decodeEpochEntries, decodeSegmentList, validEpochEntries } from '../../storage/log-layout.ts'
+} from '../../lib/storage/file-names.ts'
+import { leftoverSegments, pendingReplacements } from '../../lib/storage/leftover-files.ts'
+import { decodeEpochEntries, decodeSegmentList, validEpochEntries } from '../../lib/storage/log-layout.ts'
 import { batchesOfFile, salvageBatches } from './log-files.ts'
 import type { JournalView } from './log-journal.ts'
 import type { StoredState } from './log-stored-state.ts'

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 
-import { isProcessDir, isScannedDir } from '../../storage/process-dirs.ts'
+import { isProcessDir, isScannedDir } from '../../lib/storage/process-dirs.ts'
 import {
   decodeManifest,
   MANIFEST_FILE,
@@ -11,7 +11,7 @@ import {
   QUARANTINE_DIR,
   type Manifest,
   type QuarantineKind
-} from '../../storage/quarantine-format.ts'
+} from '../../lib/storage/quarantine-format.ts'
 
 export interface QuarantineEntry extends Manifest {
   readonly path: string

@@ -10,13 +10,13 @@ import {
   partitionDirName,
   RECOVERY_POINTS_FILE,
   REPLICA_STATE_FILES
-} from '../../storage/file-names.ts'
+} from '../../lib/storage/file-names.ts'
 import {
   decodeReplicaState,
   localStartOf,
   type DataDirIdentity,
   type ReplicaRecord
-} from '../../storage/replica-state.ts'
+} from '../../lib/storage/replica-state.ts'
 import { readOffsets } from './log-files.ts'
 
 export interface StoredState {

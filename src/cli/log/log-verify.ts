@@ -1,14 +1,14 @@
 // Implements `weir log verify`, a read-only offline check of the checksums, offsets and indexes of partitions. See
-// src/storage/batch-format.ts for the offset gaps that are allowed.
+// src/lib/storage/batch-format.ts for the offset gaps that are allowed.
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 
-import * as batch from '../../records/batch.ts'
-import { crc32c } from '../../records/crc32c.ts'
-import { decodeAborted, encodeAborted, type AbortedTransaction } from '../../storage/aborted-index.ts'
-import { epochFault, offsetFault, offsetInSegment } from '../../storage/batch-format.ts'
-import { EPOCH_FILE } from '../../storage/checkpoint-format.ts'
+import * as batch from '../../lib/records/batch.ts'
+import { crc32c } from '../../lib/records/crc32c.ts'
+import { decodeAborted, encodeAborted, type AbortedTransaction } from '../../lib/storage/aborted-index.ts'
+import { epochFault, offsetFault, offsetInSegment } from '../../lib/storage/batch-format.ts'
+import { EPOCH_FILE } from '../../lib/storage/checkpoint-format.ts'
 import {
   GAP_INDEX_SUFFIX,
   LOG_SUFFIX,
@@ -19,12 +19,12 @@ import {
   SNAPSHOT_SUFFIX,
   TXN_INDEX_SUFFIX,
   unfinishedReplacements
-} from '../../storage/file-names.ts'
-import { isScannedDir } from '../../storage/process-dirs.ts'
-import { decodeLayout, type LogLayout } from '../../storage/log-layout.ts'
-import { decodePartitionMetadata, PARTITION_METADATA_FILE } from '../../storage/properties.ts'
-import { parseEntryName } from '../../storage/quarantine-format.ts'
-import type { ReplicaRecord } from '../../storage/replica-state.ts'
+} from '../../lib/storage/file-names.ts'
+import { isScannedDir } from '../../lib/storage/process-dirs.ts'
+import { decodeLayout, type LogLayout } from '../../lib/storage/log-layout.ts'
+import { decodePartitionMetadata, PARTITION_METADATA_FILE } from '../../lib/storage/properties.ts'
+import { parseEntryName } from '../../lib/storage/quarantine-format.ts'
+import type { ReplicaRecord } from '../../lib/storage/replica-state.ts'
 import {
   batchesOfFile,
   readEpochs,

@@ -4,8 +4,8 @@
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-import { nearest } from '../../base/spelling.ts'
-import { decodeTextFile } from '../../base/text-file.ts'
+import { nearest } from '../../lib/base/spelling.ts'
+import { decodeTextFile } from '../../lib/base/text-file.ts'
 import type { MirrorSasl, MirrorSchemaRegistry, MirrorSource, MirrorTls } from '../../client/types.ts'
 import { parseAddresses, UsageError } from '../parse.ts'
 import { parseJaasOptions } from './jaas.ts'

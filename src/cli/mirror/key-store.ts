@@ -3,7 +3,7 @@
 
 import { createPrivateKey, X509Certificate, type KeyObject, type PrivateKeyInput } from 'node:crypto'
 
-import { decodeTextFile } from '../../base/text-file.ts'
+import { decodeTextFile } from '../../lib/base/text-file.ts'
 import { UsageError } from '../parse.ts'
 import { readJks } from './jks.ts'
 import { readPkcs12, type DerEntries } from './pkcs12.ts'

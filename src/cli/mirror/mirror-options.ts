@@ -3,8 +3,8 @@
 import type { Command } from 'commander'
 
 import type { MirrorChange, MirrorListing, MirrorSource, MirrorUpdate } from '../../client/types.ts'
-import { parseSize } from '../../config/units.ts'
-import { SOURCE_REGISTRY } from '../../metadata/mirror.ts'
+import { parseSize } from '../../lib/config/units.ts'
+import { SOURCE_REGISTRY } from '../../lib/metadata/mirror.ts'
 import { option, type CommandRun } from '../command-run.ts'
 import { collectText, integer, quoted, UsageError } from '../parse.ts'
 import { parseSourceAddresses, readClientProperties, readRegistryProperties } from './client-properties.ts'

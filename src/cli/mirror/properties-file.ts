@@ -5,7 +5,7 @@ import { isUtf8 } from 'node:buffer'
 import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 
-import { decodeTextFile } from '../../base/text-file.ts'
+import { decodeTextFile } from '../../lib/base/text-file.ts'
 import { fileError, UsageError } from '../parse.ts'
 
 const FILE_BYTES_MAX = 4 * 1024 * 1024

@@ -1,7 +1,7 @@
 // Omits the settings of a source that the cluster cannot store yet, so that its file also works during an upgrade.
 
 import type { Admin, MirrorSource } from '../../client/types.ts'
-import { SASL_EXTENSIONS_LEVEL } from '../../metadata/feature-level.ts'
+import { SASL_EXTENSIONS_LEVEL } from '../../lib/metadata/feature-level.ts'
 import type { CommandRun } from '../command-run.ts'
 
 export async function supportedSource(run: CommandRun, admin: Admin, source: MirrorSource): Promise<MirrorSource> {

@@ -1,6 +1,6 @@
 // Formats the status and the verification of the backup, the plan of a restore, and the tiers of a topic.
 
-import { backupState, damagedOffsets } from '../../base/backup-text.ts'
+import { backupState, damagedOffsets } from '../../lib/base/backup-text.ts'
 import { bytesText, count, durationText } from '../../client/diagnosis/wording.ts'
 import type {
   BackupDamage,

@@ -1,6 +1,6 @@
 // Formats the text output of `weir explain` and `weir doctor`: one labeled, wrapped paragraph per finding.
 
-import { printable } from '../../base/printable.ts'
+import { printable } from '../../lib/base/printable.ts'
 import { noProblemText } from '../../client/diagnosis/findings.ts'
 import type { Diagnosis, DoctorReport, Finding } from '../../client/types.ts'
 

@@ -1,7 +1,7 @@
 // Formats the text output of `weir group describe`, including the consumer lag of each partition.
 
-import { lacksCommit } from '../../base/consumer-lag.ts'
-import { durationText } from '../../base/quantities.ts'
+import { lacksCommit } from '../../lib/base/consumer-lag.ts'
+import { durationText } from '../../lib/base/quantities.ts'
 import type { GroupDescription, GroupLag, Rebalance } from '../../client/types.ts'
 import { keyValueTable, table } from './table.ts'
 

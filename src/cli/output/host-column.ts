@@ -1,6 +1,6 @@
 // The host column of a table of brokers.
 
-import { hostOf } from '../../base/address.ts'
+import { hostOf } from '../../lib/base/address.ts'
 import type { BrokerDescription } from '../../client/types.ts'
 
 /** Returns a function that lists the column's cell of a row, or no cell if the column would only repeat the addresses. */

@@ -1,7 +1,7 @@
 // Formats the output of `weir queue jobs`.
 
-import { jobName } from '../../base/job-state.ts'
-import { printableLines } from '../../base/printable.ts'
+import { jobName } from '../../lib/base/job-state.ts'
+import { printableLines } from '../../lib/base/printable.ts'
 import type { FoundRecord, QueueJob } from '../../client/types.ts'
 import { timeText } from '../parse.ts'
 import { bytesToJson, headersToJson } from '../records/record-json.ts'

@@ -1,8 +1,8 @@
 // Formats the text output of `weir mirror`.
 
-import { printable } from '../../base/printable.ts'
-import { bytesText, durationText } from '../../base/quantities.ts'
-import { shellWord } from '../../base/shell-word.ts'
+import { printable } from '../../lib/base/printable.ts'
+import { bytesText, durationText } from '../../lib/base/quantities.ts'
+import { shellWord } from '../../lib/base/shell-word.ts'
 import { count, named } from '../../client/diagnosis/wording.ts'
 import type {
   MirrorListing,

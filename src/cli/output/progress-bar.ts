@@ -2,7 +2,7 @@
 
 import type { SingleBar } from 'cli-progress'
 
-import { printable } from '../../base/printable.ts'
+import { printable } from '../../lib/base/printable.ts'
 
 const LINE_EVERY_MS = 5_000
 const BAR_EVERY_MS = 100
@@ -91,4 +91,4 @@ class LineProgress implements ProgressDisplay {
   }
 }
 
-export { bytesText } from '../../base/quantities.ts'
+export { bytesText } from '../../lib/base/quantities.ts'

@@ -1,6 +1,6 @@
 // Formats the text output of `weir queue`.
 
-import { bytesText, durationText } from '../../base/quantities.ts'
+import { bytesText, durationText } from '../../lib/base/quantities.ts'
 import type { QueueCounts, QueueDescription, QueuePartition, QueueSummary, RedriveResult } from '../../client/types.ts'
 import { keyValueTable, table, type Cell } from './table.ts'
 

@@ -1,7 +1,7 @@
 // Describes the records that a shorter retention deletes, and those that holds keep.
 
-import { jobCountText } from '../../base/job-count-text.ts'
-import { printable } from '../../base/printable.ts'
+import { jobCountText } from '../../lib/base/job-count-text.ts'
+import { printable } from '../../lib/base/printable.ts'
 import type { RetentionPreview } from '../../client/types.ts'
 import { bytesText } from './progress-bar.ts'
 import { table } from './table.ts'

@@ -1,8 +1,8 @@
 // Formats schemas for `weir schema`.
 
 import type { RegisteredSchema, SchemaReference } from '../../client/schema/registry-types.ts'
-import { InvalidSchemaError } from '../../schema/errors.ts'
-import { printJson, readSchemaJson, type JsonNode } from '../../schema/json-text.ts'
+import { InvalidSchemaError } from '../../lib/schema/errors.ts'
+import { printJson, readSchemaJson, type JsonNode } from '../../lib/schema/json-text.ts'
 
 /** Returns text that registers as the same schema. JSON is indented without changing numbers or the order of keys. */
 export function schemaText({ schema, type }: RegisteredSchema): string {

@@ -3,7 +3,7 @@
 import { createRequire } from 'node:module'
 import type stringWidth from 'string-width'
 
-import { printable } from '../../base/printable.ts'
+import { printable } from '../../lib/base/printable.ts'
 
 const PRINTABLE_ASCII = /^[ -~]*$/
 let measureWidth: typeof stringWidth | undefined

@@ -1,6 +1,6 @@
 // Finds the open transactions that block read_committed consumers of a topic.
 
-import { WeirError } from '../../base/error-code.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
 import type { Admin, Weir } from '../../client/types.ts'
 import type { RecordSelection } from './record-selection.ts'
 

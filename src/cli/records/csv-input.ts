@@ -2,7 +2,7 @@
 // the input, because guessing types would change values such as 007 and long ids. Input that could be misread is
 // rejected with its line number.
 
-import { nearest } from '../../base/spelling.ts'
+import { nearest } from '../../lib/base/spelling.ts'
 import { quoted, UsageError } from '../parse.ts'
 import { CsvRowSplitter, type CsvBlock, type CsvRow } from './csv-rows.ts'
 import type { KeyField } from './key-field.ts'

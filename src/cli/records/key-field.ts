@@ -2,7 +2,7 @@
 
 import { isLosslessNumber, parse } from 'lossless-json'
 
-import { nearest } from '../../base/spelling.ts'
+import { nearest } from '../../lib/base/spelling.ts'
 import { quoted, UsageError } from '../parse.ts'
 import { bytesFromJson, isObject, parseJson } from './record-json.ts'
 

@@ -1,6 +1,6 @@
 // Prints the summary of `weir produce`. After a failure, also reports the lines that failed and how to resume.
 
-import { WeirError } from '../../base/error-code.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
 import { UsageError } from '../parse.ts'
 import type { CommandRun, ExitCode } from '../command-run.ts'
 import { bytesText } from '../output/progress-bar.ts'

@@ -3,8 +3,8 @@
 
 import { isUtf8 } from 'node:buffer'
 
-import { weirError } from '../../base/error-code.ts'
-import type { RecordParts } from '../../records/builder.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import type { RecordParts } from '../../lib/records/builder.ts'
 import { CsvInput, type CsvOptions, type CsvRecord } from './csv-input.ts'
 import { ArraySplitter, isSpace, splitObjects } from './json-array.ts'
 import { keyFromJson, type KeyField } from './key-field.ts'

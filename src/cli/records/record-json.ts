@@ -4,7 +4,7 @@
 import type { DecodedRecord, DecodeResult, RecordPart } from '../../client/schema/decoder-types.ts'
 import { errorMember, schemaMember } from '../../client/schema/part-members.ts'
 import type { ConsumedRecord, OutgoingRecord } from '../../client/types.ts'
-import { nearest } from '../../base/spelling.ts'
+import { nearest } from '../../lib/base/spelling.ts'
 import type { OutputBuffer } from './output-buffer.ts'
 import { quoted, UsageError } from '../parse.ts'
 

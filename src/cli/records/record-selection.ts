@@ -1,6 +1,6 @@
 // Determines which records `weir consume` reads, by resolving topic names and patterns, --from and --until.
 
-import { weirError } from '../../base/error-code.ts'
+import { weirError } from '../../lib/base/error-code.ts'
 import type { ConsumedRecord, ConsumerOptions, Position, Weir } from '../../client/types.ts'
 import { quoted, timeText, UsageError } from '../parse.ts'
 

@@ -2,12 +2,12 @@
 // passed to the producer together, in order. The sender limits the bytes in flight, counts the acknowledged records of
 // each partition, and remembers the input line of each failed record.
 
-import { deferred, type Deferred } from '../../base/async.ts'
-import { partitionForKey } from '../../records/key-partition.ts'
+import { deferred, type Deferred } from '../../lib/base/async.ts'
+import { partitionForKey } from '../../lib/records/key-partition.ts'
 import type { PartitionChooser } from '../../client/producer/partitioner.ts'
 import type { RecordLocation, RecordGroup } from '../../client/producer/producer-batch.ts'
 import type { Producer, TopicPartition } from '../../client/types.ts'
-import { BatchBuilder, type RecordParts } from '../../records/builder.ts'
+import { BatchBuilder, type RecordParts } from '../../lib/records/builder.ts'
 import type { RecordSink } from './record-input.ts'
 import type { RecordLine } from './record-json.ts'
 import type { RecordAdditions, TopicRules } from './topic-rules.ts'

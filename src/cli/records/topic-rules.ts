@@ -1,11 +1,11 @@
 // Validates records against the topic configuration before they are sent. A broker rejects a whole batch, so its error
 // cannot identify the input line of the invalid record.
 
-import { dueTimeHeader } from '../../base/due-time.ts'
-import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
+import { dueTimeHeader } from '../../lib/base/due-time.ts'
+import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
 import type { ConfigValue, Weir } from '../../client/types.ts'
-import { BATCH_HEADER_BYTES } from '../../records/batch.ts'
-import { buildBatch, recordSizeUpperBound, type RecordParts } from '../../records/builder.ts'
+import { BATCH_HEADER_BYTES } from '../../lib/records/batch.ts'
+import { buildBatch, recordSizeUpperBound, type RecordParts } from '../../lib/records/builder.ts'
 import { UsageError } from '../parse.ts'
 import type { RecordSink } from './record-input.ts'
 import type { RecordLine } from './record-json.ts'

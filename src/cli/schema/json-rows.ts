@@ -2,9 +2,9 @@
 // passed on as JSON text with exact numbers, for the record encoder.
 
 import type { RecordPart } from '../../client/schema/decoder-types.ts'
-import { InvalidValueError } from '../../schema/errors.ts'
-import { printJson, readInputJson } from '../../schema/json-text.ts'
-import type { SchemaObject } from '../../schema/value.ts'
+import { InvalidValueError } from '../../lib/schema/errors.ts'
+import { printJson, readInputJson } from '../../lib/schema/json-text.ts'
+import type { SchemaObject } from '../../lib/schema/value.ts'
 import { UsageError } from '../parse.ts'
 import { keyFromJson, type KeyField } from '../records/key-field.ts'
 import {

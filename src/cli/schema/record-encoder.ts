@@ -1,10 +1,10 @@
 // Encodes the keys and values of `weir produce` with their schemas, before the records are validated and sent.
 
-import { WeirError } from '../../base/error-code.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
 import { HEADERS } from '../../client/schema/framing.ts'
 import type { Serializer } from '../../client/schema/serializer-types.ts'
 import { createSerializer } from '../../client/schema/serializer.ts'
-import { standardBoolean, standardNumber, standardTime } from '../../schema/cells.ts'
+import { standardBoolean, standardNumber, standardTime } from '../../lib/schema/cells.ts'
 import type { CommandRun } from '../command-run.ts'
 import { quoted, UsageError } from '../parse.ts'
 import { decodeUtf8, type InputOptions, type RecordSink } from '../records/record-input.ts'

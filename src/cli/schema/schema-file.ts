@@ -2,10 +2,10 @@
 
 import { extname } from 'node:path'
 
-import { InvalidSchemaError } from '../../schema/errors.ts'
-import { readSchemaJson, type JsonNode } from '../../schema/json-text.ts'
-import { MAX_SCHEMA_LENGTH } from '../../schema/limits.ts'
-import type { SchemaType } from '../../schema/types.ts'
+import { InvalidSchemaError } from '../../lib/schema/errors.ts'
+import { readSchemaJson, type JsonNode } from '../../lib/schema/json-text.ts'
+import { MAX_SCHEMA_LENGTH } from '../../lib/schema/limits.ts'
+import type { SchemaType } from '../../lib/schema/types.ts'
 import { UsageError } from '../parse.ts'
 import { readTextFile } from './text-file.ts'
 

@@ -4,7 +4,7 @@
 import { SchemaRegistryError } from '../../client/schema/registry-error.ts'
 import type { SchemaDefinition, SchemaRegistry, VersionSelector } from '../../client/schema/registry-types.ts'
 import { SchemaLoader } from '../../client/schema/schema-loader.ts'
-import { InvalidSchemaError } from '../../schema/errors.ts'
+import { InvalidSchemaError } from '../../lib/schema/errors.ts'
 import { FORBIDDEN, NOT_FOUND, unlessStatus } from './expected-status.ts'
 
 const WARNINGS_MAX = 20

@@ -20,8 +20,8 @@ import {
   type JsonGeneralName
 } from '@peculiar/x509'
 
-import { weirError } from '../../base/error-code.ts'
-import { writeOutputFile } from '../../os/output-file.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { writeOutputFile } from '../../lib/os/output-file.ts'
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 const DAY_MS = 24 * 3600 * 1000

@@ -4,9 +4,9 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 
-import { shellWord } from '../../base/shell-word.ts'
-import type { ClientFile } from '../../os/client-file.ts'
-import { writeOutputFile } from '../../os/output-file.ts'
+import { shellWord } from '../../lib/base/shell-word.ts'
+import type { ClientFile } from '../../lib/os/client-file.ts'
+import { writeOutputFile } from '../../lib/os/output-file.ts'
 import { UsageError } from '../parse.ts'
 
 const MECHANISM = 'SCRAM-SHA-256'

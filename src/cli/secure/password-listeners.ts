@@ -1,9 +1,9 @@
 // Chooses the Kafka addresses for the client files of a user who logs in with a password.
 
-import { WeirError } from '../../base/error-code.ts'
-import { readListenerFiles, readListeners } from '../../base/listeners.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
+import { readListenerFiles, readListeners } from '../../lib/base/listeners.ts'
 import type { Admin, BrokerDescription } from '../../client/index.ts'
-import { defaultProtocol, readProtocols } from '../../config/kafka-listeners.ts'
+import { defaultProtocol, readProtocols } from '../../lib/config/kafka-listeners.ts'
 
 interface Choice {
   readonly address: string | undefined

@@ -2,7 +2,7 @@
 
 import { join, resolve } from 'node:path'
 
-import { nodeUri } from '../../os/certificates.ts'
+import { nodeUri } from '../../lib/os/certificates.ts'
 import type { CertificateAuthority } from './certificate-authority.ts'
 import { writeClientFiles } from './client-files.ts'
 

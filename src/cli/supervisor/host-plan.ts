@@ -2,13 +2,13 @@
 
 import { dirname, join } from 'node:path'
 
-import { isWildcard, parseAddress } from '../../base/address.ts'
-import { weirError } from '../../base/error-code.ts'
-import { readListeners } from '../../base/listeners.ts'
-import { MEMORY_BUDGET_BYTES_MIN } from '../../config/host-budgets.ts'
-import { MIB, NODE_ID_MAX } from '../../config/key.ts'
-import type { BrokerConfig } from '../../config/keys.ts'
-import { processDir } from '../../storage/process-dirs.ts'
+import { isWildcard, parseAddress } from '../../lib/base/address.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { readListeners } from '../../lib/base/listeners.ts'
+import { MEMORY_BUDGET_BYTES_MIN } from '../../lib/config/host-budgets.ts'
+import { MIB, NODE_ID_MAX } from '../../lib/config/key.ts'
+import type { BrokerConfig } from '../../lib/config/keys.ts'
+import { processDir } from '../../lib/storage/process-dirs.ts'
 import { brokerIdOf } from './process-numbers.ts'
 
 /** This many processes keep the default ports below the range of ephemeral ports. */

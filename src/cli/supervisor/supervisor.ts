@@ -1,10 +1,10 @@
 // Decides when the brokers of a host start, restart and stop, and what the exit code of their supervisor is.
 
-import { deferred } from '../../base/async.ts'
-import { BROKER_KEYS } from '../../config/keys.ts'
-import { EXIT, type NodeExitCode } from '../../os/process.ts'
-import type { SupervisorNotice } from '../../os/supervision.ts'
-import type { Ports, Timer } from '../../ports.ts'
+import { deferred } from '../../lib/base/async.ts'
+import { BROKER_KEYS } from '../../lib/config/keys.ts'
+import { EXIT, type NodeExitCode } from '../../lib/os/process.ts'
+import type { SupervisorNotice } from '../../lib/os/supervision.ts'
+import type { Ports, Timer } from '../../lib/ports.ts'
 import { RestartBackoff } from '../local/restart-backoff.ts'
 
 /** drain.timeout.ms is dynamic, so only its maximum is known here. The rest is for flushing the logs. */

@@ -1,8 +1,8 @@
 // The admin operations for ACLs and quotas.
 
-import { valueOf } from '../../base/error-code.ts'
-import { aclOf } from '../../metadata/acl.ts'
-import { methods } from '../../rpc/protos.ts'
+import { valueOf } from '../../lib/base/error-code.ts'
+import { aclOf } from '../../lib/metadata/acl.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { Acl, QuotaEntity } from './access-types.ts'
 import { call, mutate, throwIfFailed, type AdminPart } from './admin-caller.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'

@@ -1,6 +1,6 @@
 // Validates the arguments of the admin methods. The compiler requires an entry here for every method and parameter.
 
-import { weirError } from '../../base/error-code.ts'
+import { weirError } from '../../lib/base/error-code.ts'
 import {
   ABORT_SIGNAL,
   applyRule,

@@ -1,9 +1,9 @@
 // Sends the requests of the admin API.
 
-import { throwIf, weirError } from '../../base/error-code.ts'
-import type { Method } from '../../ports.ts'
-import type { Status } from '../../rpc/messages.ts'
-import { faultOf } from '../../rpc/status-codec.ts'
+import { throwIf, weirError } from '../../lib/base/error-code.ts'
+import type { Method } from '../../lib/ports.ts'
+import type { Status } from '../../lib/rpc/messages.ts'
+import { faultOf } from '../../lib/rpc/status-codec.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { Admin } from '../types.ts'
 

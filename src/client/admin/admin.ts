@@ -1,14 +1,14 @@
 // Implements the admin API. Each mutating request carries an id, which lets the cluster recognize a retry after a lost
 // response.
 
-import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
-import { listAllMoves } from '../../base/move-pages.ts'
-import { NetworkError, type Method } from '../../ports.ts'
-import { LOG_CONDITIONS } from '../../base/log-condition.ts'
-import type { MovePlan as WirePlan, NewTopic as WireTopic, PartitionMetadata } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
-import { newCredential } from '../../os/scram.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { ErrorCode, weirError, WeirError } from '../../lib/base/error-code.ts'
+import { listAllMoves } from '../../lib/base/move-pages.ts'
+import { NetworkError, type Method } from '../../lib/ports.ts'
+import { LOG_CONDITIONS } from '../../lib/base/log-condition.ts'
+import type { MovePlan as WirePlan, NewTopic as WireTopic, PartitionMetadata } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
+import { newCredential } from '../../lib/os/scram.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { accessAdmin } from './access-admin.ts'
 import { downloadBackup } from './backup-download.ts'
 import { canStop } from './can-stop.ts'

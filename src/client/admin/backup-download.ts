@@ -1,8 +1,8 @@
 // Downloads a backup of the cluster's metadata, page by page.
 
-import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
-import { BACKUP_BYTES_MAX } from '../../base/size-limits.ts'
-import type { BackupQuorumRequest, BackupQuorumResponse } from '../../rpc/messages.ts'
+import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
+import { BACKUP_BYTES_MAX } from '../../lib/base/size-limits.ts'
+import type { BackupQuorumRequest, BackupQuorumResponse } from '../../lib/rpc/messages.ts'
 import type { BackupOptions, QuorumBackup } from './cluster-types.ts'
 
 /** A download starts over if the controller no longer has the backup, which happens after a failover. */

@@ -1,8 +1,8 @@
 // Follows the verification of a restore point, which runs on a broker and can take hours.
 
-import { bucketUrlFault } from '../../base/bucket-url.ts'
-import { throwIf, weirError } from '../../base/error-code.ts'
-import { methods } from '../../rpc/protos.ts'
+import { bucketUrlFault } from '../../lib/base/bucket-url.ts'
+import { throwIf, weirError } from '../../lib/base/error-code.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { callBroker } from './admin-caller.ts'
 import type { BackupVerification, VerifyBackupOptions } from './bucket-types.ts'

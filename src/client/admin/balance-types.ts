@@ -1,6 +1,6 @@
 // The public types of the SDK for balancing a cluster and changing replication factors.
 
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 
 /** The part of the cluster's load that one broker has. */
 export interface BrokerShare {

@@ -1,11 +1,11 @@
 // The admin operations for the bucket. Only brokers access it, so the client needs no credentials for it.
 
-import { bucketUrlFault } from '../../base/bucket-url.ts'
-import { throwIf, weirError } from '../../base/error-code.ts'
-import { topicNameFault } from '../../metadata/topic-name.ts'
-import type { Method } from '../../ports.ts'
-import type { RestoreClusterResponse } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { bucketUrlFault } from '../../lib/base/bucket-url.ts'
+import { throwIf, weirError } from '../../lib/base/error-code.ts'
+import { topicNameFault } from '../../lib/metadata/topic-name.ts'
+import type { Method } from '../../lib/ports.ts'
+import type { RestoreClusterResponse } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import { NO_TOPIC, type ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError, failureReason, isRetriableError } from '../errors.ts'
 import { callBroker, deadlineOf } from './admin-caller.ts'

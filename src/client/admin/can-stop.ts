@@ -1,6 +1,6 @@
 // Asks whether a node can stop safely.
 
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
 import {
   brokerStopReasons,
   controllerStopReasons,
@@ -10,10 +10,10 @@ import {
   type StopCheck,
   type StopPartition,
   type StopReason
-} from '../../base/stop-check.ts'
-import { partitionName } from '../../base/topic-partition.ts'
-import { unknownBroker, unknownController } from '../../base/unknown-node.ts'
-import { methods } from '../../rpc/protos.ts'
+} from '../../lib/base/stop-check.ts'
+import { partitionName } from '../../lib/base/topic-partition.ts'
+import { unknownBroker, unknownController } from '../../lib/base/unknown-node.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { Admin, CanStopOptions } from '../types.ts'
 import { call } from './admin-caller.ts'

@@ -1,6 +1,6 @@
 // Converts the response of DescribeCluster to the SDK's type.
 
-import type { DescribeClusterResponse } from '../../rpc/messages.ts'
+import type { DescribeClusterResponse } from '../../lib/rpc/messages.ts'
 import type { ClusterDescription } from '../types.ts'
 
 export function toClusterDescription({ health, ...cluster }: DescribeClusterResponse): ClusterDescription {

@@ -1,6 +1,6 @@
 // The admin calls that delete, undelete and purge topics.
 
-import { methods } from '../../rpc/protos.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { call, mutate, singleResult, throwIfFailed } from './admin-caller.ts'
 import type { DeletedTopicAdmin, DeleteTopicOptions } from './deleted-topic-types.ts'

@@ -1,6 +1,6 @@
 // The options and the result of an unclean election.
 
-import type { LogCondition } from '../../base/log-condition.ts'
+import type { LogCondition } from '../../lib/base/log-condition.ts'
 
 export interface UncleanElectionOptions {
   /** The broker to elect. By default, it is the running replica with the most recent log. Required in a log conflict. */

@@ -1,10 +1,10 @@
 // The admin operations for consumer groups. A request can go to any broker, which forwards it to the group coordinator.
 
-import { lacksCommit } from '../../base/consumer-lag.ts'
-import { weirError } from '../../base/error-code.ts'
-import type { GroupDescription as WireDescription, ResetOffsetsRequest } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { lacksCommit } from '../../lib/base/consumer-lag.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import type { GroupDescription as WireDescription, ResetOffsetsRequest } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { checkPosition } from '../consumer/offset-lookup.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { GroupReset, GroupResetOptions, GroupSummary, ResetTarget } from '../group/group-types.ts'

@@ -1,8 +1,8 @@
 // Derives a health report from the cluster state that `health-observer.ts` collects. This module performs no I/O.
 
-import { conflictText, lossText } from '../../base/loss-text.ts'
-import { command } from '../../base/shell-word.ts'
-import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../metadata/topic-name.ts'
+import { conflictText, lossText } from '../../lib/base/loss-text.ts'
+import { command } from '../../lib/base/shell-word.ts'
+import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../lib/metadata/topic-name.ts'
 import type {
   BrokerDescription,
   ClusterDescription,

@@ -1,9 +1,9 @@
 // Derives health findings from what the cluster reports about holds and lost jobs. This module performs no I/O.
 
-import { jobLossText } from '../../base/loss-text.ts'
-import { groupByKey } from '../../base/maps.ts'
-import { bytesText } from '../../base/quantities.ts'
-import { command } from '../../base/shell-word.ts'
+import { jobLossText } from '../../lib/base/loss-text.ts'
+import { groupByKey } from '../../lib/base/maps.ts'
+import { bytesText } from '../../lib/base/quantities.ts'
+import { command } from '../../lib/base/shell-word.ts'
 import type { ClusterDescription, HealthFinding, NodeProbe } from '../types.ts'
 
 export interface HoldWarning {

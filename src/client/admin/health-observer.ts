@@ -1,12 +1,12 @@
 // Collects the input of `assessHealth`: the cluster state from the active controller, and the status of each node.
 // Nodes are queried directly and in parallel, so a result is available even without a quorum or without brokers.
 
-import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
-import { getOrCreate } from '../../base/maps.ts'
-import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
-import { NetworkError, type Method } from '../../ports.ts'
-import type { DescribeNodeResponse, NodeEndpoint } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
+import { getOrCreate } from '../../lib/base/maps.ts'
+import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
+import { NetworkError, type Method } from '../../lib/ports.ts'
+import type { DescribeNodeResponse, NodeEndpoint } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { toClusterDescription } from './cluster-description.ts'
 import { failureReason, isRetriableError } from '../errors.ts'

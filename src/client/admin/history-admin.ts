@@ -1,8 +1,8 @@
 // Requests a page of the metadata history, and converts it to the SDK's types.
 
-import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
-import { HISTORY_PAGE_MAX } from '../../base/history-kinds.ts'
-import type { ListHistoryRequest, ListHistoryResponse } from '../../rpc/messages.ts'
+import { ErrorCode, weirError, WeirError } from '../../lib/base/error-code.ts'
+import { HISTORY_PAGE_MAX } from '../../lib/base/history-kinds.ts'
+import type { ListHistoryRequest, ListHistoryResponse } from '../../lib/rpc/messages.ts'
 import type { HistoryEntry, HistoryPage, HistoryQuery } from './history-types.ts'
 
 export async function listHistory(

@@ -1,10 +1,10 @@
 // The public types of the SDK for the metadata history.
 
-import type { HistoryCause, HistoryType } from '../../base/history-kinds.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { HistoryCause, HistoryType } from '../../lib/base/history-kinds.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import type { DataLoss } from './loss-types.ts'
 
-export type { HistoryCause, HistoryType } from '../../base/history-kinds.ts'
+export type { HistoryCause, HistoryType } from '../../lib/base/history-kinds.ts'
 
 /** Selects entries of the history. An entry must match every filter that is set. */
 export interface HistoryQuery {

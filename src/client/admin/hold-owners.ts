@@ -1,8 +1,8 @@
 // Says who owns each kind of hold, and how to release it. Previews, `explain` and the console all print these texts.
 
-import { bytesText } from '../../base/quantities.ts'
-import { command, shellWord } from '../../base/shell-word.ts'
-import type { CleanupHold as ReportedHold } from '../../rpc/messages.ts'
+import { bytesText } from '../../lib/base/quantities.ts'
+import { command, shellWord } from '../../lib/base/shell-word.ts'
+import type { CleanupHold as ReportedHold } from '../../lib/rpc/messages.ts'
 import { heldTopicName } from './health-holds.ts'
 import type { CleanupHold } from './hold-types.ts'
 

@@ -1,8 +1,8 @@
 // The admin methods that check, drain, resume and decommission all brokers of a host.
 
-import { WeirError, weirError } from '../../base/error-code.ts'
-import { unknownBroker } from '../../base/unknown-node.ts'
-import { methods } from '../../rpc/protos.ts'
+import { WeirError, weirError } from '../../lib/base/error-code.ts'
+import { unknownBroker } from '../../lib/base/unknown-node.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { call, mutate } from './admin-caller.ts'
 import type { HostAdmin } from './maintenance-types.ts'

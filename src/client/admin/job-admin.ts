@@ -1,9 +1,9 @@
 // The admin operations for single jobs. A request can go to any broker, which forwards it to the group coordinator.
 
-import { JOBS_PER_PAGE_MAX } from '../../base/job-state.ts'
-import type { JobContent as WireContent, QueueJob as WireJob } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { JOBS_PER_PAGE_MAX } from '../../lib/base/job-state.ts'
+import type { JobContent as WireContent, QueueJob as WireJob } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { integerOption } from '../arguments/numeric-options.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { callBroker } from './admin-caller.ts'

@@ -1,6 +1,6 @@
 // Decodes the key and the value of a job, whose content may be only the beginning of its record.
 
-import { WeirError } from '../../base/error-code.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
 import type { DecodedRecord, DecodeResult, RecordDecoder, RecordPart } from '../schema/decoder-types.ts'
 import { readFrame } from '../schema/framing.ts'
 import type { JobContent, QueueJob } from './job-types.ts'

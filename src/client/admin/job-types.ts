@@ -1,8 +1,8 @@
 // The public types of the admin operations for single jobs of a queue.
 
-import type { WeirError } from '../../base/error-code.ts'
-import type { JobState } from '../../base/job-state.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { WeirError } from '../../lib/base/error-code.ts'
+import type { JobState } from '../../lib/base/job-state.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 
 export type { JobState }
 

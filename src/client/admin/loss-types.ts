@@ -1,6 +1,6 @@
 // The public types of the SDK for lost and conflicting records.
 
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 
 /**
  * Committed records that a partition has lost, or may have lost if an offset is unknown. The topic may have been deleted

@@ -1,7 +1,7 @@
 // The public types of the SDK for stopping, draining and decommissioning brokers and hosts.
 
-import type { StopCheck } from '../../base/stop-check.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { StopCheck } from '../../lib/base/stop-check.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 
 export interface CanStopOptions {
   /** If true, checks the controller with the given id instead of the broker. */

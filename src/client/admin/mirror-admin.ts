@@ -1,10 +1,10 @@
 // The admin operations for mirrors. A request can go to any broker, which forwards it to the mirror's manager.
 
-import { weirError } from '../../base/error-code.ts'
-import { shellWord } from '../../base/shell-word.ts'
-import { addPatterns } from '../../metadata/mirror-patch.ts'
-import type { Method } from '../../ports.ts'
-import { methods } from '../../rpc/protos.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { shellWord } from '../../lib/base/shell-word.ts'
+import { addPatterns } from '../../lib/metadata/mirror-patch.ts'
+import type { Method } from '../../lib/ports.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { isRetriableError } from '../errors.ts'
 import { callBroker, deadlineOf } from './admin-caller.ts'

@@ -1,7 +1,7 @@
 // The validation rules for the arguments of the mirror methods. Unknown keys are rejected, because ignoring one could
 // send a password without TLS, or promote every topic.
 
-import { weirError } from '../../base/error-code.ts'
+import { weirError } from '../../lib/base/error-code.ts'
 import {
   applyRule,
   BOOLEAN,

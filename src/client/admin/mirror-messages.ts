@@ -1,6 +1,6 @@
 // Converts between the SDK's types for mirrors and the messages of the Mirrors service.
 
-import type * as wire from '../../rpc/messages.ts'
+import type * as wire from '../../lib/rpc/messages.ts'
 import type {
   MirrorFilter,
   MirrorListing,

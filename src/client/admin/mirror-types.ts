@@ -1,6 +1,6 @@
 // The public types of the admin operations for mirrors, which copy another cluster's topics at the same offsets.
 
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 
 /** All methods need feature level 3. They reject with RESOURCE_NOT_FOUND if the mirror does not exist. */
 export interface MirrorAdmin {

@@ -1,8 +1,8 @@
 // Requests the comparison of a mirror's partitions page by page. The records stay on the brokers.
 
-import { weirError } from '../../base/error-code.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
-import type { VerifyMirrorRequest, VerifyMirrorResponse } from '../../rpc/messages.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
+import type { VerifyMirrorRequest, VerifyMirrorResponse } from '../../lib/rpc/messages.ts'
 import type { MirrorStatus, MirrorTopicStatus, MirrorVerification, VerifyMirrorOptions } from './mirror-types.ts'
 
 const CONCURRENT_PARTITIONS = 2

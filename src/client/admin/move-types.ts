@@ -1,6 +1,6 @@
 // The SDK's types for partition reassignments and their progress.
 
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 
 /** A partition reassignment that is in progress or queued. */
 export interface PartitionMove extends TopicPartition {

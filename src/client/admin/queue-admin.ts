@@ -1,9 +1,9 @@
 // The admin operations for queues. A request can go to any broker, which forwards it to the group coordinator.
 
-import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
-import type { QueueSummary as WireSummary, RedriveCursor } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { ErrorCode, weirError, WeirError } from '../../lib/base/error-code.ts'
+import type { QueueSummary as WireSummary, RedriveCursor } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { integerOption, TIMEOUT_MS } from '../arguments/numeric-options.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError, failureReason } from '../errors.ts'

@@ -1,7 +1,7 @@
 // The public types of the admin operations for queues.
 
-import type { WeirError } from '../../base/error-code.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { WeirError } from '../../lib/base/error-code.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import type { GroupMember, GroupReset, GroupResetOptions, ResetTarget } from '../group/group-types.ts'
 
 /** All methods need feature level 2. */

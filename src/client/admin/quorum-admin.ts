@@ -1,8 +1,8 @@
 // Describes the controller quorum, and adds and removes its members.
 
-import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
-import type { AddControllerResponse } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
+import type { AddControllerResponse } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import { callUserFunction } from '../callbacks.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { ControllerAddress } from '../types.ts'

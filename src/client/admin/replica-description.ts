@@ -1,6 +1,6 @@
 // Implements `admin.describeReplicas`, by merging what each broker reports into one description per partition.
 
-import type { LocalReplica } from '../../rpc/messages.ts'
+import type { LocalReplica } from '../../lib/rpc/messages.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { observeReplicas, type ObservedPartition, type ReplicaObservation } from './replica-observer.ts'
 import type { PartitionReplicas, ReplicaDescription } from './replica-types.ts'

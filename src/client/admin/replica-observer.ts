@@ -1,9 +1,14 @@
 // Asks every broker about its replicas of a topic. Each response includes the assignment of the requested partitions,
 // so neither a controller nor the metadata of the whole topic is needed.
 
-import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
-import type { BrokerAddress, DescribeReplicasResponse, LocalReplica, PartitionMetadata } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
+import type {
+  BrokerAddress,
+  DescribeReplicasResponse,
+  LocalReplica,
+  PartitionMetadata
+} from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError } from '../errors.ts'
 import { throwIfFailed } from './admin-caller.ts'

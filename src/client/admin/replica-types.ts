@@ -1,6 +1,6 @@
 // The public types of the SDK that describe the replicas of a partition.
 
-import type { WeirError } from '../../base/error-code.ts'
+import type { WeirError } from '../../lib/base/error-code.ts'
 
 /** A partition with the offsets of all its replicas. An offset is -1 if it is unknown. */
 export interface PartitionReplicas {

@@ -1,10 +1,10 @@
 // Asks the brokers what a configuration change would delete, and adds up their responses by topic.
 
-import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
-import { getOrCreate, groupByKey } from '../../base/maps.ts'
-import { sumHolds } from '../../rpc/cleanup-holds.ts'
-import type { PreviewRetentionRequest, ReplicaRetention } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
+import { getOrCreate, groupByKey } from '../../lib/base/maps.ts'
+import { sumHolds } from '../../lib/rpc/cleanup-holds.ts'
+import type { PreviewRetentionRequest, ReplicaRetention } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError } from '../errors.ts'
 import type { Admin, ConfigChange, RetentionPreview, TopicRetentionPreview, UnfinishedJobs } from '../types.ts'

@@ -1,7 +1,7 @@
 // The admin operations for transactions. Any broker forwards them to the transaction coordinator.
 
-import { weirError } from '../../base/error-code.ts'
-import { methods } from '../../rpc/protos.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { callLeader } from '../cluster/leader-call.ts'
 import { callBroker, deadlineOf, throwIfFailed, type AdminPart } from './admin-caller.ts'

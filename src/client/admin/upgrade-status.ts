@@ -1,9 +1,9 @@
 // Determines the release of every node and whether an upgrade can be finalized.
 
-import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
-import { UNREPORTED_RELEASE } from '../../base/release.ts'
-import { NetworkError } from '../../ports.ts'
-import { methods } from '../../rpc/protos.ts'
+import { ErrorCode, weirError, WeirError } from '../../lib/base/error-code.ts'
+import { UNREPORTED_RELEASE } from '../../lib/base/release.ts'
+import { NetworkError } from '../../lib/ports.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { ClusterDescription, NodeVersion, UpgradeStatus } from '../types.ts'
 

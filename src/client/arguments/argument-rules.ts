@@ -2,7 +2,7 @@
 // rejects a value that would be misinterpreted. It accepts a value of the wrong type if the meaning is clear, such as
 // '3' for a number. Ranges are checked where the value is used. The rule for objects is in `argument-shape.ts`.
 
-import { weirError, type WeirError } from '../../base/error-code.ts'
+import { weirError, type WeirError } from '../../lib/base/error-code.ts'
 
 /**
  * Throws INVALID_REQUEST if `value` is invalid. `call` (such as `send`) and `path` (such as `record.headers[0]`)

@@ -4,9 +4,9 @@
 // rejected if the intended option is not set and the value would affect the result of the call. Any other unknown key
 // is ignored, with one warning per process.
 
-import { weirError } from '../../base/error-code.ts'
-import { nearest } from '../../base/spelling.ts'
-import { emitWarning } from '../../os/warning.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { nearest } from '../../lib/base/spelling.ts'
+import { emitWarning } from '../../lib/os/warning.ts'
 import { applyRule, checkObject, isEmpty, type ArgumentCheck, type ArgumentRule } from './argument-rules.ts'
 
 /**

@@ -3,7 +3,7 @@
 
 import { types } from 'node:util'
 
-import { weirError } from '../../base/error-code.ts'
+import { weirError } from '../../lib/base/error-code.ts'
 import {
   ABORT_SIGNAL,
   applyRule,

@@ -1,7 +1,7 @@
 // Warns about options that follow the last argument of a call, where other queue libraries take them. Earlier releases
 // ignored them, so they are neither rejected nor applied.
 
-import { emitWarning } from '../../os/warning.ts'
+import { emitWarning } from '../../lib/os/warning.ts'
 
 const WARNINGS_MAX = 100
 const REMEDIES = {

@@ -1,6 +1,6 @@
 // Validates numeric options. The error message includes the option's name, value and valid range.
 
-import { weirError } from '../../base/error-code.ts'
+import { weirError } from '../../lib/base/error-code.ts'
 
 export interface IntegerRange {
   readonly name: string

@@ -6,12 +6,12 @@
 // - A new topic is looked up separately from the known topics, which may have thousands of partitions.
 // - A leader hint in an error response is applied immediately.
 
-import { ErrorCode, WeirError, weirError, type LeaderHint } from '../../base/error-code.ts'
-import { backoffMs, noop } from '../../base/async.ts'
-import { getOrCreate } from '../../base/maps.ts'
-import { NetworkError, type Method, type Peer } from '../../ports.ts'
-import type { GetMetadataResponse } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { ErrorCode, WeirError, weirError, type LeaderHint } from '../../lib/base/error-code.ts'
+import { backoffMs, noop } from '../../lib/base/async.ts'
+import { getOrCreate } from '../../lib/base/maps.ts'
+import { NetworkError, type Method, type Peer } from '../../lib/ports.ts'
+import type { GetMetadataResponse } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import { ClusterView, type PartitionView, type TopicView } from './cluster-view.ts'
 import { asWeirError, isRetriableError } from '../errors.ts'
 import { Lifetime } from '../lifetime.ts'

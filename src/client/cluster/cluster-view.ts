@@ -1,9 +1,9 @@
 // The client's copy of the cluster metadata: brokers, topics and partition leaders. Stale responses never overwrite
 // newer ones.
 
-import { ErrorCode, weirError, type LeaderHint, type WeirError } from '../../base/error-code.ts'
-import type { BrokerAddress, GetMetadataResponse, TopicMetadata } from '../../rpc/messages.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { ErrorCode, weirError, type LeaderHint, type WeirError } from '../../lib/base/error-code.ts'
+import type { BrokerAddress, GetMetadataResponse, TopicMetadata } from '../../lib/rpc/messages.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 
 export interface PartitionView {
   readonly partition: number

@@ -1,10 +1,10 @@
 // Sends a unary call to the leader of a partition, and retries on the new leader if leadership changes.
 
-import { noop } from '../../base/async.ts'
-import { weirError } from '../../base/error-code.ts'
-import type { Method } from '../../ports.ts'
-import type { Status } from '../../rpc/messages.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { noop } from '../../lib/base/async.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import type { Method } from '../../lib/ports.ts'
+import type { Status } from '../../lib/rpc/messages.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { asWeirError, isRetriableError } from '../errors.ts'
 import { ATTEMPT_TIMEOUT_MS, type ClusterClient } from './cluster-client.ts'
 import type { TopicPartition } from '../types.ts'

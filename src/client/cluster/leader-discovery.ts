@@ -1,7 +1,7 @@
 // Refreshes the metadata, first immediately and then with exponential backoff, until every required leader is known.
 
-import { noop } from '../../base/async.ts'
-import type { WeirError } from '../../base/error-code.ts'
+import { noop } from '../../lib/base/async.ts'
+import type { WeirError } from '../../lib/base/error-code.ts'
 import { isAuthenticationError } from '../errors.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { ClusterClient } from './cluster-client.ts'

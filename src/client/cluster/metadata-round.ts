@@ -1,8 +1,8 @@
 // Requests metadata from one node after another until one responds. If a node is slow, the request is hedged by also
 // querying the next node.
 
-import { fault, WeirError } from '../../base/error-code.ts'
-import { deferred, noop } from '../../base/async.ts'
+import { fault, WeirError } from '../../lib/base/error-code.ts'
+import { deferred, noop } from '../../lib/base/async.ts'
 import type { Lifetime } from '../lifetime.ts'
 
 export interface MetadataRoundDependencies {

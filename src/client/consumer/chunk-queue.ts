@@ -1,10 +1,10 @@
 // A queue of fetched batches awaiting delivery, in arrival order. A batch is verified and decompressed when its first
 // record is taken.
 
-import { weirError, WeirError } from '../../base/error-code.ts'
-import { Fifo } from '../../base/fifo.ts'
-import { checkFrame, batchBytes, isControl } from '../../records/batch.ts'
-import { batchesIn, RecordWalker } from '../../records/record.ts'
+import { weirError, WeirError } from '../../lib/base/error-code.ts'
+import { Fifo } from '../../lib/base/fifo.ts'
+import { checkFrame, batchBytes, isControl } from '../../lib/records/batch.ts'
+import { batchesIn, RecordWalker } from '../../lib/records/record.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
 import { FetchedRecord } from './fetched-record.ts'
 import type { FetchSource } from './consumer-fetcher.ts'

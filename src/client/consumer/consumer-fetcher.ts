@@ -1,10 +1,10 @@
 // Subscribes to each of a consumer's active partitions on the partition's leader, using one fetch stream per broker.
 // Partitions are resubscribed after errors and leader changes.
 
-import { backoffMs, noop } from '../../base/async.ts'
-import { ErrorCode, type WeirError } from '../../base/error-code.ts'
-import type { FetchResult, Isolation } from '../../rpc/messages.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { backoffMs, noop } from '../../lib/base/async.ts'
+import { ErrorCode, type WeirError } from '../../lib/base/error-code.ts'
+import type { FetchResult, Isolation } from '../../lib/rpc/messages.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { CreditPool } from './fetch-credit.ts'
 import { FetchStream, type CreditGrant } from './fetch-stream.ts'
 import type { FetchedPartition } from './fetched-partition.ts'

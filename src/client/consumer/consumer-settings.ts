@@ -1,7 +1,7 @@
 // Validates the options of a consumer and fills in the defaults.
 
-import { weirError } from '../../base/error-code.ts'
-import type { Isolation as WireIsolation, JoinGroup } from '../../rpc/messages.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import type { Isolation as WireIsolation, JoinGroup } from '../../lib/rpc/messages.ts'
 import { checkBatchOptions, savedOffset } from '../arguments/arguments.ts'
 import { checkPosition } from './offset-lookup.ts'
 import { integerOption } from '../arguments/numeric-options.ts'

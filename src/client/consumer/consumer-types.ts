@@ -1,7 +1,7 @@
 // The public types of the SDK for standalone consumers and group consumers.
 
-import type { WeirError } from '../../base/error-code.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { WeirError } from '../../lib/base/error-code.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 
 /**
  * A position in a partition:

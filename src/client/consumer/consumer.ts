@@ -1,6 +1,6 @@
 // The standalone consumer, which reads whole topics or individual partitions without a consumer group.
 
-import { weirError, type WeirError } from '../../base/error-code.ts'
+import { weirError, type WeirError } from '../../lib/base/error-code.ts'
 import { checkMaxWait, checkSeekPosition } from '../arguments/arguments.ts'
 import {
   batchLimits,

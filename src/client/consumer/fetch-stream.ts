@@ -1,11 +1,11 @@
 // The fetch stream from one broker, which is open while at least one partition is subscribed. It uses credit-based flow
 // control: the broker stops sending when the granted bytes are used up.
 
-import { assert } from '../../base/assert.ts'
-import { weirError, type WeirError } from '../../base/error-code.ts'
-import type { Clock, MessageStream, Network, Peer } from '../../ports.ts'
-import type { FetchResult, FetchStreamRequest, FetchStreamResponse, Isolation } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { assert } from '../../lib/base/assert.ts'
+import { weirError, type WeirError } from '../../lib/base/error-code.ts'
+import type { Clock, MessageStream, Network, Peer } from '../../lib/ports.ts'
+import type { FetchResult, FetchStreamRequest, FetchStreamResponse, Isolation } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { CreditPool } from './fetch-credit.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
 

@@ -1,7 +1,7 @@
 // The consumer's state for one partition: its delivery and fetch positions, and whether it is paused or has failed.
 
-import type { WeirError } from '../../base/error-code.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { WeirError } from '../../lib/base/error-code.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import type { Position } from '../types.ts'
 
 /** A partition together with its topic id. The id distinguishes a re-created topic from the deleted topic. */

@@ -3,7 +3,7 @@
 // Applications never see this class. Its key, value and headers are getters, so it would behave differently from a
 // plain object when it is spread, compared, cloned or logged.
 
-import { readHeaders, type RecordWalker } from '../../records/record.ts'
+import { readHeaders, type RecordWalker } from '../../lib/records/record.ts'
 import type { ConsumedHeader, ConsumedRecord, ConsumerOptions } from './consumer-types.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
 import { RecordWithAccessors } from './record-accessors.ts'

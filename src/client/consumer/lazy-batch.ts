@@ -1,6 +1,6 @@
 // The batch that `Consumer.batches` yields. It decodes a field of a record only when the application requests it.
 
-import { weirError } from '../../base/error-code.ts'
+import { weirError } from '../../lib/base/error-code.ts'
 import type { ConsumedBatch, ConsumedHeader, ConsumedRecord } from './consumer-types.ts'
 import type { DecodeRecord, FetchedRecord } from './fetched-record.ts'
 

@@ -1,10 +1,10 @@
 // Resolves positions (start, end, timestamp or distance from the end) to offsets by querying the partition leaders.
 
-import { noop } from '../../base/async.ts'
-import { weirError } from '../../base/error-code.ts'
-import type { Isolation, ListOffsetsResult } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { noop } from '../../lib/base/async.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import type { Isolation, ListOffsetsResult } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { asWeirError, isRetriableError } from '../errors.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { TopicIdPartition } from './fetched-partition.ts'

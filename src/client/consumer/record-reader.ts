@@ -1,9 +1,9 @@
 // Delivers the records of a consumer's partitions in arrival order, and implements seek and pause. Fetching is
 // delegated to `ConsumerFetcher`.
 
-import { deferred } from '../../base/async.ts'
-import { ErrorCode, fault, weirError, WeirError } from '../../base/error-code.ts'
-import { getOrCreate } from '../../base/maps.ts'
+import { deferred } from '../../lib/base/async.ts'
+import { ErrorCode, fault, weirError, WeirError } from '../../lib/base/error-code.ts'
+import { getOrCreate } from '../../lib/base/maps.ts'
 import { ChunkQueue, type FetchedChunk } from './chunk-queue.ts'
 import type { ChunkSource } from './chunk-source.ts'
 import { ConsumerFetcher } from './consumer-fetcher.ts'
@@ -13,7 +13,7 @@ import type { FetchedPartition } from './fetched-partition.ts'
 import type { FetchedRecord } from './fetched-record.ts'
 import { Lifetime } from '../lifetime.ts'
 import { nearestOffset, resolvePositions } from './offset-lookup.ts'
-import type { Isolation } from '../../rpc/messages.ts'
+import type { Isolation } from '../../lib/rpc/messages.ts'
 import type { Position } from '../types.ts'
 
 const NO_BYTES = new Uint8Array(0)

@@ -1,13 +1,13 @@
 // Looks up the start and end offsets of a consumer's partitions. A leaderless partition stays pending and is retried
 // without blocking the others.
 
-import { noop } from '../../base/async.ts'
+import { noop } from '../../lib/base/async.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { ConsumerSettings } from './consumer-settings.ts'
 import { asWeirError, isRetriableError } from '../errors.ts'
 import type { Lifetime } from '../lifetime.ts'
 import { resolvePositions } from './offset-lookup.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import type { Position } from '../types.ts'
 
 /** The timeout of one lookup on one leader. */

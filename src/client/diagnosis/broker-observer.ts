@@ -1,9 +1,9 @@
 // Collects the input of `assessBroker`. Whether the broker is fenced and whether it responds can be observed without a
 // quorum and without any permission.
 
-import { WeirError } from '../../base/error-code.ts'
-import type { BrokerAddress } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
+import type { BrokerAddress } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import { NO_TOPIC, type ClusterClient } from '../cluster/cluster-client.ts'
 import { failureReason } from '../errors.ts'
 import type { Admin, HealthReport, LogDirDescription, PartitionListing, SkippedCheck } from '../types.ts'

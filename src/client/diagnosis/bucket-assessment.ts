@@ -1,7 +1,7 @@
 // Tells whether the brokers can use the bucket, and whether the backup is current and intact. It performs no I/O.
 
-import { backupState } from '../../base/backup-text.ts'
-import { timeText } from '../../base/time-text.ts'
+import { backupState } from '../../lib/base/backup-text.ts'
+import { timeText } from '../../lib/base/time-text.ts'
 import type { BackupStatus, Finding, HealthReport, PassedCheck } from '../types.ts'
 import type { BucketObservation } from './bucket-observer.ts'
 import { groupBy, type Assessment } from './findings.ts'

@@ -1,6 +1,6 @@
 // Tells from a health report which machine a broker runs on.
 
-import { hostOf } from '../../base/address.ts'
+import { hostOf } from '../../lib/base/address.ts'
 import type { HealthReport } from '../types.ts'
 
 /** Returns undefined if the host is only the advertised name, which may belong to a load balancer. */

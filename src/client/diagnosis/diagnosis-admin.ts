@@ -1,6 +1,6 @@
 // Implements `admin.explain` and `admin.doctor`. Each pairs an observer, which performs the I/O, with an assessment.
 
-import { weirError, WeirError } from '../../base/error-code.ts'
+import { weirError, WeirError } from '../../lib/base/error-code.ts'
 import { integerOption } from '../arguments/numeric-options.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { Admin, Diagnosis, DoctorReport, ExplainOptions } from '../types.ts'

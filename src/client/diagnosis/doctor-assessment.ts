@@ -1,7 +1,7 @@
 // Derives the report of `admin.doctor` from what `doctor-observer.ts` collects. This module performs no I/O.
 
-import { WeirError } from '../../base/error-code.ts'
-import { RELEASE_VERSION, versionText } from '../../base/release.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
+import { RELEASE_VERSION, versionText } from '../../lib/base/release.ts'
 import { nodeVersions } from '../admin/upgrade-status.ts'
 import type { DoctorReport } from '../types.ts'
 import { assessBucket } from './bucket-assessment.ts'

@@ -1,15 +1,15 @@
 // Collects the input of `assessSetup`. It begins with the bootstrap addresses and continues as far as it can, so that
 // it also has a result if the first connection fails.
 
-import { isWildcard, parseAddress } from '../../base/address.ts'
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
-import { readListeners } from '../../base/listeners.ts'
-import { getOrCreate } from '../../base/maps.ts'
-import { clientCertificates, type Certificates } from '../../os/certificates.ts'
-import { probeEndpoint, type EndpointProbe, type Protocol } from '../../os/endpoint-probe.ts'
-import type { BrokerAddress, ConfigValue } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { isWildcard, parseAddress } from '../../lib/base/address.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
+import { readListeners } from '../../lib/base/listeners.ts'
+import { getOrCreate } from '../../lib/base/maps.ts'
+import { clientCertificates, type Certificates } from '../../lib/os/certificates.ts'
+import { probeEndpoint, type EndpointProbe, type Protocol } from '../../lib/os/endpoint-probe.ts'
+import type { BrokerAddress, ConfigValue } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { NO_TOPIC, type ClusterClient } from '../cluster/cluster-client.ts'
 import type {
   Admin,

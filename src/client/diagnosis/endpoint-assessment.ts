@@ -1,10 +1,10 @@
 // Tells why this client cannot use an address, from the TCP connection through TLS to the login, and which line of
 // which configuration to change. This module performs no I/O.
 
-import { hostOf, isLoopback, parseAddress } from '../../base/address.ts'
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
-import { readListeners, writeListeners } from '../../base/listeners.ts'
-import type { Protocol } from '../../os/endpoint-probe.ts'
+import { hostOf, isLoopback, parseAddress } from '../../lib/base/address.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
+import { readListeners, writeListeners } from '../../lib/base/listeners.ts'
+import type { Protocol } from '../../lib/os/endpoint-probe.ts'
 import { failureReason } from '../errors.ts'
 import type { Finding, PassedCheck } from '../types.ts'
 import type { Endpoint, NodeReply, SetupObservation } from './doctor-observer.ts'

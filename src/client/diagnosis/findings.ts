@@ -1,6 +1,6 @@
 // Merges findings that have the same cause, and assembles them into a diagnosis. This module performs no I/O.
 
-import { groupByKey } from '../../base/maps.ts'
+import { groupByKey } from '../../lib/base/maps.ts'
 import type { Diagnosis, Finding, PassedCheck, Severity, SkippedCheck } from './diagnosis-types.ts'
 import { named } from './wording.ts'
 

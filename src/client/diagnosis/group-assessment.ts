@@ -1,9 +1,9 @@
 // Tells why a consumer group lags or rebalances, from what `group-observer.ts` collects. This module performs no I/O.
 
-import { lacksCommit } from '../../base/consumer-lag.ts'
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
-import { partitionName } from '../../base/topic-partition.ts'
-import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
+import { lacksCommit } from '../../lib/base/consumer-lag.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
+import { partitionName } from '../../lib/base/topic-partition.ts'
+import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
 import type { Diagnosis, Finding, GroupDescription, GroupLag, Rebalance } from '../types.ts'
 import { conclude, mergePartitions } from './findings.ts'
 import { isLagging, LAG_MS, type GroupObservation, type Progress } from './group-observer.ts'

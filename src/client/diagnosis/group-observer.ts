@@ -1,8 +1,8 @@
 // Collects the input of `assessGroup`. A single description cannot tell a stuck consumer from a slow one, so the
 // commits of a group that lags are watched for a while.
 
-import { WeirError } from '../../base/error-code.ts'
-import { partitionName, type TopicPartition } from '../../base/topic-partition.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
+import { partitionName, type TopicPartition } from '../../lib/base/topic-partition.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import { observeReplicas } from '../admin/replica-observer.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'

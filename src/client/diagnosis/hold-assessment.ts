@@ -1,6 +1,6 @@
 // Tells who keeps records beyond their cleanup policy, for a topic, a queue or a broker. This module performs no I/O.
 
-import { sumHolds } from '../../rpc/cleanup-holds.ts'
+import { sumHolds } from '../../lib/rpc/cleanup-holds.ts'
 import { holdWarnings, rejectionWarning, type HoldWarning } from '../admin/health-holds.ts'
 import { describeHold } from '../admin/hold-owners.ts'
 import { leaderReport } from '../admin/replica-description.ts'

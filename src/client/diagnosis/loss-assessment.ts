@@ -1,8 +1,8 @@
 // Tells which records and jobs were lost, and which records the replicas disagree about. This module performs no I/O.
 
-import { BACKUP_DAMAGE, conflictText, jobLossText, lossText, STATE_LOSS_WARNING } from '../../base/loss-text.ts'
-import { shellWord } from '../../base/shell-word.ts'
-import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
+import { BACKUP_DAMAGE, conflictText, jobLossText, lossText, STATE_LOSS_WARNING } from '../../lib/base/loss-text.ts'
+import { shellWord } from '../../lib/base/shell-word.ts'
+import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
 import type { DataLoss, Finding, JobLoss, LogConflict } from '../types.ts'
 import { groupBy } from './findings.ts'
 import type { TopicObservation } from './topic-observer.ts'

@@ -1,6 +1,6 @@
 // Tells why a mirror has not caught up, and why its topics take no writes. This module performs no I/O.
 
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
 import type { Diagnosis, Finding, MirrorProblem, MirrorProgress, MirrorStatus } from '../types.ts'
 import { conclude, groupBy } from './findings.ts'
 import type { CopyObservation } from './mirror-observer.ts'

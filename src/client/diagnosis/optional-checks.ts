@@ -1,7 +1,7 @@
 // Runs the requests that a diagnosis can do without. A request that fails or takes too long is recorded as skipped, so
 // that a missing permission or an outage costs only the conclusions that depend on it.
 
-import { WeirError, weirError } from '../../base/error-code.ts'
+import { WeirError, weirError } from '../../lib/base/error-code.ts'
 import { assessHealth } from '../admin/health-assessment.ts'
 import { HealthObserver } from '../admin/health-observer.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'

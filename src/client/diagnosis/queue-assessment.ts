@@ -1,8 +1,8 @@
 // Tells why a queue makes no progress or may lose records, from what `queue-observer.ts` collects. It performs no I/O.
 
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
-import { countJobs } from '../../base/job-state.ts'
-import { partitionName } from '../../base/topic-partition.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
+import { countJobs } from '../../lib/base/job-state.ts'
+import { partitionName } from '../../lib/base/topic-partition.ts'
 import type { Diagnosis, Finding, QueueDescription, QueuePartition } from '../types.ts'
 import { assessDeadKeys, assessDelivery } from './delivery-assessment.ts'
 import { conclude, mergePartitions } from './findings.ts'

@@ -1,10 +1,10 @@
 // Collects the input of `assessQueue`.
 
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { failureReason } from '../errors.ts'
-import { methods } from '../../rpc/protos.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { methods } from '../../lib/rpc/protos.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import type { Admin, HealthReport, JobLoss, QueueDescription, SkippedCheck } from '../types.ts'
 import { findStableOffsets, type StableOffset } from './group-observer.ts'
 import { OptionalChecks } from './optional-checks.ts'

@@ -1,9 +1,9 @@
 // Tells why a partition takes no writes, why a replica is out of sync, and what holds back the high watermark. This
 // module performs no I/O.
 
-import { ErrorCode } from '../../base/error-code.ts'
-import { isStalled } from '../../base/stall.ts'
-import type { LocalReplica } from '../../rpc/messages.ts'
+import { ErrorCode } from '../../lib/base/error-code.ts'
+import { isStalled } from '../../lib/base/stall.ts'
+import type { LocalReplica } from '../../lib/rpc/messages.ts'
 import { giveUpStep, remountStep } from '../admin/health-assessment.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'

@@ -1,6 +1,6 @@
 // Finds the settings that put data or availability at risk. This module performs no I/O.
 
-import { CONSOLE_ACCESS_SETTINGS, isConsoleExposed, type ConsoleAccessConfig } from '../../base/console-access.ts'
+import { CONSOLE_ACCESS_SETTINGS, isConsoleExposed, type ConsoleAccessConfig } from '../../lib/base/console-access.ts'
 import type { Finding, Severity } from '../types.ts'
 import { declaredHostOf } from './declared-host.ts'
 import type { Settings, SetupObservation, TopicSetting } from './doctor-observer.ts'

@@ -1,8 +1,8 @@
 // Tells why the oldest records of a partition have been neither deleted nor compacted. It follows the rules of the
 // leader's log, with the leader's clock and settings. This module performs no I/O.
 
-import { isReservedName } from '../../metadata/topic-name.ts'
-import type { LocalReplica, ReplicaStorage, ReplicaTier, SegmentDescription } from '../../rpc/messages.ts'
+import { isReservedName } from '../../lib/metadata/topic-name.ts'
+import type { LocalReplica, ReplicaStorage, ReplicaTier, SegmentDescription } from '../../lib/rpc/messages.ts'
 import { RESUME_CLEANUP } from '../admin/hold-owners.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'

@@ -1,7 +1,7 @@
 // Tells what is wrong with a certificate, or with the TLS settings of this client. This module performs no I/O.
 
-import { bareHost, hostOf } from '../../base/address.ts'
-import { readListenerFiles } from '../../base/listeners.ts'
+import { bareHost, hostOf } from '../../lib/base/address.ts'
+import { readListenerFiles } from '../../lib/base/listeners.ts'
 import type { Finding } from '../types.ts'
 import type { Endpoint, SetupObservation } from './doctor-observer.ts'
 import { durationText, list, timeText } from './wording.ts'

@@ -1,7 +1,7 @@
 // Derives the explanation of a topic or partition from what `topic-observer.ts` collects. This module performs no I/O.
 
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
-import { isReservedName } from '../../metadata/topic-name.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
+import { isReservedName } from '../../lib/metadata/topic-name.ts'
 import { describePartition, leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
 import { failureReason } from '../errors.ts'

@@ -1,7 +1,7 @@
 // Collects the input of `assessTopic`. Only the reports of the replicas are required, and they need nothing but the
 // DESCRIBE permission on the topic and one running broker.
 
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import { observeReplicas, type ReplicaObservation } from '../admin/replica-observer.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'

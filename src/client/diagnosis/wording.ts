@@ -1,9 +1,9 @@
 // Formats the numbers, lists and command arguments in the sentences of findings.
 
-import { durationText as positiveDurationText } from '../../base/quantities.ts'
+import { durationText as positiveDurationText } from '../../lib/base/quantities.ts'
 
-export { bytesText } from '../../base/quantities.ts'
-export { command } from '../../base/shell-word.ts'
+export { bytesText } from '../../lib/base/quantities.ts'
+export { command } from '../../lib/base/shell-word.ts'
 
 const LISTED_MAX = 5
 /** The latest time that JavaScript can format. */

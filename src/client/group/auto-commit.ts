@@ -1,8 +1,8 @@
 // Commits the offsets of a group member automatically, both periodically and before partitions are revoked. A failed
 // commit is reported but does not stop the member, because the next commit covers the same records.
 
-import { WeirError } from '../../base/error-code.ts'
-import { emitWarning } from '../../os/warning.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
+import { emitWarning } from '../../lib/os/warning.ts'
 import type { GroupConsumerSettings } from '../consumer/consumer-settings.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'
 import type { GroupOffsets } from './group-offsets.ts'

@@ -1,8 +1,8 @@
 // Reports when a group member has been without a coordinator for longer than the `timeoutMs` connection option. The
 // member keeps retrying, so it survives the outage.
 
-import { weirError } from '../../base/error-code.ts'
-import { emitWarning } from '../../os/warning.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { emitWarning } from '../../lib/os/warning.ts'
 import type { GroupConsumerSettings } from '../consumer/consumer-settings.ts'
 import type { Lifetime } from '../lifetime.ts'
 

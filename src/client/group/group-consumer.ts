@@ -3,9 +3,9 @@
 // A record counts as processed when the next one is requested, and only processed records are committed. Partitions are
 // revoked only while no record is being processed and no transaction includes the offsets of this member.
 
-import { noop } from '../../base/async.ts'
-import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
-import type { AssignedPartition, GroupPartition } from '../../rpc/messages.ts'
+import { noop } from '../../lib/base/async.ts'
+import { ErrorCode, weirError, WeirError } from '../../lib/base/error-code.ts'
+import type { AssignedPartition, GroupPartition } from '../../lib/rpc/messages.ts'
 import { checkMaxWait, checkSeekPosition } from '../arguments/arguments.ts'
 import { AutoCommit } from './auto-commit.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
@@ -26,7 +26,7 @@ import { GroupOffsets } from './group-offsets.ts'
 import { PrecommittedRecords } from './precommitted-records.ts'
 import { RecordReader } from '../consumer/record-reader.ts'
 import { StartLookup, type ResolvedStart, type StartRequest } from '../consumer/start-lookup.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import { MemberTransactions, type TransactionOffsets } from '../transaction/transaction-offsets.ts'
 import type {
   BatchOptions,

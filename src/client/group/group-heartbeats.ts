@@ -4,7 +4,7 @@
 // combined duration. After such a stall, the consumer waits for a heartbeat response before it delivers the next
 // record.
 
-import { deferred, type Deferred } from '../../base/async.ts'
+import { deferred, type Deferred } from '../../lib/base/async.ts'
 import type { Lifetime } from '../lifetime.ts'
 
 const INTERVAL_MS = 1_000

@@ -1,9 +1,9 @@
 // The client side of Groups.Join. It finds the group coordinator, keeps a stream open to it, and passes assignments and
 // revocations to the consumer. If the stream is lost, it rejoins with the same member id.
 
-import { backoffMs, deferred, noop, SerialQueue } from '../../base/async.ts'
-import { ErrorCode, weirError, type WeirError } from '../../base/error-code.ts'
-import type { MessageStream } from '../../ports.ts'
+import { backoffMs, deferred, noop, SerialQueue } from '../../lib/base/async.ts'
+import { ErrorCode, weirError, type WeirError } from '../../lib/base/error-code.ts'
+import type { MessageStream } from '../../lib/ports.ts'
 import type {
   AssignedPartition,
   CommitOffsetsResponse,
@@ -13,9 +13,9 @@ import type {
   JoinResponse,
   OffsetToCommit,
   Transaction
-} from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+} from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { asWeirError, isRetriableError } from '../errors.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { GroupHeartbeats } from './group-heartbeats.ts'

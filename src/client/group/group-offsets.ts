@@ -1,8 +1,8 @@
 // Tracks the offsets of a group member: which records have been delivered, processed and committed.
 
-import { weirError } from '../../base/error-code.ts'
-import type { OffsetToCommit, Transaction } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import type { OffsetToCommit, Transaction } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'
 import type { FetchedRecord } from '../consumer/fetched-record.ts'

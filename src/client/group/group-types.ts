@@ -1,7 +1,7 @@
 // The public types of the SDK for consumer groups.
 
-import type { WeirError } from '../../base/error-code.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { WeirError } from '../../lib/base/error-code.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 
 export interface GroupListing {
   readonly group: string

@@ -11,10 +11,10 @@
 //   not in the log. In that case no later batch is in the log either, because the leader rejects sequence gaps. A batch
 //   that may be in the log keeps its sequence number until the leader has responded.
 
-import { assert } from '../../base/assert.ts'
-import { ErrorCode, isRetriable, type Fault } from '../../base/error-code.ts'
-import type { ProducerIdAndEpoch } from '../../base/producer-id-and-epoch.ts'
-import { sequenceAfter } from '../../records/batch.ts'
+import { assert } from '../../lib/base/assert.ts'
+import { ErrorCode, isRetriable, type Fault } from '../../lib/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../lib/base/producer-id-and-epoch.ts'
+import { sequenceAfter } from '../../lib/records/batch.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 
 export interface PartitionQueueOptions {

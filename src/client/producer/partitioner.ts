@@ -1,6 +1,6 @@
 // Chooses the partitions of records without a key. Like Kafka's default partitioner, it uses a sticky partition.
 
-import type { Random } from '../../ports.ts'
+import type { Random } from '../../lib/ports.ts'
 
 /** The current partitions of one topic, as a producer sees them. */
 export interface PartitionChooser {

@@ -1,11 +1,11 @@
 // The produce stream to one broker, opened on demand. It matches responses to requests by their order, and measures how
 // long the broker has been unresponsive.
 
-import { fault, type Fault } from '../../base/error-code.ts'
-import { Fifo } from '../../base/fifo.ts'
-import type { Clock, MessageStream, Network, NetworkError, Peer } from '../../ports.ts'
-import type { ProduceRequest, ProduceResponse, ProduceResult } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { fault, type Fault } from '../../lib/base/error-code.ts'
+import { Fifo } from '../../lib/base/fifo.ts'
+import type { Clock, MessageStream, Network, NetworkError, Peer } from '../../lib/ports.ts'
+import type { ProduceRequest, ProduceResponse, ProduceResult } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 

@@ -1,8 +1,8 @@
 // A producer's batch of records for one partition, from the first append until the callers receive their results.
 
-import { assert } from '../../base/assert.ts'
-import type { Fault, WeirError } from '../../base/error-code.ts'
-import type { ProducerIdAndEpoch } from '../../base/producer-id-and-epoch.ts'
+import { assert } from '../../lib/base/assert.ts'
+import type { Fault, WeirError } from '../../lib/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../lib/base/producer-id-and-epoch.ts'
 import {
   attributes,
   baseOffset,
@@ -12,10 +12,10 @@ import {
   recordCount,
   sequenceAfter,
   writeBatchHeader
-} from '../../records/batch.ts'
-import { BatchBuilder, type NewRecord } from '../../records/builder.ts'
-import type { CompressionCodec } from '../../records/compression.ts'
-import { recordsIn } from '../../records/record.ts'
+} from '../../lib/records/batch.ts'
+import { BatchBuilder, type NewRecord } from '../../lib/records/builder.ts'
+import type { CompressionCodec } from '../../lib/records/compression.ts'
+import { recordsIn } from '../../lib/records/record.ts'
 import type { Delivery, TopicPartition } from '../types.ts'
 
 /** The estimated memory overhead per record (promise, closures, array slots). It counts toward `maxBufferedBytes`. */

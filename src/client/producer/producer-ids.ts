@@ -1,9 +1,9 @@
 // Obtains the producer ids of an idempotent producer. All partitions normally share one id, but a partition that must
 // restart its sequence numbers at 0 gets a new id.
 
-import type { ProducerIdAndEpoch } from '../../base/producer-id-and-epoch.ts'
-import type { Transaction } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import type { ProducerIdAndEpoch } from '../../lib/base/producer-id-and-epoch.ts'
+import type { Transaction } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'

@@ -1,7 +1,7 @@
 // Validates the options of a producer and fills in the defaults.
 
-import { weirError } from '../../base/error-code.ts'
-import { codecByName, type CompressionCodec } from '../../records/compression.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { codecByName, type CompressionCodec } from '../../lib/records/compression.ts'
 import { integerOption, TIMEOUT_MS } from '../arguments/numeric-options.ts'
 import type { Partitioner, ProducerOptions } from '../types.ts'
 

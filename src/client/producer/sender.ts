@@ -6,11 +6,11 @@
 // - Batches in flight to a former leader are resent to the new leader without waiting for responses. With idempotence,
 //   the new leader detects duplicates.
 
-import { backoffMs } from '../../base/async.ts'
-import { ErrorCode, fault, weirError, WeirError, type Fault } from '../../base/error-code.ts'
-import type { CompressionCodec } from '../../records/compression.ts'
-import type { ProducePartition, ProduceResult } from '../../rpc/messages.ts'
-import { faultOf } from '../../rpc/status-codec.ts'
+import { backoffMs } from '../../lib/base/async.ts'
+import { ErrorCode, fault, weirError, WeirError, type Fault } from '../../lib/base/error-code.ts'
+import type { CompressionCodec } from '../../lib/records/compression.ts'
+import type { ProducePartition, ProduceResult } from '../../lib/rpc/messages.ts'
+import { faultOf } from '../../lib/rpc/status-codec.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import { isAuthenticationError } from '../errors.ts'
 import type { ProducerIdSource } from './producer-ids.ts'

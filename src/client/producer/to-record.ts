@@ -2,10 +2,10 @@
 
 import { types } from 'node:util'
 
-import { DUE_TIME_HEADER, dueTimeHeader } from '../../base/due-time.ts'
-import { weirError } from '../../base/error-code.ts'
-import type { NewRecord } from '../../records/builder.ts'
-import type { Clock } from '../../ports.ts'
+import { DUE_TIME_HEADER, dueTimeHeader } from '../../lib/base/due-time.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import type { NewRecord } from '../../lib/records/builder.ts'
+import type { Clock } from '../../lib/ports.ts'
 import { invalidArgumentError } from '../arguments/argument-rules.ts'
 import { checkRecord } from '../arguments/arguments.ts'
 import type { HeaderValue, OutgoingRecord } from '../types.ts'

@@ -1,9 +1,9 @@
 // Prints a decoded value unless its text would be out of proportion. Names and defaults come from the schema and are
 // repeated for every item, so a payload of a few bytes can print as gigabytes.
 
-import { InvalidValueError } from '../../schema/errors.ts'
-import { printJson } from '../../schema/json-text.ts'
-import { Decimal, type SchemaValue } from '../../schema/value.ts'
+import { InvalidValueError } from '../../lib/schema/errors.ts'
+import { printJson } from '../../lib/schema/json-text.ts'
+import { Decimal, type SchemaValue } from '../../lib/schema/value.ts'
 
 /** By how many characters the names and values may exceed the size of the payload. */
 const EXPANSION_MAX = 16 * 1024 * 1024

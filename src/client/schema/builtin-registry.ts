@@ -1,9 +1,9 @@
 // The client of the cluster's own schema registry, over the gRPC service `Schemas`.
 
-import type { Method, Random } from '../../ports.ts'
-import type * as wire from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
-import { CONFIG_FIELDS, CONFIG_PARTS, pickFields, SCHEMA_PARTS } from '../../schema/contract.ts'
+import type { Method, Random } from '../../lib/ports.ts'
+import type * as wire from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
+import { CONFIG_FIELDS, CONFIG_PARTS, pickFields, SCHEMA_PARTS } from '../../lib/schema/contract.ts'
 import { withoutNulls } from '../arguments/argument-rules.ts'
 import { collect, selectRange } from './listings.ts'
 import { withRegistryChecks } from './registry-arguments.ts'

@@ -1,6 +1,6 @@
 // The public types of the SDK for decoding the keys and values that a schema registry's serializers write.
 
-import type { SchemaType } from '../../schema/types.ts'
+import type { SchemaType } from '../../lib/schema/types.ts'
 import type { ConsumedRecord } from '../consumer/consumer-types.ts'
 
 export type RecordPart = 'key' | 'value'

@@ -1,8 +1,8 @@
 // Decodes keys and values for applications. Unlike the decoder, it rejects on failure and never skips a lookup, so a
 // retried record or job succeeds as soon as the registry is back.
 
-import { weirError } from '../../base/error-code.ts'
-import { InvalidValueError } from '../../schema/errors.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { InvalidValueError } from '../../lib/schema/errors.ts'
 import type { EncodedRecord, RecordPart } from './decoder-types.ts'
 import { readFrame } from './framing.ts'
 import type { SchemaRegistry } from './registry-types.ts'

@@ -1,6 +1,6 @@
 // The client of an external schema registry, over Confluent's REST API.
 
-import { CONFIG_FIELDS, contractOf, pickFields } from '../../schema/contract.ts'
+import { CONFIG_FIELDS, contractOf, pickFields } from '../../lib/schema/contract.ts'
 import { selectRange } from './listings.ts'
 import { withRegistryChecks, type RegistryMethods } from './registry-arguments.ts'
 import { registryError, SchemaRegistryError } from './registry-error.ts'

@@ -3,7 +3,7 @@
 // Binary data that starts with a zero byte appears to have a schema id. A failure for one id therefore never prevents
 // the lookup of another, unless it shows that the whole registry is unusable.
 
-import type { Clock } from '../../ports.ts'
+import type { Clock } from '../../lib/ports.ts'
 import type { UndecodablePart } from './decoder-types.ts'
 import type { SchemaKey } from './framing.ts'
 import type { SchemaRegistryError } from './registry-error.ts'

@@ -1,7 +1,7 @@
 // Reads and writes the bytes by which a key or value names its schema: a prefix, or a header beside a bare payload.
 
-import { bufferOf } from '../../base/bytes.ts'
-import type { RecordWalker } from '../../records/record.ts'
+import { bufferOf } from '../../lib/base/bytes.ts'
+import type { RecordWalker } from '../../lib/records/record.ts'
 import type { EncodedRecord, RecordPart } from './decoder-types.ts'
 
 const [MAGIC_ID, MAGIC_GUID] = [0, 1]

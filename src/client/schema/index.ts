@@ -1,8 +1,8 @@
 // The entry point `weir/schemas`. It is separate from the SDK's, so that other programs never load or bundle a parser.
 
-import '../../os/bundle-require.ts'
+import '../../lib/os/bundle-require.ts'
 
-export { Decimal, Timestamp, type SchemaValue } from '../../schema/value.ts'
+export { Decimal, Timestamp, type SchemaValue } from '../../lib/schema/value.ts'
 export type * from './decoder-types.ts'
 export { createDeserializer } from './deserializer.ts'
 export { externalRegistry } from './external-registry.ts'

@@ -1,7 +1,7 @@
 // Tells a plain 64-bit integer from a schema id with a payload of three bytes. The number 17010000 starts like a record
 // of schema 1, and often decodes as one, so only the schema's subjects show which was meant.
 
-import type { Clock } from '../../ports.ts'
+import type { Clock } from '../../lib/ports.ts'
 import type { DecodedPart, DecodeResult, RecordPart } from './decoder-types.ts'
 import { RETRY_AFTER_MS } from './failed-lookups.ts'
 import type { Frame } from './framing.ts'

@@ -1,9 +1,9 @@
 // Decodes keys and values to exact JSON for the command line, the console and searches.
 
-import { bufferOf } from '../../base/bytes.ts'
-import { systemClock } from '../../os/system.ts'
-import { InvalidValueError } from '../../schema/errors.ts'
-import { compactJson } from '../../schema/json-text.ts'
+import { bufferOf } from '../../lib/base/bytes.ts'
+import { systemClock } from '../../lib/os/system.ts'
+import { InvalidValueError } from '../../lib/schema/errors.ts'
+import { compactJson } from '../../lib/schema/json-text.ts'
 import type { ClientPorts } from '../types.ts'
 import { printBoundedJson } from './bounded-json.ts'
 import type { DecodeResult, RecordDecoder, RecordPart, RecordToDecode } from './decoder-types.ts'

@@ -1,7 +1,7 @@
 // The error of all schema registry operations.
 
-import { ErrorCode, fault, WeirError, type ErrorName, type Fault } from '../../base/error-code.ts'
-import { shareClass } from '../../base/shared-class.ts'
+import { ErrorCode, fault, WeirError, type ErrorName, type Fault } from '../../lib/base/error-code.ts'
+import { shareClass } from '../../lib/base/shared-class.ts'
 
 /** A `WeirError` that also has the error code of Confluent's REST API. */
 export class SchemaRegistryError extends WeirError {

@@ -1,10 +1,10 @@
 // The public types of the SDK for a schema registry: the cluster's own (`Weir.schemas`) or an external one.
 
-import type { RuleSet, SchemaContract, SchemaMetadata } from '../../schema/contract-types.ts'
-import type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '../../schema/types.ts'
+import type { RuleSet, SchemaContract, SchemaMetadata } from '../../lib/schema/contract-types.ts'
+import type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '../../lib/schema/types.ts'
 
-export type * from '../../schema/contract-types.ts'
-export type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '../../schema/types.ts'
+export type * from '../../lib/schema/contract-types.ts'
+export type { CompatibilityLevel, RegistryMode, SchemaReference, SchemaType } from '../../lib/schema/types.ts'
 
 /** A schema to register, look up or check. */
 export interface SchemaDefinition extends SchemaContract {

@@ -1,9 +1,9 @@
 // Sends the requests of an external registry's client: it authenticates, fails over between servers and converts errors.
 
-import { type WeirError, weirError } from '../../base/error-code.ts'
-import { printable } from '../../base/printable.ts'
-import { HttpClient, type HttpOutcome } from '../../os/http-client.ts'
-import { systemClock, systemTimers } from '../../os/system.ts'
+import { type WeirError, weirError } from '../../lib/base/error-code.ts'
+import { printable } from '../../lib/base/printable.ts'
+import { HttpClient, type HttpOutcome } from '../../lib/os/http-client.ts'
+import { systemClock, systemTimers } from '../../lib/os/system.ts'
 import { Lifetime } from '../lifetime.ts'
 import { registryError, statusOf } from './registry-error.ts'
 import type { ExternalRegistryOptions } from './registry-types.ts'

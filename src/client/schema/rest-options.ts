@@ -1,7 +1,7 @@
 // Validates the options of an external registry. No error quotes a URL as it was given, since it may hold a password.
 
-import { weirError } from '../../base/error-code.ts'
-import type { HttpTls } from '../../os/http-client.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import type { HttpTls } from '../../lib/os/http-client.ts'
 import { ABORT_SIGNAL, applyRule, CHECKED_ON_USE, required, STRING } from '../arguments/argument-rules.ts'
 import { shape } from '../arguments/argument-shape.ts'
 import { integerOption, TIMEOUT_MS } from '../arguments/numeric-options.ts'

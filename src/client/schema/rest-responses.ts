@@ -1,8 +1,8 @@
 // Validates the JSON of an external registry's responses, and converts it to the SDK's types.
 
-import { CONFIG_PARTS, SCHEMA_PARTS } from '../../schema/contract.ts'
-import { InvalidSchemaError } from '../../schema/errors.ts'
-import { COMPATIBILITY_LEVELS } from '../../schema/types.ts'
+import { CONFIG_PARTS, SCHEMA_PARTS } from '../../lib/schema/contract.ts'
+import { InvalidSchemaError } from '../../lib/schema/errors.ts'
+import { COMPATIBILITY_LEVELS } from '../../lib/schema/types.ts'
 import { isEmpty } from '../arguments/argument-rules.ts'
 import { registryError } from './registry-error.ts'
 import type {

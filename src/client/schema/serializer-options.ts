@@ -1,7 +1,7 @@
 // Validates the options of the serializer and the deserializer.
 
-import { weirError } from '../../base/error-code.ts'
-import { SCHEMA_TYPES } from '../../schema/types.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { SCHEMA_TYPES } from '../../lib/schema/types.ts'
 import {
   applyRule,
   BOOLEAN,

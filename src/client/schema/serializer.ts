@@ -1,11 +1,11 @@
 // Encodes keys and values in the format of Confluent's serializers. It uses the registry only while it is created.
 
-import { weirError } from '../../base/error-code.ts'
-import { emitWarning } from '../../os/warning.ts'
-import { findWriteRule } from '../../schema/contract.ts'
-import { InvalidValueError, quote } from '../../schema/errors.ts'
-import type { EncodeOptions } from '../../schema/format.ts'
-import { readInputJson } from '../../schema/json-text.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { emitWarning } from '../../lib/os/warning.ts'
+import { findWriteRule } from '../../lib/schema/contract.ts'
+import { InvalidValueError, quote } from '../../lib/schema/errors.ts'
+import type { EncodeOptions } from '../../lib/schema/format.ts'
+import { readInputJson } from '../../lib/schema/json-text.ts'
 import { writeFrame } from './framing.ts'
 import type { RegisteredSchema, SchemaRegistry } from './registry-types.ts'
 import { SchemaLoader, type LoadedSchema } from './schema-loader.ts'

@@ -1,12 +1,12 @@
 // Parses an untrusted schema in a child process, to prove that this process can parse it in bounded time and memory.
 
-import { weirError } from '../../base/error-code.ts'
-import { systemTimers } from '../../os/system.ts'
-import type { Timer } from '../../ports.ts'
-import { InvalidSchemaError } from '../../schema/errors.ts'
-import { openSchemaParser } from '../../schema/parser/parser-process.ts'
-import { ParserUnavailableError, type SchemaParser } from '../../schema/parser/port.ts'
-import type { SchemaSource } from '../../schema/types.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { systemTimers } from '../../lib/os/system.ts'
+import type { Timer } from '../../lib/ports.ts'
+import { InvalidSchemaError } from '../../lib/schema/errors.ts'
+import { openSchemaParser } from '../../lib/schema/parser/parser-process.ts'
+import { ParserUnavailableError, type SchemaParser } from '../../lib/schema/parser/port.ts'
+import type { SchemaSource } from '../../lib/schema/types.ts'
 
 const LIMITS = { timeoutMs: 3_000, heapMb: 128 }
 /** Schemas are often loaded in quick succession. The child waits this long for another, which delays our own exit. */

@@ -1,6 +1,6 @@
 // Converts metadata and rule sets to and from the JSON text that the gRPC service carries.
 
-import type * as wire from '../../rpc/messages.ts'
+import type * as wire from '../../lib/rpc/messages.ts'
 import {
   BASIC_CONFIG_FIELDS,
   CONFIG_FIELDS,
@@ -8,8 +8,8 @@ import {
   CONTRACT_CONFIG_FIELDS,
   pickFields,
   SCHEMA_PARTS
-} from '../../schema/contract.ts'
-import { InvalidSchemaError } from '../../schema/errors.ts'
+} from '../../lib/schema/contract.ts'
+import { InvalidSchemaError } from '../../lib/schema/errors.ts'
 import { withoutNulls } from '../arguments/argument-rules.ts'
 import { registryError } from './registry-error.ts'
 import type { SchemaDefinition, SchemaRegistry } from './registry-types.ts'

@@ -1,7 +1,7 @@
 // Parses a condition on a JSON field, such as `user.id=42` or `items[*].price>=9.99`.
 
-import { weirError, type WeirError } from '../../base/error-code.ts'
-import { parseTime, type Time } from '../../schema/times.ts'
+import { weirError, type WeirError } from '../../lib/base/error-code.ts'
+import { parseTime, type Time } from '../../lib/schema/times.ts'
 import { compareDecimals, parseDecimal, parseNumericText, type Decimal } from './decimal.ts'
 import {
   isString,

@@ -4,7 +4,7 @@
 // timestamp from doing that, a record gets the best rank among itself and the next few records of its partition. If
 // the timestamps are in order, that is its own.
 
-import { getOrCreate } from '../../base/maps.ts'
+import { getOrCreate } from '../../lib/base/maps.ts'
 import type { PartitionScan } from './partition-scan.ts'
 import { recordBytes, type ResultPage } from './result-page.ts'
 import type { FoundRecord, SearchOptions } from './search-types.ts'

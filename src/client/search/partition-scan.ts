@@ -3,8 +3,8 @@
 // A log can only be fetched forward. A backward scan therefore fetches a window that ends where the previous one began.
 // If the response does not reach the end of the window, the scan discards it and tries a smaller window.
 
-import { baseOffset, batchBytes, lastOffset } from '../../records/batch.ts'
-import { batchesIn } from '../../records/record.ts'
+import { baseOffset, batchBytes, lastOffset } from '../../lib/records/batch.ts'
+import { batchesIn } from '../../lib/records/record.ts'
 import type { OffsetRange } from './search-cursor.ts'
 
 /** The first fetch is small, because a page usually needs only a few records of each partition. */

@@ -4,9 +4,9 @@
 
 import { isUtf8 } from 'node:buffer'
 
-import { bufferOf } from '../../base/bytes.ts'
-import { weirError } from '../../base/error-code.ts'
-import { printable } from '../../base/printable.ts'
+import { bufferOf } from '../../lib/base/bytes.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { printable } from '../../lib/base/printable.ts'
 import type { DecodedRecord, EncodedRecord, RecordPart } from '../schema/decoder-types.ts'
 import { readIdPrefix } from '../schema/framing.ts'
 import { filteredForm, hasByteField, type FilteredRecord } from './decoded-forms.ts'

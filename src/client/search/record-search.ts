@@ -1,11 +1,11 @@
 // Implements `Weir.search`. It fetches from the partition that is furthest behind in result order, until no partition
 // can contribute to the page anymore or a limit is reached.
 
-import { weirError } from '../../base/error-code.ts'
-import * as batch from '../../records/batch.ts'
-import { markerAt, RecordWalker, type StoredRecord } from '../../records/record.ts'
-import type { FetchResult, Isolation } from '../../rpc/messages.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import * as batch from '../../lib/records/batch.ts'
+import { markerAt, RecordWalker, type StoredRecord } from '../../lib/records/record.ts'
+import type { FetchResult, Isolation } from '../../lib/rpc/messages.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { DecodedRecord, RecordDecoder } from '../schema/decoder-types.ts'
 import { mayNameSchema } from '../schema/framing.ts'

@@ -3,7 +3,7 @@
 // Each record has a rank, and ranks never decrease along the scan of one partition. The records that a partition has in
 // the page are therefore always a prefix of its matches, and the search can continue at the first one that was left out.
 
-import type { RecordHeader } from '../../records/record-writer.ts'
+import type { RecordHeader } from '../../lib/records/record-writer.ts'
 import type { FoundRecord } from './search-types.ts'
 
 /** The size that is assumed for the fixed fields of a record or a header. */

@@ -3,7 +3,7 @@
 // `TOPIC_ID~0:5-90,2:7-12` selects two offset ranges. `TOPIC_ID~tail~0:90,2:12` selects everything from those offsets
 // on, and all of every other partition.
 
-import { weirError } from '../../base/error-code.ts'
+import { weirError } from '../../lib/base/error-code.ts'
 
 const CURSOR_CHARACTERS_MAX = 4 * 1024 * 1024
 const CURSOR = /^([0-9a-f]{32})~(tail~)?([\d:,-]*)$/

@@ -1,7 +1,7 @@
 // Resolves the options or the cursor of a search to a range of offsets in each partition.
 
-import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
-import type { Isolation } from '../../rpc/messages.ts'
+import { ErrorCode, weirError, WeirError } from '../../lib/base/error-code.ts'
+import type { Isolation } from '../../lib/rpc/messages.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
 import type { Position } from '../consumer/consumer-types.ts'
 import { formatCursor, type OffsetRange, type SearchCursor } from './search-cursor.ts'

@@ -1,10 +1,10 @@
 // The state that the parts of one search share: its limits, its pauses, its cancellation, and its fetch requests.
 
-import { yieldToEventLoop } from '../../base/async.ts'
-import { ErrorCode, weirError } from '../../base/error-code.ts'
-import type { FetchResult, Isolation } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
+import { yieldToEventLoop } from '../../lib/base/async.ts'
+import { ErrorCode, weirError } from '../../lib/base/error-code.ts'
+import type { FetchResult, Isolation } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { callUserFunction } from '../callbacks.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { TopicView } from '../cluster/cluster-view.ts'

@@ -3,9 +3,9 @@
 // A fetch response does not say so. The records are therefore fetched again with `read_committed`, which omits the
 // aborted batches and stops at the last stable offset.
 
-import { baseOffset, lastOffset } from '../../records/batch.ts'
-import { batchesIn } from '../../records/record.ts'
-import type { FetchResult } from '../../rpc/messages.ts'
+import { baseOffset, lastOffset } from '../../lib/records/batch.ts'
+import { batchesIn } from '../../lib/records/record.ts'
+import type { FetchResult } from '../../lib/rpc/messages.ts'
 import type { SearchSession } from './search-session.ts'
 import type { FoundRecord } from './search-types.ts'
 

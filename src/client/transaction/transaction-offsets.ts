@@ -3,9 +3,9 @@
 // A transaction may contain the results of any record that has been delivered but not committed. The transaction must
 // therefore fail if the partition of such a record was revoked, because the next owner will process the record again.
 
-import { weirError } from '../../base/error-code.ts'
-import { emitWarning } from '../../os/warning.ts'
-import type { Transaction } from '../../rpc/messages.ts'
+import { weirError } from '../../lib/base/error-code.ts'
+import { emitWarning } from '../../lib/os/warning.ts'
+import type { Transaction } from '../../lib/rpc/messages.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'
 import type { GroupOffsets } from '../group/group-offsets.ts'
 

@@ -2,7 +2,7 @@
 
 import type { GroupConsumer } from '../consumer/consumer-types.ts'
 import type { Delivery, OutgoingRecord, ProducerOptions } from '../producer/producer-types.ts'
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 
 /** Options for a transactional producer, which is always idempotent and uses `acks: 'all'`. */
 export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'acks' | 'idempotent'> {

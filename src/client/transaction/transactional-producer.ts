@@ -5,11 +5,11 @@
 // transaction if it is still open, or waits for its commit or abort to complete. The response also shows whether the
 // producer has been fenced.
 
-import { deferred } from '../../base/async.ts'
-import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
-import type { ProducerIdAndEpoch } from '../../base/producer-id-and-epoch.ts'
-import type { Transaction as WireTransaction } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { deferred } from '../../lib/base/async.ts'
+import { ErrorCode, weirError, WeirError } from '../../lib/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../lib/base/producer-id-and-epoch.ts'
+import type { Transaction as WireTransaction } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import { checkTransactionFunction } from '../arguments/arguments.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError } from '../errors.ts'

@@ -2,7 +2,7 @@
 
 import { inspect, types } from 'node:util'
 
-import { emitWarning } from '../../os/warning.ts'
+import { emitWarning } from '../../lib/os/warning.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { Job } from './worker-types.ts'
 

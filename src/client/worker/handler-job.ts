@@ -1,6 +1,6 @@
 // The object that a handler receives.
 
-import type { Job as WireJob } from '../../rpc/messages.ts'
+import type { Job as WireJob } from '../../lib/rpc/messages.ts'
 import { RecordWithAccessors } from '../consumer/record-accessors.ts'
 import type { ActiveJob } from './worker-types.ts'
 

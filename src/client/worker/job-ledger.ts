@@ -1,10 +1,10 @@
 // The jobs that a worker has received, until their settlements have a result. A job with a stored lock moves from stream
 // to stream, with its settlement if it has one. Its id in the worker stays the same.
 
-import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
-import type { Job, JobClaim, Settlement, WorkResponse } from '../../rpc/messages.ts'
-import { errorOf } from '../../rpc/status-codec.ts'
-import { JobOutcome, OUTCOME_UNKNOWN } from '../../rpc/work-protocol.ts'
+import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
+import type { Job, JobClaim, Settlement, WorkResponse } from '../../lib/rpc/messages.ts'
+import { errorOf } from '../../lib/rpc/status-codec.ts'
+import { JobOutcome, OUTCOME_UNKNOWN } from '../../lib/rpc/work-protocol.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { KeptJob } from './key-keeper.ts'
 

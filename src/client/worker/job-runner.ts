@@ -1,7 +1,7 @@
 // Calls a worker's handler for the jobs that it has received, with pacing, a timeout and tracing.
 
-import type { WeirError } from '../../base/error-code.ts'
-import { jobChannel } from '../../os/tracing.ts'
+import type { WeirError } from '../../lib/base/error-code.ts'
+import { jobChannel } from '../../lib/os/tracing.ts'
 import type { Lifetime } from '../lifetime.ts'
 import { FailurePrinter } from './failure-printer.ts'
 import { runWithTimeout } from './job-timeout.ts'

@@ -1,6 +1,6 @@
 // Enforces `jobTimeoutMs`. JavaScript cannot stop a handler, so the worker aborts its signal and later stops waiting.
 
-import { weirError, type WeirError } from '../../base/error-code.ts'
+import { weirError, type WeirError } from '../../lib/base/error-code.ts'
 import type { Lifetime } from '../lifetime.ts'
 import { jobName } from './failure-printer.ts'
 import type { RunningJob } from './running-job.ts'

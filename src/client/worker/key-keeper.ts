@@ -1,10 +1,10 @@
 // Renews the locks of ordered jobs whose handlers have outlived their worker. Otherwise the next job of such a key would
 // start beside the handler. An open stream would keep the process alive, so each renewal uses a short one.
 
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
-import type { Peer, Timer } from '../../ports.ts'
-import type { JobClaim, Settlement, WorkOpen, WorkResponse } from '../../rpc/messages.ts'
-import { methods } from '../../rpc/protos.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
+import type { Peer, Timer } from '../../lib/ports.ts'
+import type { JobClaim, Settlement, WorkOpen, WorkResponse } from '../../lib/rpc/messages.ts'
+import { methods } from '../../lib/rpc/protos.ts'
 import type { ClientPorts } from '../types.ts'
 
 export interface KeptJob extends JobClaim {

@@ -1,7 +1,7 @@
 // Converts the worker options that apply to the whole queue into group settings.
 
-import { fault, weirError } from '../../base/error-code.ts'
-import type { QueueSettings } from '../../rpc/messages.ts'
+import { fault, weirError } from '../../lib/base/error-code.ts'
+import type { QueueSettings } from '../../lib/rpc/messages.ts'
 import type { QueueOptions } from './worker-types.ts'
 
 const DAY_MS = 24 * 3_600_000

@@ -1,10 +1,10 @@
 // One job on its way through a worker: its signal, and the outcome that the handler chooses.
 
-import { DELAY_MS_MAX } from '../../base/due-time.ts'
-import { weirError, type WeirError } from '../../base/error-code.ts'
-import { countUncaughtExceptions } from '../../os/uncaught-exceptions.ts'
-import type { Job as WireJob, Settlement } from '../../rpc/messages.ts'
-import { JobOutcome, truncateReason } from '../../rpc/work-protocol.ts'
+import { DELAY_MS_MAX } from '../../lib/base/due-time.ts'
+import { weirError, type WeirError } from '../../lib/base/error-code.ts'
+import { countUncaughtExceptions } from '../../lib/os/uncaught-exceptions.ts'
+import type { Job as WireJob, Settlement } from '../../lib/rpc/messages.ts'
+import { JobOutcome, truncateReason } from '../../lib/rpc/work-protocol.ts'
 import { applyRule, STRING } from '../arguments/argument-rules.ts'
 import { describeThrown } from './failure-printer.ts'
 import { HandlerJob, type JobChoice, type JobControl } from './handler-job.ts'

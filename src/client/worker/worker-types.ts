@@ -1,6 +1,6 @@
 // The public types of the SDK for workers, which process the records of a queue as single jobs.
 
-import type { WeirError } from '../../base/error-code.ts'
+import type { WeirError } from '../../lib/base/error-code.ts'
 import type { ConsumedRecord, ReadableRecord } from '../consumer/consumer-types.ts'
 
 /**

@@ -1,10 +1,10 @@
 // The worker, which runs a handler for each job of a queue and settles the job with the handler's outcome.
 
-import { deferred, noop } from '../../base/async.ts'
-import { weirError, WeirError } from '../../base/error-code.ts'
-import { emitWarning } from '../../os/warning.ts'
-import type { Job as WireJob, Settlement } from '../../rpc/messages.ts'
-import { CONCURRENCY_MAX, JobOutcome, WORKER_TOPICS_MAX } from '../../rpc/work-protocol.ts'
+import { deferred, noop } from '../../lib/base/async.ts'
+import { weirError, WeirError } from '../../lib/base/error-code.ts'
+import { emitWarning } from '../../lib/os/warning.ts'
+import type { Job as WireJob, Settlement } from '../../lib/rpc/messages.ts'
+import { CONCURRENCY_MAX, JobOutcome, WORKER_TOPICS_MAX } from '../../lib/rpc/work-protocol.ts'
 import { integerOption, TIMEOUT_MS } from '../arguments/numeric-options.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { Lifetime } from '../lifetime.ts'

@@ -2,11 +2,11 @@
 // broker, and restarts the nodes in random order. It then reads everything twice: from the leaders that the cluster
 // elected, and from the faulty broker. The drill ends at the first trial that fails.
 
-import { sleep, withTimeout } from '../../base/async.ts'
-import { WeirError, weirError } from '../../base/error-code.ts'
-import { seededRandom } from '../../base/seeded-random.ts'
+import { sleep, withTimeout } from '../../lib/base/async.ts'
+import { WeirError, weirError } from '../../lib/base/error-code.ts'
+import { seededRandom } from '../../lib/base/seeded-random.ts'
 import type { PartitionListing } from '../../client/types.ts'
-import type { Random } from '../../ports.ts'
+import type { Random } from '../../lib/ports.ts'
 import type { DrillCluster, DrillNode } from '../drill-runner.ts'
 import { RECOVERY_MAX_MS } from '../polling.ts'
 import { spread, type Spread } from '../statistics.ts'

@@ -1,9 +1,9 @@
 // Tracks which combinations of file kind, fault, topic kind, role and stop have been tested, and chooses the faults of
 // each trial. The file kinds come from the listing of the data directory, so a new kind is tested automatically.
 
-import { getOrCreate, groupByKey } from '../../base/maps.ts'
+import { getOrCreate, groupByKey } from '../../lib/base/maps.ts'
 import { groupBy } from '../../client/diagnosis/findings.ts'
-import type { Random } from '../../ports.ts'
+import type { Random } from '../../lib/ports.ts'
 import { changeOf, FAULTS, type DiskChange, type DiskHistory, type DiskImage, type FileFault } from './file-faults.ts'
 import { shuffled } from './shuffle.ts'
 

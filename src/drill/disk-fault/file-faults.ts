@@ -1,6 +1,6 @@
 // Computes what a disk fault does to a file or a directory. A fault that would change no data is not applicable.
 
-import type { Random } from '../../ports.ts'
+import type { Random } from '../../lib/ports.ts'
 import { shuffled } from './shuffle.ts'
 
 export const FAULTS = ['flip', 'truncate', 'delete', 'roll back'] as const

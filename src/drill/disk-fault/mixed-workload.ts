@@ -1,10 +1,10 @@
 // Writes plain, compacted and transactional records and group offsets, and checks that the cluster still has them.
 
-import { deferred, noop } from '../../base/async.ts'
-import { ErrorCode, WeirError } from '../../base/error-code.ts'
-import { getOrCreate } from '../../base/maps.ts'
+import { deferred, noop } from '../../lib/base/async.ts'
+import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
+import { getOrCreate } from '../../lib/base/maps.ts'
 import type { Producer, TransactionalProducer, Weir } from '../../client/types.ts'
-import type { Clock, Random, Timers } from '../../ports.ts'
+import type { Clock, Random, Timers } from '../../lib/ports.ts'
 import { waitForMarkers } from '../copiers.ts'
 import { until } from '../polling.ts'
 import { ExpectedLog, type LogRecord, type Violation } from './expected-log.ts'

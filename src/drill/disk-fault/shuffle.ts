@@ -1,6 +1,6 @@
 // Puts items into a random order that depends only on the seed.
 
-import type { Random } from '../../ports.ts'
+import type { Random } from '../../lib/ports.ts'
 
 export function shuffled<T>(items: Iterable<T>, random: Random): T[] {
   const result: T[] = []

@@ -1,6 +1,6 @@
 // The `mirror` drill: fails over from one cluster to a standby in each trial, and adds up the results.
 
-import { seededRandom } from '../../base/seeded-random.ts'
+import { seededRandom } from '../../lib/base/seeded-random.ts'
 import type { DrillScript } from '../scripts.ts'
 import { spread, type Spread } from '../statistics.ts'
 import { MirrorTrial, type MirrorTrialOptions, type MirrorTrialResult } from './mirror-trial.ts'

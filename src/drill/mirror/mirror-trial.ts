@@ -1,10 +1,10 @@
 // One trial of the `mirror` drill. It mirrors new topics under load and restarts a broker on each side. Then it kills the
 // source during a transaction, forces the promotion, and moves the producers and a group to the standby.
 
-import { deferred, noop, sleep } from '../../base/async.ts'
-import { WeirError } from '../../base/error-code.ts'
+import { deferred, noop, sleep } from '../../lib/base/async.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
 import type { ConsumedRecord, Weir } from '../../client/types.ts'
-import type { Clock, Timers } from '../../ports.ts'
+import type { Clock, Timers } from '../../lib/ports.ts'
 import type { DrillCluster, DrillNode } from '../drill-runner.ts'
 import { Ledger } from '../ledger.ts'
 import { RECOVERY_MAX_MS, until, untilOrTimeout } from '../polling.ts'

@@ -1,9 +1,9 @@
 // The `publish` drill: publishes and subscribes through a load balancer. Each trial kills the entry broker of a
 // subscriber, a partition leader and the group's coordinator, one after the other.
 
-import { sleep } from '../../base/async.ts'
-import { WeirError } from '../../base/error-code.ts'
-import { seededRandom } from '../../base/seeded-random.ts'
+import { sleep } from '../../lib/base/async.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
+import { seededRandom } from '../../lib/base/seeded-random.ts'
 import type { Weir } from '../../client/types.ts'
 import type { DrillCluster } from '../drill-runner.ts'
 import { until } from '../polling.ts'

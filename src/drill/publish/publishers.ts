@@ -1,7 +1,7 @@
 // The publishers of the `publish` drill. Each has its own producer token and its own keys, and makes one call at a time.
 
-import { sleep } from '../../base/async.ts'
-import type { Clock, Timers } from '../../ports.ts'
+import { sleep } from '../../lib/base/async.ts'
+import type { Clock, Timers } from '../../lib/ports.ts'
 import { GapTracker } from '../gap-tracker.ts'
 import { RECOVERY_MAX_MS } from '../polling.ts'
 import { JAVA_PARTITIONS } from './java-partitions.ts'

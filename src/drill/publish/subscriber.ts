@@ -1,7 +1,7 @@
 // A subscriber of the `publish` drill. It opens a new stream whenever one breaks, as the manual describes.
 
-import { sleep } from '../../base/async.ts'
-import type { Timers } from '../../ports.ts'
+import { sleep } from '../../lib/base/async.ts'
+import type { Timers } from '../../lib/ports.ts'
 import { isTransient, type PlacedRecord, type RecordsClient, type ResumeOffset } from './records-client.ts'
 
 const REOPEN_DELAY_MS = 100

@@ -1,6 +1,6 @@
 // Defines the damage matrix of the `restore` drill, and what each damage may cost. It performs no I/O.
 
-import type { TopicPartition } from '../../base/topic-partition.ts'
+import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 
 export const DAMAGES = ['delete', 'flip', 'truncate'] as const
 export type DamageName = (typeof DAMAGES)[number]

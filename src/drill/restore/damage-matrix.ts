@@ -1,11 +1,11 @@
 // Deletes, flips and truncates one object of every kind in the bucket: under a running cluster, and after its loss.
 
-import { listPoints } from '../../archive/backup/point.ts'
-import type { Bucket } from '../../archive/bucket.ts'
-import { sleep } from '../../base/async.ts'
-import { WeirError, weirError } from '../../base/error-code.ts'
-import { groupByKey } from '../../base/maps.ts'
-import { ObjectStoreError } from '../../ports.ts'
+import { listPoints } from '../../lib/archive/backup/point.ts'
+import type { Bucket } from '../../lib/archive/bucket.ts'
+import { sleep } from '../../lib/base/async.ts'
+import { WeirError, weirError } from '../../lib/base/error-code.ts'
+import { groupByKey } from '../../lib/base/maps.ts'
+import { ObjectStoreError } from '../../lib/ports.ts'
 import { RECOVERY_MAX_MS } from '../polling.ts'
 import {
   costOf,

@@ -1,6 +1,6 @@
 // Restores an empty cluster from a bucket with damaged objects, and compares what it lacks with what it reports.
 
-import { WeirError } from '../../base/error-code.ts'
+import { WeirError } from '../../lib/base/error-code.ts'
 import type { Weir } from '../../client/types.ts'
 import {
   costOf,

@@ -1,19 +1,19 @@
 // Reads a whole restore point, and lists which records depend on which bytes. It does not use the walk that verifies
 // backups, because the damage matrix judges that walk.
 
-import { readExtent, walkExtents } from '../../archive/backup/extent.ts'
-import { backupPrefix, sequenceOfBackupKey, type ListedPoint } from '../../archive/backup/keys.ts'
-import { INDEX_FORMAT, type PartitionBackup } from '../../archive/backup/partition-index.ts'
-import { readMetadata, readRound } from '../../archive/backup/point.ts'
-import { readSliced } from '../../archive/backup/slices.ts'
-import type { Bucket } from '../../archive/bucket.ts'
-import { otherKey } from '../../archive/copies.ts'
-import { identityKey, readIdentity } from '../../archive/identity.ts'
-import { partKey } from '../../archive/keys.ts'
-import { readNode } from '../../archive/manifest-node.ts'
-import { verifyBytes, type ObjectRef, type ObjectSource } from '../../archive/object-ref.ts'
-import { readSegmentIndex } from '../../archive/segment-index.ts'
-import { tierHeadOf } from '../../metadata/remote.ts'
+import { readExtent, walkExtents } from '../../lib/archive/backup/extent.ts'
+import { backupPrefix, sequenceOfBackupKey, type ListedPoint } from '../../lib/archive/backup/keys.ts'
+import { INDEX_FORMAT, type PartitionBackup } from '../../lib/archive/backup/partition-index.ts'
+import { readMetadata, readRound } from '../../lib/archive/backup/point.ts'
+import { readSliced } from '../../lib/archive/backup/slices.ts'
+import type { Bucket } from '../../lib/archive/bucket.ts'
+import { otherKey } from '../../lib/archive/copies.ts'
+import { identityKey, readIdentity } from '../../lib/archive/identity.ts'
+import { partKey } from '../../lib/archive/keys.ts'
+import { readNode } from '../../lib/archive/manifest-node.ts'
+import { verifyBytes, type ObjectRef, type ObjectSource } from '../../lib/archive/object-ref.ts'
+import { readSegmentIndex } from '../../lib/archive/segment-index.ts'
+import { tierHeadOf } from '../../lib/metadata/remote.ts'
 import type { OffsetRange, Piece } from './damage-checks.ts'
 
 export interface Inventory {

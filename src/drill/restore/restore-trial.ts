@@ -1,9 +1,9 @@
 // The two halves of a trial of the `restore` drill: destroying a cluster under load, and restoring it into another one.
 
-import { noop, sleep } from '../../base/async.ts'
-import { weirError } from '../../base/error-code.ts'
+import { noop, sleep } from '../../lib/base/async.ts'
+import { weirError } from '../../lib/base/error-code.ts'
 import type { Weir } from '../../client/types.ts'
-import type { Clock, Timers } from '../../ports.ts'
+import type { Clock, Timers } from '../../lib/ports.ts'
 import { Copiers, waitForMarkers } from '../copiers.ts'
 import type { DrillCluster, DrillNode } from '../drill-runner.ts'
 import { Ledger } from '../ledger.ts'

@@ -1,9 +1,9 @@
 // The producers of the `restore` drill. Every transaction spans a tiered, a plain and a compacted topic.
 
-import { noop, sleep } from '../../base/async.ts'
-import { WeirError, weirError } from '../../base/error-code.ts'
+import { noop, sleep } from '../../lib/base/async.ts'
+import { WeirError, weirError } from '../../lib/base/error-code.ts'
 import type { TransactionalProducer, Weir } from '../../client/types.ts'
-import type { Clock, Timers } from '../../ports.ts'
+import type { Clock, Timers } from '../../lib/ports.ts'
 import type { WrittenTransaction } from './restore-checks.ts'
 
 export const PARTITIONS = [0, 1, 2]

@@ -7,7 +7,7 @@ import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 
-import { parseProtos } from '../../rpc/proto-files.ts'
+import { parseProtos } from '../../lib/rpc/proto-files.ts'
 import { builtPath, repoPath } from '../paths.ts'
 import { replaceFile } from './replace-file.ts'
 
@@ -19,7 +19,7 @@ export async function embedFiles(): Promise<readonly string[]> {
 
 function embedProtos(): void {
   replaceFile(
-    builtPath('src/rpc/proto-root.ts'),
+    builtPath('src/lib/rpc/proto-root.ts'),
     [
       "import protobuf from 'protobufjs'",
       `export const protoRoot = protobuf.Root.fromJSON(JSON.parse(${JSON.stringify(JSON.stringify(parseProtos()))}))`,
@@ -48,6 +48,6 @@ async function embedZstd(): Promise<readonly string[]> {
     write: false,
     logLevel: 'warning'
   })
-  replaceFile(builtPath('src/records/zstd-package.ts'), outputFiles[0]!.text)
+  replaceFile(builtPath('src/lib/records/zstd-package.ts'), outputFiles[0]!.text)
   return Object.keys(metafile.inputs)
 }

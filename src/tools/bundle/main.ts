@@ -1,5 +1,5 @@
 // Writes dist/bundle, which has one script for the broker and one for the controller, each including its dependencies.
-// Resolving, reading and linking hundreds of modules would dominate startup time. src/os/bundle.ts runs the scripts.
+// Resolving, reading and linking hundreds of modules would dominate startup time. src/lib/os/bundle.ts runs the scripts.
 
 import { build, type Plugin } from 'esbuild'
 import { mkdirSync, readFileSync } from 'node:fs'
@@ -38,7 +38,7 @@ async function writeBundle(kind: string): Promise<readonly string[]> {
     stdin: {
       resolveDir: repoPath('dist'),
       contents: `
-      import { configFileOf, runNode } from ${JSON.stringify(builtPath('src/node/run.ts'))}
+      import { configFileOf, runNode } from ${JSON.stringify(builtPath('src/lib/node/run.ts'))}
       import { ${kind}Program } from ${JSON.stringify(builtPath(`${kind}/program.ts`))}
       export const run = (args) => runNode(${kind}Program, configFileOf(args, '${kind}'))`
     },

@@ -16,8 +16,8 @@ function replacing(filter: RegExp, contents: string): Plugin {
 /** Makes the broker's bundle load the part when it is first imported. */
 export const lazyRegistryClient = replacing(
   /\/mirror\/schemas\/registry-client\.js$/,
-  `import { loadBundle } from ${JSON.stringify(builtPath('src/os/bundle.ts'))}
-  import { methods } from ${JSON.stringify(builtPath('src/rpc/protos.ts'))}
+  `import { loadBundle } from ${JSON.stringify(builtPath('src/lib/os/bundle.ts'))}
+  import { methods } from ${JSON.stringify(builtPath('src/lib/rpc/protos.ts'))}
   export const { builtinRegistry, copyConfigs, copyId, CopyRun, copyVersions, externalRegistry, unlessMissing } =
     loadBundle(new URL('${FILE}', bundleUrl)).exports(methods)`
 )
@@ -33,7 +33,7 @@ export async function writeRegistryClient(directory: string, ownModules: Plugin)
     supported: { 'dynamic-import': false },
     banner: { js: '"use strict"; module.exports = (brokerMethods) => { const module = {};' },
     footer: { js: 'return module.exports }' },
-    plugins: [replacing(/\/src\/rpc\/protos\.js$/, 'export const methods = brokerMethods'), ownModules],
+    plugins: [replacing(/\/src\/lib\/rpc\/protos\.js$/, 'export const methods = brokerMethods'), ownModules],
     metafile: true,
     write: false,
     logLevel: 'warning'

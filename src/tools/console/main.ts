@@ -12,7 +12,7 @@ import { licences } from '../bundle/licences.ts'
 import { replaceFile } from '../bundle/replace-file.ts'
 import { repoPath, repoRoot } from '../paths.ts'
 
-const FROM = 'src/console/ui'
+const FROM = 'src/web/console/ui'
 const TO = repoPath('dist/console')
 /** Records the inputs of the last build. It is outside `TO`, so it is not packaged. */
 const STAMP = repoPath('dist/.console-inputs.json')

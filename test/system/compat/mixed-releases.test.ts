@@ -9,15 +9,15 @@ import { pathToFileURL } from 'node:url'
 import { LocalCluster, type LocalNode } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Weir } from '../../../src/client/types.ts'
-import { ADMIN_KEYS, checkTopicConfigs, normalizeSetting } from '../../../src/config/admin-keys.ts'
-import { LEVEL_ONE_BROKER_SETTINGS, topicSettingLevel } from '../../../src/config/level-one-settings.ts'
-import { imageHash } from '../../../src/metadata/image.ts'
-import { encodeSnapshot } from '../../../src/metadata/snapshot.ts'
-import { featureLevelOf } from '../../../src/metadata/codec.ts'
-import { RELEASE_VERSION, versionText } from '../../../src/base/release.ts'
-import { entryName, QUARANTINE_DIR } from '../../../src/storage/quarantine-format.ts'
+import { ADMIN_KEYS, checkTopicConfigs, normalizeSetting } from '../../../src/lib/config/admin-keys.ts'
+import { LEVEL_ONE_BROKER_SETTINGS, topicSettingLevel } from '../../../src/lib/config/level-one-settings.ts'
+import { imageHash } from '../../../src/lib/metadata/image.ts'
+import { encodeSnapshot } from '../../../src/lib/metadata/snapshot.ts'
+import { featureLevelOf } from '../../../src/lib/metadata/codec.ts'
+import { RELEASE_VERSION, versionText } from '../../../src/lib/base/release.ts'
+import { entryName, QUARANTINE_DIR } from '../../../src/lib/storage/quarantine-format.ts'
 import { run, skip } from '../interop/external-program.ts'
-import { EACH_KIND, replayed } from '../../unit/src/metadata/samples.ts'
+import { EACH_KIND, replayed } from '../../unit/src/lib/metadata/samples.ts'
 import { contentsOf } from '../../support/directory-contents.ts'
 import { until } from '../../support/ledger.ts'
 import { builtPath } from '../../support/paths.ts'
@@ -43,7 +43,7 @@ function testMixedReleases(from: EarlierRelease): void {
   const earlierModule = <T>(path: string) => import(pathToFileURL(join(earlier, 'dist', path)).href) as Promise<T>
 
   it(`agree on the topic settings that are allowed at feature level ${level}`, async () => {
-    const old = await earlierModule<{ checkTopicConfigs: typeof checkTopicConfigs }>('src/config/admin-keys.js')
+    const old = await earlierModule<{ checkTopicConfigs: typeof checkTopicConfigs }>('src/lib/config/admin-keys.js')
     const common = ['', 'true', 'false', '0:1', '*', '0.5', '64MB', '10s', '9223372036854775807']
     const numbers = [-2, -1, 0, 1, 3, 9, 23, 24, 60, 61, 32_767, 32_768, 2 ** 23, 2 ** 23 + 1]
     for (const [name, key] of Object.entries(ADMIN_KEYS.topic)) {
@@ -59,7 +59,7 @@ function testMixedReleases(from: EarlierRelease): void {
   })
 
   it(`agree on the broker settings that can be stored at feature level ${level}`, async () => {
-    const old = await earlierModule<{ ADMIN_KEYS: typeof ADMIN_KEYS }>('src/config/admin-keys.js')
+    const old = await earlierModule<{ ADMIN_KEYS: typeof ADMIN_KEYS }>('src/lib/config/admin-keys.js')
     const stored = Object.entries(old.ADMIN_KEYS.broker).filter(([, key]) => key.dynamic === true)
     const allowed = Object.entries(ADMIN_KEYS.broker)
       .filter(([, key]) => key.dynamic === true && (key.featureLevel ?? level) <= level)
@@ -75,9 +75,9 @@ function testMixedReleases(from: EarlierRelease): void {
 
   it(`agree on a snapshot with every record of feature level ${level}`, async () => {
     const old = await earlierModule<{ decodeSnapshot(bytes: Uint8Array, offset: number): unknown }>(
-      'src/metadata/snapshot.js'
+      'src/lib/metadata/snapshot.js'
     )
-    const oldImage = await earlierModule<{ imageHash(image: unknown): string }>('src/metadata/image.js')
+    const oldImage = await earlierModule<{ imageHash(image: unknown): string }>('src/lib/metadata/image.js')
     const image = replayed(
       EACH_KIND.filter((record) => featureLevelOf(record) <= level).map((record) =>
         record.kind === 'featureLevel' ? { ...record, level } : record

@@ -1,12 +1,12 @@
 // Lists the data of a cluster as lines of text. Two clusters store the same data if their listings are equal.
 
 import { JOB_QUEUE_LEVEL } from '../../../broker/group/share/delivery-state.ts'
-import { ErrorCode } from '../../../src/base/error-code.ts'
-import { JOB_STATES } from '../../../src/base/job-state.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import { JOB_STATES } from '../../../src/lib/base/job-state.ts'
 import type { Weir } from '../../../src/client/types.ts'
 import { formatRecordLine } from '../../../src/cli/records/record-json.ts'
-import { SCHEMA_REGISTRY_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { systemClock } from '../../../src/os/system.ts'
+import { SCHEMA_REGISTRY_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { systemClock } from '../../../src/lib/os/system.ts'
 import {
   baseOffset,
   baseSequence,
@@ -17,9 +17,9 @@ import {
   producerId,
   recordCount,
   timestampType
-} from '../../../src/records/batch.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+} from '../../../src/lib/records/batch.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 
 const TIMEOUT_MS = 10_000
 const FORM_BATCHES = 1

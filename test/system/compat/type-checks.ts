@@ -46,7 +46,9 @@ export function typeChecks(types: string, directory: string): (complaint: Compil
  * instance of a `PASSED_ON` class belongs to the current class, and must still have its earlier members.
  */
 function comparable(file: string, declarations: string): string {
-  const current = JSON.stringify(builtPath(`src/${file.replace('.d.ts', '.js')}`))
+  // Up to release 0.4, the libraries were directly in `src`.
+  const source = file.replace(/^base\//, 'lib/base/').replace('.d.ts', '.js')
+  const current = JSON.stringify(builtPath(`src/${source}`))
   let text = declarations
     .replaceAll(/^ +#private;\n/gm, '')
     .replace(PASSED_ON, `export type $1 = import(${current}).$1 & Earlier$1;\ndeclare class Earlier$1 `)

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import type { BrokerReplicas, Overview } from '../../../src/console/api/cluster.ts'
-import type { HistoryPage } from '../../../src/console/api/history.ts'
-import type { TopicList } from '../../../src/console/api/topics.ts'
+import type { BrokerReplicas, Overview } from '../../../src/web/console/api/cluster.ts'
+import type { HistoryPage } from '../../../src/web/console/api/history.ts'
+import type { TopicList } from '../../../src/web/console/api/topics.ts'
 import { until } from '../../support/ledger.ts'
 import type { ConsoleClient } from './console-client.ts'
 import { secureConsoleCluster, type SecureConsoleCluster } from './console-cluster.ts'

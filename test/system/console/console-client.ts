@@ -5,8 +5,8 @@ import { request as plainRequest, type IncomingHttpHeaders, type IncomingMessage
 import { request as secureRequest } from 'node:https'
 import { buffer } from 'node:stream/consumers'
 
-import type { ErrorBody } from '../../../src/console/api/responses.ts'
-import type { Credentials, Session } from '../../../src/console/api/session.ts'
+import type { ErrorBody } from '../../../src/web/console/api/responses.ts'
+import type { Credentials, Session } from '../../../src/web/console/api/session.ts'
 
 export interface ClientOptions {
   /** The paths of the CA's certificate, and of a client certificate with its key. */

@@ -3,18 +3,18 @@
 import { expect } from 'chai'
 import { join } from 'node:path'
 
-import { noop } from '../../../src/base/async.ts'
-import { delegatedPath, delegationHeader, type DelegatedUser } from '../../../src/base/delegation.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { delegatedPath, delegationHeader, type DelegatedUser } from '../../../src/lib/base/delegation.ts'
 import { secureClient, secureNodes } from '../../../src/cli/secure/secure-files.ts'
 import type { Weir } from '../../../src/client/types.ts'
-import type { Session } from '../../../src/console/api/session.ts'
-import { userConnector } from '../../../src/http/server/user-connector.ts'
-import { Certificates } from '../../../src/os/certificates.ts'
-import { PortReservations } from '../../../src/os/port-reservations.ts'
-import { systemClock, systemRandom, systemTimers } from '../../../src/os/system.ts'
-import { unary, type Method } from '../../../src/ports.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import type { Session } from '../../../src/web/console/api/session.ts'
+import { userConnector } from '../../../src/web/http/server/user-connector.ts'
+import { Certificates } from '../../../src/lib/os/certificates.ts'
+import { PortReservations } from '../../../src/lib/os/port-reservations.ts'
+import { systemClock, systemRandom, systemTimers } from '../../../src/lib/os/system.ts'
+import { unary, type Method } from '../../../src/lib/ports.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { failureOf } from '../../support/failures.ts'
 import { until } from '../../support/ledger.ts'
 import { scratch } from '../../support/scratch.ts'
@@ -23,7 +23,7 @@ import {
   identityProvider,
   ISSUER,
   type IdentityProvider
-} from '../../unit/src/authentication/identity-provider.ts'
+} from '../../unit/src/lib/authentication/identity-provider.ts'
 import type { ConsoleClient } from './console-client.ts'
 import { passwordOf, secureConsoleCluster, type SecureConsoleCluster } from './console-cluster.ts'
 

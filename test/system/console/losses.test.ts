@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import type { Overview } from '../../../src/console/api/cluster.ts'
-import type { HistoryPage } from '../../../src/console/api/history.ts'
-import type { DataLoss } from '../../../src/console/api/losses.ts'
-import type { Page } from '../../../src/console/api/responses.ts'
+import type { Overview } from '../../../src/web/console/api/cluster.ts'
+import type { HistoryPage } from '../../../src/web/console/api/history.ts'
+import type { DataLoss } from '../../../src/web/console/api/losses.ts'
+import type { Page } from '../../../src/web/console/api/responses.ts'
 import { write } from '../diagnosis/verdicts.ts'
 import { until } from '../../support/ledger.ts'
 import { secureConsoleCluster, type SecureConsoleCluster } from './console-cluster.ts'

@@ -28,7 +28,7 @@ function untilLogged(node: LocalNode, fields: Readonly<Record<string, string>>):
 describe('console of a broker process', () => {
   it('is not part of the script that a broker loads', () => {
     const modules = readFileSync(repoPath('dist/bundle/broker.js'), 'utf8').match(/^\/\/ \S+\.[cm]?js$/gm) ?? []
-    expect(modules).to.include('// dist/src/console/gateway/gateway.js')
+    expect(modules).to.include('// dist/src/web/console/gateway/gateway.js')
     // Of the SDK, a broker needs only the consumers, which serve `Records.Subscribe`.
     const consumers =
       /\/src\/client\/((arguments|cluster|consumer|group)\/|errors|lifetime|transaction\/transaction-offsets)/

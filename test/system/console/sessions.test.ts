@@ -3,16 +3,16 @@
 import { expect } from 'chai'
 
 import type { Weir } from '../../../src/client/types.ts'
-import type { ServerMessage } from '../../../src/console/messages.ts'
+import type { ServerMessage } from '../../../src/web/console/messages.ts'
 import {
   LIFETIME_MS,
   Sessions,
   SESSIONS_MAX,
   SESSIONS_PER_USER_MAX,
   type UserSession
-} from '../../../src/console/server/sessions.ts'
-import { AGE_MAX_MS, ClusterConnections, CONNECTIONS_MAX } from '../../../src/http/server/cluster-connections.ts'
-import { systemRandom } from '../../../src/os/system.ts'
+} from '../../../src/web/console/server/sessions.ts'
+import { AGE_MAX_MS, ClusterConnections, CONNECTIONS_MAX } from '../../../src/web/http/server/cluster-connections.ts'
+import { systemRandom } from '../../../src/lib/os/system.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 
 const IDLE_MS = 3_600_000

@@ -2,12 +2,12 @@
 
 import { expect } from 'chai'
 
-import { OPEN_ACCESS } from '../../../src/access/authorizer.ts'
-import { consoleAccess } from '../../../src/base/console-access.ts'
-import { loadConfig } from '../../../src/config/config.ts'
-import { BROKER_KEYS, type BrokerConfig } from '../../../src/config/keys.ts'
-import { ConsoleGateway } from '../../../src/console/gateway/gateway.ts'
-import { consoleSettings } from '../../../src/console/gateway/settings.ts'
+import { OPEN_ACCESS } from '../../../src/lib/access/authorizer.ts'
+import { consoleAccess } from '../../../src/lib/base/console-access.ts'
+import { loadConfig } from '../../../src/lib/config/config.ts'
+import { BROKER_KEYS, type BrokerConfig } from '../../../src/lib/config/keys.ts'
+import { ConsoleGateway } from '../../../src/web/console/gateway/gateway.ts'
+import { consoleSettings } from '../../../src/web/console/gateway/settings.ts'
 import { failOnInternalError, FakeLogger } from '../../support/fake-ports.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import type { Overview } from '../../../src/console/api/cluster.ts'
+import type { Overview } from '../../../src/web/console/api/cluster.ts'
 import { until } from '../../support/ledger.ts'
 import { consoleCluster } from './console-cluster.ts'
 

@@ -5,7 +5,7 @@ import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseDocument } from 'yaml'
 
-import { RELEASE_VERSION } from '../../../src/base/release.ts'
+import { RELEASE_VERSION } from '../../../src/lib/base/release.ts'
 import { makeTempDir } from '../../support/paths.ts'
 import { read } from '../docs/pages.ts'
 import { CHART, ofKind, podsOf, render, renderChart, selects, setArguments, type Resource } from './helm-chart.ts'

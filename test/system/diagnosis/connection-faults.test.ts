@@ -6,9 +6,9 @@ import { createConnection } from 'node:net'
 import { after, afterEach, before, describe, it } from 'mocha'
 
 import { connect, type ConnectOptions, type FindingCode } from '../../../src/client/index.ts'
-import { PortReservations } from '../../../src/os/port-reservations.ts'
-import { systemClock, systemRandom, systemTimers } from '../../../src/os/system.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
+import { PortReservations } from '../../../src/lib/os/port-reservations.ts'
+import { systemClock, systemRandom, systemTimers } from '../../../src/lib/os/system.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { diagnosed, finding } from './verdicts.ts'
 

@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 import { afterEach, describe, it } from 'mocha'
 
-import { deferred, noop } from '../../../src/base/async.ts'
+import { deferred, noop } from '../../../src/lib/base/async.ts'
 import type { FindingCode } from '../../../src/client/types.ts'
-import { RESERVE_FILE } from '../../../src/storage/file-names.ts'
+import { RESERVE_FILE } from '../../../src/lib/storage/file-names.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { until } from '../../support/ledger.ts'

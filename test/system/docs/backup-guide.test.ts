@@ -5,7 +5,7 @@ import { lstatSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { decodeBackup } from '../../../controller/quorum/quorum-restore.ts'
-import { SCHEMA_ID_GAP } from '../../../src/metadata/schema-registry.ts'
+import { SCHEMA_ID_GAP } from '../../../src/lib/metadata/schema-registry.ts'
 import { testGuide, type Step } from './guide.ts'
 import type { OperatedCluster } from './operated-cluster.ts'
 

@@ -3,10 +3,10 @@
 import { status as grpcStatus } from '@grpc/grpc-js'
 import protobuf from 'protobufjs'
 
-import type { Action } from '../../../src/access/actions.ts'
-import { errorName, ErrorCode, isRetriable, type ErrorName } from '../../../src/base/error-code.ts'
-import { ADMIN_KEYS } from '../../../src/config/admin-keys.ts'
-import { DELETION_SETTINGS } from '../../../src/config/deletion-settings.ts'
+import type { Action } from '../../../src/lib/access/actions.ts'
+import { errorName, ErrorCode, isRetriable, type ErrorName } from '../../../src/lib/base/error-code.ts'
+import { ADMIN_KEYS } from '../../../src/lib/config/admin-keys.ts'
+import { DELETION_SETTINGS } from '../../../src/lib/config/deletion-settings.ts'
 import {
   BROKER_KEYS,
   CONTROLLER_KEYS,
@@ -16,15 +16,19 @@ import {
   TOPIC_KEYS,
   type Key,
   type KeyTable
-} from '../../../src/config/keys.ts'
-import { defaultsOf } from '../../../src/config/topic-default-keys.ts'
+} from '../../../src/lib/config/keys.ts'
+import { defaultsOf } from '../../../src/lib/config/topic-default-keys.ts'
 import { DRILLS } from '../../../src/drill/scripts.ts'
-import { METRICS, type MetricRow } from '../../../src/observe/metrics-table.ts'
-import { ACTIVE_CONTROLLER_METRICS, BROKER_METRICS, NODE_METRICS } from '../../../src/observe/sampled-metrics-table.ts'
+import { METRICS, type MetricRow } from '../../../src/lib/observe/metrics-table.ts'
+import {
+  ACTIVE_CONTROLLER_METRICS,
+  BROKER_METRICS,
+  NODE_METRICS
+} from '../../../src/lib/observe/sampled-metrics-table.ts'
 import { alertRules } from '../deploy/monitoring-files.ts'
-import { statusOfFault } from '../../../src/rpc/grpc-status.ts'
+import { statusOfFault } from '../../../src/lib/rpc/grpc-status.ts'
 import { INTENDED_DIFFERENCES } from '../../tools/differential/intended-differences.ts'
-import { APIS } from '../../unit/src/kafka/apis.ts'
+import { APIS } from '../../unit/src/lib/kafka/apis.ts'
 import { repoPath } from '../../support/paths.ts'
 import { commands, globalOptions } from './command-line.ts'
 import { comparisonTables, headlineTable } from './figures.ts'

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import { existsSync } from 'node:fs'
 import { parse } from 'yaml'
 
-import { BROKER_KEYS, CONTROLLER_KEYS, lookup } from '../../../src/config/keys.ts'
+import { BROKER_KEYS, CONTROLLER_KEYS, lookup } from '../../../src/lib/config/keys.ts'
 import { repoPath } from '../../support/paths.ts'
 import { CHART_SETTINGS_FILE, chartSettings } from './chart-settings.ts'
 import { commandLines, findUnknownArguments } from './examples.ts'
@@ -81,7 +81,7 @@ describe('documentation test helpers', () => {
   })
 
   it('report references to missing files', () => {
-    const text = '`src/ports.ts` `src/none.ts` `broker` `topic/none.ts` `proto/`'
+    const text = '`src/lib/ports.ts` `src/none.ts` `broker` `topic/none.ts` `proto/`'
     expect(missingFiles(text)).to.deep.equal(['src/none.ts'])
   })
 

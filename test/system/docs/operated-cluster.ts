@@ -5,10 +5,10 @@ import { execFile } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { shellWord } from '../../../src/base/shell-word.ts'
+import { shellWord } from '../../../src/lib/base/shell-word.ts'
 import { LocalCluster, type LocalClusterOptions, type LocalNode } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type Admin, type Weir } from '../../../src/client/index.ts'
-import { readClientFile } from '../../../src/os/client-file.ts'
+import { readClientFile } from '../../../src/lib/os/client-file.ts'
 import { until } from '../../support/ledger.ts'
 import { builtPath } from '../../support/paths.ts'
 

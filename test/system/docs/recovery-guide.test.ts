@@ -5,7 +5,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { connect } from '../../../src/client/index.ts'
-import { PortReservations } from '../../../src/os/port-reservations.ts'
+import { PortReservations } from '../../../src/lib/os/port-reservations.ts'
 import { testGuide, type Step } from './guide.ts'
 import type { OperatedCluster } from './operated-cluster.ts'
 

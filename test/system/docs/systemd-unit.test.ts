@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { freePorts } from '../../../src/cli/local/local-ports.ts'
-import { BROKER_KEYS } from '../../../src/config/keys.ts'
+import { BROKER_KEYS } from '../../../src/lib/config/keys.ts'
 import { repoPath } from '../../support/paths.ts'
 import { scratch } from '../../support/scratch.ts'
 import { PROCESS_TIMEOUT_MS } from '../../support/timeouts.ts'

@@ -3,16 +3,16 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode, errorName, WeirError } from '../../../src/base/error-code.ts'
-import { writeInt32 } from '../../../src/base/int64.ts'
-import { NetworkError, type Peer } from '../../../src/ports.ts'
-import { BATCH_HEADER_BYTES } from '../../../src/records/batch.ts'
-import { buildBatch } from '../../../src/records/builder.ts'
-import { codecByName } from '../../../src/records/compression.ts'
-import { crc32c } from '../../../src/records/crc32c.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import type { NewTopic, ProducePartition, Status } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { ErrorCode, errorName, WeirError } from '../../../src/lib/base/error-code.ts'
+import { writeInt32 } from '../../../src/lib/base/int64.ts'
+import { NetworkError, type Peer } from '../../../src/lib/ports.ts'
+import { BATCH_HEADER_BYTES } from '../../../src/lib/records/batch.ts'
+import { buildBatch } from '../../../src/lib/records/builder.ts'
+import { codecByName } from '../../../src/lib/records/compression.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import type { NewTopic, ProducePartition, Status } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 
 const TIMEOUT_MS = 5_000

@@ -2,11 +2,11 @@
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../src/base/error-code.ts'
+import { errorName } from '../../../src/lib/base/error-code.ts'
 import { addCluster } from '../../../src/cli/commands/cluster.ts'
 import type { Weir } from '../../../src/client/types.ts'
-import { fetch } from '../../../src/kafka/messages/record-messages.ts'
-import { batchBytes } from '../../../src/records/batch.ts'
+import { fetch } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { batchBytes } from '../../../src/lib/records/batch.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { FakeWeir, run } from '../../unit/src/cli/fake-process.ts'

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { fetch } from '../../../src/kafka/messages/record-messages.ts'
-import { isControl } from '../../../src/records/batch.ts'
-import { batchesIn } from '../../../src/records/record.ts'
+import { fetch } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { isControl } from '../../../src/lib/records/batch.ts'
+import { batchesIn } from '../../../src/lib/records/record.ts'
 import {
   abortAfter,
   compact,

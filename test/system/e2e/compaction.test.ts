@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
-import { produce } from '../../../src/kafka/messages/record-messages.ts'
-import { buildBatch } from '../../../src/records/builder.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import { produce } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { buildBatch } from '../../../src/lib/records/builder.ts'
 import type { WeirError } from '../../../src/client/index.ts'
 import { failureOf } from '../../support/failures.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'

@@ -3,11 +3,11 @@
 
 import { expect } from 'chai'
 
-import { percentile } from '../../../src/base/percentile.ts'
+import { percentile } from '../../../src/lib/base/percentile.ts'
 import { LocalCluster, type LocalNode } from '../../../src/cli/local/local-cluster.ts'
-import { metadata } from '../../../src/kafka/messages/cluster-messages.ts'
-import { findCoordinator, offsetCommit, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
-import { createTopics } from '../../../src/kafka/messages/topic-messages.ts'
+import { metadata } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import { findCoordinator, offsetCommit, offsetFetch } from '../../../src/lib/kafka/messages/group-messages.ts'
+import { createTopics } from '../../../src/lib/kafka/messages/topic-messages.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { pause, until } from '../../support/ledger.ts'
 

@@ -4,7 +4,7 @@
 
 import { expect } from 'chai'
 
-import { WeirError } from '../../../src/base/error-code.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
 import type { Weir } from '../../../src/client/types.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { sleep } from '../../../src/base/async.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
 import type { ConsumedRecord, GroupConsumer, GroupConsumerOptions, Weir, WeirError } from '../../../src/client/index.ts'
-import { systemTimers } from '../../../src/os/system.ts'
+import { systemTimers } from '../../../src/lib/os/system.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 
 const PARTITIONS = 6

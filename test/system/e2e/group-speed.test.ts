@@ -6,10 +6,10 @@ import { expect } from 'chai'
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 
-import { sleep } from '../../../src/base/async.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../../src/client/index.ts'
-import { systemTimers } from '../../../src/os/system.ts'
+import { systemTimers } from '../../../src/lib/os/system.ts'
 import { builtPath } from '../../support/paths.ts'
 
 const TOPIC = 'flights'

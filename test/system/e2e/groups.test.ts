@@ -4,8 +4,8 @@ import { expect } from 'chai'
 
 import { addConsume } from '../../../src/cli/commands/consume.ts'
 import type { Weir, WeirError } from '../../../src/client/index.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { run } from '../../unit/src/cli/fake-process.ts'
 

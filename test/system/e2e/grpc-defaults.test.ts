@@ -4,14 +4,14 @@
 import { Client, credentials, status, type ServiceError, type StatusObject } from '@grpc/grpc-js'
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
-import type { Method } from '../../../src/ports.ts'
-import { buildBatch } from '../../../src/records/builder.ts'
-import { recordsIn } from '../../../src/records/record.ts'
-import type { FetchResult, FetchStreamResponse, ProducePartition } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import type { Method } from '../../../src/lib/ports.ts'
+import { buildBatch } from '../../../src/lib/records/builder.ts'
+import { recordsIn } from '../../../src/lib/records/record.ts'
+import type { FetchResult, FetchStreamResponse, ProducePartition } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 
 const MIB = 1024 * 1024

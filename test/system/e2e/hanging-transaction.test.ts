@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 import { readFileSync } from 'node:fs'
 
-import type { WeirError } from '../../../src/base/error-code.ts'
+import type { WeirError } from '../../../src/lib/base/error-code.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../src/client/index.ts'
-import { writeTxnMarkers } from '../../../src/kafka/messages/transaction-messages.ts'
+import { writeTxnMarkers } from '../../../src/lib/kafka/messages/transaction-messages.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { until } from '../../support/ledger.ts'
 

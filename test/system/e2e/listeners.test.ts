@@ -7,7 +7,7 @@ import { expect } from 'chai'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { freePorts } from '../../../src/cli/local/local-ports.ts'
 import { connect, readClientFile, type Weir } from '../../../src/client/index.ts'
-import { metadata, saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
+import { metadata, saslAuthenticate, saslHandshake } from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { scratch } from '../../support/scratch.ts'
 

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../src/base/error-code.ts'
-import { produce } from '../../../src/kafka/messages/record-messages.ts'
-import { buildBatch } from '../../../src/records/builder.ts'
+import { errorName } from '../../../src/lib/base/error-code.ts'
+import { produce } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { buildBatch } from '../../../src/lib/records/builder.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { until } from '../../support/ledger.ts'
 import { KEPT, useOutageClusters, type OutageCluster } from '../../support/outage-cluster.ts'

@@ -5,7 +5,7 @@ import { Kafka, logLevel, Partitioners } from 'kafkajs'
 
 import { LocalCluster, type LocalNode } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../../src/client/index.ts'
-import { fetch as fetchApi } from '../../../src/kafka/messages/record-messages.ts'
+import { fetch as fetchApi } from '../../../src/lib/kafka/messages/record-messages.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { until } from '../../support/ledger.ts'
 

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { NO_VIOLATIONS, Ledger, pause, until } from '../../support/ledger.ts'
 import { othersOf, useCluster } from '../../support/cluster-fixture.ts'
 import { allInSync, expectSameReplicas } from '../../support/replicas.ts'

@@ -6,11 +6,11 @@ import { expect } from 'chai'
 
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../src/client/index.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { until } from '../../support/ledger.ts'
 import { filesWith } from '../../support/search-files.ts'
 import { scratch } from '../../support/scratch.ts'
-import { PASSWORD, RequestSender, SETTINGS } from '../../unit/src/access/callers.ts'
+import { PASSWORD, RequestSender, SETTINGS } from '../../unit/src/lib/access/callers.ts'
 
 const SECRET = 'hunter2-of-the-source'
 const TIMEOUT_MS = 30_000

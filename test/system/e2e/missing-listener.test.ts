@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { connect } from '../../../src/client/index.ts'
-import { describeTopicPartitions, metadata } from '../../../src/kafka/messages/cluster-messages.ts'
-import { fetch, produce } from '../../../src/kafka/messages/record-messages.ts'
+import { describeTopicPartitions, metadata } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import { fetch, produce } from '../../../src/lib/kafka/messages/record-messages.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { until } from '../../support/ledger.ts'

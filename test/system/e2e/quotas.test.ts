@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 
 import { connect, type Weir } from '../../../src/client/index.ts'
-import { ErrorCode } from '../../../src/base/error-code.ts'
-import { fetch, produce } from '../../../src/kafka/messages/record-messages.ts'
-import { createTopics } from '../../../src/kafka/messages/topic-messages.ts'
-import { buildBatch } from '../../../src/records/builder.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import { fetch, produce } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { createTopics } from '../../../src/lib/kafka/messages/topic-messages.ts'
+import { buildBatch } from '../../../src/lib/records/builder.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 

@@ -3,10 +3,10 @@
 
 import { expect } from 'chai'
 
-import type { Peer } from '../../../src/ports.ts'
-import { recordsIn } from '../../../src/records/record.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import type { Peer } from '../../../src/lib/ports.ts'
+import { recordsIn } from '../../../src/lib/records/record.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { NO_VIOLATIONS, Ledger, pause, until } from '../../support/ledger.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { allInSync, expectSameReplicas } from '../../support/replicas.ts'

@@ -9,14 +9,14 @@ import { Kafka, logLevel } from 'kafkajs'
 
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../src/client/index.ts'
-import { metadata, saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
+import { metadata, saslAuthenticate, saslHandshake } from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import { within } from '../interop/within.ts'
 import {
   AUDIENCE,
   identityProvider,
   ISSUER,
   type IdentityProvider
-} from '../../unit/src/authentication/identity-provider.ts'
+} from '../../unit/src/lib/authentication/identity-provider.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { setKafkaPassword } from '../../support/kafka-password.ts'
 import { scratch } from '../../support/scratch.ts'

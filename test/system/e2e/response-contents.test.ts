@@ -3,26 +3,26 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../../src/client/index.ts'
-import { writeConsumerAssignment } from '../../../src/kafka/consumer-protocol.ts'
-import { consumerGroupHeartbeat, joinGroup, syncGroup } from '../../../src/kafka/messages/group-messages.ts'
-import { shareGroupHeartbeat } from '../../../src/kafka/messages/share-group-messages.ts'
-import { addPartitionsToTxn } from '../../../src/kafka/messages/transaction-messages.ts'
-import type { JoinResponse } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { RequestSender, codesIn, METHODS, PASSWORD, SETTINGS } from '../../unit/src/access/callers.ts'
-import { GRPC_REQUESTS, type RequestSample } from '../../unit/src/access/grpc-requests.ts'
-import { KAFKA_REQUESTS } from '../../unit/src/access/kafka-requests.ts'
+import { writeConsumerAssignment } from '../../../src/lib/kafka/consumer-protocol.ts'
+import { consumerGroupHeartbeat, joinGroup, syncGroup } from '../../../src/lib/kafka/messages/group-messages.ts'
+import { shareGroupHeartbeat } from '../../../src/lib/kafka/messages/share-group-messages.ts'
+import { addPartitionsToTxn } from '../../../src/lib/kafka/messages/transaction-messages.ts'
+import type { JoinResponse } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { RequestSender, codesIn, METHODS, PASSWORD, SETTINGS } from '../../unit/src/lib/access/callers.ts'
+import { GRPC_REQUESTS, type RequestSample } from '../../unit/src/lib/access/grpc-requests.ts'
+import { KAFKA_REQUESTS } from '../../unit/src/lib/access/kafka-requests.ts'
 import {
   grpcContents,
   kafkaContents,
   MIXED,
   PLANTED,
   type PlantedSecret
-} from '../../unit/src/access/response-contents.ts'
-import { APIS } from '../../unit/src/kafka/apis.ts'
+} from '../../unit/src/lib/access/response-contents.ts'
+import { APIS } from '../../unit/src/lib/kafka/apis.ts'
 import type { KafkaClient } from '../../support/kafka-client.ts'
 import { until } from '../../support/ledger.ts'
 import { scratch } from '../../support/scratch.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { systemClock } from '../../../src/os/system.ts'
+import { systemClock } from '../../../src/lib/os/system.ts'
 import { NO_VIOLATIONS } from '../../support/ledger.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { allInSync, expectSameReplicas } from '../../support/replicas.ts'

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { metadata } from '../../../src/kafka/messages/cluster-messages.ts'
-import { SCHEMA_ID_GAP } from '../../../src/metadata/schema-registry.ts'
-import { SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { metadata } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import { SCHEMA_ID_GAP } from '../../../src/lib/metadata/schema-registry.ts'
+import { SCHEMAS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { until } from '../../support/ledger.ts'

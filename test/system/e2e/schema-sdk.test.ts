@@ -12,11 +12,11 @@ import {
   type SchemaRegistry
 } from '../../../src/client/schema/index.ts'
 import type { SearchOptions, SearchResult } from '../../../src/client/types.ts'
-import { SCHEMAS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import { systemClock, systemRandom, systemTimers } from '../../../src/os/system.ts'
-import { NetworkError } from '../../../src/ports.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { SCHEMAS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { systemClock, systemRandom, systemTimers } from '../../../src/lib/os/system.ts'
+import { NetworkError } from '../../../src/lib/ports.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { failureOf, throwing } from '../../support/failures.ts'
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
 import { addConsume } from '../../../src/cli/commands/consume.ts'
 import type {
   FoundRecord,

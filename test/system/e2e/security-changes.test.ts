@@ -8,7 +8,7 @@ import { connect as connectTls } from 'node:tls'
 import { expect } from 'chai'
 import { Kafka, logLevel } from 'kafkajs'
 
-import { parseAddress } from '../../../src/base/address.ts'
+import { parseAddress } from '../../../src/lib/base/address.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { secureNodes } from '../../../src/cli/secure/secure-files.ts'
 import { connect, readClientFile, type Weir } from '../../../src/client/index.ts'

@@ -18,7 +18,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 
 import type { Weir } from '../../../src/client/types.ts'
-import { WeirError } from '../../../src/base/error-code.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { until } from '../../support/ledger.ts'
 import { builtPath } from '../../support/paths.ts'

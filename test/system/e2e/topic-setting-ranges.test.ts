@@ -3,9 +3,9 @@
 
 import { expect } from 'chai'
 
-import { WeirError } from '../../../src/base/error-code.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
 import type { Weir } from '../../../src/client/types.ts'
-import { RANGE_ENDS } from '../../unit/src/config/topic-setting-ranges.ts'
+import { RANGE_ENDS } from '../../unit/src/lib/config/topic-setting-ranges.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { until } from '../../support/ledger.ts'
 import { allInSync } from '../../support/replicas.ts'

@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { WeirError } from '../../../src/base/error-code.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
 import { NO_VIOLATIONS, Ledger, pause, until } from '../../support/ledger.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { expectSameReplicas } from '../../support/replicas.ts'

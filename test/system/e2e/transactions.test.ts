@@ -3,13 +3,13 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type ConsumedRecord, type Weir, type WeirError } from '../../../src/client/index.ts'
 import { waitForMarkers } from '../../../src/drill/copiers.ts'
-import { systemClock, systemTimers } from '../../../src/os/system.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { systemClock, systemTimers } from '../../../src/lib/os/system.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { pause, until } from '../../support/ledger.ts'
 
 const KILLS = Number(process.env['KILLS'] ?? 3)

@@ -14,7 +14,7 @@ import {
   identityProvider,
   ISSUER,
   type IdentityProvider
-} from '../../unit/src/authentication/identity-provider.ts'
+} from '../../unit/src/lib/authentication/identity-provider.ts'
 import { scratch } from '../../support/scratch.ts'
 
 const SETTINGS = {

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { shellWord } from '../../../src/base/shell-word.ts'
+import { shellWord } from '../../../src/lib/base/shell-word.ts'
 import type { LocalCluster, LocalClusterOptions } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
 import { until } from '../../support/ledger.ts'

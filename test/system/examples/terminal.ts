@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { shellWord } from '../../../src/base/shell-word.ts'
+import { shellWord } from '../../../src/lib/base/shell-word.ts'
 import { until } from '../../support/ledger.ts'
 import { isRunning, killChild, startChild } from '../interop/child-processes.ts'
 import { run } from '../interop/external-program.ts'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 import { randomBytes } from 'node:crypto'
 
-import type { ErrorName } from '../../../src/base/error-code.ts'
+import type { ErrorName } from '../../../src/lib/base/error-code.ts'
 import { failureOf } from '../../support/failures.ts'
 import { until } from '../../support/ledger.ts'
 import type { Capability } from './clients.ts'

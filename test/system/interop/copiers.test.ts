@@ -4,10 +4,10 @@
 
 import { expect } from 'chai'
 
-import { partitionOfId } from '../../../src/metadata/partition-of-id.ts'
+import { partitionOfId } from '../../../src/lib/metadata/partition-of-id.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../../src/client/index.ts'
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { pause } from '../../support/ledger.ts'
 import { repoPath } from '../../support/paths.ts'
 import { Application } from './application.ts'

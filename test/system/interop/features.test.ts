@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { NEWEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { isSelected } from './clients.ts'
 import { skip, tailOf } from './external-program.ts'

@@ -9,7 +9,7 @@ import { expect } from 'chai'
 
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile } from '../../../src/client/index.ts'
-import { AUDIENCE, identityProvider, ISSUER } from '../../unit/src/authentication/identity-provider.ts'
+import { AUDIENCE, identityProvider, ISSUER } from '../../unit/src/lib/authentication/identity-provider.ts'
 import { customCertificate } from '../../support/custom-certificate.ts'
 import { scratch } from '../../support/scratch.ts'
 import { isSelected } from './clients.ts'

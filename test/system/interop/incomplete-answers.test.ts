@@ -5,7 +5,7 @@ import { Kafka, logLevel, Partitioners } from 'kafkajs'
 
 import { addConsume } from '../../../src/cli/commands/consume.ts'
 import { addProduce } from '../../../src/cli/commands/produce.ts'
-import type { GroupList, GroupOverview } from '../../../src/console/api/groups.ts'
+import type { GroupList, GroupOverview } from '../../../src/web/console/api/groups.ts'
 import { FakeWeir, run } from '../../unit/src/cli/fake-process.ts'
 import { consoleCluster, type ConsoleCluster } from '../console/console-cluster.ts'
 import { isSelected } from './clients.ts'

@@ -4,7 +4,7 @@
 
 import { randomBytes } from 'node:crypto'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import { CHECKS, CODECS, expectSame, ODD } from './client-checks.ts'
 import { SELECTED as clients, type Client, type ClientLookup } from './clients.ts'
 import { skip } from './external-program.ts'

@@ -6,7 +6,7 @@ import { copyFileSync, readFileSync, readdirSync, truncateSync, writeFileSync } 
 import { basename, join } from 'node:path'
 
 import type { CodecName, Producer, Weir } from '../../../src/client/types.ts'
-import { buildBatch, buildControlBatch } from '../../../src/records/builder.ts'
+import { buildBatch, buildControlBatch } from '../../../src/lib/records/builder.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { allInSync } from '../../support/replicas.ts'
 import { scratch } from '../../support/scratch.ts'

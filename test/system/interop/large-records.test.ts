@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { PRODUCED_BATCH_BYTES_MAX } from '../../../src/base/size-limits.ts'
+import { PRODUCED_BATCH_BYTES_MAX } from '../../../src/lib/base/size-limits.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../../src/client/index.ts'
 import { scratch } from '../../support/scratch.ts'

@@ -7,7 +7,7 @@ import { expect } from 'chai'
 import { Kafka, logLevel, type SASLOptions } from 'kafkajs'
 
 import { secureNodes } from '../../../src/cli/secure/secure-files.ts'
-import { identityProvider, ISSUER } from '../../unit/src/authentication/identity-provider.ts'
+import { identityProvider, ISSUER } from '../../unit/src/lib/authentication/identity-provider.ts'
 import { customCertificate } from '../../support/custom-certificate.ts'
 import { setKafkaPassword } from '../../support/kafka-password.ts'
 import { scratch } from '../../support/scratch.ts'

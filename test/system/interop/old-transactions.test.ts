@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
-import { findCoordinator } from '../../../src/kafka/messages/group-messages.ts'
+import { findCoordinator } from '../../../src/lib/kafka/messages/group-messages.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { CLIENTS, isSelected } from './clients.ts'
 import { ClusterUnderTest } from './cluster-under-test.ts'

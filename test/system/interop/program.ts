@@ -1,7 +1,7 @@
 // Runs a client program that implements test/system/interop/clients/README.md. The program reads one command per line,
 // and responds with one line.
 
-import { errorName, type ErrorName } from '../../../src/base/error-code.ts'
+import { errorName, type ErrorName } from '../../../src/lib/base/error-code.ts'
 import { LineProcess } from './line-process.ts'
 
 const START = -2

@@ -1,7 +1,7 @@
 // Runs the checks of several clients concurrently, because they mostly wait. Each test awaits the outcome of its own
 // check.
 
-import { deferred, noop, type Deferred } from '../../../src/base/async.ts'
+import { deferred, noop, type Deferred } from '../../../src/lib/base/async.ts'
 
 const CLIENTS_AT_ONCE = 4
 

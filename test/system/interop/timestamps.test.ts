@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 
-import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
-import { createTopics } from '../../../src/kafka/messages/topic-messages.ts'
+import { listOffsets } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { createTopics } from '../../../src/lib/kafka/messages/topic-messages.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { until } from '../../support/ledger.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'

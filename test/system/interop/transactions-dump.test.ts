@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import type { Weir } from '../../../src/client/index.ts'
 import { startCluster } from '../../../src/testing/cluster.ts'
 import { scratch } from '../../support/scratch.ts'

@@ -3,12 +3,12 @@
 import { expect } from 'chai'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { noop } from '../../../src/base/async.ts'
-import { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
-import { stream, unary, type Listener } from '../../../src/ports.ts'
-import { frameKind } from '../../../src/rpc/direct-frames.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
+import { stream, unary, type Listener } from '../../../src/lib/ports.ts'
+import { frameKind } from '../../../src/lib/rpc/direct-frames.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 import { framed, RawClients } from './raw-clients.ts'
 

@@ -4,10 +4,10 @@ import { expect } from 'chai'
 
 import { ReadMemory } from '../../../broker/replica/fetch/read-memory.ts'
 import { budgetBytes, tailCacheBytes } from '../../../broker/wiring/memory.ts'
-import { noop } from '../../../src/base/async.ts'
-import { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
-import { ALLOWANCE_BYTES } from '../../../src/base/memory/memory-pool.ts'
-import { TransferMemory } from '../../../src/base/memory/transfer-memory.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
+import { ALLOWANCE_BYTES } from '../../../src/lib/base/memory/memory-pool.ts'
+import { TransferMemory } from '../../../src/lib/base/memory/transfer-memory.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 
 const MIB = 1024 * 1024

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { openFilesMax } from '../../../src/os/open-files-limit.ts'
+import { openFilesMax } from '../../../src/lib/os/open-files-limit.ts'
 import { overload } from './overload.ts'
 
 describe('an overloaded broker @slow', () => {

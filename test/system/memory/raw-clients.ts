@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { connect as connectHttp2, type ClientHttp2Stream } from 'node:http2'
 import { connect, type Socket } from 'node:net'
 
-import { parseAddress } from '../../../src/base/address.ts'
-import { noop } from '../../../src/base/async.ts'
-import { frameHead, frameKind } from '../../../src/rpc/direct-frames.ts'
+import { parseAddress } from '../../../src/lib/base/address.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { frameHead, frameKind } from '../../../src/lib/rpc/direct-frames.ts'
 
 /** Frames a message for a direct connection, or with kind 0 for HTTP/2. */
 export function framed(kind: number, payload: Uint8Array): Buffer {

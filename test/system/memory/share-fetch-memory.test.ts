@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 
 import { ShareFetch } from '../../../broker/listener/kafka/share-fetch.ts'
-import { noop } from '../../../src/base/async.ts'
-import { ok } from '../../../src/base/error-code.ts'
-import { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
-import { TransferMemory } from '../../../src/base/memory/transfer-memory.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { ok } from '../../../src/lib/base/error-code.ts'
+import { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
+import { TransferMemory } from '../../../src/lib/base/memory/transfer-memory.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 
 const MIB = 1024 * 1024

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { until } from '../../support/ledger.ts'
 import { numbered, record, ThinClient } from '../records/thin-client.ts'
 import { peakRssMib, scrape } from './overload.ts'

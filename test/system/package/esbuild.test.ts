@@ -7,7 +7,7 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 
-import { CODECS } from '../../../src/records/compression.ts'
+import { CODECS } from '../../../src/lib/records/compression.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { repoPath } from '../../support/paths.ts'
 import { scratch } from '../../support/scratch.ts'

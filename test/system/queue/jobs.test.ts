@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
-import { jobName } from '../../../src/base/job-state.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { jobName } from '../../../src/lib/base/job-state.ts'
 import type { ActiveJob, JobPosition, JobState, QueueJob, Worker } from '../../../src/client/types.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { failureOf } from '../../support/failures.ts'

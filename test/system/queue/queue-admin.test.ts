@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { deferred, noop } from '../../../src/base/async.ts'
+import { deferred, noop } from '../../../src/lib/base/async.ts'
 import { queueText } from '../../../src/cli/output/queue-text.ts'
 import { diagnosed, finding } from '../diagnosis/verdicts.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'

@@ -10,7 +10,7 @@ import { expect } from 'chai'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../src/client/index.ts'
 import { TcpProxy } from '../../support/tcp-proxy.ts'
-import { PASSWORD } from '../../unit/src/access/callers.ts'
+import { PASSWORD } from '../../unit/src/lib/access/callers.ts'
 import { waitFor } from '../worker/queue-fixture.ts'
 import { record, ThinClient } from './thin-client.ts'
 

@@ -15,12 +15,12 @@ import {
   EPOCH_MAX,
   type ProducerToken
 } from '../../../broker/records/publish/producer-token.ts'
-import { valueOf } from '../../../src/base/error-code.ts'
-import { buildBatch } from '../../../src/records/builder.ts'
-import { crc32c } from '../../../src/records/crc32c.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import type { PublishRequest } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { valueOf } from '../../../src/lib/base/error-code.ts'
+import { buildBatch } from '../../../src/lib/records/builder.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import type { PublishRequest } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { othersOf } from '../../support/cluster-fixture.ts'
 import { compact, EAGER_COMPACTION, FAST_CLEANER } from '../../support/compacted-topics.ts'
 import { failureOf } from '../../support/failures.ts'

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import { Kafka, logLevel } from 'kafkajs'
 import { describe, it } from 'mocha'
 
-import { methods } from '../../../src/rpc/protos.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { othersOf } from '../../support/cluster-fixture.ts'
 import { failureOf } from '../../support/failures.ts'
 import { until } from '../../support/ledger.ts'

@@ -2,9 +2,9 @@
 
 import { Client, credentials, status, type ClientDuplexStream, type StatusObject } from '@grpc/grpc-js'
 
-import { noop } from '../../../src/base/async.ts'
-import type * as Wire from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import type * as Wire from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { until } from '../../support/ledger.ts'
 
 const { publish, subscribe } = methods.records

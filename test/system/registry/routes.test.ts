@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { BODY_BYTES_MAX } from '../../../src/registry/server/exchange.ts'
+import { BODY_BYTES_MAX } from '../../../src/web/registry/server/exchange.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 import { rest } from './rest-client.ts'
 

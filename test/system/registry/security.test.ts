@@ -6,9 +6,9 @@ import { connect } from 'node:tls'
 
 import { expect } from 'chai'
 
-import { parseAddress } from '../../../src/base/address.ts'
+import { parseAddress } from '../../../src/lib/base/address.ts'
 import { secureClient, secureNodes } from '../../../src/cli/secure/secure-files.ts'
-import { ROUTES } from '../../../src/registry/server/router.ts'
+import { ROUTES } from '../../../src/web/registry/server/router.ts'
 import { startCluster } from '../../../src/testing/cluster.ts'
 import { until } from '../../support/ledger.ts'
 import { scratch } from '../../support/scratch.ts'
@@ -17,7 +17,7 @@ import {
   identityProvider,
   ISSUER,
   type IdentityProvider
-} from '../../unit/src/authentication/identity-provider.ts'
+} from '../../unit/src/lib/authentication/identity-provider.ts'
 import { secureConsoleCluster, type SecureConsoleCluster } from '../console/console-cluster.ts'
 import { read } from '../docs/pages.ts'
 import { basic, rest, type RestOptions, type RestResponse } from './rest-client.ts'

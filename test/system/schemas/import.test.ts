@@ -5,7 +5,7 @@ import { once } from 'node:events'
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import { externalRegistry } from '../../../src/client/schema/external-registry.ts'
 import { importSchemas } from '../../../src/client/schema/import/import-schemas.ts'
 import { registryError } from '../../../src/client/schema/registry-error.ts'

@@ -3,8 +3,8 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
-import { groupByKey } from '../../../src/base/maps.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { groupByKey } from '../../../src/lib/base/maps.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Weir } from '../../../src/client/types.ts'

@@ -7,7 +7,7 @@ import { expect } from 'chai'
 
 import { readRegistryProperties } from '../../../src/cli/mirror/client-properties.ts'
 import { secureNodes } from '../../../src/cli/secure/secure-files.ts'
-import { SCHEMA_ID_GAP } from '../../../src/metadata/schema-registry.ts'
+import { SCHEMA_ID_GAP } from '../../../src/lib/metadata/schema-registry.ts'
 import { startCluster } from '../../../src/testing/cluster.ts'
 import { customCertificate } from '../../support/custom-certificate.ts'
 import { until } from '../../support/ledger.ts'

@@ -3,7 +3,7 @@
 import http from 'node:http'
 import https from 'node:https'
 
-import { bind } from '../../../src/os/sockets.ts'
+import { bind } from '../../../src/lib/os/sockets.ts'
 
 /** Returns the status to respond with, or undefined to forward the request. */
 type Intercept = (request: http.IncomingMessage) => number | undefined | Promise<undefined>

@@ -6,21 +6,21 @@ import { join } from 'node:path'
 
 import { expect } from 'chai'
 
-import { deferred, noop } from '../../../src/base/async.ts'
+import { deferred, noop } from '../../../src/lib/base/async.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type JobSettlement, type QueueOptions, type Weir } from '../../../src/client/index.ts'
-import { alterUserScramCredentials } from '../../../src/kafka/messages/access-messages.ts'
-import { clientCertificates } from '../../../src/os/certificates.ts'
-import { saltedPassword } from '../../../src/os/scram.ts'
-import type { WorkOpen } from '../../../src/rpc/messages.ts'
-import { JobOutcome } from '../../../src/rpc/work-protocol.ts'
-import { PASSWORD, SETTINGS } from '../../unit/src/access/callers.ts'
+import { alterUserScramCredentials } from '../../../src/lib/kafka/messages/access-messages.ts'
+import { clientCertificates } from '../../../src/lib/os/certificates.ts'
+import { saltedPassword } from '../../../src/lib/os/scram.ts'
+import type { WorkOpen } from '../../../src/lib/rpc/messages.ts'
+import { JobOutcome } from '../../../src/lib/rpc/work-protocol.ts'
+import { PASSWORD, SETTINGS } from '../../unit/src/lib/access/callers.ts'
 import {
   AUDIENCE,
   identityProvider,
   ISSUER,
   type IdentityProvider
-} from '../../unit/src/authentication/identity-provider.ts'
+} from '../../unit/src/lib/authentication/identity-provider.ts'
 import { failureOf } from '../../support/failures.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { scratch } from '../../support/scratch.ts'

@@ -5,12 +5,12 @@ import { promisify } from 'node:util'
 
 import { expect } from 'chai'
 
-import { deferred, noop } from '../../../src/base/async.ts'
+import { deferred, noop } from '../../../src/lib/base/async.ts'
 import { connect } from '../../../src/client/index.ts'
-import { systemClock, systemRandom, systemTimers } from '../../../src/os/system.ts'
-import type { MessageStream, Network } from '../../../src/ports.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import type { WorkRequest, WorkResponse } from '../../../src/rpc/messages.ts'
+import { systemClock, systemRandom, systemTimers } from '../../../src/lib/os/system.ts'
+import type { MessageStream, Network } from '../../../src/lib/ports.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import type { WorkRequest, WorkResponse } from '../../../src/lib/rpc/messages.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { useQueues } from './queue-fixture.ts'
 

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 
 import { expect } from 'chai'
 
-import { deferred, noop } from '../../../src/base/async.ts'
+import { deferred, noop } from '../../../src/lib/base/async.ts'
 import type { ActiveJob, ConsumedRecord, Job, JobHandler, OutgoingRecord } from '../../../src/client/types.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { header, useQueues, waitFor } from './queue-fixture.ts'

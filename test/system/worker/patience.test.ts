@@ -5,7 +5,7 @@ import { Worker as Thread } from 'node:worker_threads'
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import type { BlockedWorkerData } from './blocked-worker.ts'
 import { useQueues, waitFor } from './queue-fixture.ts'

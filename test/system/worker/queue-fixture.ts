@@ -11,10 +11,10 @@ import type {
   Worker,
   WorkerOptions
 } from '../../../src/client/types.ts'
-import type { MessageStream, Network } from '../../../src/ports.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import type { Job, JobClaim, WorkOpen, WorkRequest, WorkResponse } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import type { MessageStream, Network } from '../../../src/lib/ports.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import type { Job, JobClaim, WorkOpen, WorkRequest, WorkResponse } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { until } from '../../support/ledger.ts'
 
 const WAIT_MS = 60_000

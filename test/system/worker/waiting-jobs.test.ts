@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { codecById } from '../../../src/records/compression.ts'
+import { codecById } from '../../../src/lib/records/compression.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { failureOf } from '../../support/failures.ts'
 import { header, numbers, text, useQueues, waitFor, type TestQueue } from './queue-fixture.ts'

@@ -2,12 +2,12 @@
 
 import { expect } from 'chai'
 
-import { deferred, noop } from '../../../src/base/async.ts'
+import { deferred, noop } from '../../../src/lib/base/async.ts'
 import { connect, type Job } from '../../../src/client/index.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
-import type { Job as WireJob, RelayRequest, Settlement, WorkOpen, WorkRequest } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { JobOutcome } from '../../../src/rpc/work-protocol.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
+import type { Job as WireJob, RelayRequest, Settlement, WorkOpen, WorkRequest } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { JobOutcome } from '../../../src/lib/rpc/work-protocol.ts'
 import { othersOf, useCluster } from '../../support/cluster-fixture.ts'
 import { failureOf } from '../../support/failures.ts'
 import { claimOf, header, numbers, RawWorker, text, useQueues, waitFor, type TestQueue } from './queue-fixture.ts'

@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { expect } from 'chai'
 
-import { deferred, noop } from '../../../src/base/async.ts'
-import type { WeirError } from '../../../src/base/error-code.ts'
+import { deferred, noop } from '../../../src/lib/base/async.ts'
+import type { WeirError } from '../../../src/lib/base/error-code.ts'
 import type { Job } from '../../../src/client/types.ts'
 import { useCluster } from '../../support/cluster-fixture.ts'
 import { failureOf } from '../../support/failures.ts'

@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createSecureContext } from 'node:tls'
 
 import { readClientFile } from '../../../src/client/index.ts'
-import { saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
-import { keysOf, saltedPassword } from '../../../src/os/scram.ts'
+import { saslAuthenticate, saslHandshake } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import { keysOf, saltedPassword } from '../../../src/lib/os/scram.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 
 export const AUTHENTICATION_LOAD = 'login-load'

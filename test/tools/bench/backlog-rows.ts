@@ -1,12 +1,12 @@
 // Measures whether a broker's memory depends on the backlog of a share group.
 
-import { errorName } from '../../../src/base/error-code.ts'
+import { errorName } from '../../../src/lib/base/error-code.ts'
 import type { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import type { Weir } from '../../../src/client/index.ts'
-import { findCoordinator } from '../../../src/kafka/messages/group-messages.ts'
-import { produce } from '../../../src/kafka/messages/record-messages.ts'
-import { shareGroupHeartbeat } from '../../../src/kafka/messages/share-group-messages.ts'
-import { buildBatch } from '../../../src/records/builder.ts'
+import { findCoordinator } from '../../../src/lib/kafka/messages/group-messages.ts'
+import { produce } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { shareGroupHeartbeat } from '../../../src/lib/kafka/messages/share-group-messages.ts'
+import { buildBatch } from '../../../src/lib/records/builder.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { until } from '../../support/ledger.ts'
 import { median } from '../../support/numbers.ts'

@@ -1,12 +1,12 @@
 // Measures the expansion of a cluster from 3 to 5 brokers under a steady keyed load, and the planner on a large cluster.
 
-import { sleep } from '../../../src/base/async.ts'
-import { Latencies } from '../../../src/bench/latencies.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
+import { Latencies } from '../../../src/cli/bench/latencies.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Admin, Weir } from '../../../src/client/types.ts'
 import { removeBrokers, restart } from '../../../src/drill/scale-out.ts'
-import { systemClock, systemTimers } from '../../../src/os/system.ts'
+import { systemClock, systemTimers } from '../../../src/lib/os/system.ts'
 import { deviation, MIB, range, shortfall, sum } from '../../unit/controller/planner/clusters.ts'
 import { setPriority } from './environment.ts'
 import { pidsOf } from './harness.ts'

@@ -3,8 +3,8 @@
 import { connect } from '../../../src/client/index.ts'
 import { runDrill, type DrillReport } from '../../../src/drill/drill-runner.ts'
 import { DRILLS } from '../../../src/drill/scripts.ts'
-import { nodeDisk } from '../../../src/os/node-disk.ts'
-import { systemClock, systemTimers } from '../../../src/os/system.ts'
+import { nodeDisk } from '../../../src/lib/os/node-disk.ts'
+import { systemClock, systemTimers } from '../../../src/lib/os/system.ts'
 import type { Measurement } from './measurement.ts'
 import type { Harness } from './harness.ts'
 

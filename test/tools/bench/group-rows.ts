@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { connect } from '../../../src/client/index.ts'
-import { writeConsumerAssignment, writeConsumerSubscription } from '../../../src/kafka/consumer-protocol.ts'
-import { consumerGroupHeartbeat, joinGroup, syncGroup } from '../../../src/kafka/messages/group-messages.ts'
+import { writeConsumerAssignment, writeConsumerSubscription } from '../../../src/lib/kafka/consumer-protocol.ts'
+import { consumerGroupHeartbeat, joinGroup, syncGroup } from '../../../src/lib/kafka/messages/group-messages.ts'
 import type { KafkaClient } from '../../support/kafka-client.ts'
 import type { Measurement } from './measurement.ts'
 import { commitFirst, ManyGroups, OFFSETS_PARTITIONS, measureFailoverMs } from './many-groups.ts'

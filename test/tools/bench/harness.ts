@@ -1,14 +1,14 @@
 // The state that the benchmarks of `make bench` share: clusters that start on first use, the measured hardware limits,
-// and the `BenchContext` for the workloads in src/bench.
+// and the `BenchContext` for the workloads in src/cli/bench.
 
-import type { BenchContext } from '../../../src/bench/context.ts'
+import type { BenchContext } from '../../../src/cli/bench/context.ts'
 import { ownCpuSeconds } from '../../../src/cli/run-bench.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { scrape } from '../../../src/cli/scrape.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Weir } from '../../../src/client/types.ts'
-import { systemClock, systemRandom, systemTimers } from '../../../src/os/system.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
+import { systemClock, systemRandom, systemTimers } from '../../../src/lib/os/system.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
 import { setPriority } from './environment.ts'
 import type { DiskLimits } from './machine.ts'
 import { otherLoad } from './process-usage.ts'

@@ -1,6 +1,6 @@
 // Measures delayed jobs and order by key. Each queue has one partition on one broker, and its handlers are empty.
 
-import { deferred, noop } from '../../../src/base/async.ts'
+import { deferred, noop } from '../../../src/lib/base/async.ts'
 import type { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import type { Job, Weir } from '../../../src/client/index.ts'
 import { until } from '../../support/ledger.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { Latencies } from '../../../src/bench/latencies.ts'
+import { Latencies } from '../../../src/cli/bench/latencies.ts'
 
 describe('Latencies', () => {
   it('returns zeros when there are no values', () => {

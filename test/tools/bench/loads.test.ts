@@ -3,15 +3,15 @@
 
 import { expect } from 'chai'
 
-import { benchFetch, fetchBatchesBySdk, fetchBySdk, fetchRaw } from '../../../src/bench/fetch.ts'
-import { benchLatency } from '../../../src/bench/latency.ts'
-import { benchPartitions } from '../../../src/bench/partitions.ts'
-import { benchProduce } from '../../../src/bench/produce.ts'
-import { benchRawProduce } from '../../../src/bench/raw-produce.ts'
-import type { BenchContext, Load } from '../../../src/bench/context.ts'
-import { WeirError } from '../../../src/base/error-code.ts'
-import { systemClock, systemRandom, systemTimers } from '../../../src/os/system.ts'
-import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
+import { benchFetch, fetchBatchesBySdk, fetchBySdk, fetchRaw } from '../../../src/cli/bench/fetch.ts'
+import { benchLatency } from '../../../src/cli/bench/latency.ts'
+import { benchPartitions } from '../../../src/cli/bench/partitions.ts'
+import { benchProduce } from '../../../src/cli/bench/produce.ts'
+import { benchRawProduce } from '../../../src/cli/bench/raw-produce.ts'
+import type { BenchContext, Load } from '../../../src/cli/bench/context.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
+import { systemClock, systemRandom, systemTimers } from '../../../src/lib/os/system.ts'
+import { grpcNetwork } from '../../../src/lib/rpc/grpc-network.ts'
 import { startCluster, type Cluster } from '../../../src/testing/cluster.ts'
 
 const LOAD: Load = {

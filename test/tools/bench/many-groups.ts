@@ -3,8 +3,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { partitionOfId } from '../../../src/metadata/partition-of-id.ts'
-import { findCoordinator, offsetCommit, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
+import { partitionOfId } from '../../../src/lib/metadata/partition-of-id.ts'
+import { findCoordinator, offsetCommit, offsetFetch } from '../../../src/lib/kafka/messages/group-messages.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 
 /** The default number of partitions of `__consumer_offsets`. */

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { Meter } from '../../../src/bench/meter.ts'
+import { Meter } from '../../../src/cli/bench/meter.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 
 describe('Meter', () => {

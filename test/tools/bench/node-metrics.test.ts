@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { parseNodeMetrics } from '../../../src/bench/node-metrics.ts'
-import { createMetrics } from '../../../src/observe/metrics.ts'
+import { parseNodeMetrics } from '../../../src/cli/bench/node-metrics.ts'
+import { createMetrics } from '../../../src/lib/observe/metrics.ts'
 
 describe('parseNodeMetrics', () => {
   it('reads the CPU time and memory from real metrics output', async () => {

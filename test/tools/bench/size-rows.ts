@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { seededRandom } from '../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../../src/client/index.ts'
-import { fetch } from '../../../src/kafka/messages/record-messages.ts'
-import { nodeDisk } from '../../../src/os/node-disk.ts'
+import { fetch } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { nodeDisk } from '../../../src/lib/os/node-disk.ts'
 import { CONFIG, createDataDirFixture } from '../../unit/broker/log/log-fixture.ts'
 import { batch } from '../../unit/broker/log/samples.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'

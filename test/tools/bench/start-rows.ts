@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { connect } from '../../../src/client/index.ts'
-import { EXIT } from '../../../src/os/process.ts'
+import { EXIT } from '../../../src/lib/os/process.ts'
 import { startCluster } from '../../../src/testing/cluster.ts'
 import { median } from '../../support/numbers.ts'
 import { builtPath } from '../../support/paths.ts'

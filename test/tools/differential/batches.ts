@@ -1,8 +1,8 @@
 // Decodes and rewrites the record batches in requests and responses, so that they can be compared and printed.
 
-import * as batch from '../../../src/records/batch.ts'
-import { codecById } from '../../../src/records/compression.ts'
-import { recordsOf } from '../../../src/records/record.ts'
+import * as batch from '../../../src/lib/records/batch.ts'
+import { codecById } from '../../../src/lib/records/compression.ts'
+import { recordsOf } from '../../../src/lib/records/record.ts'
 import type { Struct } from './script.ts'
 
 /** Decodes every complete batch. A fetch response may end with a partial batch, which clients ignore. */

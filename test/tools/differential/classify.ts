@@ -1,6 +1,6 @@
 // Splits the differences between Kafka's and Weir's response into intended and unintended differences.
 
-import { NO_UUID } from '../../../src/kafka/schema.ts'
+import { NO_UUID } from '../../../src/lib/kafka/schema.ts'
 import type { Difference } from './compare.ts'
 import { hasErrors } from './difference-patterns.ts'
 import { INTENDED_DIFFERENCES } from './intended-differences.ts'

@@ -5,8 +5,8 @@
 // epochs are replaced by placeholder values, called symbols. A generator must not do arithmetic on a symbol, because
 // the result would not map to any value that a broker has issued.
 
-import type { Api } from '../../../src/kafka/api.ts'
-import { NO_UUID, type Received, type Sent, type Shape } from '../../../src/kafka/schema.ts'
+import type { Api } from '../../../src/lib/kafka/api.ts'
+import { NO_UUID, type Received, type Sent, type Shape } from '../../../src/lib/kafka/schema.ts'
 import { Dice } from './dice.ts'
 import { callsOf, structsIn } from './difference-patterns.ts'
 import { DEFAULT_TIMEOUTS, Player, type PollCondition } from './player.ts'

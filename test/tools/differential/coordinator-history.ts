@@ -1,8 +1,8 @@
 // Predicates that inspect the earlier requests of a test case and Kafka's responses. They help decide whether a
 // difference between Weir and Kafka is intentional.
 
-import type { ErrorName } from '../../../src/base/error-code.ts'
-import { readConsumerAssignment } from '../../../src/kafka/consumer-protocol.ts'
+import type { ErrorName } from '../../../src/lib/base/error-code.ts'
+import { readConsumerAssignment } from '../../../src/lib/kafka/consumer-protocol.ts'
 import { decodeBatches } from './batches.ts'
 import type { Difference } from './compare.ts'
 import { callsOf, errorAt, structsIn, type RecordedCall } from './difference-patterns.ts'

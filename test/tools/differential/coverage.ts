@@ -1,6 +1,6 @@
 // Counts the responses on which both brokers agreed, by API, version and error code.
 
-import { APIS } from '../../unit/src/kafka/apis.ts'
+import { APIS } from '../../unit/src/lib/kafka/apis.ts'
 import { errorText } from './print.ts'
 import { isStruct, requestOf, type Exchange, type StepOutcome } from './script.ts'
 

@@ -1,6 +1,6 @@
 // Seeded random choices for generators.
 
-import { seededRandom, type SeededRandom } from '../../../src/base/seeded-random.ts'
+import { seededRandom, type SeededRandom } from '../../../src/lib/base/seeded-random.ts'
 
 export class Dice {
   readonly #random: SeededRandom

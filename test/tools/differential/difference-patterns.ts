@@ -1,6 +1,6 @@
 // Helpers for the `allows` predicates of the intended differences.
 
-import { errorName, type ErrorName } from '../../../src/base/error-code.ts'
+import { errorName, type ErrorName } from '../../../src/lib/base/error-code.ts'
 import type { Difference } from './compare.ts'
 import { identityOf } from './fields.ts'
 import { isStruct, toJson, type Exchange, type Struct } from './script.ts'

@@ -1,6 +1,6 @@
 // Lists the fields of Kafka messages that depend on the broker or the run, and how each is normalized.
 
-import { NO_UUID } from '../../../src/kafka/schema.ts'
+import { NO_UUID } from '../../../src/lib/kafka/schema.ts'
 import type { Struct } from './script.ts'
 
 /** The topic, partition and group that a field refers to, taken from the enclosing structs and the request. */

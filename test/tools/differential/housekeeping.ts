@@ -1,13 +1,13 @@
 // Sends the auxiliary requests that are not part of a test script. These requests are used to wait for metadata changes
 // to reach the broker, and to delete the resources that the script created.
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
-import { createAcls, deleteAcls } from '../../../src/kafka/messages/access-messages.ts'
-import { metadata } from '../../../src/kafka/messages/cluster-messages.ts'
-import { deleteGroups, findCoordinator } from '../../../src/kafka/messages/group-messages.ts'
-import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
-import { deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
-import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../src/metadata/acl.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import { createAcls, deleteAcls } from '../../../src/lib/kafka/messages/access-messages.ts'
+import { metadata } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import { deleteGroups, findCoordinator } from '../../../src/lib/kafka/messages/group-messages.ts'
+import { listOffsets } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { deleteTopics } from '../../../src/lib/kafka/messages/topic-messages.ts'
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../src/lib/metadata/acl.ts'
 import type { KafkaClient } from '../../support/kafka-client.ts'
 import { pause } from '../../support/ledger.ts'
 import type { Normalizer } from './normalize.ts'

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
-import { NO_UUID } from '../../../src/kafka/schema.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import { NO_UUID } from '../../../src/lib/kafka/schema.ts'
 import { classify } from './classify.ts'
 import { differencesOf } from './compare.ts'
 import { readCorpus } from './corpus.ts'

@@ -3,7 +3,7 @@
 // that the difference is harmless.
 
 import { MAX_TIMESTAMP } from '../../../broker/replica/fetch/list-offsets.ts'
-import { APIS } from '../../unit/src/kafka/apis.ts'
+import { APIS } from '../../unit/src/lib/kafka/apis.ts'
 import type { Difference } from './compare.ts'
 import { CONFIG_DIFFERENCES } from './config-differences.ts'
 import { COORDINATOR_DIFFERENCES } from './coordinator-differences.ts'

@@ -1,21 +1,21 @@
 // Requests at and just past each limit on the contents of a Kafka request, with the expected outcomes. Most of them only
 // validate or name missing resources, so that they are cheap and leave nothing behind.
 
-import type { ErrorName } from '../../../src/base/error-code.ts'
-import { describeConfigs, listConfigResources } from '../../../src/kafka/messages/config-messages.ts'
+import type { ErrorName } from '../../../src/lib/base/error-code.ts'
+import { describeConfigs, listConfigResources } from '../../../src/lib/kafka/messages/config-messages.ts'
 import {
   consumerGroupHeartbeat,
   findCoordinator,
   joinGroup,
   leaveGroup,
   syncGroup
-} from '../../../src/kafka/messages/group-messages.ts'
-import { produce } from '../../../src/kafka/messages/record-messages.ts'
+} from '../../../src/lib/kafka/messages/group-messages.ts'
+import { produce } from '../../../src/lib/kafka/messages/record-messages.ts'
 import {
   alterPartitionReassignments,
   electLeaders,
   listPartitionReassignments
-} from '../../../src/kafka/messages/topic-messages.ts'
+} from '../../../src/lib/kafka/messages/topic-messages.ts'
 import { numbered, type BulkAdmin } from '../../support/admin-requests.ts'
 
 type LimitOutcome = ErrorName | 'NONE' | 'closed'

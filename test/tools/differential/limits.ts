@@ -1,6 +1,6 @@
 // Sends the requests of limit-cases.ts to Kafka and to Weir. They run one at a time, and are too large for the corpus.
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
 import { BulkAdmin, distinctCodes } from '../../support/admin-requests.ts'
 import { LIMIT_CASES, type LimitCase } from './limit-cases.ts'
 import type { BrokerAddresses } from './shrink.ts'

@@ -1,8 +1,8 @@
 // Runs a script against one broker and returns the normalized outcome of each step. Each run uses a unique prefix for
 // resource names.
 
-import { deferred } from '../../../src/base/async.ts'
-import { ErrorCode } from '../../../src/base/error-code.ts'
+import { deferred } from '../../../src/lib/base/async.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
 import type { KafkaClient } from '../../support/kafka-client.ts'
 import { pause } from '../../support/ledger.ts'
 import { Housekeeping } from './housekeeping.ts'

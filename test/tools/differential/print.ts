@@ -1,6 +1,6 @@
 // Formats conversations and differences as readable text.
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
 import { decodeBatches } from './batches.ts'
 import type { Difference, Divergence } from './compare.ts'
 import { identityOf, NOW } from './fields.ts'

@@ -4,9 +4,9 @@
 // broker-generated ids are replaced by symbols (see normalize.ts). A script can therefore be stored, replayed, and
 // shortened by removing steps.
 
-import type { Api } from '../../../src/kafka/api.ts'
-import type { Shape, FieldType } from '../../../src/kafka/schema.ts'
-import { APIS } from '../../unit/src/kafka/apis.ts'
+import type { Api } from '../../../src/lib/kafka/api.ts'
+import type { Shape, FieldType } from '../../../src/lib/kafka/schema.ts'
+import { APIS } from '../../unit/src/lib/kafka/apis.ts'
 
 /** The prefix of every name in a script. Each run replaces it with a unique prefix of the same length. */
 export const OWN = 'own-name-'

@@ -1,8 +1,8 @@
 // The intended differences in share groups. They are part of the list in intended-differences.ts.
 
-import { ErrorCode, type ErrorName } from '../../../src/base/error-code.ts'
-import { NO_UUID } from '../../../src/kafka/schema.ts'
-import { AcknowledgeTypeCode, ShareSessionEpoch } from '../../../src/kafka/share-protocol.ts'
+import { ErrorCode, type ErrorName } from '../../../src/lib/base/error-code.ts'
+import { NO_UUID } from '../../../src/lib/kafka/schema.ts'
+import { AcknowledgeTypeCode, ShareSessionEpoch } from '../../../src/lib/kafka/share-protocol.ts'
 import type { Difference } from './compare.ts'
 import type { IntendedDifference } from './difference-entry.ts'
 import { callsOf, errorAt, hasErrors, structsIn } from './difference-patterns.ts'

@@ -1,6 +1,6 @@
 // Derives from a conversation which records of a share partition have been acquired, acknowledged or deleted.
 
-import { AcknowledgeTypeCode, ShareSessionEpoch } from '../../../src/kafka/share-protocol.ts'
+import { AcknowledgeTypeCode, ShareSessionEpoch } from '../../../src/lib/kafka/share-protocol.ts'
 import type { Difference } from './compare.ts'
 import { callsOf, structsIn } from './difference-patterns.ts'
 import { isStruct, type Struct } from './script.ts'

@@ -1,10 +1,10 @@
 // The test users, which are the same for Weir and Kafka. Their cluster-level permissions never change, because test
 // cases run concurrently. Each test case grants permissions only on its own topics, groups and transactional ids.
 
-import { saltedPassword } from '../../../src/os/scram.ts'
-import { alterUserScramCredentials } from '../../../src/kafka/messages/access-messages.ts'
-import { saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
-import type { Operation } from '../../../src/metadata/acl.ts'
+import { saltedPassword } from '../../../src/lib/os/scram.ts'
+import { alterUserScramCredentials } from '../../../src/lib/kafka/messages/access-messages.ts'
+import { saslAuthenticate, saslHandshake } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import type { Operation } from '../../../src/lib/metadata/acl.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 
 /** The cluster operations that each user may perform. `admin` is a super user and needs no ACLs. */

@@ -2,17 +2,17 @@
 
 import { deepStrictEqual } from 'node:assert'
 
-import { PAGE_FORMAT, type Extent } from '../../../src/archive/backup/extent.ts'
-import { INDEX_FORMAT } from '../../../src/archive/backup/partition-index.ts'
-import { METADATA_FORMAT, ROUND_FORMAT } from '../../../src/archive/backup/point.ts'
-import { decodeObject, encodeObject, type ObjectFormat } from '../../../src/archive/envelope.ts'
-import { ARCHIVE_IDENTITY } from '../../../src/archive/identity.ts'
-import { MANIFEST_NODE } from '../../../src/archive/manifest-node.ts'
-import { SEGMENT_INDEX } from '../../../src/archive/segment-index.ts'
-import { NO_TIER } from '../../../src/metadata/remote.ts'
-import { ObjectStoreError } from '../../../src/ports.ts'
-import { crc32c } from '../../../src/records/crc32c.ts'
-import { STATE } from '../../unit/src/archive/tier-fixture.ts'
+import { PAGE_FORMAT, type Extent } from '../../../src/lib/archive/backup/extent.ts'
+import { INDEX_FORMAT } from '../../../src/lib/archive/backup/partition-index.ts'
+import { METADATA_FORMAT, ROUND_FORMAT } from '../../../src/lib/archive/backup/point.ts'
+import { decodeObject, encodeObject, type ObjectFormat } from '../../../src/lib/archive/envelope.ts'
+import { ARCHIVE_IDENTITY } from '../../../src/lib/archive/identity.ts'
+import { MANIFEST_NODE } from '../../../src/lib/archive/manifest-node.ts'
+import { SEGMENT_INDEX } from '../../../src/lib/archive/segment-index.ts'
+import { NO_TIER } from '../../../src/lib/metadata/remote.ts'
+import { ObjectStoreError } from '../../../src/lib/ports.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
+import { STATE } from '../../unit/src/lib/archive/tier-fixture.ts'
 import { inProcessFuzzer, mutate } from './in-process.ts'
 
 const ID = 'a'.repeat(32)

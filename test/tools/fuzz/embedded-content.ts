@@ -2,12 +2,12 @@
 // delivery states and producer tokens.
 
 import { encodeDeliveryState } from '../../../broker/group/share/delivery-state.ts'
-import type { SeededRandom } from '../../../src/base/seeded-random.ts'
-import { writeConsumerAssignment, writeConsumerSubscription } from '../../../src/kafka/consumer-protocol.ts'
-import { BATCH_HEADER_BYTES, seal } from '../../../src/records/batch.ts'
-import { buildBatch, compressRecords } from '../../../src/records/builder.ts'
-import { CODECS } from '../../../src/records/compression.ts'
-import { crc32c } from '../../../src/records/crc32c.ts'
+import type { SeededRandom } from '../../../src/lib/base/seeded-random.ts'
+import { writeConsumerAssignment, writeConsumerSubscription } from '../../../src/lib/kafka/consumer-protocol.ts'
+import { BATCH_HEADER_BYTES, seal } from '../../../src/lib/records/batch.ts'
+import { buildBatch, compressRecords } from '../../../src/lib/records/builder.ts'
+import { CODECS } from '../../../src/lib/records/compression.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
 import type { ByteCorruption } from './step.ts'
 import { corrupt } from './corruption.ts'
 import type { IssuedValues } from './vocabulary.ts'

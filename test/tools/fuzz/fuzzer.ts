@@ -4,7 +4,7 @@
 import * as fc from 'fast-check'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { WeirError } from '../../../src/base/error-code.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
 import {
   conversations,
   describeConversation,

@@ -1,6 +1,6 @@
 // Drives the fuzzers that need no cluster, because they feed a decoder in this process.
 
-import { seededRandom, type SeededRandom } from '../../../src/base/seeded-random.ts'
+import { seededRandom, type SeededRandom } from '../../../src/lib/base/seeded-random.ts'
 import { corrupt } from './corruption.ts'
 import type { ListenerReport, Outcomes } from './fuzzer.ts'
 

@@ -1,7 +1,7 @@
 // Builds the request for a step. It takes valid values from vocabulary.ts and from earlier responses, and then applies
 // the step's edits.
 
-import { seededRandom, type SeededRandom } from '../../../src/base/seeded-random.ts'
+import { seededRandom, type SeededRandom } from '../../../src/lib/base/seeded-random.ts'
 import type { FieldChange, FuzzStep } from './step.ts'
 import { corrupt } from './corruption.ts'
 import { corruptToken, embeddedContent } from './embedded-content.ts'

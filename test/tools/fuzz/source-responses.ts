@@ -1,21 +1,26 @@
 // Fuzzes the code that reads a mirror's source: framing, the handshake, every response in every version, and the scan of
 // fetched batches. The client runs in this process on virtual time and opens no socket, so addresses may be corrupted too.
 
-import { WeirError } from '../../../src/base/error-code.ts'
-import type { SeededRandom } from '../../../src/base/seeded-random.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
+import type { SeededRandom } from '../../../src/lib/base/seeded-random.ts'
 import { compareBatches, scanBatches } from '../../../broker/mirror/fetch/fetched-batches.ts'
-import { isReadOnly } from '../../../src/kafka-client/broker-connection.ts'
-import type { KafkaSource } from '../../../src/kafka-client/kafka-source.ts'
-import type { Api } from '../../../src/kafka/api.ts'
-import { apiVersions, metadata, saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
-import { fetch } from '../../../src/kafka/messages/record-messages.ts'
-import { SOURCE_MECHANISMS } from '../../../src/metadata/mirror.ts'
-import { BATCH_HEADER_BYTES, seal } from '../../../src/records/batch.ts'
-import { buildBatch } from '../../../src/records/builder.ts'
+import { isReadOnly } from '../../../src/lib/kafka-client/broker-connection.ts'
+import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
+import type { Api } from '../../../src/lib/kafka/api.ts'
+import {
+  apiVersions,
+  metadata,
+  saslAuthenticate,
+  saslHandshake
+} from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import { fetch } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { SOURCE_MECHANISMS } from '../../../src/lib/metadata/mirror.ts'
+import { BATCH_HEADER_BYTES, seal } from '../../../src/lib/records/batch.ts'
+import { buildBatch } from '../../../src/lib/records/builder.ts'
 import { FakeKafka, PLAIN_SOURCE } from '../../support/fake-kafka.ts'
 import { FakeTime } from '../../support/fake-time.ts'
-import { APIS } from '../../unit/src/kafka/apis.ts'
-import { sampleStruct, SHORT } from '../../unit/src/kafka/samples.ts'
+import { APIS } from '../../unit/src/lib/kafka/apis.ts'
+import { sampleStruct, SHORT } from '../../unit/src/lib/kafka/samples.ts'
 import { withLength } from './corruption.ts'
 import type { Outcomes } from './fuzzer.ts'
 import { inProcessFuzzer, mutate, oneOf } from './in-process.ts'

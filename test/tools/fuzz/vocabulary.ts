@@ -2,12 +2,12 @@
 // number or arbitrary text.
 
 import { MESSAGE_KINDS } from '../../../controller/raft/types.ts'
-import { HISTORY_TYPES } from '../../../src/base/history-kinds.ts'
-import { GROUP_KEYS, TOPIC_KEYS } from '../../../src/config/keys.ts'
-import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../src/metadata/acl.ts'
-import { NEWEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { IP_QUOTA_KEY, QUOTA_KEYS } from '../../../src/metadata/quota.ts'
-import { COMPATIBILITY_LEVELS, REGISTRY_MODES, SCHEMA_TYPES } from '../../../src/schema/types.ts'
+import { HISTORY_TYPES } from '../../../src/lib/base/history-kinds.ts'
+import { GROUP_KEYS, TOPIC_KEYS } from '../../../src/lib/config/keys.ts'
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../src/lib/metadata/acl.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { IP_QUOTA_KEY, QUOTA_KEYS } from '../../../src/lib/metadata/quota.ts'
+import { COMPATIBILITY_LEVELS, REGISTRY_MODES, SCHEMA_TYPES } from '../../../src/lib/schema/types.ts'
 import type { FuzzField, Sample } from './message.ts'
 
 /**

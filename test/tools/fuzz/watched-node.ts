@@ -6,7 +6,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import type { LocalNode } from '../../../src/cli/local/local-cluster.ts'
 import type { Measurement } from './monitor/main.ts'
 

@@ -62,7 +62,7 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
     replace: 'tier.head'
   }),
   mutant(728, 'replaced manifest nodes are never swept', 'O10', 'only tiering', {
-    file: 'src/archive/manifest.ts',
+    file: 'src/lib/archive/manifest.ts',
     find: 'root.key === object.ownerKey',
     replace: "object.ownerKey.endsWith('.node')"
   }),
@@ -120,7 +120,7 @@ export const BUCKET_MUTANTS: readonly Mutant[] = [
     'O11',
     'only bucket restore,tiering,-retention,-trim',
     {
-      file: 'src/archive/walk.ts',
+      file: 'src/lib/archive/walk.ts',
       find: 'index?.blocks ?? []',
       replace: '[]'
     }

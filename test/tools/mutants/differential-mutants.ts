@@ -42,7 +42,7 @@ export const DIFFERENTIAL_MUTANTS: readonly Mutant[] = [
     budget,
     edits: [
       {
-        file: 'src/kafka/messages/cluster-messages.ts',
+        file: 'src/lib/kafka/messages/cluster-messages.ts',
         find: "name: 'SaslHandshake', key: 17, first: 0,",
         replace: "name: 'SaslHandshake', key: 17, first: 1, listedFrom: 0,"
       }
@@ -56,7 +56,7 @@ export const DIFFERENTIAL_MUTANTS: readonly Mutant[] = [
     budget,
     edits: [
       {
-        file: 'src/config/admin-keys.ts',
+        file: 'src/lib/config/admin-keys.ts',
         find: "if (config['compression.gzip.level'] === 0) {",
         replace: "if (config['compression.gzip.level'] === 0 || config['segment.jitter.ms'] !== 0) {"
       }

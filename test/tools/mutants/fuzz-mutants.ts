@@ -11,7 +11,7 @@ export const FUZZ_MUTANTS: readonly Mutant[] = [
     budget: 20,
     edits: [
       {
-        file: 'src/rpc/reflection-thread.ts',
+        file: 'src/lib/rpc/reflection-thread.ts',
         find: 'return { malformed: String(error) }',
         replace: 'throw error'
       }
@@ -33,12 +33,12 @@ export const FUZZ_MUTANTS: readonly Mutant[] = [
     budget: 20,
     edits: [
       {
-        file: 'src/authentication/authenticator.ts',
+        file: 'src/lib/authentication/authenticator.ts',
         find: 'decoyCredential(mechanism, ',
         replace: "decoyCredential('SCRAM-SHA-256', "
       },
       {
-        file: 'src/os/scram.ts',
+        file: 'src/lib/os/scram.ts',
         find: 'return isSameKey(hash(',
         replace: 'return timingSafeEqual(hash('
       }
@@ -50,6 +50,6 @@ export const FUZZ_MUTANTS: readonly Mutant[] = [
     breaks: 'no internal error',
     tool: 'fuzz',
     budget: 20,
-    edits: [{ file: 'src/base/error-code.ts', find: 'text.length <= MESSAGE_CHARACTERS_MAX', replace: 'true' }]
+    edits: [{ file: 'src/lib/base/error-code.ts', find: 'text.length <= MESSAGE_CHARACTERS_MAX', replace: 'true' }]
   }
 ]

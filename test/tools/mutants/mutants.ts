@@ -196,7 +196,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     budget: 20,
     edits: [
       {
-        file: 'src/metadata/image.ts',
+        file: 'src/lib/metadata/image.ts',
         find: 'if (image.nextProducerId > 0) records.push',
         replace: 'if (image.nextProducerId < 0) records.push'
       }

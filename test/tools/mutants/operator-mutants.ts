@@ -58,7 +58,7 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     budget: 300,
     edits: [
       {
-        file: 'src/storage/leftover-files.ts',
+        file: 'src/lib/storage/leftover-files.ts',
         find: 'base < completeBefore',
         replace: 'false'
       }

@@ -147,12 +147,12 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 200,
     edits: [
       {
-        file: 'src/metadata/move-queue.ts',
+        file: 'src/lib/metadata/move-queue.ts',
         find: 'MOVE_QUEUE_LEVEL = 2',
         replace: 'MOVE_QUEUE_LEVEL = 1'
       },
       {
-        file: 'src/metadata/codec.ts',
+        file: 'src/lib/metadata/codec.ts',
         find: 'number: 21, version: 0, level: 2',
         replace: 'number: 21, version: 0, level: 1'
       }

@@ -1,6 +1,6 @@
 // Defines the fault rates of one run of the Raft simulator.
 
-import type { SeededRandom } from '../../../src/base/seeded-random.ts'
+import type { SeededRandom } from '../../../src/lib/base/seeded-random.ts'
 
 /**
  * The fault rates of a run. They are chosen randomly for each seed, so that each kind of fault is frequent in some runs

@@ -3,7 +3,7 @@
 // algorithm could recover from that. It does not care whether nodes are up or reachable.
 
 import type { MembershipChange } from '../../../controller/raft/types.ts'
-import type { SeededRandom } from '../../../src/base/seeded-random.ts'
+import type { SeededRandom } from '../../../src/lib/base/seeded-random.ts'
 import { afterChange, encodeMembers, isMajority, learnersIn, membersIn, votersIn } from './membership-model.ts'
 import type { RaftOracle } from './raft-oracle.ts'
 import { addressOf, type SimVoter } from './raft-voter.ts'

@@ -6,7 +6,7 @@ import type { LogEntry, Membership, MembershipChange, Message, VoterState } from
 import type { StoreUpdate } from '../../../controller/store/raft-store.ts'
 import type { LoadedStore } from '../../../controller/store/load-store.ts'
 import { decodeState, type StoreState } from '../../../controller/store/log-codec.ts'
-import { assert } from '../../../src/base/assert.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
 import { describe as rendered } from '../../support/raft-text.ts'
 import { afterChange, encodeMembers, isMajority, isMembership, votersIn } from './membership-model.ts'
 

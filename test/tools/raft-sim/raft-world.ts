@@ -2,8 +2,8 @@
 // membership changes), and the oracle checks the Raft invariants after each. At the end the faults stop and all members
 // must converge.
 
-import { assert } from '../../../src/base/assert.ts'
-import { seededRandom, type SeededRandom } from '../../../src/base/seeded-random.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
+import { seededRandom, type SeededRandom } from '../../../src/lib/base/seeded-random.ts'
 import type { Message } from '../../../controller/raft/types.ts'
 import { describe as rendered } from '../../support/raft-text.ts'
 import { dataOf, RaftOracle } from './raft-oracle.ts'

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
 
-import type { ResolvedReference, SchemaSource } from '../../../src/schema/types.ts'
+import type { ResolvedReference, SchemaSource } from '../../../src/lib/schema/types.ts'
 
 export interface CompatibilityCase {
   readonly description: string

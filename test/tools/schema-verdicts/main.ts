@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util'
 
 import { externalRegistry } from '../../../src/client/schema/external-registry.ts'
 import type { SchemaDefinition, SchemaReference, SchemaRegistry } from '../../../src/client/schema/registry-types.ts'
-import type { SchemaSource } from '../../../src/schema/types.ts'
+import type { SchemaSource } from '../../../src/lib/schema/types.ts'
 import { startCluster } from '../../../src/testing/cluster.ts'
 import { readCases, type CompatibilityCase } from './cases.ts'
 

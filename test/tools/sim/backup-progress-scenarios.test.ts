@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import type { Weir } from '../../../src/client/types.ts'
-import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/keys.ts'
-import { NO_LAST_POINT } from '../../../src/metadata/backup.ts'
+import { DEAD_LETTER_TOPIC_KEY } from '../../../src/lib/config/keys.ts'
+import { NO_LAST_POINT } from '../../../src/lib/metadata/backup.ts'
 import {
   contents,
   fill,

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import { backupText } from '../../../src/cli/output/bucket-text.ts'
-import { DAMAGED_KEYS_MAX, upkeepOf } from '../../../src/metadata/backup.ts'
+import { DAMAGED_KEYS_MAX, upkeepOf } from '../../../src/lib/metadata/backup.ts'
 import { contents, fill, localStart, restoreScenario, TIERED, type RestoreScenario } from './restore-scenario.ts'
 
 const CLUSTER = { scope: 'broker', name: '' } as const

@@ -1,10 +1,10 @@
 // Damages the disks of a host whose brokers are running, have stopped or have crashed, also during a full outage.
 // The only restriction is that of the fault model: no other host is damaged until this one has healed.
 
-import type { Random } from '../../../src/ports.ts'
-import { REPLICA_STATE_FILES } from '../../../src/storage/file-names.ts'
-import { IDENTITY_FILE } from '../../../src/storage/properties.ts'
-import { decodeReplicaState } from '../../../src/storage/replica-state.ts'
+import type { Random } from '../../../src/lib/ports.ts'
+import { REPLICA_STATE_FILES } from '../../../src/lib/storage/file-names.ts'
+import { IDENTITY_FILE } from '../../../src/lib/storage/properties.ts'
+import { decodeReplicaState } from '../../../src/lib/storage/replica-state.ts'
 import { isDamaged } from './checkers/partition-history.ts'
 import type { SimCluster } from './cluster.ts'
 import { findUnhealed, flipBit, loseWrites, storedReplicas } from './disk-corruption.ts'

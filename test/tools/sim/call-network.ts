@@ -1,6 +1,6 @@
 // The interfaces through which peers, calls and streams use the simulated network.
 
-import type { Handler, MessageStream, Method, Random, Tcp } from '../../../src/ports.ts'
+import type { Handler, MessageStream, Method, Random, Tcp } from '../../../src/lib/ports.ts'
 import type { Connection, ConnectionEnd, Exchange } from './connection.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { Links } from './links.ts'

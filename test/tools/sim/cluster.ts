@@ -5,7 +5,7 @@ import { votersIn } from '../../../controller/quorum/quorum-members.ts'
 import type { Membership } from '../../../controller/raft/types.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { ClientPorts, Weir } from '../../../src/client/types.ts'
-import { loadConfig } from '../../../src/config/config.ts'
+import { loadConfig } from '../../../src/lib/config/config.ts'
 import {
   BROKER_KEYS,
   CONTROLLER_KEYS,
@@ -13,8 +13,8 @@ import {
   type BrokerConfig,
   type ControllerConfig,
   type NodeAddress
-} from '../../../src/config/keys.ts'
-import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+} from '../../../src/lib/config/keys.ts'
+import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { ObservedCluster } from './checkers/observed-cluster.ts'
 import { SimNetwork } from './sim-network.ts'
 import { SimNode } from './sim-node.ts'

@@ -1,9 +1,9 @@
 // The workload for a compacted topic. A producer writes values and tombstones, and slow readers verify that they see
 // the latest value of each key.
 
-import type { WeirError } from '../../../src/base/error-code.ts'
+import type { WeirError } from '../../../src/lib/base/error-code.ts'
 import type { ConsumedRecord, Weir } from '../../../src/client/types.ts'
-import { recordsIn } from '../../../src/records/record.ts'
+import { recordsIn } from '../../../src/lib/records/record.ts'
 import { CompactionSkew } from './checkers/compaction-skew.ts'
 import { COMPACTED_TOPIC, KeyedHistory, type CompactedRead } from './checkers/keyed-history.ts'
 import { LogScanner } from './checkers/log-scanner.ts'

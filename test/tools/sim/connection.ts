@@ -2,7 +2,7 @@
 // open. A cut link delays frames until the link heals or the keepalive expires. Killing a process resets its
 // connections.
 
-import { NetworkError, type Random } from '../../../src/ports.ts'
+import { NetworkError, type Random } from '../../../src/lib/ports.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import { unit, type Links } from './links.ts'
 import type { World } from './world.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { deferred } from '../../../src/base/async.ts'
+import { deferred } from '../../../src/lib/base/async.ts'
 import type { GroupConsumer, Weir } from '../../../src/client/types.ts'
 import { failureOf } from '../../support/failures.ts'
 import { scenario, type Scenario } from './scenario.ts'

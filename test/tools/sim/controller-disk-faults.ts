@@ -1,6 +1,6 @@
 // Damages the disk of a controller, and acts as the operator who empties a data directory that the controller rejects.
 
-import type { Random } from '../../../src/ports.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import type { SimCluster } from './cluster.ts'
 import { damageFiles, FILE_FAULTS, takeSnapshot, type DirectorySnapshot } from './file-faults.ts'
 import { STORE_FAULTS, type StoreSnapshot } from './sim-kv.ts'

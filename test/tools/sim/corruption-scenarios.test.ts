@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
 import { COMPACTED_TOPIC } from './checkers/keyed-history.ts'
 import { findUnrepaired, flipBit } from './disk-corruption.ts'
 import { scenario, type Scenario } from './scenario.ts'

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 
 import { expect } from 'chai'
 
-import { DEAD_JOBS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { jobScenario } from './job-scenario.ts'
 
 describe('a simulated dead-letter topic', () => {

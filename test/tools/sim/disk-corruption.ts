@@ -1,12 +1,12 @@
 // Injects the disk faults that aim at batches, and finds the damage that is left in the logs of a broker.
 
 import type { Partition } from '../../../broker/replica/partition.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { Random } from '../../../src/ports.ts'
-import { BATCH_HEADER_BYTES, batchBytes, checkBatch, lastOffset } from '../../../src/records/batch.ts'
-import { decodeOffsets } from '../../../src/storage/checkpoint-format.ts'
-import { parsePartitionDir, REPLICA_STATE_FILES } from '../../../src/storage/file-names.ts'
-import { decodeReplicaState } from '../../../src/storage/replica-state.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { Random } from '../../../src/lib/ports.ts'
+import { BATCH_HEADER_BYTES, batchBytes, checkBatch, lastOffset } from '../../../src/lib/records/batch.ts'
+import { decodeOffsets } from '../../../src/lib/storage/checkpoint-format.ts'
+import { parsePartitionDir, REPLICA_STATE_FILES } from '../../../src/lib/storage/file-names.ts'
+import { decodeReplicaState } from '../../../src/lib/storage/replica-state.ts'
 import { LogScanner } from './checkers/log-scanner.ts'
 import { isDamaged, logDir } from './checkers/partition-history.ts'
 import type { SimFile } from './sim-file.ts'

@@ -2,9 +2,9 @@
 // docs/internals/fault-model.md asks for one, so a cluster that needs one in any other case fails the run.
 
 import type { Partition } from '../../../broker/replica/partition.ts'
-import { WeirError } from '../../../src/base/error-code.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
 import type { Admin } from '../../../src/client/types.ts'
-import { LINEAGE_LEVEL } from '../../../src/metadata/feature-level.ts'
+import { LINEAGE_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import type { BrokerDiskFaults } from './broker-disk-faults.ts'
 import type { DataLosses } from './checkers/data-losses.ts'
 import { canLead } from './checkers/verdicts.ts'

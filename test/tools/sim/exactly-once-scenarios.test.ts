@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import type { WeirError } from '../../../src/base/error-code.ts'
+import type { WeirError } from '../../../src/lib/base/error-code.ts'
 import type { GroupConsumer, Transaction, Weir } from '../../../src/client/types.ts'
 import { failureOf } from '../../support/failures.ts'
 import { drain, produce, valuesOf } from './scenario-records.ts'

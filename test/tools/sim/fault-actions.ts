@@ -2,7 +2,7 @@
 // affects only one broker. All other damage to the files of a broker is in `broker-disk-faults.ts`.
 
 import type { Weir } from '../../../src/client/types.ts'
-import type { Random } from '../../../src/ports.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import type { SimCluster } from './cluster.ts'
 import { CONTROLLER_DISK_FAULTS, ControllerDisk } from './controller-disk-faults.ts'
 import type { RareState } from './coverage.ts'

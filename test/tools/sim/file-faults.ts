@@ -1,7 +1,7 @@
 // Damages the files of one simulated disk. Targets are found by listing the directory, so a new kind of file is covered
 // without a change here. Damage is durable at once, and also reaches the files that a running process has open.
 
-import type { Random } from '../../../src/ports.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import { SimDirectory, type DirectoryEntry } from './sim-directory.ts'
 import type { SimDisk } from './sim-disk.ts'
 import { SECTOR_BYTES, SimFile } from './sim-file.ts'

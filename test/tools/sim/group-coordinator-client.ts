@@ -1,10 +1,10 @@
 // Finds the group coordinator for a simulated Kafka client, and sends requests to it.
 
-import { ErrorCode, errorName } from '../../../src/base/error-code.ts'
-import type { Api } from '../../../src/kafka/api.ts'
-import { findCoordinator } from '../../../src/kafka/messages/group-messages.ts'
-import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
-import type { Random } from '../../../src/ports.ts'
+import { ErrorCode, errorName } from '../../../src/lib/base/error-code.ts'
+import type { Api } from '../../../src/lib/kafka/api.ts'
+import { findCoordinator } from '../../../src/lib/kafka/messages/group-messages.ts'
+import type { Received, Sent, Shape } from '../../../src/lib/kafka/schema.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import type { SimCluster } from './cluster.ts'
 import { KafkaClient } from './kafka-client.ts'
 import { ProcessLifetime } from './process-lifetime.ts'

@@ -1,9 +1,9 @@
 // A simulated Kafka consumer group member. It reads no records, but commits increasing offsets for its partitions. It
 // occasionally crashes, leaves the group, or stalls for longer than its session timeout.
 
-import { ErrorCode, errorName } from '../../../src/base/error-code.ts'
-import { offsetCommit, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
-import { NetworkError, type Random } from '../../../src/ports.ts'
+import { ErrorCode, errorName } from '../../../src/lib/base/error-code.ts'
+import { offsetCommit, offsetFetch } from '../../../src/lib/kafka/messages/group-messages.ts'
+import { NetworkError, type Random } from '../../../src/lib/ports.ts'
 import type { SimCluster } from './cluster.ts'
 import { RESPONSE_TIMEOUT_MS, CoordinatorClient, expectOk, KafkaResponseError } from './group-coordinator-client.ts'
 import {

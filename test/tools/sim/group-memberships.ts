@@ -1,22 +1,22 @@
 // Implements the client side of group membership for the classic protocol and the consumer protocol (KIP-848).
 
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
-import { ErrorCode } from '../../../src/base/error-code.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
 import type { GroupHistory } from './checkers/group-history.ts'
 import {
   readConsumerAssignment,
   writeConsumerAssignment,
   writeConsumerSubscription
-} from '../../../src/kafka/consumer-protocol.ts'
+} from '../../../src/lib/kafka/consumer-protocol.ts'
 import {
   consumerGroupHeartbeat,
   heartbeat,
   joinGroup,
   leaveGroup,
   syncGroup
-} from '../../../src/kafka/messages/group-messages.ts'
-import type { Received } from '../../../src/kafka/schema.ts'
-import type { MetadataImage } from '../../../src/metadata/image.ts'
+} from '../../../src/lib/kafka/messages/group-messages.ts'
+import type { Received } from '../../../src/lib/kafka/schema.ts'
+import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { RESPONSE_TIMEOUT_MS, expectOk, type CoordinatorClient } from './group-coordinator-client.ts'
 
 export const SESSION_MS = 2_000

@@ -2,11 +2,11 @@
 
 import { expect } from 'chai'
 
-import { valueOf } from '../../../src/base/error-code.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { DEAD_LETTER_TOPIC_KEY } from '../../../src/config/keys.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
-import { DEAD_JOBS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { valueOf } from '../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { DEAD_LETTER_TOPIC_KEY } from '../../../src/lib/config/keys.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
+import { DEAD_JOBS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { bucketScenario } from './bucket-scenario.ts'
 import { hang, jobScenario, type JobScenario } from './job-scenario.ts'
 

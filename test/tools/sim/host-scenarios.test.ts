@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import type { Weir } from '../../../src/client/types.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { ClusterCheckers } from './checkers/cluster-checkers.ts'
 import { findColocation, findMissingHostId } from './checkers/host-placement.ts'
 import { SimCluster } from './cluster.ts'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import type { Weir } from '../../../src/client/types.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
 import { SimCluster } from './cluster.ts'
 import type { SimDisk } from './sim-disk.ts'
 import { World } from './world.ts'

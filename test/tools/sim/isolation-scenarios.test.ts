@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { topicByName, type PartitionImage } from '../../../src/metadata/image.ts'
+import { topicByName, type PartitionImage } from '../../../src/lib/metadata/image.ts'
 import { scenario, type Scenario } from './scenario.ts'
 
 const DEFAULT_LAG_MS = 10_000

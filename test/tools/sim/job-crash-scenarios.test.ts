@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import type { ActiveJob, WorkerOptions } from '../../../src/client/types.ts'
 import { hang, jobScenario, type JobScenario } from './job-scenario.ts'
 

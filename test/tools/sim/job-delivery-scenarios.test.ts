@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import { failureOf } from '../../support/failures.ts'
 import { hang, jobScenario, type JobStart } from './job-scenario.ts'
 import { TAIL_MS_MAX } from './links.ts'

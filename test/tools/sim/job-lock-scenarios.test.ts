@@ -4,7 +4,7 @@ import { once } from 'node:events'
 
 import { expect } from 'chai'
 
-import { deferred, noop } from '../../../src/base/async.ts'
+import { deferred, noop } from '../../../src/lib/base/async.ts'
 import { connect, type Job, type JobHandler, type WorkerOptions } from '../../../src/client/index.ts'
 import { ProcessLifetime } from './process-lifetime.ts'
 import { scenario, type Scenario } from './scenario.ts'

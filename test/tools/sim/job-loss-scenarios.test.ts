@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import type { ShareManager } from '../../../broker/share/share-manager.ts'
-import { dueTimeHeader } from '../../../src/base/due-time.ts'
-import { NODE } from '../../../src/base/principal.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
+import { dueTimeHeader } from '../../../src/lib/base/due-time.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
 import { jobScenario, type JobScenario } from './job-scenario.ts'
 import { DAY_MS, HOUR_MS, JOBS, jumpClocks, loseCoordinator, runJobs, withIdleQueue, withTopic } from './job-topic.ts'
 

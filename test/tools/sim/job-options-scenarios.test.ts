@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import type { WeirError } from '../../../src/base/error-code.ts'
+import type { WeirError } from '../../../src/lib/base/error-code.ts'
 import type { Weir } from '../../../src/client/types.ts'
 import { failureOf, throwing } from '../../support/failures.ts'
 import { hang, jobScenario } from './job-scenario.ts'

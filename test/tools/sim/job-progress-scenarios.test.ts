@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import type { WorkerOptions } from '../../../src/client/types.ts'
-import { upkeepOf } from '../../../src/metadata/backup.ts'
+import { upkeepOf } from '../../../src/lib/metadata/backup.ts'
 import { bucketScenario, type BucketScenario } from './bucket-scenario.ts'
 import { numbered } from './scenario-records.ts'
 

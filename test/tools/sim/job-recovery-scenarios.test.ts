@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import { decodeBackup } from '../../../controller/quorum/quorum-restore.ts'
-import { noop } from '../../../src/base/async.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { bucketScenario, type BucketScenario } from './bucket-scenario.ts'
 import { localStart } from './restore-scenario.ts'
 import type { SimNode } from './sim-node.ts'

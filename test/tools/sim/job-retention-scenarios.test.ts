@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { NODE } from '../../../src/base/principal.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
 import { hang, jobScenario, type JobScenario } from './job-scenario.ts'
 import { DAY_MS, HOUR_MS, JOBS, jumpClocks, loseCoordinator, runJobs, withIdleQueue, withTopic } from './job-topic.ts'
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import type { ActiveJob, JobHandler, Worker, WorkerOptions } from '../../../src/client/types.ts'
 import { scenario, type Scenario } from './scenario.ts'
 

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { topicByName } from '../../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import type { JobScenario } from './job-scenario.ts'
 
 export const HOUR_MS = 3_600_000

@@ -1,9 +1,9 @@
 // A Kafka client connection to a simulated broker, with at most one request in flight.
 
 import { FrameReader } from '../../../broker/listener/kafka/frame-reader.ts'
-import { readResponse, writeRequest, type Api } from '../../../src/kafka/api.ts'
-import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
-import { NetworkError, type Connection, type ConnectionHandlers } from '../../../src/ports.ts'
+import { readResponse, writeRequest, type Api } from '../../../src/lib/kafka/api.ts'
+import type { Received, Sent, Shape } from '../../../src/lib/kafka/schema.ts'
+import { NetworkError, type Connection, type ConnectionHandlers } from '../../../src/lib/ports.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { SimNetwork } from './sim-network.ts'
 import { dialTcp } from './sim-tcp.ts'

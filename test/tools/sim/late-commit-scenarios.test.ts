@@ -4,8 +4,8 @@
 import { expect } from 'chai'
 
 import { connect } from '../../../src/client/index.ts'
-import { NetworkError, type MessageStream, type Network, type Peer } from '../../../src/ports.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { NetworkError, type MessageStream, type Network, type Peer } from '../../../src/lib/ports.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { drain, produce, valuesOf } from './scenario-records.ts'
 import { scenario } from './scenario.ts'
 

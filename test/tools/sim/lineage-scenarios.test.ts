@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import type { BrokerConfig } from '../../../src/config/keys.ts'
-import { dataLosses } from '../../../src/metadata/data-loss.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
+import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
+import { dataLosses } from '../../../src/lib/metadata/data-loss.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
 import { SimCluster, type SimClusterOptions } from './cluster.ts'
 import { damageFiles, takeSnapshot, type DirectorySnapshot } from './file-faults.ts'
 import { drain, numbered, produce } from './scenario-records.ts'

@@ -1,6 +1,6 @@
 // Models the one-way links between hosts. Each link has a latency and can be cut.
 
-import type { Random } from '../../../src/ports.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import type { World } from './world.ts'
 
 interface Link {

@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { dataLosses } from '../../../src/metadata/data-loss.ts'
+import { dataLosses } from '../../../src/lib/metadata/data-loss.ts'
 import { SimCluster } from './cluster.ts'
 import { damageFiles, takeSnapshot } from './file-faults.ts'
 import { drain, numbered, produce } from './scenario-records.ts'

@@ -4,8 +4,8 @@ import { expect } from 'chai'
 
 import { coordinatorPartition } from '../../../broker/coordinator/coordinator-location.ts'
 import type { Weir } from '../../../src/client/types.ts'
-import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { TRANSACTIONS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { scenario } from './scenario.ts'
 
 const ID = 'billing'

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import type { WeirError } from '../../../src/client/index.ts'
-import type { JoinResponse } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import type { JoinResponse } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { failureOf } from '../../support/failures.ts'
 import { drain, produce, valuesOf } from './scenario-records.ts'
 import { scenario, type Scenario } from './scenario.ts'

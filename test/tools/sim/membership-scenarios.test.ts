@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { scenario, type Scenario } from './scenario.ts'
 import type { SimNode } from './sim-node.ts'
 

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { valueOf } from '../../../src/base/error-code.ts'
-import { buildBatch } from '../../../src/records/builder.ts'
+import { valueOf } from '../../../src/lib/base/error-code.ts'
+import { buildBatch } from '../../../src/lib/records/builder.ts'
 import { mirrorScenario } from './mirror-scenario.ts'
 
 const OFFSETS = [7, 2 ** 30, 2 ** 33, 2 ** 33 + 1]

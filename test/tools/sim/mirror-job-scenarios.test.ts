@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import type { JobState } from '../../../src/base/job-state.ts'
-import { seededRandom } from '../../../src/base/seeded-random.ts'
+import type { JobState } from '../../../src/lib/base/job-state.ts'
+import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
 import { addQueue } from '../../../src/cli/commands/queue.ts'
 import type { ActiveJob, MirrorProblem, Weir, WorkerOptions } from '../../../src/client/types.ts'
 import { FakeWeir, run } from '../../unit/src/cli/fake-process.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
+import { offsetFetch } from '../../../src/lib/kafka/messages/group-messages.ts'
 import { mirrorScenario, type MirrorScenario, type MirrorSide } from './mirror-scenario.ts'
 
 const WAIT = { timeoutMs: 60_000 }

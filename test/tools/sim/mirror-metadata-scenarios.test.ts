@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { metadata } from '../../../src/kafka/messages/cluster-messages.ts'
+import { metadata } from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import { mirrorScenario } from './mirror-scenario.ts'
 
 describe('simulated mirrors: metadata', () => {

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { NODE } from '../../../src/base/principal.ts'
+import { NODE } from '../../../src/lib/base/principal.ts'
 import { mirrorScenario, type MirrorScenario } from './mirror-scenario.ts'
 
 const WAIT = { timeoutMs: 60_000 }

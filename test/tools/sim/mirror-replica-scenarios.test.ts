@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
+import { noop } from '../../../src/lib/base/async.ts'
 import { COMPACTED_TOPIC as topic } from './checkers/keyed-history.ts'
 import { mirrorScenario, type MirrorScenario, type MirrorSide } from './mirror-scenario.ts'
 

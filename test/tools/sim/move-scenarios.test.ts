@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { topicByName } from '../../../src/metadata/image.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
 import { scenario } from './scenario.ts'
 
 const PARTITIONS = 12

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { damagedBytes, DAMAGES, type DamageName } from '../../../src/drill/restore/damage-checks.ts'
-import { dataLosses } from '../../../src/metadata/data-loss.ts'
+import { dataLosses } from '../../../src/lib/metadata/data-loss.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
 import {
   contents,

@@ -1,10 +1,10 @@
 // What an operator does to the data directories of brokers: copies, clones, unmounts, swaps and restores them. A disk
 // counts as faulty only if its directory may lack records afterward, so the other operations relax no check.
 
-import type { TopicImage } from '../../../src/metadata/image.ts'
-import { CLEAN_SHUTDOWN_FILE } from '../../../src/storage/file-names.ts'
-import { IDENTITY_FILE } from '../../../src/storage/properties.ts'
-import type { Random } from '../../../src/ports.ts'
+import type { TopicImage } from '../../../src/lib/metadata/image.ts'
+import { CLEAN_SHUTDOWN_FILE } from '../../../src/lib/storage/file-names.ts'
+import { IDENTITY_FILE } from '../../../src/lib/storage/properties.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import type { BrokerDiskFaults } from './broker-disk-faults.ts'
 import type { DataLosses } from './checkers/data-losses.ts'
 import { hasReturned } from './checkers/partition-history.ts'

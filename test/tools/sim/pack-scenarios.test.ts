@@ -2,13 +2,13 @@
 
 import { expect } from 'chai'
 
-import { parseMarkerKey } from '../../../src/archive/backup/keys.ts'
-import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
-import { readPoint } from '../../../src/archive/backup/point.ts'
-import { noop } from '../../../src/base/async.ts'
-import { isBackupDisabled, isFiltered } from '../../../src/metadata/filtered-topics.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
-import { baseOffset, lastOffset } from '../../../src/records/batch.ts'
+import { parseMarkerKey } from '../../../src/lib/archive/backup/keys.ts'
+import { partitionKey } from '../../../src/lib/archive/backup/partition-index.ts'
+import { readPoint } from '../../../src/lib/archive/backup/point.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { isBackupDisabled, isFiltered } from '../../../src/lib/metadata/filtered-topics.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
+import { baseOffset, lastOffset } from '../../../src/lib/records/batch.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
 import {
   contents,

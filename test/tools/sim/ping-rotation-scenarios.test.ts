@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { topicByName } from '../../../src/metadata/image.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
 import type { SimCluster } from './cluster.ts'
 import { PING_ALL, withLargeCluster } from './large-cluster.ts'
 

@@ -1,7 +1,7 @@
 // Derives the plan of a run from its seed: cluster configuration, topics, clients, and the kinds and rates of faults.
 
-import { DISK_FAULT_LEVEL } from '../../../src/metadata/feature-level.ts'
-import type { Random } from '../../../src/ports.ts'
+import { DISK_FAULT_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import { power, unit } from './links.ts'
 import type { Steps } from './script.ts'
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { methods } from '../../../src/rpc/protos.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { drain } from './scenario-records.ts'
 import { scenario } from './scenario.ts'
 import { PUBLISHER } from './swarm/records.ts'

@@ -3,13 +3,13 @@
 import { expect } from 'chai'
 
 import { ControllerLink } from '../../../broker/cluster/controller-link.ts'
-import { noop } from '../../../src/base/async.ts'
-import { weirError } from '../../../src/base/error-code.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
 import type { ActiveJob } from '../../../src/client/types.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import { baseOffset, batchBytes } from '../../../src/records/batch.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { offsetFileName } from '../../../src/storage/file-names.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { baseOffset, batchBytes } from '../../../src/lib/records/batch.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { offsetFileName } from '../../../src/lib/storage/file-names.ts'
 import { bucketScenario, type BucketScenario } from './bucket-scenario.ts'
 
 const BROKER_CONFIG = { 'offsets.topic.num.partitions': '1', 'log.retention.check.interval.ms': '500' }

@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { valueOf, weirError } from '../../../src/base/error-code.ts'
+import { valueOf, weirError } from '../../../src/lib/base/error-code.ts'
 import type { Weir } from '../../../src/client/types.ts'
-import { describeGroup } from '../../../src/config/describe-resources.ts'
-import { findWorkerQueues } from '../../../src/config/worker-queue-lookup.ts'
+import { describeGroup } from '../../../src/lib/config/describe-resources.ts'
+import { findWorkerQueues } from '../../../src/lib/config/worker-queue-lookup.ts'
 import { jobScenario } from './job-scenario.ts'
 
 async function valuesOf({ admin }: Weir, name: string): Promise<Record<string, string>> {

@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { deferred, noop } from '../../../src/base/async.ts'
+import { deferred, noop } from '../../../src/lib/base/async.ts'
 import { damageText } from '../../../src/cli/output/bucket-text.ts'
-import { dataLosses } from '../../../src/metadata/data-loss.ts'
-import { tierHeadOf } from '../../../src/metadata/remote.ts'
+import { dataLosses } from '../../../src/lib/metadata/data-loss.ts'
+import { tierHeadOf } from '../../../src/lib/metadata/remote.ts'
 import { BUCKET_URL, type BucketCluster } from './bucket-scenario.ts'
 import {
   contents,

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../src/base/async.ts'
-import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
 import { COMPACTED_TOPIC } from './checkers/keyed-history.ts'
 import { contents, fill, localStart, restore, restoreScenario, TIERED } from './restore-scenario.ts'

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { deferred, noop } from '../../../src/base/async.ts'
+import { deferred, noop } from '../../../src/lib/base/async.ts'
 import type { Weir } from '../../../src/client/types.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
 import { contents, fill, localStart, restore, restoreScenario, TIERED } from './restore-scenario.ts'
 import { drain, numbered, produce, valuesOf } from './scenario-records.ts'

@@ -2,8 +2,8 @@
 // parts are called steps. Each step has a name and its own random stream, so omitting a step changes neither the time
 // nor the kind of the other steps.
 
-import { seededRandom } from '../../../src/base/seeded-random.ts'
-import type { Random } from '../../../src/ports.ts'
+import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 
 export class Script {
   readonly #random: Random

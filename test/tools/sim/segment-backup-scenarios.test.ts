@@ -2,11 +2,11 @@
 
 import { expect } from 'chai'
 
-import { batchBytesOf } from '../../../src/archive/backup/extent.ts'
-import { parseMarkerKey } from '../../../src/archive/backup/keys.ts'
-import { partitionKey } from '../../../src/archive/backup/partition-index.ts'
-import { readPoint } from '../../../src/archive/backup/point.ts'
-import { currentArchive, tierHeadOf } from '../../../src/metadata/remote.ts'
+import { batchBytesOf } from '../../../src/lib/archive/backup/extent.ts'
+import { parseMarkerKey } from '../../../src/lib/archive/backup/keys.ts'
+import { partitionKey } from '../../../src/lib/archive/backup/partition-index.ts'
+import { readPoint } from '../../../src/lib/archive/backup/point.ts'
+import { currentArchive, tierHeadOf } from '../../../src/lib/metadata/remote.ts'
 import { BUCKET_URL, type BucketCluster } from './bucket-scenario.ts'
 import { contents, fill, localStart, restore, restoreScenario, type RestoreScenario } from './restore-scenario.ts'
 import { numbered, produce } from './scenario-records.ts'

@@ -1,9 +1,15 @@
 // Implements the client and server sides of unary calls and streams over a simulated connection.
 
-import { WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
-import { ANONYMOUS } from '../../../src/base/principal.ts'
-import { DiskError, NetworkError, type Caller, type ForwardedCaller, type StreamHandlers } from '../../../src/ports.ts'
-import { crc32c } from '../../../src/records/crc32c.ts'
+import { WeirError, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { ANONYMOUS } from '../../../src/lib/base/principal.ts'
+import {
+  DiskError,
+  NetworkError,
+  type Caller,
+  type ForwardedCaller,
+  type StreamHandlers
+} from '../../../src/lib/ports.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
 import type { Connection, ConnectionEnd, Exchange } from './connection.ts'
 import type { AnyMethod, AnyStream, CallNetwork, CallingPeer, Service, PendingExchange } from './call-network.ts'
 

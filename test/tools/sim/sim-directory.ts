@@ -1,6 +1,6 @@
 // A simulated directory. Changes are atomic, reach the disk in order, and are guaranteed durable only after a sync.
 
-import type { Random } from '../../../src/ports.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import type { SimFile } from './sim-file.ts'
 
 export type DirectoryEntry = SimFile | SimDirectory

@@ -1,7 +1,7 @@
 // The simulated disk of one machine. A process kill preserves all written data, and a power loss may drop unsynced data
 // (see `sim-file.ts` and `sim-directory.ts`). Operations take a random amount of virtual time and can be made to fail.
 
-import { DiskError, type Disk, type DiskFile, type DiskLock, type Random } from '../../../src/ports.ts'
+import { DiskError, type Disk, type DiskFile, type DiskLock, type Random } from '../../../src/lib/ports.ts'
 import { power, unit } from './links.ts'
 import { SimDirectory, type DirectoryEntry } from './sim-directory.ts'
 import { SimFile } from './sim-file.ts'

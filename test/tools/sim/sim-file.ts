@@ -3,7 +3,7 @@
 // A stage holds the writes between two syncs, together with the previous content of each 512-byte sector that they
 // changed. On power loss, each sector of each unsynced stage is independently kept, lost or torn.
 
-import type { Random } from '../../../src/ports.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import { allocate, copyOf } from './slab.ts'
 
 export const SECTOR_BYTES = 512

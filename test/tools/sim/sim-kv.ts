@@ -1,7 +1,13 @@
 // The simulated key-value stores of one machine. As in LevelDB, batches are logged in order, a process kill preserves
 // all written batches, and a power loss drops a suffix of the unsynced batches.
 
-import { DiskError, type KeyValueStore, type KvOp, type OpenKeyValueStore, type Random } from '../../../src/ports.ts'
+import {
+  DiskError,
+  type KeyValueStore,
+  type KvOp,
+  type OpenKeyValueStore,
+  type Random
+} from '../../../src/lib/ports.ts'
 import { power, unit } from './links.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import { copyOf } from './slab.ts'

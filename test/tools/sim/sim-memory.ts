@@ -1,7 +1,7 @@
 // Gives simulated gRPC calls a share of the broker's memory budget, so that the leases of their handlers are checked.
 
-import type { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
-import type { Caller, Handler } from '../../../src/ports.ts'
+import type { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
+import type { Caller, Handler } from '../../../src/lib/ports.ts'
 
 export function withMemory(handlers: readonly Handler[], budget: MemoryBudget | undefined): readonly Handler[] {
   if (budget === undefined) return handlers

@@ -1,6 +1,6 @@
 // Implements the `Network` port for simulated hosts. Messages are sent encoded, with latencies from `links.ts`.
 
-import { NetworkError, type Handler, type Network, type Random } from '../../../src/ports.ts'
+import { NetworkError, type Handler, type Network, type Random } from '../../../src/lib/ports.ts'
 import { Connection, ConnectionEnd, type ConnectionNetwork } from './connection.ts'
 import type { AnyMethod, CallNetwork, Service } from './call-network.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'

@@ -8,7 +8,7 @@ import {
   type ObjectRange,
   type ObjectStore,
   type Random
-} from '../../../src/ports.ts'
+} from '../../../src/lib/ports.ts'
 import { unit } from './links.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { World } from './world.ts'

@@ -1,7 +1,7 @@
 // Simulates the page cache of a file for zero-copy reads. As with sendfile, a socket refers to the pages until the peer
 // has received them, so the bytes in flight must not change.
 
-import type { FilePages } from '../../../src/ports.ts'
+import type { FilePages } from '../../../src/lib/ports.ts'
 import type { SimFile } from './sim-file.ts'
 
 export interface SentBytes {

@@ -1,6 +1,12 @@
 // The client side of a connection. Like a gRPC channel, it connects on first use and backs off after a failure.
 
-import { NetworkError, type ForwardedCaller, type MessageStream, type Method, type Peer } from '../../../src/ports.ts'
+import {
+  NetworkError,
+  type ForwardedCaller,
+  type MessageStream,
+  type Method,
+  type Peer
+} from '../../../src/lib/ports.ts'
 import { type Connection, ConnectionEnd } from './connection.ts'
 import type { CallNetwork, CallingPeer, Service, PendingExchange } from './call-network.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'

@@ -1,7 +1,7 @@
 // The clock, timers, metrics and logger of a simulated process. They have no effect after the process has exited.
 
-import { createScheduler } from '../../../src/base/scheduler.ts'
-import type { Clock, LogFields, Logger, Metrics, Random, Timer, Timers } from '../../../src/ports.ts'
+import { createScheduler } from '../../../src/lib/base/scheduler.ts'
+import type { Clock, LogFields, Logger, Metrics, Random, Timer, Timers } from '../../../src/lib/ports.ts'
 import type { SimEvent } from './event-heap.ts'
 import { unit } from './links.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'

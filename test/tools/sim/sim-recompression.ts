@@ -2,7 +2,7 @@
 
 import { recompressInline } from '../../../broker/wiring/compression-thread.ts'
 import type { RecompressBatch } from '../../../broker/replica/produce/batch-recompression.ts'
-import type { Random } from '../../../src/ports.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import { power, unit } from './links.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { World } from './world.ts'

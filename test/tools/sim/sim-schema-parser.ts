@@ -1,14 +1,14 @@
 // The schema parser of a simulated broker. The formats are imported statically, because `import()` takes real time.
 
 import { loadRegistryClient } from '../../../broker/mirror/schemas/source-registry.ts'
-import { avroFormat } from '../../../src/schema/avro/avro-format.ts'
-import type { SchemaFormat } from '../../../src/schema/format.ts'
-import { jsonFormat } from '../../../src/schema/json/json-format.ts'
+import { avroFormat } from '../../../src/lib/schema/avro/avro-format.ts'
+import type { SchemaFormat } from '../../../src/lib/schema/format.ts'
+import { jsonFormat } from '../../../src/lib/schema/json/json-format.ts'
 import { InProcessParser } from '../../support/in-process-parser.ts'
-import type { SchemaParser } from '../../../src/schema/parser/port.ts'
-import { protobufFormat } from '../../../src/schema/protobuf/protobuf-format.ts'
-import type { SchemaType } from '../../../src/schema/types.ts'
-import type { Timers } from '../../../src/ports.ts'
+import type { SchemaParser } from '../../../src/lib/schema/parser/port.ts'
+import { protobufFormat } from '../../../src/lib/schema/protobuf/protobuf-format.ts'
+import type { SchemaType } from '../../../src/lib/schema/types.ts'
+import type { Timers } from '../../../src/lib/ports.ts'
 
 // A mirror loads its registry client on first use, which would take real time too.
 await loadRegistryClient()

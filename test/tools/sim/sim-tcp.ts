@@ -1,16 +1,16 @@
 // Simulates plain TCP between hosts, for the Kafka listener and its clients.
 
-import { noop } from '../../../src/base/async.ts'
-import { ANONYMOUS, userPrincipal, type Principal } from '../../../src/base/principal.ts'
-import { isInMemory, type ResponsePart } from '../../../src/base/file-range.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { ANONYMOUS, userPrincipal, type Principal } from '../../../src/lib/base/principal.ts'
+import { isInMemory, type ResponsePart } from '../../../src/lib/base/file-range.ts'
 import {
   NetworkError,
   type Connection as Socket,
   type ConnectionHandlers,
   type Tcp,
   type TcpListener
-} from '../../../src/ports.ts'
-import { crc32c } from '../../../src/records/crc32c.ts'
+} from '../../../src/lib/ports.ts'
+import { crc32c } from '../../../src/lib/records/crc32c.ts'
 import { type Connection, ConnectionEnd } from './connection.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import { findListener } from './tcp-handshake.ts'

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../src/base/seeded-random.ts'
-import { stream, type Network, type NetworkError } from '../../../src/ports.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
+import { stream, type Network, type NetworkError } from '../../../src/lib/ports.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { SimDisk } from './sim-disk.ts'
 import { SECTOR_BYTES, SimFile } from './sim-file.ts'
 import { SimStores } from './sim-kv.ts'

@@ -1,8 +1,8 @@
 // Runs the simulation for one seed: starts the cluster, injects faults, heals them, and runs the final checks.
 
 import type { ConsumedRecord } from '../../../src/client/types.ts'
-import { eligibleOf, topicByName, type PartitionImage } from '../../../src/metadata/image.ts'
-import type { Random } from '../../../src/ports.ts'
+import { eligibleOf, topicByName, type PartitionImage } from '../../../src/lib/metadata/image.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import type { DataLosses } from './checkers/data-losses.ts'
 import { LogScanner } from './checkers/log-scanner.ts'
 import { ClusterCheckers } from './checkers/cluster-checkers.ts'

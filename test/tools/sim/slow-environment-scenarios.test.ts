@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import type { BrokerConfig } from '../../../src/config/keys.ts'
+import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
 import { SimCluster, type SimClusterOptions } from './cluster.ts'
 import { unit } from './links.ts'
 import { SimNode } from './sim-node.ts'

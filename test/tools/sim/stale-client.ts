@@ -1,13 +1,13 @@
 // A client that sends stale and duplicate requests, as a slow network could. Brokers must reject requests with an old
 // leader epoch, and must append an idempotent batch only once, no matter how often it is sent.
 
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
-import { WeirError } from '../../../src/base/error-code.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
 import type { Delivery } from '../../../src/client/types.ts'
-import { partitionOf } from '../../../src/metadata/image.ts'
-import { NetworkError, type Network, type Peer, type Random } from '../../../src/ports.ts'
-import { buildBatch } from '../../../src/records/builder.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { partitionOf } from '../../../src/lib/metadata/image.ts'
+import { NetworkError, type Network, type Peer, type Random } from '../../../src/lib/ports.ts'
+import { buildBatch } from '../../../src/lib/records/builder.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { SimCluster } from './cluster.ts'
 import type { History, TrackedSend } from './history.ts'
 import { WALL_EPOCH_MS } from './sim-ports.ts'

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { decodeBackup } from '../../../controller/quorum/quorum-restore.ts'
-import { fetch } from '../../../src/kafka/messages/record-messages.ts'
-import { currentArchive, tierHeadOf } from '../../../src/metadata/remote.ts'
+import { fetch } from '../../../src/lib/kafka/messages/record-messages.ts'
+import { currentArchive, tierHeadOf } from '../../../src/lib/metadata/remote.ts'
 import { BUCKET_URL, bucketScenario, type BucketClusterOptions, type BucketScenario } from './bucket-scenario.ts'
 import { drain, numbered } from './scenario-records.ts'
 import type { SimNode } from './sim-node.ts'

@@ -1,8 +1,8 @@
 // A random number generator whose output depends on the seed, the stream name and the virtual time, but not on numbers
 // drawn at earlier times. Omitting a step therefore does not shift the random numbers of unrelated later events.
 
-import { seededRandom } from '../../../src/base/seeded-random.ts'
-import type { Random } from '../../../src/ports.ts'
+import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 
 const GOLDEN = 0x9e3779b9
 

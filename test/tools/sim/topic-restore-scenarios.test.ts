@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 
 import { recoveredImage } from '../../../controller/state/recovered-metadata.ts'
-import { decodeRecord, encodeRecords } from '../../../src/metadata/codec.ts'
-import { dataLosses } from '../../../src/metadata/data-loss.ts'
-import { MetadataDelta } from '../../../src/metadata/delta.ts'
-import { EMPTY_IMAGE, recordsOf, topicByName } from '../../../src/metadata/image.ts'
+import { decodeRecord, encodeRecords } from '../../../src/lib/metadata/codec.ts'
+import { dataLosses } from '../../../src/lib/metadata/data-loss.ts'
+import { MetadataDelta } from '../../../src/lib/metadata/delta.ts'
+import { EMPTY_IMAGE, recordsOf, topicByName } from '../../../src/lib/metadata/image.ts'
 import { contents, fill, localStart, restoreScenario, TIERED } from './restore-scenario.ts'
 import { produce } from './scenario-records.ts'
 

@@ -3,7 +3,7 @@
 // each other. The copy must still contain each number exactly once and in order. Aborted records must never be visible.
 
 import type { GroupConsumer, TransactionalProducer, Weir } from '../../../src/client/types.ts'
-import type { Random } from '../../../src/ports.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import { TransactionHistory } from './checkers/transaction-history.ts'
 import { textOf } from './history.ts'
 import { MUTUAL_TOPIC, readMutually } from './mutual-readers.ts'

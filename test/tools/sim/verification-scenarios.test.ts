@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { sequenceOfBackupKey } from '../../../src/archive/backup/keys.ts'
+import { sequenceOfBackupKey } from '../../../src/lib/archive/backup/keys.ts'
 import { BUCKET_URL } from './bucket-scenario.ts'
 import {
   contents,

@@ -1,10 +1,10 @@
 // The main workload of a simulation run. SDK clients produce unique values and consume them from several starting
 // positions. They also create and delete topics. All of this continues until the workload is stopped.
 
-import type { TopicPartition } from '../../../src/base/topic-partition.ts'
-import { WeirError } from '../../../src/base/error-code.ts'
+import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
 import type { ConsumedRecord, Consumer, Producer, ProducerOptions, Weir } from '../../../src/client/types.ts'
-import type { Random } from '../../../src/ports.ts'
+import type { Random } from '../../../src/lib/ports.ts'
 import { LogStarts } from './checkers/log-starts.ts'
 import type { SimCluster } from './cluster.ts'
 import { CompactedTopic } from './compacted-topic.ts'

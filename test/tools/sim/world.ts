@@ -4,8 +4,8 @@
 // Simulated code uses only its ports, so the seed determines the whole run, which the trace hash verifies. While an
 // event runs, the host's clock, random number, timer and file APIs are blocked (see `host-api-guard.ts`).
 
-import type { Random } from '../../../src/ports.ts'
-import { disableNativeZstd } from '../../../src/records/codec-libraries.ts'
+import type { Random } from '../../../src/lib/ports.ts'
+import { disableNativeZstd } from '../../../src/lib/records/codec-libraries.ts'
 import { EventHeap, type SimEvent } from './event-heap.ts'
 import { HostApiGuard } from './host-api-guard.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'

@@ -1,12 +1,12 @@
 // A transactional producer that sends duplicate and late requests. It sends them after its transaction has completed,
 // or after another instance has taken over its transactional id. None of these requests may have any effect.
 
-import { WeirError } from '../../../src/base/error-code.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
-import { NetworkError, type Method, type Network, type Random } from '../../../src/ports.ts'
-import { buildBatch } from '../../../src/records/builder.ts'
-import { methods } from '../../../src/rpc/protos.ts'
-import { faultOf } from '../../../src/rpc/status-codec.ts'
+import { WeirError } from '../../../src/lib/base/error-code.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
+import { NetworkError, type Method, type Network, type Random } from '../../../src/lib/ports.ts'
+import { buildBatch } from '../../../src/lib/records/builder.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
+import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { ObservedTransaction, TransactionHistory } from './checkers/transaction-history.ts'
 import { MUTUAL_TOPIC } from './mutual-readers.ts'
 import { WALL_EPOCH_MS } from './sim-ports.ts'

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { parseDuration } from '../../../src/cli/parse.ts'
 import { connect } from '../../../src/client/index.ts'
-import { removeEphemeral } from '../../../src/os/parent-pipe.ts'
+import { removeEphemeral } from '../../../src/lib/os/parent-pipe.ts'
 import { makeTempDir, repoPath } from '../../support/paths.ts'
 import { cpuSeconds } from '../bench/process-usage.ts'
 import { DNS_MS } from './conditions.ts'

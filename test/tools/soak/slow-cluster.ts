@@ -12,7 +12,7 @@ import { pathToFileURL } from 'node:url'
 
 import { LocalNode } from '../../../src/cli/local/local-node.ts'
 import { freePorts, type NodePorts } from '../../../src/cli/local/local-ports.ts'
-import { EPHEMERAL_DIR_VARIABLE } from '../../../src/os/parent-pipe.ts'
+import { EPHEMERAL_DIR_VARIABLE } from '../../../src/lib/os/parent-pipe.ts'
 import { builtPath, repoPath } from '../../support/paths.ts'
 import { PAUSE_MS, RUN_MS, SYNC_MS } from './conditions.ts'
 import type { InjectorStatus } from './injector/main.ts'

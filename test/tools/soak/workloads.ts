@@ -11,7 +11,7 @@ import { Copiers } from '../../../src/drill/copiers.ts'
 import { KEYS, Ledger } from '../../../src/drill/ledger.ts'
 import { QueueWorkers } from '../../../src/drill/queue-workers.ts'
 import { Workload } from '../../../src/drill/workload.ts'
-import { systemClock, systemTimers } from '../../../src/os/system.ts'
+import { systemClock, systemTimers } from '../../../src/lib/os/system.ts'
 import { LiveCheck } from './live-check.ts'
 import type { WorkloadReport } from './verdict.ts'
 

@@ -3,11 +3,11 @@
 
 import { expect } from 'chai'
 
-import { ANONYMOUS } from '../../../src/base/principal.ts'
-import { NEWEST_FEATURE_LEVEL } from '../../../src/metadata/feature-level.ts'
-import { NetworkError, unary, type ForwardedCaller } from '../../../src/ports.ts'
-import type { ConfigResource } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { ANONYMOUS } from '../../../src/lib/base/principal.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { NetworkError, unary, type ForwardedCaller } from '../../../src/lib/ports.ts'
+import type { ConfigResource } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { failureOf } from '../../support/failures.ts'
 import { ControllerFixture, topic, type ControllerNode, type Settings } from './controller-fixture.ts'
 

@@ -3,9 +3,9 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
-import { recordsOf } from '../../../src/metadata/image.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import { recordsOf } from '../../../src/lib/metadata/image.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { failureOf } from '../../support/failures.ts'
 import { ControllerFixture, type FakeBroker } from './controller-fixture.ts'
 

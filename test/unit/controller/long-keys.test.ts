@@ -5,8 +5,8 @@ import { mock } from 'node:test'
 import { expect } from 'chai'
 
 import { deleteAcls } from '../../../controller/state/acl-commands.ts'
-import { EMPTY_IMAGE } from '../../../src/metadata/image.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { EMPTY_IMAGE } from '../../../src/lib/metadata/image.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { ControllerFixture } from './controller-fixture.ts'
 
 const LONG = 'a'.repeat(16_500)

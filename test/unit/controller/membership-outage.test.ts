@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 
 import { startBroker } from '../../../broker/server.ts'
-import { sleep } from '../../../src/base/async.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
 import { connect } from '../../../src/client/index.ts'
-import { loadConfig } from '../../../src/config/config.ts'
-import { BROKER_KEYS } from '../../../src/config/keys.ts'
+import { loadConfig } from '../../../src/lib/config/config.ts'
+import { BROKER_KEYS } from '../../../src/lib/config/keys.ts'
 import { fakeData, fakePorts } from '../../support/fake-ports.ts'
 import { ControllerFixture, ControllerNode } from './controller-fixture.ts'
 // An import on first use would take real time.

@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 
 import { MetadataFeed, type FeedBatch, type FeedLimits, type FeedReader } from '../../../controller/metadata-feed.ts'
-import { decodeRecord, encodeRecord, joinRecords } from '../../../src/metadata/codec.ts'
-import { MetadataDelta } from '../../../src/metadata/delta.ts'
-import { EMPTY_IMAGE, recordsOf, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../../src/metadata/records.ts'
+import { decodeRecord, encodeRecord, joinRecords } from '../../../src/lib/metadata/codec.ts'
+import { MetadataDelta } from '../../../src/lib/metadata/delta.ts'
+import { EMPTY_IMAGE, recordsOf, type MetadataImage } from '../../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../../src/lib/metadata/records.ts'
 
 const topic = (name: string): MetadataRecord => ({ kind: 'topic', topicId: name.padEnd(32, '-'), name })
 

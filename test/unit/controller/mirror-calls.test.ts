@@ -4,12 +4,12 @@ import { expect } from 'chai'
 
 import type { ControllerLink } from '../../../broker/cluster/controller-link.ts'
 import { mirrorCalls } from '../../../broker/cluster/mirror-calls.ts'
-import { fault } from '../../../src/base/error-code.ts'
-import { systemRandom } from '../../../src/os/system.ts'
-import type { AlterMirrorRequest } from '../../../src/rpc/messages.ts'
-import { statusOf } from '../../../src/rpc/status-codec.ts'
+import { fault } from '../../../src/lib/base/error-code.ts'
+import { systemRandom } from '../../../src/lib/os/system.ts'
+import type { AlterMirrorRequest } from '../../../src/lib/rpc/messages.ts'
+import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import { FakeTime } from '../../support/fake-time.ts'
-import { READS } from '../src/metadata/samples.ts'
+import { READS } from '../src/lib/metadata/samples.ts'
 import { sourceTopic } from './state/mirror-cluster.ts'
 
 const OPTIONS = { timeoutMs: 1_000 }

@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import { MoveTracker } from '../../../controller/balancing/move-progress.ts'
-import { listAllMoves } from '../../../src/base/move-pages.ts'
-import { topicByName } from '../../../src/metadata/image.ts'
-import type { ListMovesRequest, ReplicaCopy } from '../../../src/rpc/messages.ts'
+import { listAllMoves } from '../../../src/lib/base/move-pages.ts'
+import { topicByName } from '../../../src/lib/metadata/image.ts'
+import type { ListMovesRequest, ReplicaCopy } from '../../../src/lib/rpc/messages.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 import { StateCluster } from './state/cluster.ts'
 

@@ -3,8 +3,8 @@
 
 import { expect } from 'chai'
 
-import { OPEN_ACCESS } from '../../../src/access/authorizer.ts'
-import { Quotas } from '../../../src/access/quotas.ts'
+import { OPEN_ACCESS } from '../../../src/lib/access/authorizer.ts'
+import { Quotas } from '../../../src/lib/access/quotas.ts'
 import { adminCalls, type AdminCalls } from '../../../broker/cluster/admin-calls.ts'
 import { ControllerLink } from '../../../broker/cluster/controller-link.ts'
 import { adminService } from '../../../broker/listener/grpc/admin-service.ts'
@@ -12,13 +12,17 @@ import { kafkaListener } from '../../../broker/listener/kafka/handlers.ts'
 import type { ActiveController } from '../../../controller/active-controller.ts'
 import { CancellableDelays } from '../../../controller/service/cancellable-delays.ts'
 import { Forwarder } from '../../../controller/service/forwarder.ts'
-import { fault, weirError } from '../../../src/base/error-code.ts'
-import { ANONYMOUS, type Principal } from '../../../src/base/principal.ts'
-import { BROKER_KEYS, type BrokerConfig } from '../../../src/config/keys.ts'
-import { LiveConfig } from '../../../src/config/live-config.ts'
-import { writeRequest, type Api } from '../../../src/kafka/api.ts'
-import { describeQuorum, metadata } from '../../../src/kafka/messages/cluster-messages.ts'
-import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
+import { fault, weirError } from '../../../src/lib/base/error-code.ts'
+import { ANONYMOUS, type Principal } from '../../../src/lib/base/principal.ts'
+import { BROKER_KEYS, type BrokerConfig } from '../../../src/lib/config/keys.ts'
+import { LiveConfig } from '../../../src/lib/config/live-config.ts'
+import { writeRequest, type Api } from '../../../src/lib/kafka/api.ts'
+import { describeQuorum, metadata } from '../../../src/lib/kafka/messages/cluster-messages.ts'
+import {
+  alterConfigs,
+  describeConfigs,
+  incrementalAlterConfigs
+} from '../../../src/lib/kafka/messages/config-messages.ts'
 import {
   alterPartitionReassignments,
   createPartitions,
@@ -26,16 +30,16 @@ import {
   deleteTopics,
   electLeaders,
   listPartitionReassignments
-} from '../../../src/kafka/messages/topic-messages.ts'
-import type { Sent, Shape } from '../../../src/kafka/schema.ts'
-import { EMPTY_IMAGE } from '../../../src/metadata/image.ts'
-import type { Caller, ConnectionHandlers, ForwardedCaller, Method, Ports } from '../../../src/ports.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+} from '../../../src/lib/kafka/messages/topic-messages.ts'
+import type { Sent, Shape } from '../../../src/lib/kafka/schema.ts'
+import { EMPTY_IMAGE } from '../../../src/lib/metadata/image.ts'
+import type { Caller, ConnectionHandlers, ForwardedCaller, Method, Ports } from '../../../src/lib/ports.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { FakeNetwork } from '../../support/fake-network.ts'
 import { FakeLogger, noMetrics } from '../../support/fake-ports.ts'
 import { FakeTime } from '../../support/fake-time.ts'
-import { seededRandom } from '../../../src/base/seeded-random.ts'
-import { MemoryBudget } from '../../../src/base/memory/memory-budget.ts'
+import { seededRandom } from '../../../src/lib/base/seeded-random.ts'
+import { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
 
 const ALICE: Principal = { type: 'User', name: 'alice' }
 const EPOCH = 7

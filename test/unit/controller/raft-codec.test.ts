@@ -10,8 +10,8 @@ import {
   type Message,
   type SnapshotMessage
 } from '../../../controller/raft/types.ts'
-import type { RaftMessage } from '../../../src/rpc/messages.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import type { RaftMessage } from '../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 
 const CHUNK_BYTES = 256 * 1024
 

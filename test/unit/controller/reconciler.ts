@@ -2,7 +2,7 @@
 
 import { LeaderReconciler } from '../../../controller/failover/leader-reconciler.ts'
 import { NO_FAULTS, type Observations } from '../../../controller/state/leaders/facts.ts'
-import { ErrorBoundary } from '../../../src/error-boundary.ts'
+import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
 import { failOnInternalError, FakeLogger } from '../../support/fake-ports.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 import type { StateCluster } from './state/cluster.ts'

@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 
 import { startController } from '../../../controller/server.ts'
-import { loadConfig, type ConfigError } from '../../../src/config/config.ts'
-import { CONTROLLER_KEYS } from '../../../src/config/keys.ts'
-import { recordsOf } from '../../../src/metadata/image.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { loadConfig, type ConfigError } from '../../../src/lib/config/config.ts'
+import { CONTROLLER_KEYS } from '../../../src/lib/config/keys.ts'
+import { recordsOf } from '../../../src/lib/metadata/image.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { failureOf, throwing } from '../../support/failures.ts'
 import { ControllerFixture, topic } from './controller-fixture.ts'
 

@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import { VoterAnnouncer } from '../../../controller/quorum/voter-announcer.ts'
-import { ErrorBoundary } from '../../../src/error-boundary.ts'
-import { unary } from '../../../src/ports.ts'
-import { methods } from '../../../src/rpc/protos.ts'
+import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
+import { unary } from '../../../src/lib/ports.ts'
+import { methods } from '../../../src/lib/rpc/protos.ts'
 import { FakeNetwork } from '../../support/fake-network.ts'
 import { FakeLogger } from '../../support/fake-ports.ts'
 import { FakeTime } from '../../support/fake-time.ts'

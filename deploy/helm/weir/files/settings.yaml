@@ -1,4 +1,4 @@
-# Generated from src/config by `make docs`. Do not edit.
+# Generated from src/lib/config by `make docs`. Do not edit.
 controller:
   - advertised
   - allow.everyone.if.no.acl.found

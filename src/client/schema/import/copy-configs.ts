@@ -1,6 +1,6 @@
 // Copies the compatibility level and the other configuration of the registry and of each subject.
 
-import { BASIC_CONFIG_FIELDS, CONFIG_FIELDS, CONTRACT_CONFIG_FIELDS, pickFields } from '../../../schema/contract.ts'
+import { BASIC_CONFIG_FIELDS, CONFIG_FIELDS, CONTRACT_CONFIG_FIELDS, pickFields } from '../../../lib/schema/contract.ts'
 import type { RegistryConfig } from '../registry-types.ts'
 import { hasRules, needsKeys, NO_KEYS, storesContracts, UNTIL_FINALIZED } from './copy-contracts.ts'
 import { unlessMissing, visitAll, type CopyRun } from './copy-run.ts'

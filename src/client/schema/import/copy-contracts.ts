@@ -1,7 +1,7 @@
 // Finds what keeps a copied data contract from working in the target.
 
-import type { RuleSet } from '../../../schema/contract-types.ts'
-import { enabledRules, RULE_PHASES } from '../../../schema/contract.ts'
+import type { RuleSet } from '../../../lib/schema/contract-types.ts'
+import { enabledRules, RULE_PHASES } from '../../../lib/schema/contract.ts'
 import type { BuiltinRegistry } from '../builtin-registry.ts'
 import type { SchemaRegistry } from '../registry-types.ts'
 

@@ -1,7 +1,7 @@
 // Gives the target the source's versions under the same ids and numbers. Every pass compares the two registries, so it
 // continues wherever an earlier one stopped.
 
-import { contractOf } from '../../../schema/contract.ts'
+import { contractOf } from '../../../lib/schema/contract.ts'
 import { SchemaRegistryError } from '../registry-error.ts'
 import type { SchemaVersion } from '../registry-types.ts'
 import { hasRules, NO_KEYS, storesContracts, UNTIL_FINALIZED } from './copy-contracts.ts'

@@ -1,7 +1,7 @@
 // Copies one schema registry into another, which is in IMPORT mode only while versions are added.
 
-import { deferred, noop } from '../../../base/async.ts'
-import { weirError } from '../../../base/error-code.ts'
+import { deferred, noop } from '../../../lib/base/async.ts'
+import { weirError } from '../../../lib/base/error-code.ts'
 import { SchemaRegistryError } from '../registry-error.ts'
 import type { SchemaRegistry } from '../registry-types.ts'
 import { copyConfigs } from './copy-configs.ts'

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 
-import { weirError } from '../../../base/error-code.ts'
+import { weirError } from '../../../lib/base/error-code.ts'
 import type { RegisteredSchema, SchemaRegistry, SchemaVersion, SubjectVersion } from '../registry-types.ts'
 import { hasRules, needsKeys } from './copy-contracts.ts'
 import { unlessMissing, visitAll, type CopyRun } from './copy-run.ts'

@@ -1,6 +1,6 @@
 // Fills a cluster with the queue state that format version 4 added: delayed, ordered and kept dead jobs.
 
-import { DELAY_MS_MAX } from '../../../../src/base/due-time.ts'
+import { DELAY_MS_MAX } from '../../../../src/lib/base/due-time.ts'
 import type { Weir } from '../../../../src/client/types.ts'
 import { until } from './until.ts'
 

@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { apiVersions } from '../../../../src/kafka/messages/cluster-messages.ts'
+import { apiVersions } from '../../../../src/lib/kafka/messages/cluster-messages.ts'
 import { KafkaClient } from '../../../support/kafka-client.ts'
 import { builtPath } from '../../../support/paths.ts'
 import { startMirrorSource } from './mirror-source.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import type { BackupView } from '../../../../src/console/api/backup.ts'
+import type { BackupView } from '../../../../src/web/console/api/backup.ts'
 import { until } from '../../../support/ledger.ts'
 import { makeTempDir } from '../../../support/paths.ts'
 import { consoleCluster, type ConsoleCluster } from '../console-cluster.ts'

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { expect } from 'chai'
 import type { Locator, Page } from 'playwright-core'
 
-import { noop } from '../../../../src/base/async.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
 import type { Worker } from '../../../../src/client/types.ts'
 import { range, TestQueue } from '../../queue/test-queue.ts'
 import { consoleCluster, type ConsoleCluster } from '../console-cluster.ts'

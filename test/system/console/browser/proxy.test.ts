@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs'
 import { Agent, createServer, request, type Server } from 'node:https'
 import { join } from 'node:path'
 
-import { PortReservations } from '../../../../src/os/port-reservations.ts'
-import { bind } from '../../../../src/os/sockets.ts'
+import { PortReservations } from '../../../../src/lib/os/port-reservations.ts'
+import { bind } from '../../../../src/lib/os/sockets.ts'
 import { passwordOf, secureConsoleCluster, type SecureConsoleCluster } from '../console-cluster.ts'
 import { audit, logIn, useBrowser } from './harness.ts'
 

@@ -5,7 +5,7 @@ import { text as readText } from 'node:stream/consumers'
 import type { Page } from 'playwright-core'
 
 import type { OutgoingRecord } from '../../../../src/client/types.ts'
-import type { SearchRequest, SearchResponse } from '../../../../src/console/api/records.ts'
+import type { SearchRequest, SearchResponse } from '../../../../src/web/console/api/records.ts'
 import { passwordOf, secureConsoleCluster, type SecureConsoleCluster } from '../console-cluster.ts'
 import { audit, logIn, useBrowser } from './harness.ts'
 

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 import type { Page } from 'playwright-core'
 
-import { noop } from '../../../../src/base/async.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
 import { createSerializer } from '../../../../src/client/schema/serializer.ts'
 import { range, TestQueue } from '../../queue/test-queue.ts'
 import { consoleCluster, type ConsoleCluster } from '../console-cluster.ts'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 import { randomBytes } from 'node:crypto'
 
-import { deferred } from '../../../../src/base/async.ts'
+import { deferred } from '../../../../src/lib/base/async.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { until } from '../../../support/ledger.ts'
 import { consoleCluster, type ConsoleCluster } from '../console-cluster.ts'

@@ -4,7 +4,7 @@
 import { connect, createServer } from 'node:net'
 import { pipeline } from 'node:stream'
 
-import { noop } from '../../../../src/base/async.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
 
 for (const mapping of process.argv.slice(2)) {
   const [port, host, targetPort] = mapping.split(':')

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { OWN_RELEASE } from '../../../../src/metadata/feature-level.ts'
+import { OWN_RELEASE } from '../../../../src/lib/metadata/feature-level.ts'
 import type { Settings, SimulatedRemedy, SimulatedState } from './simulated-state.ts'
 
 const HEALTH = 'cluster health'

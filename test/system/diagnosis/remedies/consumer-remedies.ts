@@ -1,10 +1,10 @@
 // The states of groups, transactions and queues for which a command is recommended.
 
-import { noop } from '../../../../src/base/async.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
 import type { ActiveJob, JobHandler, WorkerOptions } from '../../../../src/client/types.ts'
-import { joinGroup, offsetCommit, syncGroup } from '../../../../src/kafka/messages/group-messages.ts'
-import { writeTxnMarkers } from '../../../../src/kafka/messages/transaction-messages.ts'
-import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { joinGroup, offsetCommit, syncGroup } from '../../../../src/lib/kafka/messages/group-messages.ts'
+import { writeTxnMarkers } from '../../../../src/lib/kafka/messages/transaction-messages.ts'
+import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import { hang } from '../../../tools/sim/job-scenario.ts'
 import { KafkaClient } from '../../../tools/sim/kafka-client.ts'
 import { ProcessLifetime } from '../../../tools/sim/process-lifetime.ts'

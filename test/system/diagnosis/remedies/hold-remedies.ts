@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import { HOUR_MS, type SimulatedRemedy, type SimulatedState } from './simulated-state.ts'
 
 const RELEASES = ['queue jobs', 'topic alter', 'queue delete']

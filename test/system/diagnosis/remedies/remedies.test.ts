@@ -38,7 +38,7 @@ const QUOTED = [
   'controller/balancing/move-progress.ts',
   'controller/state/retention-mismatches.ts',
   'src/client/admin/hold-owners.ts',
-  'src/os/client-file.ts'
+  'src/lib/os/client-file.ts'
 ]
 
 /** Returns `SOURCE: WORDS` for each command in a file. A helper that sets any key counts once per call. */

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../../src/base/async.ts'
-import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import { flipBit } from '../../../tools/sim/disk-corruption.ts'
 import { damageFiles, takeSnapshot, type DirectorySnapshot } from '../../../tools/sim/file-faults.ts'
 import type { Settings, SimulatedRemedy, SimulatedState } from './simulated-state.ts'

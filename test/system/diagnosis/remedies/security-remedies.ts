@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 
-import { noop } from '../../../../src/base/async.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
 import { secureClient, secureNode } from '../../../../src/cli/secure/secure-files.ts'
 import { connect, type Admin } from '../../../../src/client/index.ts'
 import type { SecureCluster } from '../../../support/secure-cluster.ts'

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 
 import { expect } from 'chai'
 
-import { noop } from '../../../../src/base/async.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
 import { connect } from '../../../../src/client/index.ts'
 import type { Admin, OutgoingRecord, Weir } from '../../../../src/client/types.ts'
 import { SimCluster, type SimClusterOptions } from '../../../tools/sim/cluster.ts'

@@ -5,8 +5,8 @@ import { expect } from 'chai'
 
 import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../../../src/client/index.ts'
-import { initProducerId, produce } from '../../../../src/kafka/messages/record-messages.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
+import { initProducerId, produce } from '../../../../src/lib/kafka/messages/record-messages.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import { KafkaClient } from '../../../support/kafka-client.ts'
 import { pause } from '../../../support/ledger.ts'
 

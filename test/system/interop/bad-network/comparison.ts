@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { table } from '../../../../src/cli/output/table.ts'
-import { LOCAL_GROUPS } from '../../../../src/config/local-settings.ts'
+import { LOCAL_GROUPS } from '../../../../src/lib/config/local-settings.ts'
 import { makeTempDir } from '../../../support/paths.ts'
 import type { Client } from '../clients.ts'
 import { ClusterUnderTest } from '../cluster-under-test.ts'

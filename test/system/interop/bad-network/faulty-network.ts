@@ -1,8 +1,8 @@
 // A proxy between the members of one group and a broker. It injects each fault when the fault's trigger message passes
 // through.
 
-import { readResponse, type RequestHeader } from '../../../../src/kafka/api.ts'
-import { consumerGroupHeartbeat } from '../../../../src/kafka/messages/group-messages.ts'
+import { readResponse, type RequestHeader } from '../../../../src/lib/kafka/api.ts'
+import { consumerGroupHeartbeat } from '../../../../src/lib/kafka/messages/group-messages.ts'
 import { kafkaFilter, replaceAddress } from '../../../support/kafka-filter.ts'
 import type { TcpProxy } from '../../../support/tcp-proxy.ts'
 import { GroupWatcher } from './group-watcher.ts'

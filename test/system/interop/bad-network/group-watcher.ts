@@ -1,13 +1,13 @@
 // Tracks a group's rebalances by observing its members' requests, so that they are counted the same way for every
 // client and broker.
 
-import type { RequestHeader } from '../../../../src/kafka/api.ts'
+import type { RequestHeader } from '../../../../src/lib/kafka/api.ts'
 import {
   consumerGroupHeartbeat,
   heartbeat,
   joinGroup,
   syncGroup
-} from '../../../../src/kafka/messages/group-messages.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
 import { decodeRequest } from '../../../support/kafka-filter.ts'
 
 const JOINING = 0

@@ -1,15 +1,15 @@
 // The seeded script of network faults. Each fault is triggered by a protocol message rather than by a timer, so it hits
 // the same message with either broker and on a machine of any speed.
 
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import {
   consumerGroupHeartbeat,
   heartbeat,
   offsetCommit,
   syncGroup
-} from '../../../../src/kafka/messages/group-messages.ts'
-import { fetch, produce } from '../../../../src/kafka/messages/record-messages.ts'
-import { endTxn, txnOffsetCommit } from '../../../../src/kafka/messages/transaction-messages.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
+import { fetch, produce } from '../../../../src/lib/kafka/messages/record-messages.ts'
+import { endTxn, txnOffsetCommit } from '../../../../src/lib/kafka/messages/transaction-messages.ts'
 
 export const SEED = Number(process.env['SEED'] ?? 1)
 export const PARTITIONS = 4

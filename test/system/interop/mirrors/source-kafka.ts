@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { metadata } from '../../../../src/kafka/messages/cluster-messages.ts'
+import { metadata } from '../../../../src/lib/kafka/messages/cluster-messages.ts'
 import { KafkaClient } from '../../../support/kafka-client.ts'
 import { Application } from '../application.ts'
 import { run, tailOf } from '../external-program.ts'

@@ -2,8 +2,8 @@
 
 import { join } from 'node:path'
 
-import type { Bucket } from '../../../../src/archive/bucket.ts'
-import { free } from '../../../../src/base/free.ts'
+import type { Bucket } from '../../../../src/lib/archive/bucket.ts'
+import { free } from '../../../../src/lib/base/free.ts'
 import { median } from '../../../support/numbers.ts'
 import { TcpProxy } from '../../../support/tcp-proxy.ts'
 import type { Row } from '../comparison.ts'

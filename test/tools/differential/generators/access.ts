@@ -8,9 +8,9 @@ import {
   describeAcls,
   describeClientQuotas,
   describeUserScramCredentials
-} from '../../../../src/kafka/messages/access-messages.ts'
-import { metadata } from '../../../../src/kafka/messages/cluster-messages.ts'
-import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../../src/metadata/acl.ts'
+} from '../../../../src/lib/kafka/messages/access-messages.ts'
+import { metadata } from '../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../../src/lib/metadata/acl.ts'
 import type { Conversation, Generator } from '../conversation.ts'
 import { TopicFixture } from './topic-fixture.ts'
 

@@ -1,16 +1,16 @@
 // Simulates members of a classic protocol group. Each member has its own connection, because a pending JoinGroup or
 // SyncGroup request blocks its connection.
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { writeConsumerAssignment, writeConsumerSubscription } from '../../../../src/kafka/consumer-protocol.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { writeConsumerAssignment, writeConsumerSubscription } from '../../../../src/lib/kafka/consumer-protocol.ts'
 import {
   describeGroups,
   heartbeat,
   joinGroup,
   leaveGroup,
   syncGroup
-} from '../../../../src/kafka/messages/group-messages.ts'
-import type { Received } from '../../../../src/kafka/schema.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
+import type { Received } from '../../../../src/lib/kafka/schema.ts'
 import type { Connection } from '../conversation.ts'
 import {
   LONG_TIMEOUT_MS,

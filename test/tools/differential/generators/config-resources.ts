@@ -5,7 +5,7 @@ import {
   describeConfigs,
   incrementalAlterConfigs,
   listConfigResources
-} from '../../../../src/kafka/messages/config-messages.ts'
+} from '../../../../src/lib/kafka/messages/config-messages.ts'
 import type { Connection, Conversation, Generator } from '../conversation.ts'
 import { grant } from './setup.ts'
 

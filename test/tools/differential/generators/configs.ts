@@ -5,8 +5,8 @@ import {
   alterConfigs,
   describeConfigs,
   incrementalAlterConfigs
-} from '../../../../src/kafka/messages/config-messages.ts'
-import { createTopics } from '../../../../src/kafka/messages/topic-messages.ts'
+} from '../../../../src/lib/kafka/messages/config-messages.ts'
+import { createTopics } from '../../../../src/lib/kafka/messages/topic-messages.ts'
 import type { Generator } from '../conversation.ts'
 import { TopicFixture } from './topic-fixture.ts'
 import { SETTING_NAMES, someSettings } from './topic-settings.ts'

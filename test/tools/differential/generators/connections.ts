@@ -8,7 +8,7 @@ import {
   saslAuthenticate,
   saslHandshake,
   updateFeatures
-} from '../../../../src/kafka/messages/cluster-messages.ts'
+} from '../../../../src/lib/kafka/messages/cluster-messages.ts'
 import type { Connection, Conversation, Generator } from '../conversation.ts'
 import { UNAUTHENTICATED, passwordOf } from '../users.ts'
 import { TopicFixture } from './topic-fixture.ts'

@@ -4,9 +4,9 @@
 // assignor and client-chosen member ids. Only a group with a single member may use the default assignor or a
 // broker-generated id.
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { consumerGroupHeartbeat } from '../../../../src/kafka/messages/group-messages.ts'
-import type { Sent } from '../../../../src/kafka/schema.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { consumerGroupHeartbeat } from '../../../../src/lib/kafka/messages/group-messages.ts'
+import type { Sent } from '../../../../src/lib/kafka/schema.ts'
 import {
   FUTURE_EPOCH,
   LONG_TIMEOUT_MS,

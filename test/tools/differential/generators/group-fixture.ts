@@ -11,8 +11,8 @@ import {
   offsetCommit,
   offsetDelete,
   offsetFetch
-} from '../../../../src/kafka/messages/group-messages.ts'
-import { createPartitions, deleteTopics } from '../../../../src/kafka/messages/topic-messages.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
+import { createPartitions, deleteTopics } from '../../../../src/lib/kafka/messages/topic-messages.ts'
 import type { Connection, Conversation } from '../conversation.ts'
 import { createTopic, grant, ONE_SEGMENT, UNKNOWN_TOPIC_ID, type Permission, type CreatedTopic } from './setup.ts'
 

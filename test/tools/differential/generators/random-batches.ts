@@ -1,8 +1,13 @@
 // Generates random record batches, some of which are invalid.
 
-import { headerOf, writeBatchHeader, type BatchHeader } from '../../../../src/records/batch.ts'
-import { buildBatch, buildControlBatch, type BatchOptions, type NewRecord } from '../../../../src/records/builder.ts'
-import { CODECS } from '../../../../src/records/compression.ts'
+import { headerOf, writeBatchHeader, type BatchHeader } from '../../../../src/lib/records/batch.ts'
+import {
+  buildBatch,
+  buildControlBatch,
+  type BatchOptions,
+  type NewRecord
+} from '../../../../src/lib/records/builder.ts'
+import { CODECS } from '../../../../src/lib/records/compression.ts'
 import type { Dice } from '../dice.ts'
 import { RECORD_TIME } from './setup.ts'
 

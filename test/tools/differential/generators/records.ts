@@ -1,7 +1,7 @@
 // Generates request sequences that write, read, search and delete records. Some of the sequences use idempotence or
 // fetch sessions.
 
-import { incrementalAlterConfigs } from '../../../../src/kafka/messages/config-messages.ts'
+import { incrementalAlterConfigs } from '../../../../src/lib/kafka/messages/config-messages.ts'
 import {
   deleteRecords,
   describeProducers,
@@ -10,7 +10,7 @@ import {
   listOffsets,
   offsetForLeaderEpoch,
   produce
-} from '../../../../src/kafka/messages/record-messages.ts'
+} from '../../../../src/lib/kafka/messages/record-messages.ts'
 import type { Conversation, Generator } from '../conversation.ts'
 import { defectiveBatch, someRecords, validBatch } from './random-batches.ts'
 import { TopicFixture, TIMEOUT_MS } from './topic-fixture.ts'

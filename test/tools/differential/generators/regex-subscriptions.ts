@@ -7,7 +7,7 @@ import {
   consumerGroupDescribe,
   consumerGroupHeartbeat,
   offsetDelete
-} from '../../../../src/kafka/messages/group-messages.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
 import type { Conversation, Generator } from '../conversation.ts'
 import { LONG_TIMEOUT_MS } from './group-fixture.ts'
 import { createTopic, grant } from './setup.ts'

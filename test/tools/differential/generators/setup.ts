@@ -1,7 +1,7 @@
 // Shared setup steps for generators: creating topics, granting permissions and building record batches.
 
-import { createAcls } from '../../../../src/kafka/messages/access-messages.ts'
-import { createTopics } from '../../../../src/kafka/messages/topic-messages.ts'
+import { createAcls } from '../../../../src/lib/kafka/messages/access-messages.ts'
+import { createTopics } from '../../../../src/lib/kafka/messages/topic-messages.ts'
 import {
   OPERATIONS,
   PATTERN_TYPES,
@@ -9,8 +9,8 @@ import {
   RESOURCE_TYPES,
   type Operation,
   type ResourceType
-} from '../../../../src/metadata/acl.ts'
-import { buildBatch, type BatchOptions } from '../../../../src/records/builder.ts'
+} from '../../../../src/lib/metadata/acl.ts'
+import { buildBatch, type BatchOptions } from '../../../../src/lib/records/builder.ts'
 import type { Conversation } from '../conversation.ts'
 import type { User } from '../users.ts'
 

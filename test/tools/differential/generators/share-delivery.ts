@@ -3,14 +3,14 @@
 // A fetch that does not wait has a predictable result only if the broker has loaded the partition's delivery state. A
 // separate session therefore loads each partition first, and stays open so that the state is not unloaded.
 
-import { deleteRecords } from '../../../../src/kafka/messages/record-messages.ts'
-import { deleteTopics } from '../../../../src/kafka/messages/topic-messages.ts'
+import { deleteRecords } from '../../../../src/lib/kafka/messages/record-messages.ts'
+import { deleteTopics } from '../../../../src/lib/kafka/messages/topic-messages.ts'
 import {
   alterShareGroupOffsets,
   describeShareGroupOffsets,
   shareGroupHeartbeat
-} from '../../../../src/kafka/messages/share-group-messages.ts'
-import { AcknowledgeTypeCode, ShareAcquireMode, ShareSessionEpoch } from '../../../../src/kafka/share-protocol.ts'
+} from '../../../../src/lib/kafka/messages/share-group-messages.ts'
+import { AcknowledgeTypeCode, ShareAcquireMode, ShareSessionEpoch } from '../../../../src/lib/kafka/share-protocol.ts'
 import type { Conversation, Generator } from '../conversation.ts'
 import { GroupFixture, type WeightedAction } from './group-fixture.ts'
 import { createTopic, ONE_SEGMENT, UNKNOWN_TOPIC_ID, type CreatedTopic } from './setup.ts'

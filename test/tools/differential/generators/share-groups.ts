@@ -4,7 +4,7 @@
 // Kafka's assignor depends on the hashes of random ids. Only the first member therefore subscribes to the fixture's
 // topics. The others subscribe to a topic with one partition, which all of its subscribers get.
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
 import {
   consumerGroupHeartbeat,
   deleteGroups,
@@ -12,15 +12,15 @@ import {
   joinGroup,
   leaveGroup,
   listGroups
-} from '../../../../src/kafka/messages/group-messages.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
 import {
   alterShareGroupOffsets,
   deleteShareGroupOffsets,
   describeShareGroupOffsets,
   shareGroupDescribe,
   shareGroupHeartbeat
-} from '../../../../src/kafka/messages/share-group-messages.ts'
-import type { Received, Sent } from '../../../../src/kafka/schema.ts'
+} from '../../../../src/lib/kafka/messages/share-group-messages.ts'
+import type { Received, Sent } from '../../../../src/lib/kafka/schema.ts'
 import type { Generator } from '../conversation.ts'
 import { FUTURE_EPOCH, GroupFixture, LONG_TIMEOUT_MS, NO_MEMBER, type WeightedAction } from './group-fixture.ts'
 import { createTopic, grant, type CreatedTopic } from './setup.ts'

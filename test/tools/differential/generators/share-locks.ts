@@ -1,11 +1,11 @@
 // Generates short request sequences for the parts of share groups that involve waiting: a fetch that waits for records,
 // a lock that expires, a dead letter and a new partition. It also fetches for ids that belong to no share group.
 
-import { offsetCommit } from '../../../../src/kafka/messages/group-messages.ts'
-import { fetch } from '../../../../src/kafka/messages/record-messages.ts'
-import { shareFetch } from '../../../../src/kafka/messages/share-fetch-messages.ts'
-import { createPartitions } from '../../../../src/kafka/messages/topic-messages.ts'
-import { AcknowledgeTypeCode } from '../../../../src/kafka/share-protocol.ts'
+import { offsetCommit } from '../../../../src/lib/kafka/messages/group-messages.ts'
+import { fetch } from '../../../../src/lib/kafka/messages/record-messages.ts'
+import { shareFetch } from '../../../../src/lib/kafka/messages/share-fetch-messages.ts'
+import { createPartitions } from '../../../../src/lib/kafka/messages/topic-messages.ts'
+import { AcknowledgeTypeCode } from '../../../../src/lib/kafka/share-protocol.ts'
 import type { Conversation, Generator } from '../conversation.ts'
 import { NO_MEMBER } from './group-fixture.ts'
 import { createTopic, ONE_SEGMENT, type CreatedTopic } from './setup.ts'

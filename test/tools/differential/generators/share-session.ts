@@ -1,10 +1,10 @@
 // The client side of one share session: it sends ShareFetch and ShareAcknowledge requests with the right epochs, and
 // tracks the offsets that its member holds.
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { shareAcknowledge, shareFetch } from '../../../../src/kafka/messages/share-fetch-messages.ts'
-import type { Received, Sent } from '../../../../src/kafka/schema.ts'
-import { AcknowledgeTypeCode, ShareSessionEpoch } from '../../../../src/kafka/share-protocol.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { shareAcknowledge, shareFetch } from '../../../../src/lib/kafka/messages/share-fetch-messages.ts'
+import type { Received, Sent } from '../../../../src/lib/kafka/schema.ts'
+import { AcknowledgeTypeCode, ShareSessionEpoch } from '../../../../src/lib/kafka/share-protocol.ts'
 import type { Connection } from '../conversation.ts'
 
 export type FetchFields = Sent<typeof shareFetch.request>

@@ -1,8 +1,8 @@
 // Setup steps that the generators for share groups have in common.
 
-import { incrementalAlterConfigs } from '../../../../src/kafka/messages/config-messages.ts'
-import { produce } from '../../../../src/kafka/messages/record-messages.ts'
-import { shareGroupHeartbeat } from '../../../../src/kafka/messages/share-group-messages.ts'
+import { incrementalAlterConfigs } from '../../../../src/lib/kafka/messages/config-messages.ts'
+import { produce } from '../../../../src/lib/kafka/messages/record-messages.ts'
+import { shareGroupHeartbeat } from '../../../../src/lib/kafka/messages/share-group-messages.ts'
 import type { Conversation } from '../conversation.ts'
 import { batchOf, type CreatedTopic } from './setup.ts'
 

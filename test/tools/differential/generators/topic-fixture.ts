@@ -1,8 +1,8 @@
 // Holds the topics and users of a test case, and provides helpers that pick a random topic or user. The helpers
 // sometimes return an invalid name or id on purpose.
 
-import { deleteTopics } from '../../../../src/kafka/messages/topic-messages.ts'
-import type { Operation } from '../../../../src/metadata/acl.ts'
+import { deleteTopics } from '../../../../src/lib/kafka/messages/topic-messages.ts'
+import type { Operation } from '../../../../src/lib/metadata/acl.ts'
 import type { Connection, Conversation } from '../conversation.ts'
 import { createTopic, grant, ONE_SEGMENT, UNKNOWN_TOPIC_ID, type CreatedTopic } from './setup.ts'
 

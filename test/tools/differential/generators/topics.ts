@@ -1,6 +1,10 @@
 // Conversations that create, grow, describe, reassign and delete topics.
 
-import { describeLogDirs, describeTopicPartitions, metadata } from '../../../../src/kafka/messages/cluster-messages.ts'
+import {
+  describeLogDirs,
+  describeTopicPartitions,
+  metadata
+} from '../../../../src/lib/kafka/messages/cluster-messages.ts'
 import {
   alterPartitionReassignments,
   createPartitions,
@@ -9,8 +13,8 @@ import {
   electLeaders,
   listPartitionReassignments,
   unregisterBroker
-} from '../../../../src/kafka/messages/topic-messages.ts'
-import { NO_UUID } from '../../../../src/kafka/schema.ts'
+} from '../../../../src/lib/kafka/messages/topic-messages.ts'
+import { NO_UUID } from '../../../../src/lib/kafka/schema.ts'
 import type { Generator } from '../conversation.ts'
 import { TopicFixture, TIMEOUT_MS } from './topic-fixture.ts'
 import { someSettings } from './topic-settings.ts'

@@ -7,7 +7,7 @@ import {
   initProducerId,
   listOffsets,
   produce
-} from '../../../../src/kafka/messages/record-messages.ts'
+} from '../../../../src/lib/kafka/messages/record-messages.ts'
 import {
   addOffsetsToTxn,
   addPartitionsToTxn,
@@ -16,8 +16,8 @@ import {
   listTransactions,
   txnOffsetCommit,
   writeTxnMarkers
-} from '../../../../src/kafka/messages/transaction-messages.ts'
-import type { Api } from '../../../../src/kafka/api.ts'
+} from '../../../../src/lib/kafka/messages/transaction-messages.ts'
+import type { Api } from '../../../../src/lib/kafka/api.ts'
 import { LONG_TIMEOUT_MS, type WeightedAction, type GroupFixture, type SenderIdentity } from './group-fixture.ts'
 import { batchOf, RECORD_TIME } from './setup.ts'
 

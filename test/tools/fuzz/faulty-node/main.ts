@@ -4,8 +4,8 @@ import { pbkdf2 } from 'node:crypto'
 import { appendFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 
-import { internalErrorReporter } from '../../../../src/observe/internal-errors.ts'
-import type { Ports } from '../../../../src/ports.ts'
+import { internalErrorReporter } from '../../../../src/lib/observe/internal-errors.ts'
+import type { Ports } from '../../../../src/lib/ports.ts'
 
 const BUSY_MS = 150
 const MIB = 1024 * 1024

@@ -5,7 +5,7 @@ import type { Writable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 
-import { noop } from '../../../../src/base/async.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
 import type { FuzzStep } from '../step.ts'
 import type { FuzzEndpoint } from '../protocol.ts'
 

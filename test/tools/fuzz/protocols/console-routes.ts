@@ -1,10 +1,10 @@
 // Describes the console's routes as fuzzable messages. Routes and their fields are discovered from the Hono app.
 
-import { noop } from '../../../../src/base/async.ts'
-import type { ConsoleContext, ConsoleEnv } from '../../../../src/console/server/context.ts'
-import { AREAS } from '../../../../src/console/server/routes/all.ts'
-import { sessionRoutes } from '../../../../src/console/server/routes/session.ts'
-import type { Field, Fields } from '../../../../src/http/server/fields.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import type { ConsoleContext, ConsoleEnv } from '../../../../src/web/console/server/context.ts'
+import { AREAS } from '../../../../src/web/console/server/routes/all.ts'
+import { sessionRoutes } from '../../../../src/web/console/server/routes/session.ts'
+import type { Field, Fields } from '../../../../src/web/http/server/fields.ts'
 import { text, type FuzzField } from '../message.ts'
 import { PASSWORD, USER } from './credentials.ts'
 import { ENTRIES, type JsonRoute } from './json-session.ts'

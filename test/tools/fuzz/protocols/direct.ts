@@ -1,9 +1,9 @@
-// Fuzzes direct connections, which carry the streams of src/rpc/direct-methods.ts in Weir's own framing on the gRPC
+// Fuzzes direct connections, which carry the streams of src/lib/rpc/direct-methods.ts in Weir's own framing on the gRPC
 // port.
 
-import { frameKind } from '../../../../src/rpc/direct-frames.ts'
-import { directMethods } from '../../../../src/rpc/direct-methods.ts'
-import { ELEMENTS_MAX } from '../../../../src/rpc/stepwise-decoder.ts'
+import { frameKind } from '../../../../src/lib/rpc/direct-frames.ts'
+import { directMethods } from '../../../../src/lib/rpc/direct-methods.ts'
+import { ELEMENTS_MAX } from '../../../../src/lib/rpc/stepwise-decoder.ts'
 import type { FuzzStep } from '../step.ts'
 import { framed, withLength } from '../corruption.ts'
 import { join, text, type FuzzField, type FuzzStruct } from '../message.ts'

@@ -4,8 +4,8 @@ import { connect, type ClientHttp2Session, type ClientHttp2Stream, type Outgoing
 import type { Socket } from 'node:net'
 import { gzipSync } from 'node:zlib'
 
-import { noop } from '../../../../src/base/async.ts'
-import { ELEMENTS_MAX } from '../../../../src/rpc/stepwise-decoder.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { ELEMENTS_MAX } from '../../../../src/lib/rpc/stepwise-decoder.ts'
 import type { FuzzStep } from '../step.ts'
 import { framed, withLength } from '../corruption.ts'
 import { bytesOf, text, type FuzzField, type FuzzStruct } from '../message.ts'

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net'
 
-import { noop } from '../../../../src/base/async.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
 import type { FuzzStep } from '../step.ts'
 import { framed } from '../corruption.ts'
 import { bytesOf, join, text, WrongLength, type FuzzField, type FuzzStruct } from '../message.ts'

@@ -1,8 +1,8 @@
 // Converts Kafka message schemas into fuzzer fields, and encodes requests, including values that Weir's own encoder
 // rejects.
 
-import { ByteWriter } from '../../../../src/base/bytes.ts'
-import type { Shape, FieldType } from '../../../../src/kafka/schema.ts'
+import { ByteWriter } from '../../../../src/lib/base/bytes.ts'
+import type { Shape, FieldType } from '../../../../src/lib/kafka/schema.ts'
 import { bytesOf, WrongLength, type FuzzField, type FuzzStruct, type Value } from '../message.ts'
 
 const BITS = { int8: 8, int16: 16, uint16: 16, int32: 32, int64: 64 }

@@ -1,12 +1,12 @@
-// Fuzzes the Kafka protocol: every version of every API in src/kafka/messages.
+// Fuzzes the Kafka protocol: every version of every API in src/lib/kafka/messages.
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { readResponse, writeRequest, type Api } from '../../../../src/kafka/api.ts'
-import { ELEMENTS_MAX } from '../../../../src/kafka/message-codec.ts'
-import { saslAuthenticate, saslHandshake } from '../../../../src/kafka/messages/cluster-messages.ts'
-import { tunnel } from '../../../../src/kafka/messages/tunnel-messages.ts'
-import type { Sent, Shape } from '../../../../src/kafka/schema.ts'
-import { APIS } from '../../../unit/src/kafka/apis.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { readResponse, writeRequest, type Api } from '../../../../src/lib/kafka/api.ts'
+import { ELEMENTS_MAX } from '../../../../src/lib/kafka/message-codec.ts'
+import { saslAuthenticate, saslHandshake } from '../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { tunnel } from '../../../../src/lib/kafka/messages/tunnel-messages.ts'
+import type { Sent, Shape } from '../../../../src/lib/kafka/schema.ts'
+import { APIS } from '../../../unit/src/lib/kafka/apis.ts'
 import type { FuzzStep } from '../step.ts'
 import { framed, withLength } from '../corruption.ts'
 import { text, type FuzzField, type FuzzStruct } from '../message.ts'

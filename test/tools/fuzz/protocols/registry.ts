@@ -1,6 +1,6 @@
 // Fuzzes every route of the schema registry's REST API.
 
-import { ROUTES } from '../../../../src/registry/server/router.ts'
+import { ROUTES } from '../../../../src/web/registry/server/router.ts'
 import { text, type FuzzField } from '../message.ts'
 import type { Protocol } from '../protocol.ts'
 import { SCHEMA_TEXTS } from '../vocabulary.ts'

@@ -3,8 +3,8 @@
 
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto'
 
-import { readResponse } from '../../../../src/kafka/api.ts'
-import { metadata, saslAuthenticate, saslHandshake } from '../../../../src/kafka/messages/cluster-messages.ts'
+import { readResponse } from '../../../../src/lib/kafka/api.ts'
+import { metadata, saslAuthenticate, saslHandshake } from '../../../../src/lib/kafka/messages/cluster-messages.ts'
 import { validStep } from '../conversation.ts'
 import type { FuzzStep } from '../step.ts'
 import { corrupt } from '../corruption.ts'

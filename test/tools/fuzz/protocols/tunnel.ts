@@ -2,7 +2,7 @@
 // method's request, and one with arbitrary bytes for any method.
 
 import { TUNNELED_METHODS } from '../../../../broker/wiring/tunneled-methods.ts'
-import { tunnel } from '../../../../src/kafka/messages/tunnel-messages.ts'
+import { tunnel } from '../../../../src/lib/kafka/messages/tunnel-messages.ts'
 import type { FuzzField, FuzzStruct } from '../message.ts'
 import type { FuzzReply } from '../protocol.ts'
 import { kafkaFields } from './kafka-encoding.ts'

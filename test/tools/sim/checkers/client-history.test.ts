@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import type { ConsumedRecord } from '../../../../src/client/types.ts'
 import { Ledger } from '../../../../src/drill/ledger.ts'
-import type { Random } from '../../../../src/ports.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import { bytes } from '../../../support/bytes.ts'
 import { History, type TrackedSend } from '../history.ts'
 import { Coverage } from '../coverage.ts'

@@ -2,11 +2,11 @@
 
 import { expect } from 'chai'
 
-import { joinRecords, encodeRecords } from '../../../../src/metadata/codec.ts'
-import { MetadataDelta } from '../../../../src/metadata/delta.ts'
-import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../../../src/metadata/records.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
+import { joinRecords, encodeRecords } from '../../../../src/lib/metadata/codec.ts'
+import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../../../src/lib/metadata/records.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { Coverage } from '../coverage.ts'
 import { FeatureLevels } from './feature-levels.ts'
 import { ModelVoter } from './model-raft.ts'

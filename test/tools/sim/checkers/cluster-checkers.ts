@@ -1,9 +1,9 @@
 // Runs all invariant checkers after every event.
 
 import type { ActiveController } from '../../../../controller/active-controller.ts'
-import { eligibleOf, type MetadataImage } from '../../../../src/metadata/image.ts'
-import type { RaftEnvelope } from '../../../../src/rpc/messages.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
+import { eligibleOf, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import type { RaftEnvelope } from '../../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
 import type { SimCluster } from '../cluster.ts'
 import { FeatureLevels } from './feature-levels.ts'
 import { MetadataHistories } from './metadata-histories.ts'

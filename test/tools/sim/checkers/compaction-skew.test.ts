@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { buildBatch } from '../../../../src/records/builder.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import { CompactionSkew } from './compaction-skew.ts'
 import { ModelPartition } from './model-partition.ts'
 

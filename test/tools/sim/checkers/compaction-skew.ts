@@ -3,8 +3,8 @@
 // As in Kafka, delete.retention.ms starts separately on each replica, when that replica removes the deleted record. A
 // reader can therefore get the record from one leader after the next leader's retention period has started.
 
-import { checkBatch } from '../../../../src/records/batch.ts'
-import { recordsIn } from '../../../../src/records/record.ts'
+import { checkBatch } from '../../../../src/lib/records/batch.ts'
+import { recordsIn } from '../../../../src/lib/records/record.ts'
 import { LogScanner } from './log-scanner.ts'
 import type { BrokerNode, ObservedCluster } from './observed-cluster.ts'
 

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
-import { DATA_LOSS_OWNER, storeLossRecord } from '../../../../src/metadata/data-loss.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
+import { DATA_LOSS_OWNER, storeLossRecord } from '../../../../src/lib/metadata/data-loss.ts'
 import { RECOVERY_TIMEOUT_MS, settled, type ReplicationFixture } from './replication-fixture.ts'
 import { findFalseVerdict } from './verdicts.ts'
 

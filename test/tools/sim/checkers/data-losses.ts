@@ -1,12 +1,12 @@
 // Decides whether a loss of committed records is within the fault model (docs/internals/fault-model.md), and which
 // losses the cluster may and must report. All exemptions from the durability invariants are in this file.
 
-import type { ObjectSpan } from '../../../../src/archive/walk.ts'
-import { topicSetting } from '../../../../src/config/resolver.ts'
-import { partitionLosses, type DataLoss } from '../../../../src/metadata/data-loss.ts'
-import { DISK_FAULT_LEVEL, LINEAGE_LEVEL } from '../../../../src/metadata/feature-level.ts'
-import { eligibleOf, partitionOf, type PartitionImage } from '../../../../src/metadata/image.ts'
-import { RECOVERY_GAP } from '../../../../src/metadata/recovered-partition.ts'
+import type { ObjectSpan } from '../../../../src/lib/archive/walk.ts'
+import { topicSetting } from '../../../../src/lib/config/resolver.ts'
+import { partitionLosses, type DataLoss } from '../../../../src/lib/metadata/data-loss.ts'
+import { DISK_FAULT_LEVEL, LINEAGE_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
+import { eligibleOf, partitionOf, type PartitionImage } from '../../../../src/lib/metadata/image.ts'
+import { RECOVERY_GAP } from '../../../../src/lib/metadata/recovered-partition.ts'
 import type { Exemption } from '../coverage.ts'
 import type { BrokerNode, ObservedCluster, ObservedReplica } from './observed-cluster.ts'
 import {

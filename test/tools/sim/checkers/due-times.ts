@@ -1,7 +1,7 @@
 // Checks that no job is acquired early (Q5). Clocks differ and jump, so a job is due once the clock of one of its
 // partition's leaders has reached its due time.
 
-import { getOrCreate } from '../../../../src/base/maps.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import type { CommittedLog } from './committed-log.ts'
 import type { JobHistories, JobHistory, RecordLock } from './job-histories.ts'
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { buildBatch } from '../../../../src/records/builder.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import {
   BLOCK_BYTES,
   encodeJournalState,
@@ -11,7 +11,7 @@ import {
   sealFrame,
   writeEntryHeader,
   type JournalState
-} from '../../../../src/storage/journal-format.ts'
+} from '../../../../src/lib/storage/journal-format.ts'
 import { SimFile } from '../sim-file.ts'
 import { DurableJournal } from './durable-journal.ts'
 import { LogScanner } from './log-scanner.ts'

@@ -1,8 +1,13 @@
 // Incrementally reads the entries that a replay of a broker's journal is certain to apply if the power is cut now. It
 // uses only the bytes on the simulated disk.
 
-import { batchBytes, lastOffset } from '../../../../src/records/batch.ts'
-import { JOURNAL_FILES, JOURNAL_STATE_FILE, LOG_SUFFIX, offsetFileName } from '../../../../src/storage/file-names.ts'
+import { batchBytes, lastOffset } from '../../../../src/lib/records/batch.ts'
+import {
+  JOURNAL_FILES,
+  JOURNAL_STATE_FILE,
+  LOG_SUFFIX,
+  offsetFileName
+} from '../../../../src/lib/storage/file-names.ts'
 import {
   decodeJournalState,
   FRAME_HEADER_BYTES,
@@ -11,7 +16,7 @@ import {
   roundUpToBlock,
   type JournalEntry,
   type JournalState
-} from '../../../../src/storage/journal-format.ts'
+} from '../../../../src/lib/storage/journal-format.ts'
 import { allocate } from '../slab.ts'
 import type { DiskView, FilesView, FileView } from './observed-cluster.ts'
 

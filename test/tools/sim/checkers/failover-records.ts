@@ -4,7 +4,7 @@
 // An audit takes `keptUntilMs`: whatever was confirmed before that time must have survived. It is Infinity unless the
 // promotion was forced.
 
-import { getOrCreate } from '../../../../src/base/maps.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import type { TransactionAttempt } from './write-history.ts'
 
 export interface LedgerContext {

@@ -2,16 +2,16 @@
 // know (M11). The lists in this file describe that release, and are independent of the levels that the product declares.
 
 import { decodeEntry, entryKey } from '../../../../controller/store/log-codec.ts'
-import { BROKER_KEYS, CONTROLLER_KEYS, formatValue, lookup } from '../../../../src/config/keys.ts'
-import { topicSettingLevel } from '../../../../src/config/level-one-settings.ts'
-import { decodeRecord, splitRecords } from '../../../../src/metadata/codec.ts'
-import { isLossRecord } from '../../../../src/metadata/data-loss.ts'
-import { isJobLossRecord } from '../../../../src/metadata/job-loss.ts'
-import { isConflictRecord } from '../../../../src/metadata/log-conflict.ts'
-import { recordsOf } from '../../../../src/metadata/image.ts'
-import type { MetadataRecord, RecordKind } from '../../../../src/metadata/records.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
-import { VOTERS_FILE } from '../../../../src/storage/file-names.ts'
+import { BROKER_KEYS, CONTROLLER_KEYS, formatValue, lookup } from '../../../../src/lib/config/keys.ts'
+import { topicSettingLevel } from '../../../../src/lib/config/level-one-settings.ts'
+import { decodeRecord, splitRecords } from '../../../../src/lib/metadata/codec.ts'
+import { isLossRecord } from '../../../../src/lib/metadata/data-loss.ts'
+import { isJobLossRecord } from '../../../../src/lib/metadata/job-loss.ts'
+import { isConflictRecord } from '../../../../src/lib/metadata/log-conflict.ts'
+import { recordsOf } from '../../../../src/lib/metadata/image.ts'
+import type { MetadataRecord, RecordKind } from '../../../../src/lib/metadata/records.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
+import { VOTERS_FILE } from '../../../../src/lib/storage/file-names.ts'
 import type { BrokerNode, ControllerNode, ObservedCluster } from './observed-cluster.ts'
 
 const LEVEL_ONE_KINDS: ReadonlySet<RecordKind> = new Set([

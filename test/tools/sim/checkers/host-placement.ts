@@ -1,7 +1,7 @@
 // Checks that replicas share a host only if there are too few hosts (B6). It takes the hosts from the simulated
 // machines, not from the metadata.
 
-import type { MetadataImage } from '../../../../src/metadata/image.ts'
+import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import type { SimCluster } from '../cluster.ts'
 
 /** Checks each new partition. The simulation must not create any with an explicit assignment. */

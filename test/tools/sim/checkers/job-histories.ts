@@ -1,6 +1,6 @@
 // What is known about each job of a queue. The checkers of the queue share it.
 
-import { getOrCreate } from '../../../../src/base/maps.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import { isCommitted, type CommittedLog, type LoggedRecord } from './committed-log.ts'
 import { isCompactableBefore, JobHold } from './job-hold.ts'
 import type { ReaderGuarantees } from './reader-checker.ts'

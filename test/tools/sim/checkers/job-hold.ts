@@ -1,6 +1,6 @@
 // Models which records of one partition a queue protects from retention and compaction.
 
-import type { JobLossReport } from '../../../../src/metadata/job-loss.ts'
+import type { JobLossReport } from '../../../../src/lib/metadata/job-loss.ts'
 import { isCommitted, type CommittedLog, type LoggedRecord } from './committed-log.ts'
 
 export class JobHold {

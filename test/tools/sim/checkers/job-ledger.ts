@@ -1,8 +1,8 @@
 // Accounts for every job that was ever committed (Q14). A loss of records makes a partition reuse offsets, and a loss of
 // the queue's state repeats jobs. This checker identifies jobs by their record ids, so it stays valid after both.
 
-import { getOrCreate } from '../../../../src/base/maps.ts'
-import type { DataLoss } from '../../../../src/metadata/data-loss.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
+import type { DataLoss } from '../../../../src/lib/metadata/data-loss.ts'
 import type { CommittedLog, LoggedRecord, LoggedTransaction } from './committed-log.ts'
 import type { JobHistories } from './job-histories.ts'
 

@@ -1,7 +1,7 @@
 // Checks that cleanup removes no unfinished job (Q11), and decides which losses of jobs the cluster must record (V5) and
 // may record (V6).
 
-import type { JobLossReport } from '../../../../src/metadata/job-loss.ts'
+import type { JobLossReport } from '../../../../src/lib/metadata/job-loss.ts'
 import type { CommittedLog } from './committed-log.ts'
 import type { JobHistories } from './job-histories.ts'
 

@@ -1,7 +1,7 @@
 // Checks that each key of an ordered queue has one holder at a time (Q7). It checks both the locks that the leaders grant,
 // across leader changes, and the handlers that the workers run.
 
-import { getOrCreate } from '../../../../src/base/maps.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import type { CommittedLog } from './committed-log.ts'
 import type { JobHistories, RecordLock } from './job-histories.ts'
 

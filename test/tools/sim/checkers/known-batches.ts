@@ -1,9 +1,9 @@
 // Compares the batches on the disks of a partition's replicas. Batches with the same offset and leader epoch must be
 // equal. Epochs must not decrease within a log. All replicas must be identical below the high watermark.
 
-import { checkBatch, partitionLeaderEpoch } from '../../../../src/records/batch.ts'
-import { crc32c } from '../../../../src/records/crc32c.ts'
-import { isLossPadding, isSubstituteMarker } from '../../../../src/records/padding.ts'
+import { checkBatch, partitionLeaderEpoch } from '../../../../src/lib/records/batch.ts'
+import { crc32c } from '../../../../src/lib/records/crc32c.ts'
+import { isLossPadding, isSubstituteMarker } from '../../../../src/lib/records/padding.ts'
 import { LogScanner, type BatchView } from './log-scanner.ts'
 import type { FilesView } from './observed-cluster.ts'
 

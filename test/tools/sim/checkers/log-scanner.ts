@@ -1,8 +1,8 @@
 // Incrementally reads the batches in a partition directory on a simulated disk. The scan restarts from the beginning if
 // existing bytes have changed.
 
-import { baseOffset, batchBytes, lastOffset } from '../../../../src/records/batch.ts'
-import { isPreallocation } from '../../../../src/records/preallocation.ts'
+import { baseOffset, batchBytes, lastOffset } from '../../../../src/lib/records/batch.ts'
+import { isPreallocation } from '../../../../src/lib/records/preallocation.ts'
 import { allocate } from '../slab.ts'
 import type { DurableJournal } from './durable-journal.ts'
 import type { DiskView, FilesView, FileView } from './observed-cluster.ts'

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import type { TopicConfig } from '../../../../src/config/keys.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
+import type { TopicConfig } from '../../../../src/lib/config/keys.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import { AppendedBatches } from '../swarm/appended-batches.ts'
 import { CommittedLog } from './committed-log.ts'
 import { LogStarts } from './log-starts.ts'

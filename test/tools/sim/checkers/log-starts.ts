@@ -1,6 +1,6 @@
 // Checks that the log start offset of a replica advances only as far as a trim or retention allows (P15).
 
-import { getOrCreate } from '../../../../src/base/maps.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import type { BrokerNode, ObservedCluster, ObservedReplica } from './observed-cluster.ts'
 
 /** What retention must keep of one partition, judged from a history that is independent of the broker's segments. */

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 
-import type { HistoryRecord } from '../../../../src/metadata/records.ts'
+import type { HistoryRecord } from '../../../../src/lib/metadata/records.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 
 /** Only every n-th offset is compared, plus the final state. A difference lasts, so it is found at a later offset. */

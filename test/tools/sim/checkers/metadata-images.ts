@@ -1,6 +1,6 @@
 // Checks that all nodes have the same metadata image at the same offset, and that a node's offset never decreases.
 
-import { imageHash, type MetadataImage } from '../../../../src/metadata/image.ts'
+import { imageHash, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import type { ControllerNode, ObservedCluster } from './observed-cluster.ts'
 
 /** Hashing an image is slow, so only every n-th offset is hashed, plus the final images. */

@@ -1,8 +1,8 @@
 // Checks the brokers, topics and partitions in the committed metadata, and their changes between images.
 
-import { DISK_FAULT_LEVEL } from '../../../../src/metadata/feature-level.ts'
-import { eligibleOf, type MetadataImage, type PartitionImage } from '../../../../src/metadata/image.ts'
-import { awaitsLogEnds } from '../../../../src/metadata/recovered-partition.ts'
+import { DISK_FAULT_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
+import { eligibleOf, type MetadataImage, type PartitionImage } from '../../../../src/lib/metadata/image.ts'
+import { awaitsLogEnds } from '../../../../src/lib/metadata/recovered-partition.ts'
 import type { RareState } from '../coverage.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 

@@ -2,11 +2,11 @@
 // testing the replication and metadata checkers. Its methods preserve all invariants, and tests violate them by
 // modifying fields directly.
 
-import type { TopicConfig } from '../../../../src/config/keys.ts'
-import { LINEAGE_LEVEL } from '../../../../src/metadata/feature-level.ts'
-import { EMPTY_IMAGE, type MetadataImage, type PartitionImage } from '../../../../src/metadata/image.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
-import type { Random } from '../../../../src/ports.ts'
+import type { TopicConfig } from '../../../../src/lib/config/keys.ts'
+import { LINEAGE_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
+import { EMPTY_IMAGE, type MetadataImage, type PartitionImage } from '../../../../src/lib/metadata/image.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import { Coverage } from '../coverage.ts'
 import { SimFile } from '../sim-file.ts'
 import type { BrokerNode, ObservedReplica, ObservedCluster } from './observed-cluster.ts'

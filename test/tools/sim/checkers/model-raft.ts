@@ -10,8 +10,8 @@ import {
   type Snapshot
 } from '../../../../controller/raft/types.ts'
 import { encodeEntry, encodeState, entryKey, STATE_KEY } from '../../../../controller/store/log-codec.ts'
-import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.ts'
-import type { RaftEnvelope } from '../../../../src/rpc/messages.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import type { RaftEnvelope } from '../../../../src/lib/rpc/messages.ts'
 import { Coverage } from '../coverage.ts'
 import {
   dataOf,

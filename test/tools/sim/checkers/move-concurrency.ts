@@ -1,6 +1,6 @@
 // Checks that the queue of moves starts a move only while its brokers have a free slot (B2).
 
-import type { MetadataImage, PartitionImage } from '../../../../src/metadata/image.ts'
+import type { MetadataImage, PartitionImage } from '../../../../src/lib/metadata/image.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 
 export class MoveConcurrency {

@@ -2,7 +2,7 @@
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
 import type { Membership } from '../../../../controller/raft/types.ts'
-import type { MetadataImage } from '../../../../src/metadata/image.ts'
+import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import type { Coverage } from '../coverage.ts'
 
 export interface ObservedCluster {

@@ -1,7 +1,7 @@
 // Tracks the state of each partition across all replicas and restarts, and checks what is durable on the disks.
 
-import { archiveIdOf } from '../../../../src/archive/keys.ts'
-import { parsePartitionDir, retainedDirName } from '../../../../src/storage/file-names.ts'
+import { archiveIdOf } from '../../../../src/lib/archive/keys.ts'
+import { parsePartitionDir, retainedDirName } from '../../../../src/lib/storage/file-names.ts'
 import { DurableJournal } from './durable-journal.ts'
 import { mayBeCompacted } from './keyed-history.ts'
 import { KnownBatches } from './known-batches.ts'

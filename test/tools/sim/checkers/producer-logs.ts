@@ -2,9 +2,15 @@
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
 import { transactionCodec } from '../../../../broker/transaction/transaction-record-codec.ts'
-import { TRANSACTIONS_TOPIC } from '../../../../src/metadata/topic-name.ts'
-import { baseSequence, isControl, isTransactional, producerEpoch, producerId } from '../../../../src/records/batch.ts'
-import { markerAt, recordsOf } from '../../../../src/records/record.ts'
+import { TRANSACTIONS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
+import {
+  baseSequence,
+  isControl,
+  isTransactional,
+  producerEpoch,
+  producerId
+} from '../../../../src/lib/records/batch.ts'
+import { markerAt, recordsOf } from '../../../../src/lib/records/record.ts'
 import { contentOf, PUBLISHER } from '../swarm/records.ts'
 import { LogScanner, type BatchView } from './log-scanner.ts'
 import type { BrokerNode, ObservedCluster } from './observed-cluster.ts'

@@ -1,7 +1,7 @@
 // Checks the results of `Records.Publish` calls against the partition histories (N1 to N3).
 
-import { partitionForKey } from '../../../../src/records/key-partition.ts'
-import type { RecordPosition } from '../../../../src/rpc/messages.ts'
+import { partitionForKey } from '../../../../src/lib/records/key-partition.ts'
+import type { RecordPosition } from '../../../../src/lib/rpc/messages.ts'
 import type { CommittedLog, LoggedRecord } from './committed-log.ts'
 
 export interface PublishedCall {

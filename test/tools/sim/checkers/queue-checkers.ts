@@ -1,6 +1,6 @@
 // Combines the checkers of one queue.
 
-import { getOrCreate } from '../../../../src/base/maps.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import type { CommittedLog } from './committed-log.ts'
 import { DeliveryLimits } from './delivery-limits.ts'
 import { DueTimes } from './due-times.ts'

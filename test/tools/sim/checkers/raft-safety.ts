@@ -3,7 +3,7 @@
 
 import type { HardState, Membership } from '../../../../controller/raft/types.ts'
 import { decodeEntry, decodeState, entryKey, STATE_KEY } from '../../../../controller/store/log-codec.ts'
-import type { RaftEnvelope } from '../../../../src/rpc/messages.ts'
+import type { RaftEnvelope } from '../../../../src/lib/rpc/messages.ts'
 import type { ControllerNode, ObservedCluster } from './observed-cluster.ts'
 
 interface LastRaftState {

@@ -4,8 +4,8 @@
 import { expect } from 'chai'
 
 import { plainMessage, type LogEntry } from '../../../../controller/raft/types.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import { dataOf } from '../../raft-sim/raft-oracle.ts'
 import { ModelRaft, type ModelVoter } from './model-raft.ts'
 

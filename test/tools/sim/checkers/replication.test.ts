@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
-import type { BrokerImage } from '../../../../src/metadata/image.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
+import type { BrokerImage } from '../../../../src/lib/metadata/image.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { ModelBroker } from './model-partition.ts'
 import { begin, settled, type ReplicationFixture } from './replication-fixture.ts'
 

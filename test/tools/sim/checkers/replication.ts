@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 
-import { eligibleOf, type MetadataImage } from '../../../../src/metadata/image.ts'
+import { eligibleOf, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import type { GroundTruth } from '../history.ts'
 import { DataLosses } from './data-losses.ts'
 import { ReplicaLogReader } from './known-batches.ts'

@@ -1,13 +1,13 @@
 // Finds the offsets that a restore could not read, because a test has damaged their objects. Only those may be lost (V2).
 
-import { parseMarkerKey } from '../../../../src/archive/backup/keys.ts'
-import { INDEX_FORMAT } from '../../../../src/archive/backup/partition-index.ts'
-import { readRound } from '../../../../src/archive/backup/point.ts'
-import { readSliced } from '../../../../src/archive/backup/slices.ts'
-import { otherKey } from '../../../../src/archive/copies.ts'
-import { walkPoint, type ObjectSpan, type Walk } from '../../../../src/archive/walk.ts'
-import { dataLosses } from '../../../../src/metadata/data-loss.ts'
-import type { MetadataImage } from '../../../../src/metadata/image.ts'
+import { parseMarkerKey } from '../../../../src/lib/archive/backup/keys.ts'
+import { INDEX_FORMAT } from '../../../../src/lib/archive/backup/partition-index.ts'
+import { readRound } from '../../../../src/lib/archive/backup/point.ts'
+import { readSliced } from '../../../../src/lib/archive/backup/slices.ts'
+import { otherKey } from '../../../../src/lib/archive/copies.ts'
+import { walkPoint, type ObjectSpan, type Walk } from '../../../../src/lib/archive/walk.ts'
+import { dataLosses } from '../../../../src/lib/metadata/data-loss.ts'
+import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import type { SimObjectStore } from '../sim-object-store.ts'
 
 /** The spans have the topic ids of the restored cluster. */

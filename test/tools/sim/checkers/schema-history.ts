@@ -1,7 +1,7 @@
 // Checks the responses of the schema registry against each other (Y1 to Y7). A request without a response may take effect
 // at any later time, so a deletion excuses a missing version from the moment at which it is sent.
 
-import { getOrCreate } from '../../../../src/base/maps.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import type { SchemaVersion } from '../../../../src/client/schema/registry-types.ts'
 
 type VersionKey = Pick<SchemaVersion, 'subject' | 'version'>

@@ -1,6 +1,6 @@
 // Checks the responses of `Records.Subscribe` streams, and the offsets that their group commits (N5 to N7).
 
-import type { SubscribeResponse } from '../../../../src/rpc/messages.ts'
+import type { SubscribeResponse } from '../../../../src/lib/rpc/messages.ts'
 import type { CommittedLog } from './committed-log.ts'
 
 export type Offsets = Map<CommittedLog, number>

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import { TransactionHistory } from './transaction-history.ts'
 
 const OUTCOMES = { '+': 'committed', '-': 'aborted', '?': 'unknown' } as const

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import type { HealthProblemCode } from '../../../../src/client/admin/health-types.ts'
-import type { BrokerImage } from '../../../../src/metadata/image.ts'
-import { storeJobLossRecord } from '../../../../src/metadata/job-loss.ts'
+import type { BrokerImage } from '../../../../src/lib/metadata/image.ts'
+import { storeJobLossRecord } from '../../../../src/lib/metadata/job-loss.ts'
 import { settled, type ReplicationFixture } from './replication-fixture.ts'
 import { findDisplacement, findFalseVerdict } from './verdicts.ts'
 

@@ -2,10 +2,10 @@
 // `VERDICTS`, and what it needs to `Evidence`.
 
 import type { HealthReport } from '../../../../src/client/admin/health-types.ts'
-import { dataLosses, partitionLosses } from '../../../../src/metadata/data-loss.ts'
-import { eligibleOf, type MetadataImage, type PartitionImage } from '../../../../src/metadata/image.ts'
-import { jobLosses } from '../../../../src/metadata/job-loss.ts'
-import { isReassigning } from '../../../../src/metadata/reassignment.ts'
+import { dataLosses, partitionLosses } from '../../../../src/lib/metadata/data-loss.ts'
+import { eligibleOf, type MetadataImage, type PartitionImage } from '../../../../src/lib/metadata/image.ts'
+import { jobLosses } from '../../../../src/lib/metadata/job-loss.ts'
+import { isReassigning } from '../../../../src/lib/metadata/reassignment.ts'
 import type { DataLosses } from './data-losses.ts'
 import type { JobLosses } from './job-losses.ts'
 import type { BrokerNode } from './observed-cluster.ts'

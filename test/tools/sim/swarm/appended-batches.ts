@@ -1,7 +1,7 @@
 // Keeps a copy of every batch that a leader of one partition has appended. The history of a partition is built from
 // these copies, because a faulty disk may damage a batch before it is committed.
 
-import { getOrCreate } from '../../../../src/base/maps.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import {
   baseOffset,
   batchBytes,
@@ -10,9 +10,9 @@ import {
   maxTimestamp,
   partitionLeaderEpoch,
   setLeaderEpoch
-} from '../../../../src/records/batch.ts'
-import { paddingBatch } from '../../../../src/records/padding.ts'
-import { batchesIn, recordsOf } from '../../../../src/records/record.ts'
+} from '../../../../src/lib/records/batch.ts'
+import { paddingBatch } from '../../../../src/lib/records/padding.ts'
+import { batchesIn, recordsOf } from '../../../../src/lib/records/record.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import type { RetentionHistory } from '../checkers/log-starts.ts'
 import type { FilesView } from '../checkers/observed-cluster.ts'

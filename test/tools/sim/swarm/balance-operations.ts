@@ -2,7 +2,7 @@
 // replication factor, and decommissioning a broker.
 
 import type { MovePlan } from '../../../../src/client/types.ts'
-import { topicByName, type MetadataImage } from '../../../../src/metadata/image.ts'
+import { topicByName, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import { findColocation } from '../checkers/host-placement.ts'
 import type { SimNode } from '../sim-node.ts'
 import type { Feature } from './features.ts'

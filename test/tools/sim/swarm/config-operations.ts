@@ -1,11 +1,11 @@
 // The operations of a swarm simulation that change the settings of topics, brokers and the cluster.
 
-import { ADMIN_KEYS } from '../../../../src/config/admin-keys.ts'
-import { REMOVED_BROKER } from '../../../../src/config/deletion-settings.ts'
-import { formatValue, lookup, type TopicConfig } from '../../../../src/config/keys.ts'
-import { defaultsOf } from '../../../../src/config/topic-default-keys.ts'
-import type { MetadataImage } from '../../../../src/metadata/image.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { ADMIN_KEYS } from '../../../../src/lib/config/admin-keys.ts'
+import { REMOVED_BROKER } from '../../../../src/lib/config/deletion-settings.ts'
+import { formatValue, lookup, type TopicConfig } from '../../../../src/lib/config/keys.ts'
+import { defaultsOf } from '../../../../src/lib/config/topic-default-keys.ts'
+import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import {
   ignoreUnknownTopic,
   type Operation,

@@ -1,7 +1,7 @@
 // Produces the delayed jobs of a swarm simulation's queue, and steps the clocks that decide when they are due.
 
-import { DUE_TIME_HEADER } from '../../../../src/base/due-time.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { DUE_TIME_HEADER } from '../../../../src/lib/base/due-time.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
 import { WALL_EPOCH_MS } from '../sim-ports.ts'
 import { drawContent } from './records.ts'

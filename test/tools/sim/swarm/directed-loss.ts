@@ -1,8 +1,8 @@
 // Destroys the only copy of a queue's jobs, state or dead letters, which random faults rarely do.
 
 import { coordinatorPartition } from '../../../../broker/coordinator/coordinator-location.ts'
-import { topicByName } from '../../../../src/metadata/image.ts'
-import { DEAD_JOBS_NAMES, OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { topicByName } from '../../../../src/lib/metadata/image.ts'
+import { DEAD_JOBS_NAMES, OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import type { BrokerDiskFaults } from '../broker-disk-faults.ts'
 import { loseWrites } from '../disk-corruption.ts'
 import type { Operator } from './operator.ts'

@@ -1,10 +1,10 @@
 // Computes what retention and compaction would remove from a partition without holds, and looks for it on the disks.
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
-import { finalHead, recoveredSequence, tierHeadOf } from '../../../../src/metadata/remote.ts'
-import { batchBytes, checkBatch, isTransactional } from '../../../../src/records/batch.ts'
-import { recordsOf } from '../../../../src/records/record.ts'
-import { offsetFileName, offsetsOfFiles } from '../../../../src/storage/file-names.ts'
+import { finalHead, recoveredSequence, tierHeadOf } from '../../../../src/lib/metadata/remote.ts'
+import { batchBytes, checkBatch, isTransactional } from '../../../../src/lib/records/batch.ts'
+import { recordsOf } from '../../../../src/lib/records/record.ts'
+import { offsetFileName, offsetsOfFiles } from '../../../../src/lib/storage/file-names.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { isSupersededBefore } from '../checkers/job-hold.ts'
 import { logDir } from '../checkers/partition-history.ts'

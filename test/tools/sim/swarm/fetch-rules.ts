@@ -11,8 +11,8 @@ import {
   partitionLeaderEpoch,
   producerId,
   recordCount
-} from '../../../../src/records/batch.ts'
-import { markerAt, recordsOf, type StoredRecord } from '../../../../src/records/record.ts'
+} from '../../../../src/lib/records/batch.ts'
+import { markerAt, recordsOf, type StoredRecord } from '../../../../src/lib/records/record.ts'
 
 export interface AbortedEntry {
   readonly producerId: number

@@ -1,8 +1,8 @@
 // Commits and fetches the offsets of groups without members in one cluster.
 
-import { getOrCreate } from '../../../../src/base/maps.ts'
-import { offsetCommit, offsetFetch } from '../../../../src/kafka/messages/group-messages.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
+import { offsetCommit, offsetFetch } from '../../../../src/lib/kafka/messages/group-messages.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { CoordinatorClient, expectOk } from '../group-coordinator-client.ts'
 import type { Swarm } from './swarm.ts'

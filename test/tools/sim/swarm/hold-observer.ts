@@ -2,10 +2,10 @@
 // from which a hold has protected a job, judging by the replicas' segments and not by the brokers' own plans.
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
-import { dataLosses } from '../../../../src/metadata/data-loss.ts'
-import type { MetadataImage } from '../../../../src/metadata/image.ts'
-import { jobLosses } from '../../../../src/metadata/job-loss.ts'
-import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { dataLosses } from '../../../../src/lib/metadata/data-loss.ts'
+import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import { jobLosses } from '../../../../src/lib/metadata/job-loss.ts'
+import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { isSupersededBefore } from '../checkers/job-hold.ts'
 import type { QueueCheckers } from '../checkers/queue-checkers.ts'

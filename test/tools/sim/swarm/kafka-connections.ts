@@ -1,8 +1,8 @@
 // The pool of broker connections of one Kafka client in a swarm simulation.
 
-import type { Api } from '../../../../src/kafka/api.ts'
-import type { Received, Sent, Shape } from '../../../../src/kafka/schema.ts'
-import { NetworkError, type Random } from '../../../../src/ports.ts'
+import type { Api } from '../../../../src/lib/kafka/api.ts'
+import type { Received, Sent, Shape } from '../../../../src/lib/kafka/schema.ts'
+import { NetworkError, type Random } from '../../../../src/lib/ports.ts'
 import { KafkaClient, type ClientProcess } from '../kafka-client.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
 import type { Swarm } from './swarm.ts'

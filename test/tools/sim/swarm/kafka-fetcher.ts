@@ -1,9 +1,9 @@
 // Reads one partition over the Kafka protocol as a `read_committed` consumer, from the leader or from a follower.
 // Like Kafka's Java consumer, it sends the leader epoch, and validates its position with each new leader (KIP-320).
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { fetch, listOffsets, offsetForLeaderEpoch } from '../../../../src/kafka/messages/record-messages.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { fetch, listOffsets, offsetForLeaderEpoch } from '../../../../src/lib/kafka/messages/record-messages.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import type { ReadRecord, ReaderChecker } from '../checkers/reader-checker.ts'
 import { expectOk } from '../group-coordinator-client.ts'

@@ -1,9 +1,9 @@
 // The Kafka consumers of a swarm simulation. One client reads whole partitions, one is denied all access by an ACL, and
 // the rest are group members that use the classic or the consumer protocol.
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { offsetCommit, offsetFetch } from '../../../../src/kafka/messages/group-messages.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { offsetCommit, offsetFetch } from '../../../../src/lib/kafka/messages/group-messages.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { GroupHistory } from '../checkers/group-history.ts'
 import { revivedKey, type ReadRecord, type ReaderChecker } from '../checkers/reader-checker.ts'

@@ -1,12 +1,12 @@
 // The Kafka producers of a swarm simulation. Transactional producers come in two variants: `new` uses the KIP-890
 // transaction protocol, and `old` uses the earlier protocol.
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { findCoordinator } from '../../../../src/kafka/messages/group-messages.ts'
-import { initProducerId, produce } from '../../../../src/kafka/messages/record-messages.ts'
-import { addPartitionsToTxn, endTxn } from '../../../../src/kafka/messages/transaction-messages.ts'
-import type { Random } from '../../../../src/ports.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { findCoordinator } from '../../../../src/lib/kafka/messages/group-messages.ts'
+import { initProducerId, produce } from '../../../../src/lib/kafka/messages/record-messages.ts'
+import { addPartitionsToTxn, endTxn } from '../../../../src/lib/kafka/messages/transaction-messages.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import type { TransactionAttempt } from '../checkers/write-history.ts'
 import { expectOk } from '../group-coordinator-client.ts'

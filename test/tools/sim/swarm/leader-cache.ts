@@ -1,8 +1,8 @@
 // The leader of one partition as a Kafka consumer knows it: from Metadata responses, which may be stale (KIP-320).
 
-import { weirError } from '../../../../src/base/error-code.ts'
-import { metadata } from '../../../../src/kafka/messages/cluster-messages.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
+import { metadata } from '../../../../src/lib/kafka/messages/cluster-messages.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { LogIdentity } from '../checkers/committed-log.ts'
 import { expectOk } from '../group-coordinator-client.ts'
 import type { KafkaConnections } from './kafka-connections.ts'

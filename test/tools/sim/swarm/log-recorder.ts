@@ -2,9 +2,9 @@
 // `CommittedLog` as soon as the high watermark passes it.
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
-import { getOrCreate } from '../../../../src/base/maps.ts'
-import type { MetadataImage, TopicImage } from '../../../../src/metadata/image.ts'
-import { firstLocalEpoch } from '../../../../src/metadata/mirror.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
+import type { MetadataImage, TopicImage } from '../../../../src/lib/metadata/image.ts'
+import { firstLocalEpoch } from '../../../../src/lib/metadata/mirror.ts'
 import {
   baseOffset,
   codecOf,
@@ -13,8 +13,8 @@ import {
   lastOffset,
   partitionLeaderEpoch,
   producerId
-} from '../../../../src/records/batch.ts'
-import { markerAt, recordsOf } from '../../../../src/records/record.ts'
+} from '../../../../src/lib/records/batch.ts'
+import { markerAt, recordsOf } from '../../../../src/lib/records/record.ts'
 import { CommittedLog } from '../checkers/committed-log.ts'
 import { mayBeCompacted } from '../checkers/keyed-history.ts'
 import type { LogCut } from '../checkers/log-cuts.ts'

@@ -1,9 +1,9 @@
 // The operations of a swarm simulation that reassign partitions: directly, throttled, through the queue, and canceled.
 
-import type { BrokerConfig } from '../../../../src/config/keys.ts'
-import { topicByName, type MetadataImage } from '../../../../src/metadata/image.ts'
-import { copyingReplicas, isReassigning } from '../../../../src/metadata/reassignment.ts'
-import { DEAD_JOBS_TOPIC, isReservedName, SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import type { BrokerConfig } from '../../../../src/lib/config/keys.ts'
+import { topicByName, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import { copyingReplicas, isReassigning } from '../../../../src/lib/metadata/reassignment.ts'
+import { DEAD_JOBS_TOPIC, isReservedName, SCHEMAS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import type { SimCluster } from '../cluster.ts'
 import type { Feature } from './features.ts'
 import {

@@ -1,7 +1,7 @@
 // The admin operations that a swarm simulation runs on its topics while clients are using them.
 
 import type { Admin, NewAcl } from '../../../../src/client/types.ts'
-import type { Random } from '../../../../src/ports.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import { BalanceOperations } from './balance-operations.ts'
 import { BucketOperations } from './bucket/bucket-operations.ts'
 import { ConfigOperations } from './config-operations.ts'

@@ -1,10 +1,10 @@
 // What all admin operations of a swarm simulation share: retries, temporary changes, and reassignments.
 
-import { WeirError } from '../../../../src/base/error-code.ts'
+import { WeirError } from '../../../../src/lib/base/error-code.ts'
 import type { Admin, ConfigResource, TopicPartition } from '../../../../src/client/types.ts'
-import { topicByName } from '../../../../src/metadata/image.ts'
-import { DEAD_JOBS_TOPIC, isReservedName } from '../../../../src/metadata/topic-name.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { topicByName } from '../../../../src/lib/metadata/image.ts'
+import { DEAD_JOBS_TOPIC, isReservedName } from '../../../../src/lib/metadata/topic-name.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { TopicPlan } from '../plan.ts'
 import type { Feature } from './features.ts'
 import type { Swarm } from './swarm.ts'

@@ -1,6 +1,6 @@
 // Injects an outage: one or two simultaneous faults that last long enough to force a failover or an ISR change.
 
-import type { Random } from '../../../../src/ports.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { SimNode } from '../sim-node.ts'
 import type { Prober } from './prober.ts'
 import { pick } from './swarm-plan.ts'

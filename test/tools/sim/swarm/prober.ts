@@ -2,10 +2,10 @@
 // failing, the prober also requests the cluster's health. All results are passed to `WriteProgress`, which checks them.
 // The simulator never disconnects the prober from the cluster.
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { topicSetting } from '../../../../src/config/resolver.ts'
-import { replicationFactor } from '../../../../src/metadata/reassignment.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { topicSetting } from '../../../../src/lib/config/resolver.ts'
+import { replicationFactor } from '../../../../src/lib/metadata/reassignment.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { WriteProgress, type PartitionState, type Topology } from '../checkers/write-progress.ts'
 import { KafkaResponseError } from '../group-coordinator-client.ts'

@@ -3,7 +3,7 @@
 
 import { coordinatorPartition } from '../../../../broker/coordinator/coordinator-location.ts'
 import type { Weir } from '../../../../src/client/types.ts'
-import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { CLOCK_RATE_MAX } from '../checkers/due-times.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'

@@ -1,10 +1,10 @@
 // Looks for the unfinished jobs of a swarm simulation's queue as an operator would, in the dead-letter topic and in the
 // lists of jobs. It starts after the faults, so a job counts only if it has survived them.
 
-import { DUE_TIME_HEADER } from '../../../../src/base/due-time.ts'
-import { ErrorCode, WeirError } from '../../../../src/base/error-code.ts'
+import { DUE_TIME_HEADER } from '../../../../src/lib/base/due-time.ts'
+import { ErrorCode, WeirError } from '../../../../src/lib/base/error-code.ts'
 import type { Admin, ConsumedRecord, JobPosition, JobState, QueueJob } from '../../../../src/client/types.ts'
-import { topicByName, type TopicImage } from '../../../../src/metadata/image.ts'
+import { topicByName, type TopicImage } from '../../../../src/lib/metadata/image.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { BEYOND_RUN_MS } from '../checkers/job-census.ts'
 import type { JobHistory } from '../checkers/job-histories.ts'

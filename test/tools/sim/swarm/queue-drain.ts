@@ -2,7 +2,7 @@
 // start all others (Q12). An operator cancels the jobs that would outlast the run, and the disks must then shrink (Q13).
 
 import type { ActiveJob, Admin, JobState, Weir } from '../../../../src/client/types.ts'
-import type { Random } from '../../../../src/ports.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
 import { findLeftover } from './due-cleanup.ts'

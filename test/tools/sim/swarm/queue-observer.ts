@@ -3,9 +3,9 @@
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
 import type { PartitionId, Shares } from '../../../../broker/share/share-types.ts'
-import { DEAD_JOBS_NAMES } from '../../../../src/metadata/topic-name.ts'
-import { isControl, isTransactional, producerId } from '../../../../src/records/batch.ts'
-import { markerAt, recordsOf } from '../../../../src/records/record.ts'
+import { DEAD_JOBS_NAMES } from '../../../../src/lib/metadata/topic-name.ts'
+import { isControl, isTransactional, producerId } from '../../../../src/lib/records/batch.ts'
+import { markerAt, recordsOf } from '../../../../src/lib/records/record.ts'
 import { HoldObserver } from './hold-observer.ts'
 import { LockObserver, offsetsIn, type ObservedBroker } from './lock-observer.ts'
 import { contentOf, letterHeader } from './records.ts'

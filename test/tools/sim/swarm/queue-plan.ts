@@ -1,8 +1,8 @@
 // Chooses the kind of queue that a swarm simulation has, and its settings.
 
-import type { GroupKeyName } from '../../../../src/config/group-keys.ts'
-import { DAY_MS } from '../../../../src/config/key.ts'
-import type { Random } from '../../../../src/ports.ts'
+import type { GroupKeyName } from '../../../../src/lib/config/group-keys.ts'
+import { DAY_MS } from '../../../../src/lib/config/key.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { Feature } from './features.ts'
 import { pick, type SwarmPlan } from './swarm-plan.ts'
 

@@ -2,7 +2,7 @@
 // the event loop, or run for longer than a lock and a failover.
 
 import type { ActiveJob, Job } from '../../../../src/client/types.ts'
-import type { Random } from '../../../../src/ports.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { AcceptResult } from '../checkers/queue-history.ts'
 import { GROUP, HOUR_MS, type QueueMembership } from './swarm-queue.ts'
 import { readRecord } from './records.ts'

@@ -1,9 +1,9 @@
 // The operations of a swarm simulation on the controller quorum: adding and removing members, and taking backups.
 
 import { decodeBackup } from '../../../../controller/quorum/quorum-restore.ts'
-import { SerialQueue } from '../../../../src/base/async.ts'
-import { imageHash } from '../../../../src/metadata/image.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { SerialQueue } from '../../../../src/lib/base/async.ts'
+import { imageHash } from '../../../../src/lib/metadata/image.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { SimNode } from '../sim-node.ts'
 import { ignoring, type Operation, type OperationGroup, type OperationStep, type Operator } from './operator.ts'
 import { loseAndRestoreQuorum } from './restore.ts'

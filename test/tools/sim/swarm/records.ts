@@ -1,8 +1,8 @@
 // Generates the records that swarm clients write. The record id is in a header, because a tombstone has no value.
 
 import type { ConsumedRecord } from '../../../../src/client/types.ts'
-import type { Random } from '../../../../src/ports.ts'
-import type { WireRecord } from '../../../../src/rpc/messages.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
+import type { WireRecord } from '../../../../src/lib/rpc/messages.ts'
 import type { LoggedRecord } from '../checkers/committed-log.ts'
 import type { ReadRecord } from '../checkers/reader-checker.ts'
 

@@ -4,7 +4,7 @@
 import { decodeBackup, planRestore, restoreQuorum, type Backup } from '../../../../controller/quorum/quorum-restore.ts'
 import { votersHash } from '../../../../controller/quorum/raft-handshake.ts'
 import type { BrokerSurvey } from '../../../../controller/state/restored-metadata.ts'
-import type { Random } from '../../../../src/ports.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { SimCluster } from '../cluster.ts'
 import type { SimNode } from '../sim-node.ts'
 import { KafkaConnections } from './kafka-connections.ts'

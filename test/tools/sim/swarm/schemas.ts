@@ -1,13 +1,13 @@
 // Registers, reads and deletes schemas during a swarm simulation. Each request goes to a broker of the workload's choice,
 // so that a deposed coordinator keeps getting requests.
 
-import { getOrCreate } from '../../../../src/base/maps.ts'
+import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import { builtinRegistry } from '../../../../src/client/schema/builtin-registry.ts'
 import { SchemaRegistryError } from '../../../../src/client/schema/registry-error.ts'
 import type { SchemaDefinition, SchemaRegistry, SchemaVersion } from '../../../../src/client/schema/registry-types.ts'
-import { SCHEMA_REGISTRY_LEVEL } from '../../../../src/metadata/feature-level.ts'
-import { SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { SCHEMA_REGISTRY_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
+import { SCHEMAS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import { SchemaHistory } from '../checkers/schema-history.ts'
 import type { SimNode } from '../sim-node.ts'
 import { CommitTimes } from './bucket/commit-times.ts'

@@ -3,7 +3,7 @@
 
 import { connect } from '../../../../src/client/index.ts'
 import type { Weir } from '../../../../src/client/types.ts'
-import type { Random } from '../../../../src/ports.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import { ProcessLifetime } from '../process-lifetime.ts'
 import { SimClock, timePorts } from '../sim-ports.ts'
 import { pick } from './swarm-plan.ts'

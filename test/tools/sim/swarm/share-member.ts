@@ -1,9 +1,9 @@
 // A Kafka share consumer in a swarm simulation. It sends heartbeats to the coordinator, runs one share session for each
 // broker, and sometimes crashes.
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { shareGroupHeartbeat } from '../../../../src/kafka/messages/share-group-messages.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { shareGroupHeartbeat } from '../../../../src/lib/kafka/messages/share-group-messages.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { CoordinatorClient, expectOk, KafkaResponseError } from '../group-coordinator-client.ts'
 import { GROUP, type QueueMembership } from './swarm-queue.ts'

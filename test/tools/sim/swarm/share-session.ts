@@ -1,10 +1,10 @@
 // The share session of a simulated Kafka share consumer with one broker. It follows the rules of Kafka's Java client:
 // one request at a time, one epoch for both APIs, incremental partition lists, and a gap for each offset without a record.
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { shareAcknowledge, shareFetch } from '../../../../src/kafka/messages/share-fetch-messages.ts'
-import { AcknowledgeTypeCode, ShareAcquireMode, ShareSessionEpoch } from '../../../../src/kafka/share-protocol.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { shareAcknowledge, shareFetch } from '../../../../src/lib/kafka/messages/share-fetch-messages.ts'
+import { AcknowledgeTypeCode, ShareAcquireMode, ShareSessionEpoch } from '../../../../src/lib/kafka/share-protocol.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import type { AcceptResult, QueueDelivery } from '../checkers/queue-history.ts'
 import { expectOk } from '../group-coordinator-client.ts'

@@ -2,8 +2,8 @@
 // those features on two shared topics. The simulation starts with a long outage, and then injects the random faults of
 // a regular simulation.
 
-import { isInternalTopic } from '../../../../src/metadata/coordinator-topic.ts'
-import { codecByName } from '../../../../src/records/compression.ts'
+import { isInternalTopic } from '../../../../src/lib/metadata/coordinator-topic.ts'
+import { codecByName } from '../../../../src/lib/records/compression.ts'
 import { findColocation, findMissingHostId } from '../checkers/host-placement.ts'
 import { DiskRecovery } from '../disk-recovery.ts'
 import { Nemesis } from '../nemesis.ts'

@@ -1,11 +1,11 @@
 // Extends the plan of a regular simulation for swarm mode, by adding random features and the settings that they
 // require.
 
-import { GROUP_KEYS, GROUP_RANGES, type GroupKeyName } from '../../../../src/config/group-keys.ts'
-import { TOPIC_KEYS, type Key } from '../../../../src/config/keys.ts'
-import { TIER_KEYS } from '../../../../src/config/tier-keys.ts'
-import { defaultsOf } from '../../../../src/config/topic-default-keys.ts'
-import type { Random } from '../../../../src/ports.ts'
+import { GROUP_KEYS, GROUP_RANGES, type GroupKeyName } from '../../../../src/lib/config/group-keys.ts'
+import { TOPIC_KEYS, type Key } from '../../../../src/lib/config/keys.ts'
+import { TIER_KEYS } from '../../../../src/lib/config/tier-keys.ts'
+import { defaultsOf } from '../../../../src/lib/config/topic-default-keys.ts'
+import type { Random } from '../../../../src/lib/ports.ts'
 import { COMPACTED_TOPIC, mayBeCompacted } from '../checkers/keyed-history.ts'
 import { drawPlan, FAST_SCRUB, type FaultName, type Plan, type TopicPlan } from '../plan.ts'
 import { prefixSteps, type Steps } from '../script.ts'

@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
 
-import { buildBatch, buildControlBatch } from '../../../../src/records/builder.ts'
+import { buildBatch, buildControlBatch } from '../../../../src/lib/records/builder.ts'
 import { FEATURES, FeatureTable, HOLD_CASES, holdLabel, parseFeatures, ROLE_FEATURES } from './features.ts'
 import { applyFetchRules } from './fetch-rules.ts'
 import { simulateSwarm } from './simulate-swarm.ts'

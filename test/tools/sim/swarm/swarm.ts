@@ -1,9 +1,9 @@
 // The state that the clients of a swarm simulation share: the plan, the recorded histories, and the phase of the run.
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
-import { WeirError, weirError } from '../../../../src/base/error-code.ts'
-import type { MetadataImage, PartitionImage } from '../../../../src/metadata/image.ts'
-import { NetworkError, type Random } from '../../../../src/ports.ts'
+import { WeirError, weirError } from '../../../../src/lib/base/error-code.ts'
+import type { MetadataImage, PartitionImage } from '../../../../src/lib/metadata/image.ts'
+import { NetworkError, type Random } from '../../../../src/lib/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { ReaderChecker, type ReaderGuarantees } from '../checkers/reader-checker.ts'
 import { WriteHistory } from '../checkers/write-history.ts'

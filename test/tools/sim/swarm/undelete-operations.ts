@@ -1,7 +1,7 @@
 // Deletes topics of a swarm simulation while clients use them, and undeletes them. The recorded histories continue, so
 // the checkers of readers, groups, transactions and queues detect anything that did not come back (U1).
 
-import type { DeletedTopic } from '../../../../src/metadata/image.ts'
+import type { DeletedTopic } from '../../../../src/lib/metadata/image.ts'
 import type { TopicPlan } from '../plan.ts'
 import {
   ignoreUnknownTopic,
@@ -12,7 +12,7 @@ import {
   type Operator
 } from './operator.ts'
 import { pick } from './swarm-plan.ts'
-import { UNDELETE_LEVEL } from '../../../../src/metadata/deleted-topics.ts'
+import { UNDELETE_LEVEL } from '../../../../src/lib/metadata/deleted-topics.ts'
 
 export class UndeleteOperations implements OperationGroup {
   readonly operations: readonly Operation[] = [['undelete', 5_000, (step) => this.#deleteBriefly(step)]]

@@ -1,6 +1,6 @@
 // Counts all messages of a simulated cluster that has partitions but no load.
 
-import { methods } from '../../../../src/rpc/protos.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
 import type { SimCluster } from '../cluster.ts'
 import { KEEPALIVE_MS } from '../connection.ts'
 import { withLargeCluster } from '../large-cluster.ts'

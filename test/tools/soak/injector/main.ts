@@ -4,7 +4,7 @@
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { errnoOf } from '../../../../src/os/disk-error.ts'
+import { errnoOf } from '../../../../src/lib/os/disk-error.ts'
 import { TcpProxy } from '../../../support/tcp-proxy.ts'
 import { LATENCY_MS, PAUSE_MS, RUN_MS } from '../conditions.ts'
 

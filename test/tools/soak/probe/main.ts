@@ -5,7 +5,7 @@ import { readdirSync, readlinkSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { isMainThread } from 'node:worker_threads'
 
-import { unlessMissing } from '../../../../src/os/disk-error.ts'
+import { unlessMissing } from '../../../../src/lib/os/disk-error.ts'
 import { PAUSE_MS } from '../conditions.ts'
 import type { Usage } from '../verdict.ts'
 

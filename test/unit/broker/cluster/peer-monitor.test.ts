@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import { PeerMonitor } from '../../../../broker/cluster/peer-monitor.ts'
-import { noop } from '../../../../src/base/async.ts'
-import type { NodeEndpoint } from '../../../../src/rpc/messages.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import type { NodeEndpoint } from '../../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { StateCluster } from '../../controller/state/cluster.ts'
 import { FakeNetwork } from '../../../support/fake-network.ts'
 import { FakeLogger, FakeMetrics } from '../../../support/fake-ports.ts'

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { PeerMonitor } from '../../../../broker/cluster/peer-monitor.ts'
 import { PingRotation } from '../../../../broker/cluster/ping-rotation.ts'
-import { noop } from '../../../../src/base/async.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
 import { FakeNetwork } from '../../../support/fake-network.ts'
 import { FakeLogger, FakeMetrics } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'

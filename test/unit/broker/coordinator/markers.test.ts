@@ -9,10 +9,10 @@ import {
   type TransactionMarker,
   type MarkerWriterDependencies
 } from '../../../../broker/transaction/markers.ts'
-import { deferred } from '../../../../src/base/async.ts'
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
-import { EMPTY_IMAGE } from '../../../../src/metadata/image.ts'
+import { deferred } from '../../../../src/lib/base/async.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
+import { EMPTY_IMAGE } from '../../../../src/lib/metadata/image.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 
 const PARTITIONS = new Map([['t', new Set([0])]])

@@ -13,7 +13,7 @@ import {
   producerOf,
   type EndTxnRequest
 } from '../../../../broker/transaction/transitions.ts'
-import { errorName, type ErrorName, type Result } from '../../../../src/base/error-code.ts'
+import { errorName, type ErrorName, type Result } from '../../../../src/lib/base/error-code.ts'
 
 const ID = 'billing'
 const NOW_MS = 9_000

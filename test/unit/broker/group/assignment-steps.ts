@@ -6,7 +6,7 @@
 import { Session } from 'node:inspector/promises'
 import { parentPort } from 'node:worker_threads'
 
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 
 const PARTITIONS = 10_000
 
@@ -95,7 +95,7 @@ async function count(scenario: string, run: () => unknown): Promise<void> {
   await run()
   const { result } = await session.post('Profiler.takePreciseCoverage')
   const steps = result
-    .filter(({ url }) => /\/broker\/group\/|\/src\/base\/(heap|maps)\./.test(url))
+    .filter(({ url }) => /\/broker\/group\/|\/src\/lib\/base\/(heap|maps)\./.test(url))
     .flatMap(({ functions }) => functions.flatMap(({ ranges }) => ranges))
     .reduce((sum, range) => sum + range.count, setElements)
   stepsPerPartition[scenario] = Math.ceil(steps / PARTITIONS)

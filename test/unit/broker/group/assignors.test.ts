@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import type { AssignorMember } from '../../../../broker/group/consumer/assignor.ts'
 import { ASSIGNORS } from '../../../../broker/group/consumer/assignor-registry.ts'
 import { countOf, intersection, type Partitions } from '../../../../broker/group/consumer/partition-sets.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode, valueOf } from '../../../../src/base/error-code.ts'
+import { ErrorCode, valueOf } from '../../../../src/lib/base/error-code.ts'
 import { ClassicTestMember, formGroup } from './classic-test-member.ts'
 import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'
 

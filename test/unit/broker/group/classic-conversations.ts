@@ -8,7 +8,7 @@ import {
   leaveGroup,
   listGroups,
   offsetDelete
-} from '../../../../src/kafka/messages/group-messages.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
 import { subscription, text, type Conversation, type Member, type Recorder } from './conversation-recorder.ts'
 
 /** Creates a stable group with two members. The first is the leader. */

@@ -5,8 +5,8 @@ import { getEventListeners } from 'node:events'
 
 import { expect } from 'chai'
 
-import { ErrorCode, type Fault, type Result } from '../../../../src/base/error-code.ts'
-import { writeConsumerSubscription } from '../../../../src/kafka/consumer-protocol.ts'
+import { ErrorCode, type Fault, type Result } from '../../../../src/lib/base/error-code.ts'
+import { writeConsumerSubscription } from '../../../../src/lib/kafka/consumer-protocol.ts'
 import type { ClassicJoinResponse } from '../../../../broker/group/requests.ts'
 import type { GroupCoordinatorSettings } from '../../../../broker/group/group-settings.ts'
 import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'

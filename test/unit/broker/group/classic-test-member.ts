@@ -1,14 +1,14 @@
 // Test group members that use the classic protocol. They run with a simulated clock, and each member has its own
 // client.
 
-import { ErrorCode, type Fault, type Result } from '../../../../src/base/error-code.ts'
+import { ErrorCode, type Fault, type Result } from '../../../../src/lib/base/error-code.ts'
 import type {
   PartitionCommitResult,
   ClassicJoinResponse,
   ClassicJoinRequest,
   ClassicSyncResponse
 } from '../../../../broker/group/requests.ts'
-import { writeConsumerSubscription } from '../../../../src/kafka/consumer-protocol.ts'
+import { writeConsumerSubscription } from '../../../../src/lib/kafka/consumer-protocol.ts'
 import { TestClient, type CoordinatorFixture } from './coordinator-fixture.ts'
 
 export class ClassicTestMember {

@@ -6,8 +6,8 @@ import {
   deleteGroups,
   describeGroups,
   offsetDelete
-} from '../../../../src/kafka/messages/group-messages.ts'
-import type { Received, Sent } from '../../../../src/kafka/schema.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
+import type { Received, Sent } from '../../../../src/lib/kafka/schema.ts'
 import type { KafkaClient } from '../../../support/kafka-client.ts'
 import { subscription, type Conversation, type Member, type Recorder } from './conversation-recorder.ts'
 

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode, type Result } from '../../../../src/base/error-code.ts'
-import { AUTHENTICATION_ENDED } from '../../../../src/base/principal.ts'
-import { SUBSCRIBER_CLIENT_ID_PREFIX } from '../../../../src/base/records-service.ts'
+import { ErrorCode, type Result } from '../../../../src/lib/base/error-code.ts'
+import { AUTHENTICATION_ENDED } from '../../../../src/lib/base/principal.ts'
+import { SUBSCRIBER_CLIENT_ID_PREFIX } from '../../../../src/lib/base/records-service.ts'
 import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'
 import { settleMembers, TestMember } from './consumer-test-member.ts'
 

@@ -1,7 +1,7 @@
 // Consumer protocol members for tests. Like Kafka's clients, they send heartbeats, release revoked partitions and
 // acknowledge their assignment.
 
-import type { Result } from '../../../../src/base/error-code.ts'
+import type { Result } from '../../../../src/lib/base/error-code.ts'
 import type { TopicPartitions } from '../../../../broker/group/group-records.ts'
 import type { ConsumerHeartbeat, ConsumerHeartbeatResponse } from '../../../../broker/group/requests.ts'
 import { TestClient, type CoordinatorFixture } from './coordinator-fixture.ts'

@@ -2,9 +2,9 @@
 // responses. To make recordings comparable across runs and brokers, generated ids are replaced by names. Generations
 // and epochs are renumbered in order of appearance, because brokers may skip numbers.
 
-import { ErrorCode, errorName } from '../../../../src/base/error-code.ts'
-import type { Api } from '../../../../src/kafka/api.ts'
-import { writeConsumerSubscription } from '../../../../src/kafka/consumer-protocol.ts'
+import { ErrorCode, errorName } from '../../../../src/lib/base/error-code.ts'
+import type { Api } from '../../../../src/lib/kafka/api.ts'
+import { writeConsumerSubscription } from '../../../../src/lib/kafka/consumer-protocol.ts'
 import {
   describeGroups,
   heartbeat,
@@ -13,8 +13,8 @@ import {
   offsetCommit,
   offsetFetch,
   syncGroup
-} from '../../../../src/kafka/messages/group-messages.ts'
-import type { Received, Sent, Shape } from '../../../../src/kafka/schema.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
+import type { Received, Sent, Shape } from '../../../../src/lib/kafka/schema.ts'
 import { KafkaClient } from '../../../support/kafka-client.ts'
 import { until } from '../../../support/ledger.ts'
 

@@ -1,17 +1,17 @@
 // A group coordinator on virtual time, with one in-memory partition of `__consumer_offsets` that survives a simulated
 // failover.
 
-import { OPEN_ACCESS, type Access } from '../../../../src/access/authorizer.ts'
-import { NODE, type Principal } from '../../../../src/base/principal.ts'
+import { OPEN_ACCESS, type Access } from '../../../../src/lib/access/authorizer.ts'
+import { NODE, type Principal } from '../../../../src/lib/base/principal.ts'
 import { expect } from 'chai'
 
-import { err, ok, type Result } from '../../../../src/base/error-code.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
-import { COORDINATOR_POLICY } from '../../../../src/metadata/coordinator-topic.ts'
-import { MetadataDelta } from '../../../../src/metadata/delta.ts'
-import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../../../src/metadata/records.ts'
-import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { err, ok, type Result } from '../../../../src/lib/base/error-code.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
+import { COORDINATOR_POLICY } from '../../../../src/lib/metadata/coordinator-topic.ts'
+import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../../../src/lib/metadata/records.ts'
+import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import type { CoordinatorLog } from '../../../../broker/coordinator/shard.ts'
 import { createIdLimit } from '../../../../broker/coordinator/id-limit.ts'
 import { CoordinatorRuntime } from '../../../../broker/coordinator/runtime.ts'

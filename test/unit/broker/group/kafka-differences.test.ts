@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../../src/base/error-code.ts'
-import { writeConsumerAssignment, writeConsumerSubscription } from '../../../../src/kafka/consumer-protocol.ts'
+import { errorName } from '../../../../src/lib/base/error-code.ts'
+import { writeConsumerAssignment, writeConsumerSubscription } from '../../../../src/lib/kafka/consumer-protocol.ts'
 import {
   consumerGroupDescribe,
   consumerGroupHeartbeat,
@@ -12,16 +12,16 @@ import {
   leaveGroup,
   offsetCommit,
   syncGroup
-} from '../../../../src/kafka/messages/group-messages.ts'
-import { initProducerId, produce } from '../../../../src/kafka/messages/record-messages.ts'
-import { createTopics } from '../../../../src/kafka/messages/topic-messages.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
+import { initProducerId, produce } from '../../../../src/lib/kafka/messages/record-messages.ts'
+import { createTopics } from '../../../../src/lib/kafka/messages/topic-messages.ts'
 import {
   addOffsetsToTxn,
   describeTransactions,
   listTransactions,
   txnOffsetCommit
-} from '../../../../src/kafka/messages/transaction-messages.ts'
-import type { Sent } from '../../../../src/kafka/schema.ts'
+} from '../../../../src/lib/kafka/messages/transaction-messages.ts'
+import type { Sent } from '../../../../src/lib/kafka/schema.ts'
 import { startWeir, type Broker } from '../../../tools/differential/brokers.ts'
 import { batchOf } from '../../../tools/differential/generators/setup.ts'
 import { connectAs } from '../../../tools/differential/users.ts'

@@ -4,9 +4,9 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 
-import { metadata } from '../../../../src/kafka/messages/cluster-messages.ts'
-import { describeGroups, findCoordinator } from '../../../../src/kafka/messages/group-messages.ts'
-import { createTopics } from '../../../../src/kafka/messages/topic-messages.ts'
+import { metadata } from '../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { describeGroups, findCoordinator } from '../../../../src/lib/kafka/messages/group-messages.ts'
+import { createTopics } from '../../../../src/lib/kafka/messages/topic-messages.ts'
 import { KafkaClient } from '../../../support/kafka-client.ts'
 import { until } from '../../../support/ledger.ts'
 import { repoPath } from '../../../support/paths.ts'

@@ -3,8 +3,8 @@
 
 import { expect } from 'chai'
 
-import { ok } from '../../../../src/base/error-code.ts'
-import { createMetrics } from '../../../../src/observe/metrics.ts'
+import { ok } from '../../../../src/lib/base/error-code.ts'
+import { createMetrics } from '../../../../src/lib/observe/metrics.ts'
 import { GroupLagMetrics } from '../../../../broker/wiring/group-lag.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 

@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import { groupService, type GroupServiceDependencies } from '../../../../broker/listener/grpc/group-service.ts'
-import { ok } from '../../../../src/base/error-code.ts'
-import type { Caller } from '../../../../src/ports.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
+import { ok } from '../../../../src/lib/base/error-code.ts'
+import type { Caller } from '../../../../src/lib/ports.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
 
 async function stepsOfCommit(length: number): Promise<string[]> {
   const steps: string[] = []

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
 import { compileTopicPattern } from '../../../../broker/wiring/topic-pattern.ts'
 import { ClassicTestMember, formGroup } from './classic-test-member.ts'
 import { TestMember } from './consumer-test-member.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { errorName, valueOf } from '../../../../src/base/error-code.ts'
+import { errorName, valueOf } from '../../../../src/lib/base/error-code.ts'
 import { CoordinatorFixture } from './coordinator-fixture.ts'
 
 describe('the list of groups', () => {

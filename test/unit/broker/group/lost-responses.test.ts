@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import {
   countOf,
   intersection,

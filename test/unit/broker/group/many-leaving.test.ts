@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../../src/base/error-code.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
 import { ClassicTestMember, formGroup } from './classic-test-member.ts'
 import { TestMember } from './consumer-test-member.ts'
 import { CoordinatorFixture } from './coordinator-fixture.ts'

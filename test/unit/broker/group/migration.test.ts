@@ -2,12 +2,12 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode, type Result } from '../../../../src/base/error-code.ts'
+import { ErrorCode, type Result } from '../../../../src/lib/base/error-code.ts'
 import {
   readConsumerAssignment,
   writeConsumerAssignment,
   writeConsumerSubscription
-} from '../../../../src/kafka/consumer-protocol.ts'
+} from '../../../../src/lib/kafka/consumer-protocol.ts'
 import type { ClassicJoinResponse, ClassicJoinRequest, MemberIdentity } from '../../../../broker/group/requests.ts'
 import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'
 import { settleMembers, TestMember } from './consumer-test-member.ts'

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { PartitionHandover } from '../../../../broker/group/stream/partition-handover.ts'
 import type { MemberPartition } from '../../../../broker/group/stream/stream-messages.ts'
-import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
 
 const IMAGE: MetadataImage = {
   ...EMPTY_IMAGE,

@@ -1,12 +1,12 @@
-// Tests decoding and encoding the records of `__consumer_offsets`. test/unit/src/kafka/golden.test.ts checks that the
+// Tests decoding and encoding the records of `__consumer_offsets`. test/unit/src/lib/kafka/golden.test.ts checks that the
 // fields match Kafka's.
 
 import { expect } from 'chai'
 
 import { recordCodec } from '../../../../broker/group/group-record-codec.ts'
 import type { GroupRecord } from '../../../../broker/group/group-records.ts'
-import { goldenMessages, type GoldenMessage } from '../../src/kafka/golden.ts'
-import { withDefaults } from '../../src/kafka/samples.ts'
+import { goldenMessages, type GoldenMessage } from '../../src/lib/kafka/golden.ts'
+import { withDefaults } from '../../src/lib/kafka/samples.ts'
 
 const bytesOf = (version: number, hex: string): Uint8Array =>
   Uint8Array.from([version >> 8, version & 255, ...Buffer.from(hex, 'hex')])

@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { Authorizer, type Access } from '../../../../src/access/authorizer.ts'
-import { noop } from '../../../../src/base/async.ts'
-import { userPrincipal } from '../../../../src/base/principal.ts'
-import { EMPTY_IMAGE } from '../../../../src/metadata/image.ts'
+import { Authorizer, type Access } from '../../../../src/lib/access/authorizer.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { userPrincipal } from '../../../../src/lib/base/principal.ts'
+import { EMPTY_IMAGE } from '../../../../src/lib/metadata/image.ts'
 import { settleMembers, TestMember } from './consumer-test-member.ts'
 import { CoordinatorFixture } from './coordinator-fixture.ts'
 

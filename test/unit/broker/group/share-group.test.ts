@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { NOT_A_MEMBER } from '../../../../broker/group/requests.ts'
-import { valueOf } from '../../../../src/base/error-code.ts'
-import { NODE } from '../../../../src/base/principal.ts'
+import { valueOf } from '../../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../../src/lib/base/principal.ts'
 import { ClassicTestMember, formGroup } from './classic-test-member.ts'
 import { TestMember } from './consumer-test-member.ts'
 import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { encodeDeliveryState } from '../../../../broker/group/share/delivery-state.ts'
-import { valueOf } from '../../../../src/base/error-code.ts'
-import { NODE } from '../../../../src/base/principal.ts'
+import { valueOf } from '../../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../../src/lib/base/principal.ts'
 import type { CoordinatorFixture } from './coordinator-fixture.ts'
 import {
   codeOf,

@@ -1,9 +1,9 @@
 // Share group members and partition leaders for tests of the group coordinator.
 
-import { ErrorCode, errorName, valueOf, type Fault, type Result } from '../../../../src/base/error-code.ts'
-import { NODE } from '../../../../src/base/principal.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
-import { recordsOf } from '../../../../src/records/record.ts'
+import { ErrorCode, errorName, valueOf, type Fault, type Result } from '../../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../../src/lib/base/principal.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
+import { recordsOf } from '../../../../src/lib/records/record.ts'
 import type { TopicPartitions } from '../../../../broker/group/group-records.ts'
 import type { GroupClient } from '../../../../broker/group/requests.ts'
 import {

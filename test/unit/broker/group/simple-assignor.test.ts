@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { assignSimply } from '../../../../broker/group/share/simple-assignor.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 
 describe('the simple assignor', () => {
   it('gives each partition to ceil(members / partitions) members, evenly, and changes nothing without a reason', () => {

@@ -2,24 +2,24 @@
 // transaction protocol version 1, and the newest use KIP-890. Committing an aborted transaction under KIP-890 is not
 // covered, because Weir responds differently from Kafka in that case, as documented.
 
-import { errorName } from '../../../../src/base/error-code.ts'
+import { errorName } from '../../../../src/lib/base/error-code.ts'
 import {
   consumerGroupHeartbeat,
   deleteGroups,
   findCoordinator,
   offsetDelete,
   offsetFetch
-} from '../../../../src/kafka/messages/group-messages.ts'
-import { initProducerId, produce } from '../../../../src/kafka/messages/record-messages.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
+import { initProducerId, produce } from '../../../../src/lib/kafka/messages/record-messages.ts'
 import {
   addOffsetsToTxn,
   addPartitionsToTxn,
   describeTransactions,
   endTxn,
   txnOffsetCommit
-} from '../../../../src/kafka/messages/transaction-messages.ts'
-import type { Sent } from '../../../../src/kafka/schema.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
+} from '../../../../src/lib/kafka/messages/transaction-messages.ts'
+import type { Sent } from '../../../../src/lib/kafka/schema.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import { until } from '../../../support/ledger.ts'
 import { subscription, type Conversation, type Member, type Recorder } from './conversation-recorder.ts'
 

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
-import { buildControlBatch } from '../../../../src/records/builder.ts'
+import { buildControlBatch } from '../../../../src/lib/records/builder.ts'
 import { createDataDirFixture, orders, type DataDirFixture } from './log-fixture.ts'
 import { batch, concat, DIR } from './samples.ts'
 

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { buildBatch } from '../../../../src/records/builder.ts'
-import { isPadding, paddingBatch } from '../../../../src/records/padding.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
+import { isPadding, paddingBatch } from '../../../../src/lib/records/padding.ts'
 import { createDataDirFixture, orders, readAll, split } from './log-fixture.ts'
 
 const COMPACTION = { minDirtyRatio: 1, minLagMs: 0, maxLagMs: Number.MAX_SAFE_INTEGER, deleteRetentionMs: 0 }

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { DirectorySync } from '../../../../broker/log/directory/directory-sync.ts'
-import { deferred, type Deferred } from '../../../../src/base/async.ts'
-import { DiskError } from '../../../../src/ports.ts'
+import { deferred, type Deferred } from '../../../../src/lib/base/async.ts'
+import { DiskError } from '../../../../src/lib/ports.ts'
 import { failureOf } from '../../../support/failures.ts'
 
 describe('DirectorySync', () => {

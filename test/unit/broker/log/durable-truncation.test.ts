@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import { Flusher } from '../../../../broker/log/flusher.ts'
-import { noop } from '../../../../src/base/async.ts'
-import { DiskError } from '../../../../src/ports.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { DiskError } from '../../../../src/lib/ports.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import type { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { createLogFixture } from './log-fixture.ts'

@@ -4,7 +4,7 @@
 import { expect } from 'chai'
 
 import { Flusher, type Flushable } from '../../../../broker/log/flusher.ts'
-import { deferred, type Deferred } from '../../../../src/base/async.ts'
+import { deferred, type Deferred } from '../../../../src/lib/base/async.ts'
 import { seeded } from '../../../support/numbers.ts'
 
 /** Tracks which logs are flushed. Each flush completes only when the test releases it. */

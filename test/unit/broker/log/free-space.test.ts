@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { FreeSpace } from '../../../../broker/log/directory/free-space.ts'
-import { PREALLOCATION_BYTES_MAX } from '../../../../src/records/preallocation.ts'
+import { PREALLOCATION_BYTES_MAX } from '../../../../src/lib/records/preallocation.ts'
 import { FakeLogger, FakeMetrics } from '../../../support/fake-ports.ts'
 import { quickDisk } from './log-fixture.ts'
 

@@ -4,8 +4,8 @@ import { expect } from 'chai'
 
 import { FilePool } from '../../../../broker/log/segment/file-pool.ts'
 import { OffsetIndex, TimeIndex } from '../../../../broker/log/segment/index-file.ts'
-import { AssertionError } from '../../../../src/base/assert.ts'
-import { writeInt32, writeInt64 } from '../../../../src/base/int64.ts'
+import { AssertionError } from '../../../../src/lib/base/assert.ts'
+import { writeInt32, writeInt64 } from '../../../../src/lib/base/int64.ts'
 import { DIR, diskWithDir } from './samples.ts'
 
 const PATH = `${DIR}/x`

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { encodePartitionMetadata } from '../../../../src/storage/properties.ts'
+import { encodePartitionMetadata } from '../../../../src/lib/storage/properties.ts'
 import { World } from '../../../tools/sim/world.ts'
 import { Machine, type Broker, type Fault } from './journal-machine.ts'
 import { DIR } from './samples.ts'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { LeaderEpochs } from '../../../../broker/log/leader-epochs.ts'
-import { decodeEpochs, encodeEpochs } from '../../../../src/storage/checkpoint-format.ts'
+import { decodeEpochs, encodeEpochs } from '../../../../src/lib/storage/checkpoint-format.ts'
 
 function epochs(...entries: readonly (readonly [number, number])[]): LeaderEpochs {
   return new LeaderEpochs(entries.map(([epoch, startOffset]) => ({ epoch, startOffset })))

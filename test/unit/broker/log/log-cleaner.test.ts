@@ -5,8 +5,8 @@ import { expect } from 'chai'
 import type { LogConfig } from '../../../../broker/log/log-config.ts'
 import type { LogManager, LogManagerOptions } from '../../../../broker/log/log-manager.ts'
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
-import { recordsIn } from '../../../../src/records/record.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
+import { recordsIn } from '../../../../src/lib/records/record.ts'
 import { createDataDirFixture, orders, quickDisk, readAll, type DataDirFixture } from './log-fixture.ts'
 
 const ROUND_MS = 15_000

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { checkInvariants, type CheckedLog } from '../../../../broker/log/log-invariants.ts'
-import { AssertionError } from '../../../../src/base/assert.ts'
-import { DiskError } from '../../../../src/ports.ts'
+import { AssertionError } from '../../../../src/lib/base/assert.ts'
+import { DiskError } from '../../../../src/lib/ports.ts'
 
 const FIRST = { baseOffset: 2, nextOffset: 5 }
 const EPOCH = { epoch: 1, startOffset: 3 }

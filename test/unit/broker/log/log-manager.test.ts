@@ -4,8 +4,8 @@ import { expect } from 'chai'
 
 import type { LogManager } from '../../../../broker/log/log-manager.ts'
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
-import { WeirError } from '../../../../src/base/error-code.ts'
-import { DiskError } from '../../../../src/ports.ts'
+import { WeirError } from '../../../../src/lib/base/error-code.ts'
+import { DiskError } from '../../../../src/lib/ports.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { CrashingDisk, NEVER } from '../../../support/crashing-disk.ts'
 import {

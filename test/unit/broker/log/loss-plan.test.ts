@@ -4,8 +4,8 @@ import { expect } from 'chai'
 
 import { ProducerState } from '../../../../broker/log/producer/producer-state.ts'
 import { LossPlanner } from '../../../../broker/log/repair/loss-plan.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
-import type { ProducerEntry } from '../../../../src/storage/producer-snapshot.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
+import type { ProducerEntry } from '../../../../src/lib/storage/producer-snapshot.ts'
 
 /** Loses the one offset between two batches of producer 9. */
 function planWith(inheritedIds: readonly number[]) {

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
 import { ProducerRepairs, readProducers } from '../../../../broker/replica/recovery/producer-repairs.ts'
-import { errorName } from '../../../../src/base/error-code.ts'
+import { errorName } from '../../../../src/lib/base/error-code.ts'
 import { Broker, STOPS } from './faulty-directory.ts'
 import { TOPIC_ID } from './log-fixture.ts'
 import { batch } from './samples.ts'

@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 import { dirname } from 'node:path'
 
-import type { Disk, DiskFile } from '../../../../src/ports.ts'
-import { buildControlBatch } from '../../../../src/records/builder.ts'
-import { RECOVERY_POINTS_FILE } from '../../../../src/storage/file-names.ts'
-import { readSmallFile } from '../../../../src/storage/small-file.ts'
+import type { Disk, DiskFile } from '../../../../src/lib/ports.ts'
+import { buildControlBatch } from '../../../../src/lib/records/builder.ts'
+import { RECOVERY_POINTS_FILE } from '../../../../src/lib/storage/file-names.ts'
+import { readSmallFile } from '../../../../src/lib/storage/small-file.ts'
 import { createDataDirFixture, orders, outline, readAll, TOPIC_ID, type DataDirFixture } from './log-fixture.ts'
 import { batch, DIR } from './samples.ts'
 

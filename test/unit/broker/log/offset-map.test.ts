@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { hashKey } from '../../../../broker/log/compaction/key-hash.ts'
 import { OffsetMap } from '../../../../broker/log/compaction/offset-map.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import { seeded } from '../../../support/numbers.ts'
 
 const utf8 = (text: string) => new TextEncoder().encode(text)

@@ -4,9 +4,9 @@ import { expect } from 'chai'
 
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
 import { TailBudget } from '../../../../broker/log/tail-cache.ts'
-import { errorName } from '../../../../src/base/error-code.ts'
-import { baseOffset, partitionLeaderEpoch } from '../../../../src/records/batch.ts'
-import { buildBatch, buildControlBatch } from '../../../../src/records/builder.ts'
+import { errorName } from '../../../../src/lib/base/error-code.ts'
+import { baseOffset, partitionLeaderEpoch } from '../../../../src/lib/records/batch.ts'
+import { buildBatch, buildControlBatch } from '../../../../src/lib/records/builder.ts'
 import { seeded } from '../../../support/numbers.ts'
 import {
   CLEAN,

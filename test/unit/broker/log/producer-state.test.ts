@@ -4,10 +4,10 @@
 import { expect } from 'chai'
 
 import { ProducerState } from '../../../../broker/log/producer/producer-state.ts'
-import { ErrorCode, errorName, ok } from '../../../../src/base/error-code.ts'
-import { writeInt32 } from '../../../../src/base/int64.ts'
-import { buildControlBatch } from '../../../../src/records/builder.ts'
-import { crc32c } from '../../../../src/records/crc32c.ts'
+import { ErrorCode, errorName, ok } from '../../../../src/lib/base/error-code.ts'
+import { writeInt32 } from '../../../../src/lib/base/int64.ts'
+import { buildControlBatch } from '../../../../src/lib/records/builder.ts'
+import { crc32c } from '../../../../src/lib/records/crc32c.ts'
 import { batch } from './samples.ts'
 
 const SEQUENCE_LAST = 2 ** 31 - 1

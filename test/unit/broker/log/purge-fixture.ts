@@ -4,9 +4,9 @@ import { expect } from 'chai'
 
 import type { PartitionLogDependencies } from '../../../../broker/log/log-core.ts'
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
-import { isControl } from '../../../../src/records/batch.ts'
-import { buildBatch, buildControlBatch, type BatchOptions } from '../../../../src/records/builder.ts'
-import { markerAt, recordsOf } from '../../../../src/records/record.ts'
+import { isControl } from '../../../../src/lib/records/batch.ts'
+import { buildBatch, buildControlBatch, type BatchOptions } from '../../../../src/lib/records/builder.ts'
+import { markerAt, recordsOf } from '../../../../src/lib/records/record.ts'
 import { cleanerOf, createLogFixture, readAll, split, type LogFixture } from './log-fixture.ts'
 
 export const RETENTION_MS = 1_000

@@ -16,9 +16,9 @@ import {
   lastOffset,
   partitionLeaderEpoch,
   producerId
-} from '../../../../src/records/batch.ts'
-import { buildControlBatch } from '../../../../src/records/builder.ts'
-import { markerAt } from '../../../../src/records/record.ts'
+} from '../../../../src/lib/records/batch.ts'
+import { buildControlBatch } from '../../../../src/lib/records/builder.ts'
+import { markerAt } from '../../../../src/lib/records/record.ts'
 import { seeded } from '../../../support/numbers.ts'
 import {
   createDataDirFixture,

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { VotersFile } from '../../../../broker/wiring/voters-file.ts'
-import { clearMarkerName } from '../../../../src/storage/file-names.ts'
+import { clearMarkerName } from '../../../../src/lib/storage/file-names.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { abortedTransaction, Broker, createHistory, observe, STOPS, type Files } from './faulty-directory.ts'
 import { orders, TOPIC_ID } from './log-fixture.ts'

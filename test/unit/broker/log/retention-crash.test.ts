@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { buildControlBatch } from '../../../../src/records/builder.ts'
+import { buildControlBatch } from '../../../../src/lib/records/builder.ts'
 import { createDataDirFixture, orders, type DataDirFixture } from './log-fixture.ts'
 import { batch, concat } from './samples.ts'
 

@@ -2,8 +2,8 @@
 
 import { FilePool } from '../../../../broker/log/segment/file-pool.ts'
 import { Segment, type SegmentOptions } from '../../../../broker/log/segment/segment.ts'
-import { buildBatch, type BatchOptions } from '../../../../src/records/builder.ts'
-import { emptiedBatch } from '../../../../src/records/filter-batch.ts'
+import { buildBatch, type BatchOptions } from '../../../../src/lib/records/builder.ts'
+import { emptiedBatch } from '../../../../src/lib/records/filter-batch.ts'
 import { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
 
 export const DIR = '/data/orders-0'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { Segment } from '../../../../broker/log/segment/segment.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import { createLogFixture } from './log-fixture.ts'
 import { COMPACTION, contentOf, pass } from './purge-fixture.ts'
 import { batch, concat, emptyBatch } from './samples.ts'

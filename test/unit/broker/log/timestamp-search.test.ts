@@ -4,8 +4,8 @@ import { expect } from 'chai'
 
 import { searchTimestamp } from '../../../../broker/log/segment/timestamp-search.ts'
 import { searchThread } from '../../../../broker/wiring/compression-thread.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
-import { codecByName } from '../../../../src/records/compression.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
+import { codecByName } from '../../../../src/lib/records/compression.ts'
 
 describe('a search by timestamp', () => {
   const thread = searchThread()

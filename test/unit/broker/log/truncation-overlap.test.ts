@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import type { PartitionLog } from '../../../../broker/log/partition-log.ts'
-import { buildBatch, buildControlBatch, type BatchOptions } from '../../../../src/records/builder.ts'
-import { batchesIn, recordsOf } from '../../../../src/records/record.ts'
+import { buildBatch, buildControlBatch, type BatchOptions } from '../../../../src/lib/records/builder.ts'
+import { batchesIn, recordsOf } from '../../../../src/lib/records/record.ts'
 import { cleanerOf, createLogFixture, quickDisk, readAll } from './log-fixture.ts'
 
 const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: 1_000 }

@@ -1,19 +1,24 @@
 // Runs the mirror fetchers of one broker, with real logs, against a scripted source that has one topic.
 
 import { MirrorFetchers } from '../../../../broker/mirror/fetch/mirror-fetchers.ts'
-import { sleep } from '../../../../src/base/async.ts'
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { MemoryBudget } from '../../../../src/base/memory/memory-budget.ts'
-import { metadata } from '../../../../src/kafka/messages/cluster-messages.ts'
-import { fetch, listOffsets, offsetForLeaderEpoch } from '../../../../src/kafka/messages/record-messages.ts'
-import type { Received } from '../../../../src/kafka/schema.ts'
-import type { TopicStop } from '../../../../src/metadata/mirror-changes.ts'
-import { NO_SECRETS, type MirrorState, type TopicMirror } from '../../../../src/metadata/mirror.ts'
-import type { MetadataRecord } from '../../../../src/metadata/records.ts'
-import { lastOffset } from '../../../../src/records/batch.ts'
-import { buildBatch, buildControlBatch, type BatchOptions, type MarkerType } from '../../../../src/records/builder.ts'
-import { filterBatch } from '../../../../src/records/filter-batch.ts'
-import { recordsIn } from '../../../../src/records/record.ts'
+import { sleep } from '../../../../src/lib/base/async.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { MemoryBudget } from '../../../../src/lib/base/memory/memory-budget.ts'
+import { metadata } from '../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { fetch, listOffsets, offsetForLeaderEpoch } from '../../../../src/lib/kafka/messages/record-messages.ts'
+import type { Received } from '../../../../src/lib/kafka/schema.ts'
+import type { TopicStop } from '../../../../src/lib/metadata/mirror-changes.ts'
+import { NO_SECRETS, type MirrorState, type TopicMirror } from '../../../../src/lib/metadata/mirror.ts'
+import type { MetadataRecord } from '../../../../src/lib/metadata/records.ts'
+import { lastOffset } from '../../../../src/lib/records/batch.ts'
+import {
+  buildBatch,
+  buildControlBatch,
+  type BatchOptions,
+  type MarkerType
+} from '../../../../src/lib/records/builder.ts'
+import { filterBatch } from '../../../../src/lib/records/filter-batch.ts'
+import { recordsIn } from '../../../../src/lib/records/record.ts'
 import { FakeKafka, PLAIN_SOURCE } from '../../../support/fake-kafka.ts'
 import { fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'

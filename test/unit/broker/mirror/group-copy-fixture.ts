@@ -4,19 +4,19 @@ import type { BrokerCalls } from '../../../../broker/cluster/broker-calls.ts'
 import { copyGroups } from '../../../../broker/listener/grpc/group-copy.ts'
 import { GroupCopier } from '../../../../broker/mirror/groups/group-copier.ts'
 import type { LetterTopics } from '../../../../broker/share/dead/letter-topics.ts'
-import { valueOf } from '../../../../src/base/error-code.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
-import { describeConfigs } from '../../../../src/kafka/messages/config-messages.ts'
+import { valueOf } from '../../../../src/lib/base/error-code.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
+import { describeConfigs } from '../../../../src/lib/kafka/messages/config-messages.ts'
 import {
   describeGroups,
   findCoordinator,
   listGroups,
   offsetFetch
-} from '../../../../src/kafka/messages/group-messages.ts'
-import { listOffsets } from '../../../../src/kafka/messages/record-messages.ts'
-import { describeShareGroupOffsets } from '../../../../src/kafka/messages/share-group-messages.ts'
-import { NO_SECRETS, type TopicMirror } from '../../../../src/metadata/mirror.ts'
-import type { CopyGroupsRequest } from '../../../../src/rpc/messages.ts'
+} from '../../../../src/lib/kafka/messages/group-messages.ts'
+import { listOffsets } from '../../../../src/lib/kafka/messages/record-messages.ts'
+import { describeShareGroupOffsets } from '../../../../src/lib/kafka/messages/share-group-messages.ts'
+import { NO_SECRETS, type TopicMirror } from '../../../../src/lib/metadata/mirror.ts'
+import type { CopyGroupsRequest } from '../../../../src/lib/rpc/messages.ts'
 import { FakeKafka, PLAIN_SOURCE } from '../../../support/fake-kafka.ts'
 import { CoordinatorFixture } from '../group/coordinator-fixture.ts'
 

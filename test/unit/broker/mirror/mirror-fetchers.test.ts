@@ -2,11 +2,11 @@
 
 import { expect } from 'chai'
 
-import { metadata } from '../../../../src/kafka/messages/cluster-messages.ts'
-import { fetch } from '../../../../src/kafka/messages/record-messages.ts'
-import { baseOffset, batchBytes, setBaseOffset } from '../../../../src/records/batch.ts'
-import { paddingBatch } from '../../../../src/records/padding.ts'
-import { batchesIn } from '../../../../src/records/record.ts'
+import { metadata } from '../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { fetch } from '../../../../src/lib/kafka/messages/record-messages.ts'
+import { baseOffset, batchBytes, setBaseOffset } from '../../../../src/lib/records/batch.ts'
+import { paddingBatch } from '../../../../src/lib/records/padding.ts'
+import { batchesIn } from '../../../../src/lib/records/record.ts'
 import {
   batch,
   compacted,

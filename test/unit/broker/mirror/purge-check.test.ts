@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { findPurged, type ReadPage } from '../../../../broker/mirror/fetch/purge-check.ts'
-import { baseOffset, lastOffset } from '../../../../src/records/batch.ts'
+import { baseOffset, lastOffset } from '../../../../src/lib/records/batch.ts'
 import { batch, compacted, IN_TRANSACTION, marker } from './fetcher-fixture.ts'
 
 /** `aborted` is the offset of an aborted batch, and `open` that of the transaction that is open in the copy. */

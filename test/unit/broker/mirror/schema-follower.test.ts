@@ -5,9 +5,9 @@ import { createServer } from 'node:http'
 import { expect } from 'chai'
 
 import { SchemaFollower } from '../../../../broker/mirror/schemas/schema-follower.ts'
-import { noop } from '../../../../src/base/async.ts'
-import { bind } from '../../../../src/os/sockets.ts'
-import { systemTimers } from '../../../../src/os/system.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { bind } from '../../../../src/lib/os/sockets.ts'
+import { systemTimers } from '../../../../src/lib/os/system.ts'
 import { RegistryFixture } from '../schema/registry-fixture.ts'
 
 describe('SchemaFollower', () => {

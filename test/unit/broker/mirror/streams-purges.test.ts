@@ -4,9 +4,9 @@ import { expect } from 'chai'
 
 import { findPurges } from '../../../../broker/mirror/manager/streams-purges.ts'
 import type { SelectedTopic } from '../../../../broker/mirror/manager/topic-selection.ts'
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import type { KafkaSource } from '../../../../src/kafka-client/kafka-source.ts'
-import { listOffsets } from '../../../../src/kafka/messages/record-messages.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import type { KafkaSource } from '../../../../src/lib/kafka-client/kafka-source.ts'
+import { listOffsets } from '../../../../src/lib/kafka/messages/record-messages.ts'
 
 const name = 'app-v2-x-repartition'
 const STOPPED = {

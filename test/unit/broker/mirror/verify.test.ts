@@ -5,11 +5,16 @@ import { expect } from 'chai'
 import { comparePage, type ComparedPartition } from '../../../../broker/mirror/verify/compare-page.ts'
 import { KeyCheck } from '../../../../broker/mirror/verify/key-check.ts'
 import type { PageReader } from '../../../../broker/mirror/verify/page-reads.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
-import { lastOffset, setBaseOffset } from '../../../../src/records/batch.ts'
-import { buildBatch, buildControlBatch, type BatchOptions, type NewRecord } from '../../../../src/records/builder.ts'
-import { codecByName } from '../../../../src/records/compression.ts'
-import { emptiedBatch, filterBatch } from '../../../../src/records/filter-batch.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
+import { lastOffset, setBaseOffset } from '../../../../src/lib/records/batch.ts'
+import {
+  buildBatch,
+  buildControlBatch,
+  type BatchOptions,
+  type NewRecord
+} from '../../../../src/lib/records/builder.ts'
+import { codecByName } from '../../../../src/lib/records/compression.ts'
+import { emptiedBatch, filterBatch } from '../../../../src/lib/records/filter-batch.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 
 const OTHER = Buffer.from('secret')

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { nextPage, validPart, withoutSmallTail } from '../../../../broker/remote/backup/chains.ts'
-import { batchBytesOf, type Extent } from '../../../../src/archive/backup/extent.ts'
+import { batchBytesOf, type Extent } from '../../../../src/lib/archive/backup/extent.ts'
 
 function extent(endOffset: number, bytes = 100, level = 0): Extent {
   return { pack: { key: 'p', bytes }, position: 0, bytes, crc: 0, level, batchBytes: bytes, endOffset, lastEpoch: 1 }

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { CommitBoundary } from '../../../../broker/remote/backup/commit-boundary.ts'
-import type { CopyReport, TransactionPart } from '../../../../src/rpc/messages.ts'
+import type { CopyReport, TransactionPart } from '../../../../src/lib/rpc/messages.ts'
 
 const PARTITIONS = [0, 1, 2, 3]
 const SEEDS = 100

@@ -4,9 +4,9 @@ import { expect } from 'chai'
 
 import { LocalCut } from '../../../../broker/remote/backup/local-cut.ts'
 import type { Partition } from '../../../../broker/replica/partition.ts'
-import { noop } from '../../../../src/base/async.ts'
-import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
-import { systemTimers } from '../../../../src/os/system.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
+import { systemTimers } from '../../../../src/lib/os/system.ts'
 
 describe('the cut of a restore point', () => {
   it('ends groups before records, and schemas after them', () => {

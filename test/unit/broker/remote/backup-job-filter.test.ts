@@ -9,10 +9,10 @@ import { batchOf, NO_CONTENT, sourcesOf, toLetter, toPart } from '../../../../br
 import { redactLetters, redactNamedLetters, redactQueueState } from '../../../../broker/share/redaction.ts'
 import { NO_HISTORY, ParkedPage, Turn, Wait } from '../../../../broker/share/schedule/parked-page.ts'
 import { recompressInline } from '../../../../broker/wiring/compression-thread.ts'
-import { concat } from '../../../../src/base/bytes.ts'
-import { baseOffset, headerOf, recordCount, writeBatchHeader } from '../../../../src/records/batch.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
-import { batchesIn, recordsOf } from '../../../../src/records/record.ts'
+import { concat } from '../../../../src/lib/base/bytes.ts'
+import { baseOffset, headerOf, recordCount, writeBatchHeader } from '../../../../src/lib/records/batch.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
+import { batchesIn, recordsOf } from '../../../../src/lib/records/record.ts'
 
 describe('the backup of dead jobs', () => {
   it('empties the compressed letters and the parts of a purged topic, and keeps the chunks of an index', async () => {

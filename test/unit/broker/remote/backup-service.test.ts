@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { backupService, type BackupServiceDependencies } from '../../../../broker/listener/grpc/backup-service.ts'
-import { fault, weirError } from '../../../../src/base/error-code.ts'
+import { fault, weirError } from '../../../../src/lib/base/error-code.ts'
 
 const PROBLEMS = ['', 'open', 'secret'].map((topic) => ({ code: 'round', topic, message: `${topic} fails` }))
 const DAMAGE = ['open', 'secret'].map((topic) => ({ code: 'missing', topic, topicId: topic, key: `tier/${topic}` }))

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { UNKNOWN_CHANGE } from '../../../../broker/remote/backup/log-changes.ts'
 import { findStale, type PartitionFacts } from '../../../../broker/remote/backup/stale-set.ts'
-import type { LogChange } from '../../../../src/rpc/messages.ts'
+import type { LogChange } from '../../../../src/lib/rpc/messages.ts'
 
 function facts(
   name: string,

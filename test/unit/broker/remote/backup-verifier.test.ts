@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { intervalsPerPass } from '../../../../broker/remote/backup/verifier.ts'
 import { TransferSlots } from '../../../../broker/remote/tier/transfer-slots.ts'
-import { ObjectChecks } from '../../../../src/archive/object-checks.ts'
+import { ObjectChecks } from '../../../../src/lib/archive/object-checks.ts'
 
 describe('the cost of verification', () => {
   it('lists the same number of rounds per interval however many are kept', () => {

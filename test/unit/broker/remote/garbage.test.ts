@@ -4,9 +4,9 @@ import { expect } from 'chai'
 
 import type { WritableArchive } from '../../../../broker/remote/archives.ts'
 import { deleteExpired, deletePurged } from '../../../../broker/remote/garbage.ts'
-import { newBackupKey, newMarkerKey } from '../../../../src/archive/backup/keys.ts'
-import { newTierKey } from '../../../../src/archive/keys.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { newBackupKey, newMarkerKey } from '../../../../src/lib/archive/backup/keys.ts'
+import { newTierKey } from '../../../../src/lib/archive/keys.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import { StateCluster } from '../../controller/state/cluster.ts'
 
 describe('a deletion from the bucket', () => {

@@ -7,9 +7,9 @@ import { expect } from 'chai'
 import { LogRestorer, type PointSource } from '../../../../broker/remote/restore/log-restorer.ts'
 import type { RestoreDependencies } from '../../../../broker/remote/restore/restore-calls.ts'
 import type { PreparationRun } from '../../../../broker/replica/leader-preparations.ts'
-import { partitionKey } from '../../../../src/archive/backup/partition-index.ts'
-import { noop } from '../../../../src/base/async.ts'
-import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { partitionKey } from '../../../../src/lib/archive/backup/partition-index.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 
 const MIB = 1024 * 1024
 const TIER_END = 10

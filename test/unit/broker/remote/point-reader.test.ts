@@ -3,11 +3,11 @@
 import { expect } from 'chai'
 
 import { readPieces, type SalvagedPoint } from '../../../../broker/remote/restore/point-reader.ts'
-import type { PartitionBackup } from '../../../../src/archive/backup/partition-index.ts'
-import type { ObjectSource } from '../../../../src/archive/object-ref.ts'
-import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.ts'
-import { NO_TIER } from '../../../../src/metadata/remote.ts'
-import { ObjectStoreError } from '../../../../src/ports.ts'
+import type { PartitionBackup } from '../../../../src/lib/archive/backup/partition-index.ts'
+import type { ObjectSource } from '../../../../src/lib/archive/object-ref.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import { NO_TIER } from '../../../../src/lib/metadata/remote.ts'
+import { ObjectStoreError } from '../../../../src/lib/ports.ts'
 
 describe('reading a point whose tier ends before its chain', () => {
   it('reports the offsets between them', async () => {

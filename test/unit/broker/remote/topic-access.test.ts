@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 
 import { planAccess } from '../../../../broker/remote/restore/topic-access.ts'
-import { fault } from '../../../../src/base/error-code.ts'
-import { NODE } from '../../../../src/base/principal.ts'
-import { aclKey, type Acl } from '../../../../src/metadata/acl.ts'
-import { EMPTY_IMAGE } from '../../../../src/metadata/image.ts'
+import { fault } from '../../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../../src/lib/base/principal.ts'
+import { aclKey, type Acl } from '../../../../src/lib/metadata/acl.ts'
+import { EMPTY_IMAGE } from '../../../../src/lib/metadata/image.ts'
 
 const original = { id: '1', name: 'pay.in', partitions: [] }
 const TEAM: Acl = {

@@ -4,10 +4,10 @@ import { expect } from 'chai'
 
 import { compressionThread, recompressInline } from '../../../../broker/wiring/compression-thread.ts'
 import { BatchRecompression } from '../../../../broker/replica/produce/batch-recompression.ts'
-import * as batch from '../../../../src/records/batch.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
-import { CODECS } from '../../../../src/records/compression.ts'
-import { recordsIn } from '../../../../src/records/record.ts'
+import * as batch from '../../../../src/lib/records/batch.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
+import { CODECS } from '../../../../src/lib/records/compression.ts'
+import { recordsIn } from '../../../../src/lib/records/record.ts'
 
 const utf8 = (text: string) => new TextEncoder().encode(text)
 

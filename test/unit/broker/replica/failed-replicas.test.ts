@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import type { ControllerLink } from '../../../../broker/cluster/controller-link.ts'
 import { FailedReplicas } from '../../../../broker/replica/recovery/failed-replicas.ts'
-import { DiskError, NetworkError } from '../../../../src/ports.ts'
+import { DiskError, NetworkError } from '../../../../src/lib/ports.ts'
 import { FakeLogger } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { computeLag } from '../../../../broker/replica/status/lag.ts'
-import { ErrorCode, valueOf } from '../../../../src/base/error-code.ts'
-import { buildControlBatch } from '../../../../src/records/builder.ts'
+import { ErrorCode, valueOf } from '../../../../src/lib/base/error-code.ts'
+import { buildControlBatch } from '../../../../src/lib/records/builder.ts'
 import { batch } from '../log/samples.ts'
 import { fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { batchFromManyRecords } from '../../../../broker/replica/produce/record-conversion.ts'
-import { ErrorCode } from '../../../../src/base/error-code.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
 import { indexRecords } from '../../../support/wire-messages.ts'
 
 describe('a structured record', () => {

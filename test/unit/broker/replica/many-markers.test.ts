@@ -11,11 +11,11 @@ import {
   transactionAdminHandlers,
   type TransactionAdminDependencies
 } from '../../../../broker/listener/kafka/transaction-admin-apis.ts'
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { ANONYMOUS } from '../../../../src/base/principal.ts'
-import { writeTxnMarkers } from '../../../../src/kafka/messages/transaction-messages.ts'
-import type { MarkerResult } from '../../../../src/rpc/messages.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { ANONYMOUS } from '../../../../src/lib/base/principal.ts'
+import { writeTxnMarkers } from '../../../../src/lib/kafka/messages/transaction-messages.ts'
+import type { MarkerResult } from '../../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { brokers, start, topic } from './replica-fixture.ts'

@@ -4,9 +4,9 @@
 import { expect } from 'chai'
 
 import { replicaService } from '../../../../broker/listener/grpc/replica-service.ts'
-import { noop } from '../../../../src/base/async.ts'
-import type { MessageStream, StreamHandlers } from '../../../../src/ports.ts'
-import type { ReplicaRequest, ReplicaResponse, ReplicaSubscribe } from '../../../../src/rpc/messages.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import type { MessageStream, StreamHandlers } from '../../../../src/lib/ports.ts'
+import type { ReplicaRequest, ReplicaResponse, ReplicaSubscribe } from '../../../../src/lib/rpc/messages.ts'
 import { failOnInternalError } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import type { Partition } from '../../../../broker/replica/partition.ts'
-import { errorName } from '../../../../src/base/error-code.ts'
-import type { PartitionImage } from '../../../../src/metadata/image.ts'
+import { errorName } from '../../../../src/lib/base/error-code.ts'
+import type { PartitionImage } from '../../../../src/lib/metadata/image.ts'
 import { batch } from '../log/samples.ts'
 import { fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'

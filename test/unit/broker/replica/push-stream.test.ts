@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { PushStream } from '../../../../broker/replica/push-stream.ts'
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { ErrorBoundary } from '../../../../src/error-boundary.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { ErrorBoundary } from '../../../../src/lib/error-boundary.ts'
 import { batch } from '../log/samples.ts'
 import { failOnInternalError, fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'

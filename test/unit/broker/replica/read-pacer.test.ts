@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { readPacer } from '../../../../broker/replica/fetch/read-pacer.ts'
-import { sleep } from '../../../../src/base/async.ts'
+import { sleep } from '../../../../src/lib/base/async.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 
 const times = <T>(length: number, create: (index: number) => T) => Array.from({ length }, (_, index) => create(index))

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../../src/base/async.ts'
-import { baseOffset } from '../../../../src/records/batch.ts'
-import type { ReplicaRequest } from '../../../../src/rpc/messages.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { baseOffset } from '../../../../src/lib/records/batch.ts'
+import type { ReplicaRequest } from '../../../../src/lib/rpc/messages.ts'
 import { batch } from '../log/samples.ts'
 import { registered, topic } from './replica-fixture.ts'
 import { ReplicaPair, TOPIC_ID } from './replica-pair.ts'

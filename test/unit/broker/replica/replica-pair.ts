@@ -2,7 +2,7 @@
 
 import { replicaService } from '../../../../broker/listener/grpc/replica-service.ts'
 import type { Partition } from '../../../../broker/replica/partition.ts'
-import type { MetadataRecord } from '../../../../src/metadata/records.ts'
+import type { MetadataRecord } from '../../../../src/lib/metadata/records.ts'
 import { batch } from '../log/samples.ts'
 import { FakeNetwork } from '../../../support/fake-network.ts'
 import { failOnInternalError, fakeData, FakeMetrics, type FakeData } from '../../../support/fake-ports.ts'

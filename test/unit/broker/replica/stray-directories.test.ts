@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { buildBatch } from '../../../../src/records/builder.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import { fakeData } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { start, topic } from './replica-fixture.ts'

@@ -9,8 +9,8 @@ import { CopyRun } from '../../../../src/client/schema/import/copy-run.ts'
 import { copyVersions } from '../../../../src/client/schema/import/copy-versions.ts'
 import { importSchemas } from '../../../../src/client/schema/import/import-schemas.ts'
 import { createDecoder, createSerializer } from '../../../../src/client/schema/index.ts'
-import { SETTING_ROUTES } from '../../../../src/registry/server/routes/settings.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
+import { SETTING_ROUTES } from '../../../../src/web/registry/server/routes/settings.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { outcome, record, RegistryFixture } from './registry-fixture.ts'
 
 const INT = { schema: '"int"' }

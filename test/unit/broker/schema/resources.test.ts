@@ -6,8 +6,8 @@ import { digestOf } from '../../../../broker/schema/fingerprint.ts'
 import { RegistryState, REPACK_BYTES } from '../../../../broker/schema/registry-state.ts'
 import { SchemaBody } from '../../../../broker/schema/schema-body.ts'
 import { HELD_BYTES_MAX } from '../../../../broker/schema/text-budget.ts'
-import { deferred, noop } from '../../../../src/base/async.ts'
-import { ok, type Result } from '../../../../src/base/error-code.ts'
+import { deferred, noop } from '../../../../src/lib/base/async.ts'
+import { ok, type Result } from '../../../../src/lib/base/error-code.ts'
 import { outcome, record, RegistryFixture } from './registry-fixture.ts'
 
 const A = record('A')

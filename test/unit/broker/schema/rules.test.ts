@@ -2,12 +2,12 @@
 
 import { expect } from 'chai'
 
-import { InvalidSchemaError } from '../../../../src/schema/errors.ts'
+import { InvalidSchemaError } from '../../../../src/lib/schema/errors.ts'
 import { ID_BYTES } from '../../../../broker/schema/registry-state.ts'
-import { SCHEMAS_TOPIC } from '../../../../src/metadata/topic-name.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
-import { loadFormat } from '../../../../src/schema/load-format.ts'
-import { COMPATIBILITY_LEVELS } from '../../../../src/schema/types.ts'
+import { SCHEMAS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
+import { loadFormat } from '../../../../src/lib/schema/load-format.ts'
+import { COMPATIBILITY_LEVELS } from '../../../../src/lib/schema/types.ts'
 import { outcome, record, referrer, RegistryFixture } from './registry-fixture.ts'
 
 const [A, A2, B] = [record('A'), record('A', 'n:int?'), record('B')]

@@ -5,8 +5,8 @@ import { expect } from 'chai'
 import { BatchCache, BatchReader, type BatchSource } from '../../../../broker/share/batch-reader.ts'
 import type { DecodedBatch } from '../../../../broker/share/decoded-batch.ts'
 import { recompressInline } from '../../../../broker/wiring/compression-thread.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
-import { recordsIn } from '../../../../src/records/record.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
+import { recordsIn } from '../../../../src/lib/records/record.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 
 const MIB = 2 ** 20

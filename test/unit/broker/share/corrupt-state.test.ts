@@ -10,9 +10,9 @@ import {
 import { LetterIndex } from '../../../../broker/share/dead/letter-index.ts'
 import { NO_HISTORY, Turn, Wait } from '../../../../broker/share/schedule/parked-page.ts'
 import { ParkedRecords } from '../../../../broker/share/schedule/parked-records.ts'
-import { noop } from '../../../../src/base/async.ts'
-import { valueOf } from '../../../../src/base/error-code.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { valueOf } from '../../../../src/lib/base/error-code.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 
 const NOW = { wallMs: 1_700_000_000_000, monotonicMs: 5_000 }
 

@@ -6,10 +6,10 @@ import type { PartitionId } from '../../../../broker/share/share-types.ts'
 import type { JobDependencies } from '../../../../broker/share/work/job-acquirer.ts'
 import { JobSource } from '../../../../broker/share/work/job-source.ts'
 import { WorkerTurns } from '../../../../broker/share/work/worker-turns.ts'
-import { noop } from '../../../../src/base/async.ts'
-import { ok } from '../../../../src/base/error-code.ts'
-import { ErrorBoundary } from '../../../../src/error-boundary.ts'
-import type { Timers } from '../../../../src/ports.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { ok } from '../../../../src/lib/base/error-code.ts'
+import { ErrorBoundary } from '../../../../src/lib/error-boundary.ts'
+import type { Timers } from '../../../../src/lib/ports.ts'
 
 const WORKER = { group: 'g', memberId: 'm', principalType: 'User', principalName: 'u', host: '', maxJobBytes: 65_536 }
 const REQUEST = { open: null, settle: [], maxBytes: 1_024, ping: false, isAlive: true }

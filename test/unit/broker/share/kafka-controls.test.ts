@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../../src/base/error-code.ts'
-import { incrementalAlterConfigs } from '../../../../src/kafka/messages/config-messages.ts'
-import { createPartitions } from '../../../../src/kafka/messages/topic-messages.ts'
-import { ShareAcquireMode } from '../../../../src/kafka/share-protocol.ts'
+import { errorName } from '../../../../src/lib/base/error-code.ts'
+import { incrementalAlterConfigs } from '../../../../src/lib/kafka/messages/config-messages.ts'
+import { createPartitions } from '../../../../src/lib/kafka/messages/topic-messages.ts'
+import { ShareAcquireMode } from '../../../../src/lib/kafka/share-protocol.ts'
 import { until } from '../../../support/ledger.ts'
 import { summaryOf } from '../../../support/share-member.ts'
 import { HOUR_MS, numbers, useQueues } from './queue-fixture.ts'

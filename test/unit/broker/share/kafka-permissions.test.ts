@@ -2,12 +2,12 @@
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../../src/base/error-code.ts'
+import { errorName } from '../../../../src/lib/base/error-code.ts'
 import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../../../src/client/index.ts'
-import { findCoordinator } from '../../../../src/kafka/messages/group-messages.ts'
-import { shareGroupHeartbeat } from '../../../../src/kafka/messages/share-group-messages.ts'
-import { PASSWORD, RequestSender, SETTINGS } from '../../src/access/callers.ts'
+import { findCoordinator } from '../../../../src/lib/kafka/messages/group-messages.ts'
+import { shareGroupHeartbeat } from '../../../../src/lib/kafka/messages/share-group-messages.ts'
+import { PASSWORD, RequestSender, SETTINGS } from '../../src/lib/access/callers.ts'
 import { until } from '../../../support/ledger.ts'
 import { scratch } from '../../../support/scratch.ts'
 import { accept, release, ShareMember, summaryOf } from '../../../support/share-member.ts'

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { errorName, type ErrorName } from '../../../../src/base/error-code.ts'
-import { AcknowledgeTypeCode, ShareAcquireMode } from '../../../../src/kafka/share-protocol.ts'
+import { errorName, type ErrorName } from '../../../../src/lib/base/error-code.ts'
+import { AcknowledgeTypeCode, ShareAcquireMode } from '../../../../src/lib/kafka/share-protocol.ts'
 import { until } from '../../../support/ledger.ts'
 import {
   accept,

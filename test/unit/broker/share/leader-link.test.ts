@@ -6,11 +6,11 @@ import type { RelayDependencies } from '../../../../broker/share/work/job-relay.
 import { LeaderLink, type LinkOwner } from '../../../../broker/share/work/leader-link.ts'
 import { StreamJobs } from '../../../../broker/share/work/stream-jobs.ts'
 import { WorkResponses } from '../../../../broker/share/work/work-responses.ts'
-import { noop } from '../../../../src/base/async.ts'
-import { ErrorBoundary } from '../../../../src/error-boundary.ts'
-import { systemClock, systemTimers } from '../../../../src/os/system.ts'
-import type { StreamHandlers } from '../../../../src/ports.ts'
-import type { RelayRequest, RelayResponse } from '../../../../src/rpc/messages.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { ErrorBoundary } from '../../../../src/lib/error-boundary.ts'
+import { systemClock, systemTimers } from '../../../../src/lib/os/system.ts'
+import type { StreamHandlers } from '../../../../src/lib/ports.ts'
+import type { RelayRequest, RelayResponse } from '../../../../src/lib/rpc/messages.ts'
 
 const EMPTY = {
   jobs: [],

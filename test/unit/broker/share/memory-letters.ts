@@ -3,9 +3,9 @@
 import { LetterTopics, type LetterTopicsDependencies } from '../../../../broker/share/dead/letter-topics.ts'
 import { EARLIEST } from '../../../../broker/replica/fetch/list-offsets.ts'
 import { recompressInline } from '../../../../broker/wiring/compression-thread.ts'
-import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.ts'
-import { DEAD_JOBS_TOPIC } from '../../../../src/metadata/topic-name.ts'
-import { lastOffset } from '../../../../src/records/batch.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import { DEAD_JOBS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
+import { lastOffset } from '../../../../src/lib/records/batch.ts'
 
 interface Item {
   readonly partition: number

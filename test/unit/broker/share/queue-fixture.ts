@@ -3,10 +3,13 @@
 
 import { afterEach } from 'mocha'
 
-import { errorName } from '../../../../src/base/error-code.ts'
+import { errorName } from '../../../../src/lib/base/error-code.ts'
 import type { NewTopic } from '../../../../src/client/types.ts'
-import { findCoordinator } from '../../../../src/kafka/messages/group-messages.ts'
-import { describeShareGroupOffsets, shareGroupHeartbeat } from '../../../../src/kafka/messages/share-group-messages.ts'
+import { findCoordinator } from '../../../../src/lib/kafka/messages/group-messages.ts'
+import {
+  describeShareGroupOffsets,
+  shareGroupHeartbeat
+} from '../../../../src/lib/kafka/messages/share-group-messages.ts'
 import type { ClusterOptions } from '../../../../src/testing/cluster.ts'
 import { useCluster, type ClusterFixture } from '../../../support/cluster-fixture.ts'
 import { KafkaClient } from '../../../support/kafka-client.ts'

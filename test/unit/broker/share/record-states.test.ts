@@ -9,8 +9,8 @@ import {
 } from '../../../../broker/group/share/delivery-state.ts'
 import { RecordStates } from '../../../../broker/share/record-states.ts'
 import type { Acknowledgement, AcknowledgeType } from '../../../../broker/share/share-types.ts'
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 
 const LIMIT = 3
 const LOCK_MS = 1_000

@@ -8,7 +8,7 @@ import type {
   PlannerPartition,
   Work
 } from '../../../../controller/planner/types.ts'
-import type { SeededRandom } from '../../../../src/base/seeded-random.ts'
+import type { SeededRandom } from '../../../../src/lib/base/seeded-random.ts'
 
 export const MIB = 1024 * 1024
 

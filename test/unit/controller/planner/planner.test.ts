@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { plan } from '../../../../controller/planner/planner.ts'
 import type { PlannerBroker, PlannerInput, PlannerPartition } from '../../../../controller/planner/types.ts'
-import { seededRandom, type SeededRandom } from '../../../../src/base/seeded-random.ts'
+import { seededRandom, type SeededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import {
   applied,
   broker,

@@ -7,17 +7,23 @@ import { ActiveController, OutcomeUnknown, type CommittedEntry } from '../../../
 import { MetadataFeed } from '../../../../controller/metadata-feed.ts'
 import { RaftLog } from '../../../../controller/raft/log.ts'
 import type { LogEntry } from '../../../../controller/raft/types.ts'
-import { AssertionError } from '../../../../src/base/assert.ts'
-import { RECORD_KINDS, decodeRecord, encodeRecord, joinRecords } from '../../../../src/metadata/codec.ts'
-import { MetadataDelta } from '../../../../src/metadata/delta.ts'
-import { EMPTY_IMAGE, imageHash, recordsOf, topicByName, type MetadataImage } from '../../../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../../../src/metadata/records.ts'
-import { decodeSnapshot, decodeSnapshotWithHistory, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
-import type { WatchResponse } from '../../../../src/rpc/messages.ts'
-import { NEWEST_FEATURE_LEVEL } from '../../../../src/metadata/feature-level.ts'
+import { AssertionError } from '../../../../src/lib/base/assert.ts'
+import { RECORD_KINDS, decodeRecord, encodeRecord, joinRecords } from '../../../../src/lib/metadata/codec.ts'
+import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
+import {
+  EMPTY_IMAGE,
+  imageHash,
+  recordsOf,
+  topicByName,
+  type MetadataImage
+} from '../../../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../../../src/lib/metadata/records.ts'
+import { decodeSnapshot, decodeSnapshotWithHistory, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
+import type { WatchResponse } from '../../../../src/lib/rpc/messages.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
 import { RaftFixture } from '../raft-fixture.ts'
 import { creation, nameOf, newTopic, registration, StateCluster } from '../state/cluster.ts'
-import { EACH_KIND, replayed } from '../../src/metadata/samples.ts'
+import { EACH_KIND, replayed } from '../../src/lib/metadata/samples.ts'
 import {
   change,
   entries as run,

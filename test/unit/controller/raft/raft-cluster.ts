@@ -1,7 +1,7 @@
 // In-memory Raft nodes, each with a simulated disk and a state machine that records the applied entries. Nothing runs
 // automatically. The caller decides which node runs, which message arrives and which node crashes.
 
-import { assert } from '../../../../src/base/assert.ts'
+import { assert } from '../../../../src/lib/base/assert.ts'
 import { RaftNode } from '../../../../controller/raft/node.ts'
 import type { LogEntry, HardState, Message, Ready, Snapshot, VoterState } from '../../../../controller/raft/types.ts'
 

@@ -1,8 +1,8 @@
 // Runs one random history of a Raft cluster and checks Raft's invariants after each step. The faults are slow disks,
 // crashes that lose unsynced data, network partitions, and dropped, duplicated or reordered messages.
 
-import { assert } from '../../../../src/base/assert.ts'
-import type { SeededRandom } from '../../../../src/base/seeded-random.ts'
+import { assert } from '../../../../src/lib/base/assert.ts'
+import type { SeededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import type { LogEntry, Message, Ready } from '../../../../controller/raft/types.ts'
 import { describe as rendered } from '../../../support/raft-text.ts'
 import { bytes, Member, text } from './raft-cluster.ts'

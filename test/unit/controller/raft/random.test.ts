@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import { RandomSchedule, type Coverage } from './random-schedule.ts'
 
 const SCHEDULES = 350

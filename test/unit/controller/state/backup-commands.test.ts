@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import { commitBackup, type CommitBackup } from '../../../../controller/state/backup-commands.ts'
-import { ErrorCode } from '../../../../src/base/error-code.ts'
-import { EMPTY_IMAGE, type BrokerImage, type MetadataImage } from '../../../../src/metadata/image.ts'
-import { NO_REMOTE } from '../../../../src/metadata/remote.ts'
+import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { EMPTY_IMAGE, type BrokerImage, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import { NO_REMOTE } from '../../../../src/lib/metadata/remote.ts'
 
 describe('committing a backup round', () => {
   let image: MetadataImage

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { ok } from '../../../../src/base/error-code.ts'
+import { ok } from '../../../../src/lib/base/error-code.ts'
 import type { registration } from './cluster.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 

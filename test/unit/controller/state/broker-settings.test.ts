@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { publishedSettings } from '../../../../src/config/broker-files.ts'
-import { publishedLayers, topicConfig, topicLayers, topicSetting } from '../../../../src/config/resolver.ts'
-import { isInternalTopic } from '../../../../src/metadata/coordinator-topic.ts'
-import { NO_CONFIGS } from '../../../../src/metadata/image.ts'
+import { publishedSettings } from '../../../../src/lib/config/broker-files.ts'
+import { publishedLayers, topicConfig, topicLayers, topicSetting } from '../../../../src/lib/config/resolver.ts'
+import { isInternalTopic } from '../../../../src/lib/metadata/coordinator-topic.ts'
+import { NO_CONFIGS } from '../../../../src/lib/metadata/image.ts'
 import { StateCluster } from './cluster.ts'
 
 type Settings = Readonly<Record<string, string>>

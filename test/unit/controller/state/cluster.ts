@@ -1,11 +1,16 @@
 // Applies commands to the metadata of a cluster, as the active controller does, but without Raft.
 
-import { assert } from '../../../../src/base/assert.ts'
-import { errorName, ok, type Err, type Fault, type Result } from '../../../../src/base/error-code.ts'
-import { MetadataDelta } from '../../../../src/metadata/delta.ts'
-import { EMPTY_IMAGE, topicByName, type MetadataImage, type PartitionImage } from '../../../../src/metadata/image.ts'
-import type { MetadataRecord } from '../../../../src/metadata/records.ts'
-import { NEWEST_FEATURE_LEVEL } from '../../../../src/metadata/feature-level.ts'
+import { assert } from '../../../../src/lib/base/assert.ts'
+import { errorName, ok, type Err, type Fault, type Result } from '../../../../src/lib/base/error-code.ts'
+import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
+import {
+  EMPTY_IMAGE,
+  topicByName,
+  type MetadataImage,
+  type PartitionImage
+} from '../../../../src/lib/metadata/image.ts'
+import type { MetadataRecord } from '../../../../src/lib/metadata/records.ts'
+import { NEWEST_FEATURE_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
 import {
   handle,
   type Command,

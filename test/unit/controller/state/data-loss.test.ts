@@ -8,10 +8,10 @@ import {
   PARTITION_LOSSES_MAX,
   type LossReport
 } from '../../../../controller/state/data-loss-commands.ts'
-import { featureLevelOf } from '../../../../src/metadata/codec.ts'
-import { DATA_LOSS_OWNER, dataLosses, type LossFilter } from '../../../../src/metadata/data-loss.ts'
-import { MetadataDelta } from '../../../../src/metadata/delta.ts'
-import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
+import { featureLevelOf } from '../../../../src/lib/metadata/codec.ts'
+import { DATA_LOSS_OWNER, dataLosses, type LossFilter } from '../../../../src/lib/metadata/data-loss.ts'
+import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
+import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
 import { StateCluster } from './cluster.ts'
 
 const LOSS = { partition: 0, brokerId: 1, leaderEpoch: 1, fromOffset: 10, toOffset: 20, cause: 'disk-fault' } as const

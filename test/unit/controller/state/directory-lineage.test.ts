@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import type { CommandOf } from '../../../../controller/state/commands.ts'
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
-import { MetadataDelta } from '../../../../src/metadata/delta.ts'
+import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 
 describe('the lineage of a data directory', () => {

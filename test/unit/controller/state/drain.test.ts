@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { featureLevelOf } from '../../../../src/metadata/codec.ts'
-import { canJoinIsr } from '../../../../src/metadata/image.ts'
-import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
+import { featureLevelOf } from '../../../../src/lib/metadata/codec.ts'
+import { canJoinIsr } from '../../../../src/lib/metadata/image.ts'
+import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
 import { StateCluster } from './cluster.ts'
 
 describe("an operator's intent", () => {

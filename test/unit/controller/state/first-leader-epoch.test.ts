@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
-import { MetadataDelta } from '../../../../src/metadata/delta.ts'
-import { imageHash } from '../../../../src/metadata/image.ts'
-import { RECOVERY_GAP } from '../../../../src/metadata/recovered-partition.ts'
-import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
+import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
+import { imageHash } from '../../../../src/lib/metadata/image.ts'
+import { RECOVERY_GAP } from '../../../../src/lib/metadata/recovered-partition.ts'
+import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
 import { creation, newTopic, StateCluster } from './cluster.ts'
 
 describe('first leader epoch', () => {

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { alterConfigs } from '../../../../controller/state/config-commands.ts'
-import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/metadata/image.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
 
 const KEY = 'consumer.session.timeout.ms'
 const IMAGE: MetadataImage = { ...EMPTY_IMAGE, featureLevel: 2 }

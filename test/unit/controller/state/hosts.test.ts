@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import type { Goal } from '../../../../controller/planner/cluster-model.ts'
-import { colocatedIn, hostOfController, needlesslyColocatedIn } from '../../../../src/metadata/broker-host.ts'
-import { topicByName } from '../../../../src/metadata/image.ts'
-import { OFFSETS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { colocatedIn, hostOfController, needlesslyColocatedIn } from '../../../../src/lib/metadata/broker-host.ts'
+import { topicByName } from '../../../../src/lib/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 
 /** Each character of `hosts` and `racks` belongs to one broker, starting with broker 1. */

@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { createAuthorizer } from '../../../../src/access/access.ts'
-import { deadJobsTopicName, isInternalTopic } from '../../../../src/metadata/coordinator-topic.ts'
-import { OWN_RELEASE } from '../../../../src/metadata/feature-level.ts'
-import { DEAD_JOBS_TOPIC, RESERVED_DEAD_JOBS_TOPIC } from '../../../../src/metadata/topic-name.ts'
+import { createAuthorizer } from '../../../../src/lib/access/access.ts'
+import { deadJobsTopicName, isInternalTopic } from '../../../../src/lib/metadata/coordinator-topic.ts'
+import { OWN_RELEASE } from '../../../../src/lib/metadata/feature-level.ts'
+import { DEAD_JOBS_TOPIC, RESERVED_DEAD_JOBS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import { StateCluster } from './cluster.ts'
 
 const POLICY = [{ key: 'cleanup.policy', value: 'delete' }]

@@ -4,7 +4,7 @@
 import { expect } from 'chai'
 
 import type { NewTopic } from '../../../../controller/state/commands.ts'
-import { topicByName } from '../../../../src/metadata/image.ts'
+import { topicByName } from '../../../../src/lib/metadata/image.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 
 const OFFSETS = '__consumer_offsets'

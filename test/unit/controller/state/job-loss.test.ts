@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { dataLosses } from '../../../../src/metadata/data-loss.ts'
-import { jobLosses, type JobLossReport } from '../../../../src/metadata/job-loss.ts'
-import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
+import { dataLosses } from '../../../../src/lib/metadata/data-loss.ts'
+import { jobLosses, type JobLossReport } from '../../../../src/lib/metadata/job-loss.ts'
+import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
 import { StateCluster } from './cluster.ts'
 
 const LOSS = { partition: 0, group: 'a:b c', fromOffset: 10, toOffset: 20, cause: 'deleted' } as const

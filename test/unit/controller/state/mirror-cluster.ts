@@ -1,11 +1,11 @@
 // Applies the changes to mirror `m` to the metadata of a cluster with three brokers.
 
 import type { AlterMirror, MirrorChange } from '../../../../controller/state/mirror/mirror-request.ts'
-import { errorName } from '../../../../src/base/error-code.ts'
-import { topicByName } from '../../../../src/metadata/image.ts'
-import type { MirrorChanges, SourceTopic, TopicStop } from '../../../../src/metadata/mirror-changes.ts'
-import type { MirrorImage, TopicMirror } from '../../../../src/metadata/mirror.ts'
-import { MIRROR } from '../../src/metadata/samples.ts'
+import { errorName } from '../../../../src/lib/base/error-code.ts'
+import { topicByName } from '../../../../src/lib/metadata/image.ts'
+import type { MirrorChanges, SourceTopic, TopicStop } from '../../../../src/lib/metadata/mirror-changes.ts'
+import type { MirrorImage, TopicMirror } from '../../../../src/lib/metadata/mirror.ts'
+import { MIRROR } from '../../src/lib/metadata/samples.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 
 export const PLACEMENT = { defaults: { partitions: 1, replicationFactor: 3 }, partitionsMax: 100_000, seed: 1 }

@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { MetadataDelta } from '../../../../src/metadata/delta.ts'
-import { imageHash } from '../../../../src/metadata/image.ts'
-import { isReassigning } from '../../../../src/metadata/reassignment.ts'
-import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
+import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
+import { imageHash } from '../../../../src/lib/metadata/image.ts'
+import { isReassigning } from '../../../../src/lib/metadata/reassignment.ts'
+import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 
 /** Creates five brokers and topic t, whose partitions 0 to 2 are on broker 1 and 3 to 5 on broker 2. */

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { dropIneffectiveSettings } from '../../../../controller/state/broker-settings.ts'
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
 import type { ReportedLog } from '../../../../controller/state/leaders/recovery-elections.ts'
-import { RECOVERY_GAP } from '../../../../src/metadata/recovered-partition.ts'
+import { RECOVERY_GAP } from '../../../../src/lib/metadata/recovered-partition.ts'
 import { StateCluster } from './cluster.ts'
 
 describe('metadata of a recovered quorum', () => {

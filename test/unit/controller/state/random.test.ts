@@ -3,10 +3,10 @@
 
 import { expect } from 'chai'
 
-import { MetadataDelta } from '../../../../src/metadata/delta.ts'
-import { EMPTY_IMAGE, imageHash, recordsOf, type MetadataImage } from '../../../../src/metadata/image.ts'
-import { decodeRecord, encodeRecord } from '../../../../src/metadata/codec.ts'
-import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
+import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
+import { EMPTY_IMAGE, imageHash, recordsOf, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
+import { decodeRecord, encodeRecord } from '../../../../src/lib/metadata/codec.ts'
+import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
 import type { Goal } from '../../../../controller/planner/cluster-model.ts'
 import type { Command, IsrProposal } from '../../../../controller/state/commands.ts'
 import { unfencedIn } from '../../../../controller/state/election.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { partitionLosses } from '../../../../src/metadata/data-loss.ts'
+import { partitionLosses } from '../../../../src/lib/metadata/data-loss.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 
 /** Creates a cluster of five brokers. Partition t-0 has replicas on brokers 1, 2 and 3, and broker 1 is its leader. */

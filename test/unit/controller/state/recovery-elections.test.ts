@@ -4,9 +4,9 @@ import { expect } from 'chai'
 
 import type { MissingRecords } from '../../../../controller/state/missing-records.ts'
 import type { ReportedLog } from '../../../../controller/state/leaders/recovery-elections.ts'
-import { dataLosses } from '../../../../src/metadata/data-loss.ts'
-import { conflictsByPartition } from '../../../../src/metadata/log-conflict.ts'
-import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
+import { dataLosses } from '../../../../src/lib/metadata/data-loss.ts'
+import { conflictsByPartition } from '../../../../src/lib/metadata/log-conflict.ts'
+import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 
 type Logs = Readonly<Record<number, Partial<ReportedLog>>>

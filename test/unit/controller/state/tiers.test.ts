@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { explainIneffective } from '../../../../controller/state/ineffective-settings.ts'
 import { recoveredImage } from '../../../../controller/state/recovered-metadata.ts'
-import { MetadataDelta } from '../../../../src/metadata/delta.ts'
+import { MetadataDelta } from '../../../../src/lib/metadata/delta.ts'
 import {
   currentArchive,
   NO_TIER,
@@ -12,8 +12,8 @@ import {
   tierHeadOf,
   type HeadProposal,
   type TierHead
-} from '../../../../src/metadata/remote.ts'
-import { decodeSnapshot, encodeSnapshot } from '../../../../src/metadata/snapshot.ts'
+} from '../../../../src/lib/metadata/remote.ts'
+import { decodeSnapshot, encodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 
 const url = 's3://bucket'

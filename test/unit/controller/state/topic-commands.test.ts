@@ -4,7 +4,7 @@
 import { expect } from 'chai'
 
 import type { CommandOf, NewTopic } from '../../../../controller/state/commands.ts'
-import { topicByName } from '../../../../src/metadata/image.ts'
+import { topicByName } from '../../../../src/lib/metadata/image.ts'
 import { creation, nameOf, newTopic, StateCluster } from './cluster.ts'
 
 describe('create topics', () => {

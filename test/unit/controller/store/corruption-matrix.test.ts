@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 
-import { WeirError } from '../../../../src/base/error-code.ts'
+import { WeirError } from '../../../../src/lib/base/error-code.ts'
 import { table } from '../../../../src/cli/output/table.ts'
 import {
   change,

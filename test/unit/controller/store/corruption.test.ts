@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import type { KeyValueStore, KvOp } from '../../../../src/ports.ts'
+import type { KeyValueStore, KvOp } from '../../../../src/lib/ports.ts'
 import {
   STORE_FIXTURES,
   change,

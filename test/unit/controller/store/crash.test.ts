@@ -5,9 +5,9 @@ import { expect } from 'chai'
 
 import { recoverQuorum } from '../../../../controller/quorum/quorum-recovery.ts'
 import type { RaftStore } from '../../../../controller/store/raft-store.ts'
-import { encodeRecord, joinRecords } from '../../../../src/metadata/codec.ts'
-import { decodeSnapshot } from '../../../../src/metadata/snapshot.ts'
-import { DiskError, type Disk, type DiskFile, type DiskLock, type KeyValueStore } from '../../../../src/ports.ts'
+import { encodeRecord, joinRecords } from '../../../../src/lib/metadata/codec.ts'
+import { decodeSnapshot } from '../../../../src/lib/metadata/snapshot.ts'
+import { DiskError, type Disk, type DiskFile, type DiskLock, type KeyValueStore } from '../../../../src/lib/ports.ts'
 import {
   change,
   contentOf,

@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 
 import { RaftStore } from '../../../../controller/store/raft-store.ts'
-import type { DiskSpace } from '../../../../src/ports.ts'
-import { levelStore } from '../../../../src/os/level-kv.ts'
-import { nodeDisk } from '../../../../src/os/node-disk.ts'
+import type { DiskSpace } from '../../../../src/lib/ports.ts'
+import { levelStore } from '../../../../src/lib/os/level-kv.ts'
+import { nodeDisk } from '../../../../src/lib/os/node-disk.ts'
 import { scratch } from '../../../support/scratch.ts'
 import { change, contentOf, entries, hard, optionsIn } from './store-fixture.ts'
 

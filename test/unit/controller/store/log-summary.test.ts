@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { RaftLogSummary } from '../../../../controller/store/log-summary.ts'
-import { AssertionError } from '../../../../src/base/assert.ts'
+import { AssertionError } from '../../../../src/lib/base/assert.ts'
 import { seeded } from '../../../support/numbers.ts'
 import { entry } from './store-fixture.ts'
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { AssertionError } from '../../../../src/base/assert.ts'
+import { AssertionError } from '../../../../src/lib/base/assert.ts'
 import { ENTRY_BYTES_MAX, type RaftStore } from '../../../../controller/store/raft-store.ts'
 import {
   STORE_FIXTURES,

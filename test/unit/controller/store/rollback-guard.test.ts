@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { RollbackGuard, type GuardRecord } from '../../../../controller/store/rollback-guard.ts'
-import { AssertionError } from '../../../../src/base/assert.ts'
-import { DiskError } from '../../../../src/ports.ts'
+import { AssertionError } from '../../../../src/lib/base/assert.ts'
+import { DiskError } from '../../../../src/lib/ports.ts'
 import { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
 import { rejectionOf } from './store-fixture.ts'
 

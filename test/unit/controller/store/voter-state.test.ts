@@ -5,7 +5,7 @@ import { expect } from 'chai'
 
 import { decodeState, encodeState } from '../../../../controller/store/log-codec.ts'
 import { EMPTY_STATE } from '../../../../controller/store/load-store.ts'
-import { AssertionError } from '../../../../src/base/assert.ts'
+import { AssertionError } from '../../../../src/lib/base/assert.ts'
 import { change, hard, memoryStoreFixture, snapshot } from './store-fixture.ts'
 
 const VOTERS = [

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 
-import { protobufFormat } from '../../../../src/schema/protobuf/protobuf-format.ts'
-import type { Incompatibility } from '../../../../src/schema/types.ts'
+import { protobufFormat } from '../../../../src/lib/schema/protobuf/protobuf-format.ts'
+import type { Incompatibility } from '../../../../src/lib/schema/types.ts'
 import { parse, PROTO3 } from './protobuf-fixture.ts'
 
 const summarize = (found: Incompatibility[]): string =>

@@ -9,8 +9,8 @@ import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 import * as fc from 'fast-check'
 import protobufjs from 'protobufjs'
 
-import { InvalidSchemaError } from '../../../../src/schema/errors.ts'
-import { Type } from '../../../../src/schema/protobuf/source-file.ts'
+import { InvalidSchemaError } from '../../../../src/lib/schema/errors.ts'
+import { Type } from '../../../../src/lib/schema/protobuf/source-file.ts'
 import { descriptorOf, fixtureDescriptor, fixtureText, parse, PROTO3, toBase64 } from './protobuf-fixture.ts'
 
 const FIXTURES = ['legacy', 'orders', 'edition']

@@ -7,10 +7,10 @@ import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import { AnySchema, DurationSchema, ValueSchema } from '@bufbuild/protobuf/wkt'
 import * as fc from 'fast-check'
 
-import { InvalidValueError } from '../../../../src/schema/errors.ts'
-import { printJson, readInputJson, readJson } from '../../../../src/schema/json-text.ts'
-import type { ProtobufSchema } from '../../../../src/schema/protobuf/protobuf-format.ts'
-import { Decimal, Timestamp } from '../../../../src/schema/value.ts'
+import { InvalidValueError } from '../../../../src/lib/schema/errors.ts'
+import { printJson, readInputJson, readJson } from '../../../../src/lib/schema/json-text.ts'
+import type { ProtobufSchema } from '../../../../src/lib/schema/protobuf/protobuf-format.ts'
+import { Decimal, Timestamp } from '../../../../src/lib/schema/value.ts'
 import { fixtureDescriptor, fixtureText, parse, PROTO3, toBase64 } from './protobuf-fixture.ts'
 
 const message = (fields: string): ProtobufSchema => parse(`${PROTO3} message M { ${fields} }`)

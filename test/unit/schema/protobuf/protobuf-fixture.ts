@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { fromBinary, toBinary } from '@bufbuild/protobuf'
 import { type FileDescriptorProto, FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt'
 
-import { protobufFormat, type ProtobufSchema } from '../../../../src/schema/protobuf/protobuf-format.ts'
+import { protobufFormat, type ProtobufSchema } from '../../../../src/lib/schema/protobuf/protobuf-format.ts'
 
 const FIXTURES = new URL('../../../../../test/fixtures/protobuf/', import.meta.url)
 

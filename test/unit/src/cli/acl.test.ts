@@ -9,7 +9,7 @@ import { addAcl } from '../../../../src/cli/commands/acl.ts'
 import { addContext } from '../../../../src/cli/commands/context.ts'
 import { addQuota } from '../../../../src/cli/commands/quota.ts'
 import type { Acl, AclFilter, NewAcl } from '../../../../src/client/admin/access-types.ts'
-import { currentContext } from '../../../../src/os/contexts.ts'
+import { currentContext } from '../../../../src/lib/os/contexts.ts'
 import { scratch } from '../../../support/scratch.ts'
 import { FakeWeir, run } from './fake-process.ts'
 

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { damagedOffsets } from '../../../../src/base/backup-text.ts'
-import { weirError } from '../../../../src/base/error-code.ts'
+import { damagedOffsets } from '../../../../src/lib/base/backup-text.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { addCluster } from '../../../../src/cli/commands/cluster.ts'
 import { addTopic } from '../../../../src/cli/commands/topic.ts'
 import { assessBucket, assessTopicBackup } from '../../../../src/client/diagnosis/bucket-assessment.ts'

@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { weirError } from '../../../../src/base/error-code.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { addCluster } from '../../../../src/cli/commands/cluster.ts'
 import { assessHealth } from '../../../../src/client/admin/health-assessment.ts'
 import type { ClusterObservation } from '../../../../src/client/types.ts'

@@ -6,13 +6,13 @@ import { promisify } from 'node:util'
 
 import { expect } from 'chai'
 
-import { weirError } from '../../../../src/base/error-code.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import type { CommandRun } from '../../../../src/cli/command-run.ts'
 import { addConsume } from '../../../../src/cli/commands/consume.ts'
 import { addGroup } from '../../../../src/cli/commands/group.ts'
 import type { AddCommand } from '../../../../src/cli/run-command-line.ts'
 import { table } from '../../../../src/cli/output/table.ts'
-import { createMetrics } from '../../../../src/observe/metrics.ts'
+import { createMetrics } from '../../../../src/lib/observe/metrics.ts'
 import { repoPath, sourceFiles } from '../../../support/paths.ts'
 import { FakeWeir, run } from './fake-process.ts'
 
@@ -101,7 +101,7 @@ describe('control characters in the output of the command line', () => {
 
 describe('control characters in the output of a node', () => {
   it('are escaped in log lines, which remain valid JSON with the same values', async () => {
-    const url = (path: string) => JSON.stringify(new URL(`../../../../src/${path}.js`, import.meta.url).href)
+    const url = (path: string) => JSON.stringify(new URL(`../../../../src/lib/${path}.js`, import.meta.url).href)
     const { stderr } = await promisify(execFile)(process.execPath, [
       '--input-type=module',
       '-e',

@@ -15,10 +15,10 @@ import type {
   Weir
 } from '../../../../src/client/types.ts'
 import type { WeirConsumer } from '../../../../src/client/consumer/consumer.ts'
-import { checkDelay } from '../../../../src/base/due-time.ts'
-import { weirError, type WeirError } from '../../../../src/base/error-code.ts'
+import { checkDelay } from '../../../../src/lib/base/due-time.ts'
+import { weirError, type WeirError } from '../../../../src/lib/base/error-code.ts'
 import type { RecordGroup } from '../../../../src/client/producer/producer-batch.ts'
-import { recordsIn } from '../../../../src/records/record.ts'
+import { recordsIn } from '../../../../src/lib/records/record.ts'
 
 export interface CommandResult {
   readonly code: number | undefined

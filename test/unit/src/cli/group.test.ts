@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { weirError } from '../../../../src/base/error-code.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { addGroup } from '../../../../src/cli/commands/group.ts'
 import { durationText } from '../../../../src/cli/output/group-text.ts'
 import type { GroupDescription, GroupLag, GroupMember } from '../../../../src/client/types.ts'

@@ -2,13 +2,13 @@
 
 import { expect } from 'chai'
 
-import { weirError } from '../../../../src/base/error-code.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { addMirror } from '../../../../src/cli/commands/mirror.ts'
 import { withArgumentChecks } from '../../../../src/client/admin/admin-arguments.ts'
 import { mirrorAdmin } from '../../../../src/client/admin/mirror-admin.ts'
 import type { ClusterClient } from '../../../../src/client/cluster/cluster-client.ts'
-import type { VerifyMirrorRequest } from '../../../../src/rpc/messages.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
+import type { VerifyMirrorRequest } from '../../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { FakeWeir, run } from './fake-process.ts'
 
 const MIRROR = {

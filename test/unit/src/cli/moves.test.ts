@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { weirError } from '../../../../src/base/error-code.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { addNode } from '../../../../src/cli/commands/node.ts'
 import { addPartition } from '../../../../src/cli/commands/partition.ts'
 import type { Admin, BrokerDescription, ClusterDescription, PartitionMove } from '../../../../src/client/types.ts'

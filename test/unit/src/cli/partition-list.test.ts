@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { WeirError, fault } from '../../../../src/base/error-code.ts'
+import { WeirError, fault } from '../../../../src/lib/base/error-code.ts'
 import { addPartition } from '../../../../src/cli/commands/partition.ts'
 import type { CompactionProgress, LogDirDescription } from '../../../../src/client/types.ts'
 import { FakeWeir, run } from './fake-process.ts'

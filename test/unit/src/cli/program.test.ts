@@ -2,11 +2,11 @@
 
 import { expect } from 'chai'
 
-import { WeirError, weirError, type ErrorName } from '../../../../src/base/error-code.ts'
+import { WeirError, weirError, type ErrorName } from '../../../../src/lib/base/error-code.ts'
 import { addConfig } from '../../../../src/cli/commands/config.ts'
 import { addTopic } from '../../../../src/cli/commands/topic.ts'
 import type { Weir } from '../../../../src/client/types.ts'
-import { BROKER_KEYS, CONTROLLER_KEYS, GROUP_KEYS, TOPIC_KEYS } from '../../../../src/config/keys.ts'
+import { BROKER_KEYS, CONTROLLER_KEYS, GROUP_KEYS, TOPIC_KEYS } from '../../../../src/lib/config/keys.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { FakeWeir, run } from './fake-process.ts'
 

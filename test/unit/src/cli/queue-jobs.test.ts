@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { weirError } from '../../../../src/base/error-code.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { addQueue } from '../../../../src/cli/commands/queue.ts'
 import type { Admin, QueueJob } from '../../../../src/client/types.ts'
 import { FakeWeir, run } from './fake-process.ts'

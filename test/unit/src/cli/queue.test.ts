@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { weirError } from '../../../../src/base/error-code.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { addExplain } from '../../../../src/cli/commands/explain.ts'
 import { addQueue } from '../../../../src/cli/commands/queue.ts'
 import { TestQueue, WAIT_MS } from '../../../system/queue/test-queue.ts'

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 
 import { allCommands } from '../../../../src/cli/command-list.ts'
 import { connect, type Weir } from '../../../../src/client/index.ts'
-import { PortReservations } from '../../../../src/os/port-reservations.ts'
+import { PortReservations } from '../../../../src/lib/os/port-reservations.ts'
 import { startCluster, type Cluster } from '../../../../src/testing/cluster.ts'
 import { until } from '../../../support/ledger.ts'
 import { scratch } from '../../../support/scratch.ts'

@@ -8,7 +8,7 @@ import { expect } from 'chai'
 
 import { addSecure } from '../../../../src/cli/commands/secure.ts'
 import { addTopic } from '../../../../src/cli/commands/topic.ts'
-import { BROKER_KEYS, parseValue, lookup } from '../../../../src/config/keys.ts'
+import { BROKER_KEYS, parseValue, lookup } from '../../../../src/lib/config/keys.ts'
 import { scratch } from '../../../support/scratch.ts'
 import { FakeWeir, run } from './fake-process.ts'
 

@@ -5,7 +5,7 @@ import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { progressSignalsOf, STALL_MS, StartProgress } from '../../../../src/cli/local/start-progress.ts'
-import { createLogger } from '../../../../src/observe/logger.ts'
+import { createLogger } from '../../../../src/lib/observe/logger.ts'
 import { scratch } from '../../../support/scratch.ts'
 
 describe('startup progress', () => {

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { weirError } from '../../../../src/base/error-code.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { addTopic } from '../../../../src/cli/commands/topic.ts'
 import type { NewTopic } from '../../../../src/client/types.ts'
 import { FakeWeir, run, topicOf } from './fake-process.ts'

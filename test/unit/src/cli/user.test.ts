@@ -6,7 +6,7 @@ import { join } from 'node:path'
 
 import { expect } from 'chai'
 
-import { weirError } from '../../../../src/base/error-code.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { addUser } from '../../../../src/cli/commands/user.ts'
 import { readClientFile, type ClusterDescription, type ConfigValue } from '../../../../src/client/index.ts'
 import { scratch } from '../../../support/scratch.ts'

@@ -2,13 +2,13 @@
 
 import { expect } from 'chai'
 
-import { weirError } from '../../../../src/base/error-code.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { openConnection } from '../../../../src/client/connection.ts'
 import type { Position, Weir, WeirError } from '../../../../src/client/index.ts'
-import { unary, type Handler } from '../../../../src/ports.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
-import { okStatus } from '../../../../src/rpc/status-codec.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
+import { unary, type Handler } from '../../../../src/lib/ports.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
+import { okStatus } from '../../../../src/lib/rpc/status-codec.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { FakeCluster, addController, statusOf } from './fake-cluster.ts'
 

@@ -6,12 +6,12 @@ import { runInNewContext } from 'node:vm'
 
 import { expect } from 'chai'
 
-import { noop } from '../../../../src/base/async.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
 import { ChunkQueue } from '../../../../src/client/consumer/chunk-queue.ts'
 import type { FetchSource } from '../../../../src/client/consumer/consumer-fetcher.ts'
 import { FetchedPartition } from '../../../../src/client/consumer/fetched-partition.ts'
-import { setBaseOffset } from '../../../../src/records/batch.ts'
-import { buildBatch } from '../../../../src/records/builder.ts'
+import { setBaseOffset } from '../../../../src/lib/records/batch.ts'
+import { buildBatch } from '../../../../src/lib/records/builder.ts'
 
 describe('ChunkQueue', () => {
   it('keeps no reference to a chunk whose records have been taken', async () => {

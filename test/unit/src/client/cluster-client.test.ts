@@ -7,7 +7,7 @@ import { ClusterView } from '../../../../src/client/cluster/cluster-view.ts'
 import { openConnection } from '../../../../src/client/connection.ts'
 import type { WeirError } from '../../../../src/client/index.ts'
 import { ClusterClient } from '../../../../src/client/cluster/cluster-client.ts'
-import type { GetMetadataResponse } from '../../../../src/rpc/messages.ts'
+import type { GetMetadataResponse } from '../../../../src/lib/rpc/messages.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { FakeCluster, addController, statusOf } from './fake-cluster.ts'
 

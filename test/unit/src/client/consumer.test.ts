@@ -14,9 +14,9 @@ import type {
   Weir,
   WeirError
 } from '../../../../src/client/index.ts'
-import { seal } from '../../../../src/records/batch.ts'
-import { buildBatch, buildControlBatch } from '../../../../src/records/builder.ts'
-import { codecByName } from '../../../../src/records/compression.ts'
+import { seal } from '../../../../src/lib/records/batch.ts'
+import { buildBatch, buildControlBatch } from '../../../../src/lib/records/builder.ts'
+import { codecByName } from '../../../../src/lib/records/compression.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { FakeCluster, FakePartition, text } from './fake-cluster.ts'
 

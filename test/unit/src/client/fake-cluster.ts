@@ -1,11 +1,11 @@
 // An in-memory cluster for SDK tests. Its brokers share one log per partition. A test can change leaders, kill a broker
 // or freeze it. It can also make a broker reject requests or drop responses.
 
-import { ErrorCode, isRetriable, type ErrorName } from '../../../../src/base/error-code.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
-import { stream, unary, type Handler, type MessageStream } from '../../../../src/ports.ts'
-import * as batch from '../../../../src/records/batch.ts'
-import { recordsIn } from '../../../../src/records/record.ts'
+import { ErrorCode, isRetriable, type ErrorName } from '../../../../src/lib/base/error-code.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
+import { stream, unary, type Handler, type MessageStream } from '../../../../src/lib/ports.ts'
+import * as batch from '../../../../src/lib/records/batch.ts'
+import { recordsIn } from '../../../../src/lib/records/record.ts'
 import type { ClientPorts } from '../../../../src/client/types.ts'
 import type {
   FetchPartition,
@@ -18,9 +18,9 @@ import type {
   ProduceResponse,
   ProduceResult,
   Status
-} from '../../../../src/rpc/messages.ts'
-import { okStatus } from '../../../../src/rpc/status-codec.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
+} from '../../../../src/lib/rpc/messages.ts'
+import { okStatus } from '../../../../src/lib/rpc/status-codec.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { FakeNetwork } from '../../../support/fake-network.ts'
 import type { FakeTime } from '../../../support/fake-time.ts'
 // An import on first use would take real time.

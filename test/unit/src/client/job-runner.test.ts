@@ -2,14 +2,14 @@
 
 import { expect } from 'chai'
 
-import { deferred, noop } from '../../../../src/base/async.ts'
-import { weirError } from '../../../../src/base/error-code.ts'
+import { deferred, noop } from '../../../../src/lib/base/async.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { Lifetime } from '../../../../src/client/lifetime.ts'
 import { describeThrown } from '../../../../src/client/worker/failure-printer.ts'
 import { JobRunner, type JobRunnerOptions } from '../../../../src/client/worker/job-runner.ts'
 import { RunningJob } from '../../../../src/client/worker/running-job.ts'
-import type { Job } from '../../../../src/rpc/messages.ts'
-import { JobOutcome } from '../../../../src/rpc/work-protocol.ts'
+import type { Job } from '../../../../src/lib/rpc/messages.ts'
+import { JobOutcome } from '../../../../src/lib/rpc/work-protocol.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 
 const EXPIRED = weirError('INVALID_RECORD_STATE', 'expired')

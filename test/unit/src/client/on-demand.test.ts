@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 import { build } from 'esbuild'
 
-import * as errors from '../../../../src/base/error-code.ts'
+import * as errors from '../../../../src/lib/base/error-code.ts'
 import { snapshot } from '../../../../src/client/arguments/snapshot.ts'
 import { LAYERS } from '../../../../src/client/on-demand.ts'
 import { repoPath, repoRoot } from '../../../support/paths.ts'
@@ -21,7 +21,7 @@ describe('loading the SDK on demand', () => {
       metafile: true,
       write: false
     })
-    expect(Object.keys(metafile.inputs).filter((file) => /src\/schema\/\w+\//.test(file))).to.deep.equal([])
+    expect(Object.keys(metafile.inputs).filter((file) => /src\/lib\/schema\/\w+\//.test(file))).to.deep.equal([])
     const loaded = new Set([entry])
     for (const file of loaded) {
       for (const { kind, path } of metafile.inputs[file]?.imports ?? []) if (kind !== 'dynamic-import') loaded.add(path)
@@ -52,7 +52,7 @@ describe('loading the SDK on demand', () => {
   })
 
   it('recognizes the errors of a second copy of the module', async () => {
-    const copy = (await import(`${repoPath('dist/src/base/error-code.js')}?copy`)) as typeof errors
+    const copy = (await import(`${repoPath('dist/src/lib/base/error-code.js')}?copy`)) as typeof errors
     class Subclass extends errors.WeirError {}
     expect(copy.WeirError).to.not.equal(errors.WeirError)
     expect(copy.weirError('INVALID_REQUEST', '')).to.be.instanceOf(errors.WeirError).and.not.instanceOf(Subclass)

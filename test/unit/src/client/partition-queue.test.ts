@@ -3,11 +3,11 @@
 import { expect } from 'chai'
 
 import { ProducerBatch } from '../../../../src/client/producer/producer-batch.ts'
-import { sequenceAfter } from '../../../../src/records/batch.ts'
+import { sequenceAfter } from '../../../../src/lib/records/batch.ts'
 import { PartitionQueue } from '../../../../src/client/producer/partition-queue.ts'
-import { fault, type ErrorName } from '../../../../src/base/error-code.ts'
-import { baseSequence, checkBatch, producerId } from '../../../../src/records/batch.ts'
-import { codecByName } from '../../../../src/records/compression.ts'
+import { fault, type ErrorName } from '../../../../src/lib/base/error-code.ts'
+import { baseSequence, checkBatch, producerId } from '../../../../src/lib/records/batch.ts'
+import { codecByName } from '../../../../src/lib/records/compression.ts'
 
 const NONE = codecByName('none')!
 

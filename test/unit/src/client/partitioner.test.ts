@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
-import { murmur2, partitionForKey } from '../../../../src/records/key-partition.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
+import { murmur2, partitionForKey } from '../../../../src/lib/records/key-partition.ts'
 import { StickyPartition } from '../../../../src/client/producer/partitioner.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)

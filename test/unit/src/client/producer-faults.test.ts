@@ -4,7 +4,7 @@
 import { expect } from 'chai'
 
 import { openConnection } from '../../../../src/client/connection.ts'
-import type { ErrorName } from '../../../../src/base/error-code.ts'
+import type { ErrorName } from '../../../../src/lib/base/error-code.ts'
 import { seeded } from '../../../support/numbers.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { FakeCluster } from './fake-cluster.ts'

@@ -2,12 +2,12 @@
 
 import { expect } from 'chai'
 
-import { weirError } from '../../../../src/base/error-code.ts'
+import { weirError } from '../../../../src/lib/base/error-code.ts'
 import { openConnection } from '../../../../src/client/connection.ts'
 import type { OutgoingRecord, Producer, Weir, WeirError } from '../../../../src/client/index.ts'
 import type { WeirProducer } from '../../../../src/client/producer/producer.ts'
-import { unary } from '../../../../src/ports.ts'
-import { methods } from '../../../../src/rpc/protos.ts'
+import { unary } from '../../../../src/lib/ports.ts'
+import { methods } from '../../../../src/lib/rpc/protos.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { FakeCluster, FakePartition } from './fake-cluster.ts'
 

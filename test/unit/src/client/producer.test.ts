@@ -12,8 +12,8 @@ import type {
   WeirError
 } from '../../../../src/client/index.ts'
 import type { WeirProducer } from '../../../../src/client/producer/producer.ts'
-import { baseSequence, producerId, recordCount } from '../../../../src/records/batch.ts'
-import { BatchBuilder } from '../../../../src/records/builder.ts'
+import { baseSequence, producerId, recordCount } from '../../../../src/lib/records/batch.ts'
+import { BatchBuilder } from '../../../../src/lib/records/builder.ts'
 import { seeded } from '../../../support/numbers.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { FakeCluster } from './fake-cluster.ts'

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import { changeDisk, readDisk } from '../../../../src/cli/local/node-files.ts'
 import { ExpectedLog, type LogRecord } from '../../../../src/drill/disk-fault/expected-log.ts'
 import { FaultMatrix, type FaultyReplica, type TopicKind } from '../../../../src/drill/disk-fault/fault-matrix.ts'

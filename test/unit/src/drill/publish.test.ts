@@ -7,7 +7,7 @@ import { publishReport, type PublishHistory } from '../../../../src/drill/publis
 import { Publishers } from '../../../../src/drill/publish/publishers.ts'
 import type { PlacedRecord, RecordsClient } from '../../../../src/drill/publish/records-client.ts'
 import { DRILLS } from '../../../../src/drill/scripts.ts'
-import { systemClock, systemTimers } from '../../../../src/os/system.ts'
+import { systemClock, systemTimers } from '../../../../src/lib/os/system.ts'
 
 describe('the verdict of the publish drill', () => {
   const script = DRILLS.find(({ name }) => name === 'publish')!

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../../src/base/async.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import { QueueWorkers, type WorkerReport } from '../../../../src/drill/queue-workers.ts'
 
 describe('the queue drill', () => {

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../../src/base/async.ts'
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
+import { noop } from '../../../../src/lib/base/async.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
 import type { Weir } from '../../../../src/client/types.ts'
 import { GroupDrill } from '../../../../src/drill/group-trials.ts'
 import { QueueTrials } from '../../../../src/drill/queue-trials.ts'

@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Readable } from 'node:stream'
 
-import { WeirError } from '../../../../src/base/error-code.ts'
+import { WeirError } from '../../../../src/lib/base/error-code.ts'
 import { startCluster } from '../../../../src/testing/cluster.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { builtPath, makeTempDir } from '../../../support/paths.ts'

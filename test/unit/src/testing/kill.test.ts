@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { deferred } from '../../../../src/base/async.ts'
+import { deferred } from '../../../../src/lib/base/async.ts'
 import { startCluster } from '../../../../src/testing/cluster.ts'
 import { scratch } from '../../../support/scratch.ts'
 

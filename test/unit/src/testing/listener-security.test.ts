@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { apiVersions } from '../../../../src/kafka/messages/cluster-messages.ts'
+import { apiVersions } from '../../../../src/lib/kafka/messages/cluster-messages.ts'
 import { KafkaClient } from '../../../support/kafka-client.ts'
 import { scratch } from '../../../support/scratch.ts'
 import { secureCluster } from '../../../support/secure-cluster.ts'

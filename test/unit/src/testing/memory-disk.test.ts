@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { seededRandom } from '../../../../src/base/seeded-random.ts'
-import type { DiskFile } from '../../../../src/ports.ts'
+import { seededRandom } from '../../../../src/lib/base/seeded-random.ts'
+import type { DiskFile } from '../../../../src/lib/ports.ts'
 import { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
 import { bytes, text } from '../../../support/bytes.ts'
 import { failureOf, throwing } from '../../../support/failures.ts'

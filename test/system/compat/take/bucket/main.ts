@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 
-import { noop } from '../../../../../src/base/async.ts'
+import { noop } from '../../../../../src/lib/base/async.ts'
 import { repoPath } from '../../../../support/paths.ts'
 import { BUCKET_URL } from '../../../../tools/sim/bucket-scenario.ts'
 import { fill, localStart, restoreScenario, TIERED } from '../../../../tools/sim/restore-scenario.ts'

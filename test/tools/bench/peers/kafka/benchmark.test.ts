@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { noop } from '../../../../../src/base/async.ts'
+import { noop } from '../../../../../src/lib/base/async.ts'
 import { makeTempDir } from '../../../../support/paths.ts'
 import { fsyncPair, HIGHER, runBenchmark, type Benchmark, type Metric } from './benchmark.ts'
 import type { ComparedCluster } from './compared-cluster.ts'

@@ -1,6 +1,6 @@
 // Defines the benchmarks of offset commits and transactions.
 
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../../../src/lib/metadata/topic-name.ts'
 import { fsyncPair, HIGHER, type Benchmark, type Metric } from './benchmark.ts'
 import type { KafkaClients } from './clients.ts'
 import { BRIEF, measureRunningLoad, withLoad, type Load } from './load.ts'

@@ -1,7 +1,7 @@
 // Defines the benchmarks that kill a node and measure the outage.
 
-import { partitionOfId } from '../../../../../src/metadata/partition-of-id.ts'
-import { OFFSETS_TOPIC } from '../../../../../src/metadata/topic-name.ts'
+import { partitionOfId } from '../../../../../src/lib/metadata/partition-of-id.ts'
+import { OFFSETS_TOPIC } from '../../../../../src/lib/metadata/topic-name.ts'
 import { commitFirst, ManyGroups, OFFSETS_PARTITIONS, measureFailoverMs } from '../../many-groups.ts'
 import type { Benchmark } from './benchmark.ts'
 import type { KafkaClients } from './clients.ts'

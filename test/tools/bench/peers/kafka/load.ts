@@ -3,7 +3,7 @@
 import { statfsSync, statSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { noop } from '../../../../../src/base/async.ts'
+import { noop } from '../../../../../src/lib/base/async.ts'
 import type { Run } from './benchmark.ts'
 import type { BenchmarkMetrics, KafkaClients } from './clients.ts'
 import { brokerRssMib, cpuOf, DIR, type ComparedCluster } from './compared-cluster.ts'

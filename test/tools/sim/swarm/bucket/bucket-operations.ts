@@ -1,7 +1,7 @@
 // The operations of a swarm simulation that turn tiering and backups on and off, and look up tiered records by time.
 
-import { listOffsets } from '../../../../../src/kafka/messages/record-messages.ts'
-import { lastOffset, maxTimestamp } from '../../../../../src/records/batch.ts'
+import { listOffsets } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { lastOffset, maxTimestamp } from '../../../../../src/lib/records/batch.ts'
 import { mayBeCompacted } from '../../checkers/keyed-history.ts'
 import { expectOk } from '../../group-coordinator-client.ts'
 import { KafkaConnections } from '../kafka-connections.ts'

@@ -1,7 +1,7 @@
 // The settings of a swarm simulation that has a bucket.
 
-import { DAY_MS } from '../../../../../src/config/key.ts'
-import type { Random } from '../../../../../src/ports.ts'
+import { DAY_MS } from '../../../../../src/lib/config/key.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import { BUCKET_URL } from '../../bucket-scenario.ts'
 import type { Feature } from '../features.ts'
 

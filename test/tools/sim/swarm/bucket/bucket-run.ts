@@ -1,12 +1,12 @@
 // Adds a faulty bucket to a swarm simulation, and checks every change to it. At the end, the cluster may be destroyed
 // and restored from the objects that the bucket had at a random moment.
 
-import { parseMarkerKey, sequenceOfBackupKey } from '../../../../../src/archive/backup/keys.ts'
-import { originalKey } from '../../../../../src/archive/copies.ts'
-import { archiveIdOf, parseTierKey } from '../../../../../src/archive/keys.ts'
-import { DAY_MS } from '../../../../../src/config/key.ts'
-import { currentArchive, tierHeadOf } from '../../../../../src/metadata/remote.ts'
-import type { Random } from '../../../../../src/ports.ts'
+import { parseMarkerKey, sequenceOfBackupKey } from '../../../../../src/lib/archive/backup/keys.ts'
+import { originalKey } from '../../../../../src/lib/archive/copies.ts'
+import { archiveIdOf, parseTierKey } from '../../../../../src/lib/archive/keys.ts'
+import { DAY_MS } from '../../../../../src/lib/config/key.ts'
+import { currentArchive, tierHeadOf } from '../../../../../src/lib/metadata/remote.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import type { SimObjectStore, StoreRequest } from '../../sim-object-store.ts'
 import { pick } from '../swarm-plan.ts'
 import type { Swarm } from '../swarm.ts'

@@ -1,7 +1,7 @@
 // Remembers when the high watermarks of an internal topic advanced, to tell which requests a restore point includes.
 
-import { partitionKey } from '../../../../../src/archive/backup/partition-index.ts'
-import type { RestorePoint } from '../../../../../src/archive/backup/point.ts'
+import { partitionKey } from '../../../../../src/lib/archive/backup/partition-index.ts'
+import type { RestorePoint } from '../../../../../src/lib/archive/backup/point.ts'
 import type { Swarm } from '../swarm.ts'
 
 export class CommitTimes {

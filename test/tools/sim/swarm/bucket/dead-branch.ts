@@ -2,9 +2,9 @@
 // before the election must survive, and no later upload of the old leader may replace those of the new one (O4).
 
 import type { Weir } from '../../../../../src/client/types.ts'
-import { topicByName } from '../../../../../src/metadata/image.ts'
-import { tierHeadOf } from '../../../../../src/metadata/remote.ts'
-import type { Random } from '../../../../../src/ports.ts'
+import { topicByName } from '../../../../../src/lib/metadata/image.ts'
+import { tierHeadOf } from '../../../../../src/lib/metadata/remote.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import { pick } from '../swarm-plan.ts'
 import type { Swarm } from '../swarm.ts'
 

@@ -1,10 +1,10 @@
 // Damages stored objects, to check the verification of a restore point (O11) and the repairs of a cluster (O12).
 
-import { partKey } from '../../../../../src/archive/keys.ts'
+import { partKey } from '../../../../../src/lib/archive/keys.ts'
 import type { BackupVerification } from '../../../../../src/client/types.ts'
 import { damagedBytes, DAMAGES, kindOf } from '../../../../../src/drill/restore/damage-checks.ts'
-import { tierHeadOf } from '../../../../../src/metadata/remote.ts'
-import type { Random } from '../../../../../src/ports.ts'
+import { tierHeadOf } from '../../../../../src/lib/metadata/remote.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import { BUCKET_URL } from '../../bucket-scenario.ts'
 import { ignoring, type Operator } from '../operator.ts'
 import { pick } from '../swarm-plan.ts'

@@ -1,14 +1,14 @@
 // Reads every restore point as soon as it is published, and checks it against the histories of the partitions.
 
-import { parseMarkerKey, sequenceOfBackupKey } from '../../../../../src/archive/backup/keys.ts'
-import { chainsOf, INDEX_FORMAT, partitionKey } from '../../../../../src/archive/backup/partition-index.ts'
-import { readPoint, type RestorePoint } from '../../../../../src/archive/backup/point.ts'
-import { readSliced } from '../../../../../src/archive/backup/slices.ts'
-import { archiveIdOf } from '../../../../../src/archive/keys.ts'
-import { getOrCreate } from '../../../../../src/base/maps.ts'
-import { isMirrored } from '../../../../../src/metadata/mirror.ts'
-import { isControl, isTransactional, producerId, recordCount } from '../../../../../src/records/batch.ts'
-import { markerAt, recordsOf } from '../../../../../src/records/record.ts'
+import { parseMarkerKey, sequenceOfBackupKey } from '../../../../../src/lib/archive/backup/keys.ts'
+import { chainsOf, INDEX_FORMAT, partitionKey } from '../../../../../src/lib/archive/backup/partition-index.ts'
+import { readPoint, type RestorePoint } from '../../../../../src/lib/archive/backup/point.ts'
+import { readSliced } from '../../../../../src/lib/archive/backup/slices.ts'
+import { archiveIdOf } from '../../../../../src/lib/archive/keys.ts'
+import { getOrCreate } from '../../../../../src/lib/base/maps.ts'
+import { isMirrored } from '../../../../../src/lib/metadata/mirror.ts'
+import { isControl, isTransactional, producerId, recordCount } from '../../../../../src/lib/records/batch.ts'
+import { markerAt, recordsOf } from '../../../../../src/lib/records/record.ts'
 import type { CommittedLog } from '../../checkers/committed-log.ts'
 import {
   findCutDifference,

@@ -2,7 +2,7 @@
 // what its clients see (O8). The bucket keeps all damage that passes verification (O11).
 
 import type { Weir } from '../../../../../src/client/types.ts'
-import type { Random } from '../../../../../src/ports.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import { BUCKET_URL } from '../../bucket-scenario.ts'
 import type { CommittedLog, LogIdentity } from '../../checkers/committed-log.ts'
 import { findCutDifference, isCommittedAt, type LogCuts } from '../../checkers/log-cuts.ts'

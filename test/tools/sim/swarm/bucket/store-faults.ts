@@ -1,6 +1,6 @@
 // Injects random faults into the simulated object store.
 
-import type { Random } from '../../../../../src/ports.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import type { SimCluster } from '../../cluster.ts'
 import { STORE_FAULTS, STORE_OPERATIONS, type StoreRequest } from '../../sim-object-store.ts'
 import { pick } from '../swarm-plan.ts'

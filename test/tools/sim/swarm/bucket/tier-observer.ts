@@ -7,9 +7,9 @@ import {
   NO_REMOTE,
   recoveredSequence,
   type TierHead
-} from '../../../../../src/metadata/remote.ts'
-import { baseOffset, lastOffset, producerId } from '../../../../../src/records/batch.ts'
-import { trimBatches } from '../../../../../src/records/filter-batch.ts'
+} from '../../../../../src/lib/metadata/remote.ts'
+import { baseOffset, lastOffset, producerId } from '../../../../../src/lib/records/batch.ts'
+import { trimBatches } from '../../../../../src/lib/records/filter-batch.ts'
 import type { CommittedLog } from '../../checkers/committed-log.ts'
 import type { SimNode } from '../../sim-node.ts'
 import type { Swarm } from '../swarm.ts'

@@ -1,10 +1,10 @@
 // The applications of a failback seed, which run on the current primary and report everything to the ledgers. The group
 // reads the first topic, and the queue the second.
 
-import { deferred } from '../../../../../src/base/async.ts'
-import { JOB_STATES } from '../../../../../src/base/job-state.ts'
+import { deferred } from '../../../../../src/lib/base/async.ts'
+import { JOB_STATES } from '../../../../../src/lib/base/job-state.ts'
 import type { ActiveJob, Admin, Job, OutgoingRecord } from '../../../../../src/client/types.ts'
-import type { Random } from '../../../../../src/ports.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import type { JobFate } from '../../checkers/failover-jobs.ts'
 import type { RecordPosition } from '../../checkers/failover-records.ts'
 import type { TransactionAttempt } from '../../checkers/write-history.ts'

@@ -1,6 +1,6 @@
 // Reads everything that a promoted cluster serves, before any application starts there, and compares it with the ledgers.
 
-import { JOB_STATES } from '../../../../../src/base/job-state.ts'
+import { JOB_STATES } from '../../../../../src/lib/base/job-state.ts'
 import { SchemaRegistryError } from '../../../../../src/client/schema/registry-error.ts'
 import type { Admin, JobPosition, Weir } from '../../../../../src/client/types.ts'
 import type { ListedJob } from '../../checkers/failover-jobs.ts'

@@ -1,9 +1,9 @@
 // Runs a failback seed: two clusters, each with a bucket and its own faults, swap the roles of primary and standby four
 // times. The time between two switches is a generation.
 
-import { deferred } from '../../../../../src/base/async.ts'
+import { deferred } from '../../../../../src/lib/base/async.ts'
 import type { Weir } from '../../../../../src/client/types.ts'
-import type { Random } from '../../../../../src/ports.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import type { ServedRecord } from '../../checkers/failover-records.ts'
 import { DiskRecovery } from '../../disk-recovery.ts'
 import { Nemesis } from '../../nemesis.ts'

@@ -2,7 +2,7 @@
 // Apart from the trial commit, these are the steps of the migration guide.
 
 import type { Admin, MirrorProblem, MirrorPromotion } from '../../../../../src/client/types.ts'
-import type { Random } from '../../../../../src/ports.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import { drawTierSettings } from '../bucket/bucket-plan.ts'
 import { GroupOffsets } from '../group-offsets.ts'
 import { ignoreUnknownTopic, ignoring, Operator } from '../operator.ts'

@@ -1,6 +1,6 @@
 // The network fault between the two clusters of a mirror.
 
-import type { Random } from '../../../../../src/ports.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import type { SimCluster } from '../../cluster.ts'
 import { pick } from '../swarm-plan.ts'
 

@@ -1,9 +1,9 @@
 // Idempotent Kafka producers that write a few batches each. Both clusters of a mirror count producer ids from 0, so the
 // producers of the target have the ids and the sequence numbers of batches that the mirror has copied.
 
-import { ErrorCode } from '../../../../../src/base/error-code.ts'
-import { initProducerId } from '../../../../../src/kafka/messages/record-messages.ts'
-import type { Random } from '../../../../../src/ports.ts'
+import { ErrorCode } from '../../../../../src/lib/base/error-code.ts'
+import { initProducerId } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import type { CommittedLog } from '../../checkers/committed-log.ts'
 import { expectOk, KafkaResponseError } from '../../group-coordinator-client.ts'
 import { KafkaConnections } from '../kafka-connections.ts'

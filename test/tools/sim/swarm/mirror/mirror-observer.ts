@@ -1,8 +1,8 @@
 // Pairs each partition in the target of a mirror with its source, and checks the pair after every event.
 
-import type { TopicImage } from '../../../../../src/metadata/image.ts'
-import { isMirrored, type TopicMirror } from '../../../../../src/metadata/mirror.ts'
-import { tierHeadOf } from '../../../../../src/metadata/remote.ts'
+import type { TopicImage } from '../../../../../src/lib/metadata/image.ts'
+import { isMirrored, type TopicMirror } from '../../../../../src/lib/metadata/mirror.ts'
+import { tierHeadOf } from '../../../../../src/lib/metadata/remote.ts'
 import type { CommittedLog } from '../../checkers/committed-log.ts'
 import { CopiedLog } from '../../checkers/copied-log.ts'
 import type { Swarm } from '../swarm.ts'

@@ -1,8 +1,8 @@
 // Runs the commands of a mirror as the migration guide describes them, and checks what they report.
 
 import type { Admin, PromoteMirrorOptions } from '../../../../../src/client/types.ts'
-import { mirroredTopics } from '../../../../../src/metadata/mirror.ts'
-import type { Random } from '../../../../../src/ports.ts'
+import { mirroredTopics } from '../../../../../src/lib/metadata/mirror.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import type { CommittedLog } from '../../checkers/committed-log.ts'
 import { ignoring, Operator } from '../operator.ts'
 import { pick } from '../swarm-plan.ts'

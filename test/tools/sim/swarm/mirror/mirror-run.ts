@@ -2,8 +2,8 @@
 // checkers and clients. Its producers start long before the promotion, and are rejected until then.
 
 import type { Admin } from '../../../../../src/client/types.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../../../src/metadata/feature-level.ts'
-import type { Random } from '../../../../../src/ports.ts'
+import { QUEUE_HOLD_LEVEL } from '../../../../../src/lib/metadata/feature-level.ts'
+import type { Random } from '../../../../../src/lib/ports.ts'
 import type { CopiedLog } from '../../checkers/copied-log.ts'
 import { DiskRecovery } from '../../disk-recovery.ts'
 import { Nemesis } from '../../nemesis.ts'

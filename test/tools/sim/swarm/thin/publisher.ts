@@ -1,9 +1,9 @@
 // A client of `Records.Publish` that sends each attempt to any broker. It retries, replays and gives up calls, and
 // sometimes sends a used token with other records.
 
-import type { ErrorName } from '../../../../../src/base/error-code.ts'
-import type { PublishRequest, PublishResponse, WireRecord } from '../../../../../src/rpc/messages.ts'
-import { methods } from '../../../../../src/rpc/protos.ts'
+import type { ErrorName } from '../../../../../src/lib/base/error-code.ts'
+import type { PublishRequest, PublishResponse, WireRecord } from '../../../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../../../src/lib/rpc/protos.ts'
 import { PublishHistory, type PublishedCall } from '../../checkers/publish-history.ts'
 import { contentOf, drawContent, PUBLISHER } from '../records.ts'
 import { pick } from '../swarm-plan.ts'

@@ -1,9 +1,9 @@
 // One `Records.Subscribe` stream through any broker. Its client is sometimes slow, and may cancel it at any moment.
 
-import type { ErrorName, WeirError } from '../../../../../src/base/error-code.ts'
-import type { MessageStream, NetworkError } from '../../../../../src/ports.ts'
-import type { SubscribeOpen, SubscribeRequest, SubscribeResponse } from '../../../../../src/rpc/messages.ts'
-import { methods } from '../../../../../src/rpc/protos.ts'
+import type { ErrorName, WeirError } from '../../../../../src/lib/base/error-code.ts'
+import type { MessageStream, NetworkError } from '../../../../../src/lib/ports.ts'
+import type { SubscribeOpen, SubscribeRequest, SubscribeResponse } from '../../../../../src/lib/rpc/messages.ts'
+import { methods } from '../../../../../src/lib/rpc/protos.ts'
 import type { ReadRecord } from '../../checkers/reader-checker.ts'
 import type { Delivery } from '../../checkers/subscription-history.ts'
 import { contentOf } from '../records.ts'

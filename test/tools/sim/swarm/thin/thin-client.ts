@@ -2,9 +2,9 @@
 
 import { status } from '@grpc/grpc-js'
 
-import { WeirError, type ErrorName } from '../../../../../src/base/error-code.ts'
-import { NetworkError, type Peer, type Random } from '../../../../../src/ports.ts'
-import { recordsStatusCode } from '../../../../../src/rpc/grpc-status.ts'
+import { WeirError, type ErrorName } from '../../../../../src/lib/base/error-code.ts'
+import { NetworkError, type Peer, type Random } from '../../../../../src/lib/ports.ts'
+import { recordsStatusCode } from '../../../../../src/lib/rpc/grpc-status.ts'
 import { ProcessLifetime } from '../../process-lifetime.ts'
 import { pick } from '../swarm-plan.ts'
 import type { Swarm } from '../swarm.ts'

@@ -2,28 +2,28 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode, errorName } from '../../../../../src/base/error-code.ts'
-import { describeQuorum, metadata } from '../../../../../src/kafka/messages/cluster-messages.ts'
+import { ErrorCode, errorName } from '../../../../../src/lib/base/error-code.ts'
+import { describeQuorum, metadata } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
 import {
   alterConfigs,
   describeConfigs,
   incrementalAlterConfigs
-} from '../../../../../src/kafka/messages/config-messages.ts'
+} from '../../../../../src/lib/kafka/messages/config-messages.ts'
 import {
   deleteRecords,
   describeProducers,
   initProducerId,
   offsetForLeaderEpoch,
   produce
-} from '../../../../../src/kafka/messages/record-messages.ts'
+} from '../../../../../src/lib/kafka/messages/record-messages.ts'
 import {
   createPartitions,
   createTopics,
   deleteTopics,
   electLeaders
-} from '../../../../../src/kafka/messages/topic-messages.ts'
-import { NO_UUID, type Sent } from '../../../../../src/kafka/schema.ts'
-import { buildBatch } from '../../../../../src/records/builder.ts'
+} from '../../../../../src/lib/kafka/messages/topic-messages.ts'
+import { NO_UUID, type Sent } from '../../../../../src/lib/kafka/schema.ts'
+import { buildBatch } from '../../../../../src/lib/records/builder.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 

@@ -2,12 +2,12 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../../../src/base/error-code.ts'
-import { describeCluster } from '../../../../../src/kafka/messages/cluster-messages.ts'
-import { alterConfigs } from '../../../../../src/kafka/messages/config-messages.ts'
-import { initProducerId, produce } from '../../../../../src/kafka/messages/record-messages.ts'
-import { createTopics } from '../../../../../src/kafka/messages/topic-messages.ts'
-import { buildBatch } from '../../../../../src/records/builder.ts'
+import { ErrorCode } from '../../../../../src/lib/base/error-code.ts'
+import { describeCluster } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { alterConfigs } from '../../../../../src/lib/kafka/messages/config-messages.ts'
+import { initProducerId, produce } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { createTopics } from '../../../../../src/lib/kafka/messages/topic-messages.ts'
+import { buildBatch } from '../../../../../src/lib/records/builder.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 

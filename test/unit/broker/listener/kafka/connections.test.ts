@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { Quotas } from '../../../../../src/access/quotas.ts'
+import { Quotas } from '../../../../../src/lib/access/quotas.ts'
 import {
   CloseConnection,
   Dispatch,
@@ -16,15 +16,15 @@ import {
   type KafkaLimits,
   type KafkaListenerOptions
 } from '../../../../../broker/listener/kafka/connections.ts'
-import { deferred, type Deferred } from '../../../../../src/base/async.ts'
-import { ANONYMOUS, userPrincipal, type Principal } from '../../../../../src/base/principal.ts'
-import { MemoryBudget } from '../../../../../src/base/memory/memory-budget.ts'
-import { readResponse, writeRequest, type Api } from '../../../../../src/kafka/api.ts'
-import { apiVersions, metadata } from '../../../../../src/kafka/messages/cluster-messages.ts'
-import { initProducerId, produce } from '../../../../../src/kafka/messages/record-messages.ts'
-import type { Sent, Shape } from '../../../../../src/kafka/schema.ts'
-import type { Connection, ConnectionHandlers, Tcp } from '../../../../../src/ports.ts'
-import { quotaKey } from '../../../../../src/metadata/quota.ts'
+import { deferred, type Deferred } from '../../../../../src/lib/base/async.ts'
+import { ANONYMOUS, userPrincipal, type Principal } from '../../../../../src/lib/base/principal.ts'
+import { MemoryBudget } from '../../../../../src/lib/base/memory/memory-budget.ts'
+import { readResponse, writeRequest, type Api } from '../../../../../src/lib/kafka/api.ts'
+import { apiVersions, metadata } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { initProducerId, produce } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import type { Sent, Shape } from '../../../../../src/lib/kafka/schema.ts'
+import type { Connection, ConnectionHandlers, Tcp } from '../../../../../src/lib/ports.ts'
+import { quotaKey } from '../../../../../src/lib/metadata/quota.ts'
 import { failOnInternalError, FakeLogger, noMetrics } from '../../../../support/fake-ports.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
 

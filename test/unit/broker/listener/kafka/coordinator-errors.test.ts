@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { clientErrorCode } from '../../../../../broker/listener/kafka/error-codes.ts'
-import { ErrorCode, errorName } from '../../../../../src/base/error-code.ts'
-import { heartbeat, joinGroup, offsetFetch, syncGroup } from '../../../../../src/kafka/messages/group-messages.ts'
+import { ErrorCode, errorName } from '../../../../../src/lib/base/error-code.ts'
+import { heartbeat, joinGroup, offsetFetch, syncGroup } from '../../../../../src/lib/kafka/messages/group-messages.ts'
 import { startCluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 

@@ -4,8 +4,8 @@ import { expect } from 'chai'
 
 import { advertisedAddresses } from '../../../../../broker/wiring/advertised-addresses.ts'
 import { brokerEndpoints } from '../../../../../broker/listener/kafka/endpoints.ts'
-import { writeListeners } from '../../../../../src/base/listeners.ts'
-import { EMPTY_IMAGE, type BrokerImage } from '../../../../../src/metadata/image.ts'
+import { writeListeners } from '../../../../../src/lib/base/listeners.ts'
+import { EMPTY_IMAGE, type BrokerImage } from '../../../../../src/lib/metadata/image.ts'
 import { FakeLogger } from '../../../../support/fake-ports.ts'
 
 const DIALLED = '10.2.0.5'

@@ -5,14 +5,14 @@
 import { expect } from 'chai'
 
 import { clientErrorCode } from '../../../../../broker/listener/kafka/error-codes.ts'
-import { ErrorCode, errorName, type ErrorName } from '../../../../../src/base/error-code.ts'
-import type { Api } from '../../../../../src/kafka/api.ts'
-import { describeCluster, metadata } from '../../../../../src/kafka/messages/cluster-messages.ts'
+import { ErrorCode, errorName, type ErrorName } from '../../../../../src/lib/base/error-code.ts'
+import type { Api } from '../../../../../src/lib/kafka/api.ts'
+import { describeCluster, metadata } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
 import {
   alterConfigs,
   describeConfigs,
   incrementalAlterConfigs
-} from '../../../../../src/kafka/messages/config-messages.ts'
+} from '../../../../../src/lib/kafka/messages/config-messages.ts'
 import {
   deleteRecords,
   describeProducers,
@@ -21,11 +21,11 @@ import {
   listOffsets,
   offsetForLeaderEpoch,
   produce
-} from '../../../../../src/kafka/messages/record-messages.ts'
-import { createTopics, deleteTopics, electLeaders } from '../../../../../src/kafka/messages/topic-messages.ts'
-import { NO_UUID } from '../../../../../src/kafka/schema.ts'
-import { buildBatch } from '../../../../../src/records/builder.ts'
-import { codecByName } from '../../../../../src/records/compression.ts'
+} from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { createTopics, deleteTopics, electLeaders } from '../../../../../src/lib/kafka/messages/topic-messages.ts'
+import { NO_UUID } from '../../../../../src/lib/kafka/schema.ts'
+import { buildBatch } from '../../../../../src/lib/records/builder.ts'
+import { codecByName } from '../../../../../src/lib/records/compression.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 import { until } from '../../../../support/ledger.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { Quotas } from '../../../../../src/access/quotas.ts'
+import { Quotas } from '../../../../../src/lib/access/quotas.ts'
 import { joinParts } from '../../../../support/bytes.ts'
 import {
   CloseConnection,
@@ -11,16 +11,16 @@ import {
   type ApiHandler
 } from '../../../../../broker/listener/kafka/dispatch.ts'
 import { clientErrorCode } from '../../../../../broker/listener/kafka/error-codes.ts'
-import { ErrorCode, errorName, weirError } from '../../../../../src/base/error-code.ts'
-import { seededRandom } from '../../../../../src/base/seeded-random.ts'
-import { ANONYMOUS } from '../../../../../src/base/principal.ts'
-import { readResponse, writeRequest, type Api } from '../../../../../src/kafka/api.ts'
-import { initProducerId, produce } from '../../../../../src/kafka/messages/record-messages.ts'
-import { apiVersions } from '../../../../../src/kafka/messages/cluster-messages.ts'
+import { ErrorCode, errorName, weirError } from '../../../../../src/lib/base/error-code.ts'
+import { seededRandom } from '../../../../../src/lib/base/seeded-random.ts'
+import { ANONYMOUS } from '../../../../../src/lib/base/principal.ts'
+import { readResponse, writeRequest, type Api } from '../../../../../src/lib/kafka/api.ts'
+import { initProducerId, produce } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { apiVersions } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
 import { failOnInternalError } from '../../../../support/fake-ports.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
-import { APIS } from '../../../src/kafka/apis.ts'
-import { sampleStruct } from '../../../src/kafka/samples.ts'
+import { APIS } from '../../../src/lib/kafka/apis.ts'
+import { sampleStruct } from '../../../src/lib/kafka/samples.ts'
 
 const SAMPLES = 20
 const client = {

@@ -5,9 +5,9 @@
 import { expect } from 'chai'
 
 import { clientErrorCode } from '../../../../../broker/listener/kafka/error-codes.ts'
-import { ErrorCode, errorName, type ErrorName } from '../../../../../src/base/error-code.ts'
-import { metadata } from '../../../../../src/kafka/messages/cluster-messages.ts'
-import { fetch } from '../../../../../src/kafka/messages/record-messages.ts'
+import { ErrorCode, errorName, type ErrorName } from '../../../../../src/lib/base/error-code.ts'
+import { metadata } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { fetch } from '../../../../../src/lib/kafka/messages/record-messages.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 

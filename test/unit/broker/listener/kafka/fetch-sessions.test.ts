@@ -2,11 +2,11 @@
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../../../src/base/error-code.ts'
-import { seededRandom } from '../../../../../src/base/seeded-random.ts'
-import { metadata } from '../../../../../src/kafka/messages/cluster-messages.ts'
-import { fetch, produce } from '../../../../../src/kafka/messages/record-messages.ts'
-import { buildBatch } from '../../../../../src/records/builder.ts'
+import { errorName } from '../../../../../src/lib/base/error-code.ts'
+import { seededRandom } from '../../../../../src/lib/base/seeded-random.ts'
+import { metadata } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { fetch, produce } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { buildBatch } from '../../../../../src/lib/records/builder.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import type { Weir } from '../../../../../src/client/types.ts'
 import { FetchSessions } from '../../../../../broker/listener/kafka/fetch-sessions.ts'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { FrameReader } from '../../../../../broker/listener/kafka/frame-reader.ts'
-import { seededRandom } from '../../../../../src/base/seeded-random.ts'
+import { seededRandom } from '../../../../../src/lib/base/seeded-random.ts'
 
 function framed(...contents: readonly Uint8Array[]): Uint8Array {
   return new Uint8Array(

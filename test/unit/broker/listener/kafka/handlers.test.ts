@@ -2,19 +2,19 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../../../src/base/error-code.ts'
-import { codecByName } from '../../../../../src/records/compression.ts'
-import { buildBatch, type BatchOptions } from '../../../../../src/records/builder.ts'
-import { recordsIn } from '../../../../../src/records/record.ts'
+import { ErrorCode } from '../../../../../src/lib/base/error-code.ts'
+import { codecByName } from '../../../../../src/lib/records/compression.ts'
+import { buildBatch, type BatchOptions } from '../../../../../src/lib/records/builder.ts'
+import { recordsIn } from '../../../../../src/lib/records/record.ts'
 import {
   apiVersions,
   describeCluster,
   describeTopicPartitions,
   metadata,
   saslHandshake
-} from '../../../../../src/kafka/messages/cluster-messages.ts'
-import { fetch, initProducerId, listOffsets, produce } from '../../../../../src/kafka/messages/record-messages.ts'
-import { createTopics, deleteTopics } from '../../../../../src/kafka/messages/topic-messages.ts'
+} from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { fetch, initProducerId, listOffsets, produce } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { createTopics, deleteTopics } from '../../../../../src/lib/kafka/messages/topic-messages.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 

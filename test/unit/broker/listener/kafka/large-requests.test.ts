@@ -3,10 +3,10 @@
 
 import { expect } from 'chai'
 
-import { ByteReader } from '../../../../../src/base/bytes.ts'
+import { ByteReader } from '../../../../../src/lib/base/bytes.ts'
 import { joinParts } from '../../../../support/bytes.ts'
-import { ErrorCode } from '../../../../../src/base/error-code.ts'
-import { seededRandom } from '../../../../../src/base/seeded-random.ts'
+import { ErrorCode } from '../../../../../src/lib/base/error-code.ts'
+import { seededRandom } from '../../../../../src/lib/base/seeded-random.ts'
 import {
   readLargeRequest,
   readRequest,
@@ -15,15 +15,15 @@ import {
   writeLargeResponse,
   writeRequest,
   writeResponse
-} from '../../../../../src/kafka/api.ts'
-import { describeGroups } from '../../../../../src/kafka/messages/group-messages.ts'
-import { fetch, produce } from '../../../../../src/kafka/messages/record-messages.ts'
-import type { Sliced } from '../../../../../src/kafka/sliced-codec.ts'
-import { buildBatch } from '../../../../../src/records/builder.ts'
+} from '../../../../../src/lib/kafka/api.ts'
+import { describeGroups } from '../../../../../src/lib/kafka/messages/group-messages.ts'
+import { fetch, produce } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import type { Sliced } from '../../../../../src/lib/kafka/sliced-codec.ts'
+import { buildBatch } from '../../../../../src/lib/records/builder.ts'
 import { startCluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
-import { APIS } from '../../../src/kafka/apis.ts'
-import { sampleStruct } from '../../../src/kafka/samples.ts'
+import { APIS } from '../../../src/lib/kafka/apis.ts'
+import { sampleStruct } from '../../../src/lib/kafka/samples.ts'
 
 function finish<T>(work: Sliced<T>): { readonly value: T; readonly slices: number } {
   for (let slices = 1; ; slices++) {

@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import { MetadataBarrier } from '../../../../../broker/cluster/metadata-barrier.ts'
-import { errorName, type WeirError } from '../../../../../src/base/error-code.ts'
-import { NODE } from '../../../../../src/base/principal.ts'
-import { describeConfigs, incrementalAlterConfigs } from '../../../../../src/kafka/messages/config-messages.ts'
+import { errorName, type WeirError } from '../../../../../src/lib/base/error-code.ts'
+import { NODE } from '../../../../../src/lib/base/principal.ts'
+import { describeConfigs, incrementalAlterConfigs } from '../../../../../src/lib/kafka/messages/config-messages.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'

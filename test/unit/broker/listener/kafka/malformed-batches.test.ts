@@ -2,11 +2,11 @@
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../../../src/base/error-code.ts'
-import { alterClientQuotas } from '../../../../../src/kafka/messages/access-messages.ts'
-import { produce } from '../../../../../src/kafka/messages/record-messages.ts'
-import { createTopics } from '../../../../../src/kafka/messages/topic-messages.ts'
-import { buildBatch } from '../../../../../src/records/builder.ts'
+import { errorName } from '../../../../../src/lib/base/error-code.ts'
+import { alterClientQuotas } from '../../../../../src/lib/kafka/messages/access-messages.ts'
+import { produce } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { createTopics } from '../../../../../src/lib/kafka/messages/topic-messages.ts'
+import { buildBatch } from '../../../../../src/lib/records/builder.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 

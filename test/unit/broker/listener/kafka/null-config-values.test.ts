@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../../../src/base/error-code.ts'
-import { incrementalAlterConfigs } from '../../../../../src/kafka/messages/config-messages.ts'
+import { errorName } from '../../../../../src/lib/base/error-code.ts'
+import { incrementalAlterConfigs } from '../../../../../src/lib/kafka/messages/config-messages.ts'
 import { startCluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 

@@ -2,19 +2,19 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../../../src/base/error-code.ts'
-import { buildBatch } from '../../../../../src/records/builder.ts'
-import { seal } from '../../../../../src/records/batch.ts'
-import { describeConfigs } from '../../../../../src/kafka/messages/config-messages.ts'
-import { metadata } from '../../../../../src/kafka/messages/cluster-messages.ts'
+import { ErrorCode } from '../../../../../src/lib/base/error-code.ts'
+import { buildBatch } from '../../../../../src/lib/records/builder.ts'
+import { seal } from '../../../../../src/lib/records/batch.ts'
+import { describeConfigs } from '../../../../../src/lib/kafka/messages/config-messages.ts'
+import { metadata } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
 import {
   deleteRecords,
   fetch,
   initProducerId,
   listOffsets,
   produce
-} from '../../../../../src/kafka/messages/record-messages.ts'
-import { createTopics } from '../../../../../src/kafka/messages/topic-messages.ts'
+} from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { createTopics } from '../../../../../src/lib/kafka/messages/topic-messages.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 

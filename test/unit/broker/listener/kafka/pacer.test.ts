@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { pacer } from '../../../../../broker/listener/kafka/paced-handler.ts'
-import { sortedNames } from '../../../../../src/base/pacer.ts'
-import { sleep } from '../../../../../src/base/async.ts'
+import { sortedNames } from '../../../../../src/lib/base/pacer.ts'
+import { sleep } from '../../../../../src/lib/base/async.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
 
 describe('the pacer of a request', () => {

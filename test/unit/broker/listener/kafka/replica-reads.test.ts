@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../../../src/base/error-code.ts'
-import { fetch, produce } from '../../../../../src/kafka/messages/record-messages.ts'
-import { buildBatch } from '../../../../../src/records/builder.ts'
+import { errorName } from '../../../../../src/lib/base/error-code.ts'
+import { fetch, produce } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { buildBatch } from '../../../../../src/lib/records/builder.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 

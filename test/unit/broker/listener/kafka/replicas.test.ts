@@ -2,15 +2,15 @@
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../../../src/base/error-code.ts'
-import { describeLogDirs, metadata } from '../../../../../src/kafka/messages/cluster-messages.ts'
-import { fetch, produce } from '../../../../../src/kafka/messages/record-messages.ts'
+import { errorName } from '../../../../../src/lib/base/error-code.ts'
+import { describeLogDirs, metadata } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { fetch, produce } from '../../../../../src/lib/kafka/messages/record-messages.ts'
 import {
   alterPartitionReassignments,
   createTopics,
   listPartitionReassignments
-} from '../../../../../src/kafka/messages/topic-messages.ts'
-import { buildBatch } from '../../../../../src/records/builder.ts'
+} from '../../../../../src/lib/kafka/messages/topic-messages.ts'
+import { buildBatch } from '../../../../../src/lib/records/builder.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 import { until } from '../../../../support/ledger.ts'

@@ -2,15 +2,15 @@
 
 import { expect } from 'chai'
 
-import { ByteReader, ByteWriter } from '../../../../../src/base/bytes.ts'
-import { ErrorCode } from '../../../../../src/base/error-code.ts'
-import { readRequest, readRequestHeader, writeRequest } from '../../../../../src/kafka/api.ts'
+import { ByteReader, ByteWriter } from '../../../../../src/lib/base/bytes.ts'
+import { ErrorCode } from '../../../../../src/lib/base/error-code.ts'
+import { readRequest, readRequestHeader, writeRequest } from '../../../../../src/lib/kafka/api.ts'
 import {
   alterUserScramCredentials,
   deleteAcls,
   describeClientQuotas
-} from '../../../../../src/kafka/messages/access-messages.ts'
-import { metadata } from '../../../../../src/kafka/messages/cluster-messages.ts'
+} from '../../../../../src/lib/kafka/messages/access-messages.ts'
+import { metadata } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
 import {
   consumerGroupDescribe,
   describeGroups,
@@ -19,18 +19,18 @@ import {
   leaveGroup,
   offsetCommit,
   offsetFetch
-} from '../../../../../src/kafka/messages/group-messages.ts'
+} from '../../../../../src/lib/kafka/messages/group-messages.ts'
 import {
   describeProducers,
   fetch,
   initProducerId,
   listOffsets
-} from '../../../../../src/kafka/messages/record-messages.ts'
-import { electLeaders } from '../../../../../src/kafka/messages/topic-messages.ts'
-import { describeTransactions } from '../../../../../src/kafka/messages/transaction-messages.ts'
-import { grpcNetwork } from '../../../../../src/rpc/grpc-network.ts'
-import { methods } from '../../../../../src/rpc/protos.ts'
-import type { Peer } from '../../../../../src/ports.ts'
+} from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { electLeaders } from '../../../../../src/lib/kafka/messages/topic-messages.ts'
+import { describeTransactions } from '../../../../../src/lib/kafka/messages/transaction-messages.ts'
+import { grpcNetwork } from '../../../../../src/lib/rpc/grpc-network.ts'
+import { methods } from '../../../../../src/lib/rpc/protos.ts'
+import type { Peer } from '../../../../../src/lib/ports.ts'
 import { startCluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 import { until } from '../../../../support/ledger.ts'

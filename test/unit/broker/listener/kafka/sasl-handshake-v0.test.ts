@@ -5,11 +5,11 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect as connectTls } from 'node:tls'
 
-import { parseAddress } from '../../../../../src/base/address.ts'
+import { parseAddress } from '../../../../../src/lib/base/address.ts'
 import { LocalCluster } from '../../../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile } from '../../../../../src/client/index.ts'
-import { readResponse, writeRequest } from '../../../../../src/kafka/api.ts'
-import { metadata, saslHandshake } from '../../../../../src/kafka/messages/cluster-messages.ts'
+import { readResponse, writeRequest } from '../../../../../src/lib/kafka/api.ts'
+import { metadata, saslHandshake } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
 import { until } from '../../../../support/ledger.ts'
 
 const HEADER = { version: 0, correlationId: 1, clientId: 'test' }

@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../../../src/base/error-code.ts'
-import { metadata } from '../../../../../src/kafka/messages/cluster-messages.ts'
-import { fetch } from '../../../../../src/kafka/messages/record-messages.ts'
-import { alterPartitionReassignments } from '../../../../../src/kafka/messages/topic-messages.ts'
+import { errorName } from '../../../../../src/lib/base/error-code.ts'
+import { metadata } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { fetch } from '../../../../../src/lib/kafka/messages/record-messages.ts'
+import { alterPartitionReassignments } from '../../../../../src/lib/kafka/messages/topic-messages.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 import { until } from '../../../../support/ledger.ts'

@@ -2,23 +2,23 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode, errorName } from '../../../../../src/base/error-code.ts'
+import { ErrorCode, errorName } from '../../../../../src/lib/base/error-code.ts'
 import type { Weir } from '../../../../../src/client/types.ts'
-import { apiVersions, updateFeatures } from '../../../../../src/kafka/messages/cluster-messages.ts'
+import { apiVersions, updateFeatures } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
 import {
   consumerGroupDescribe,
   deleteGroups,
   describeGroups,
   findCoordinator,
   listGroups
-} from '../../../../../src/kafka/messages/group-messages.ts'
+} from '../../../../../src/lib/kafka/messages/group-messages.ts'
 import {
   alterShareGroupOffsets,
   deleteShareGroupOffsets,
   describeShareGroupOffsets,
   shareGroupDescribe,
   shareGroupHeartbeat
-} from '../../../../../src/kafka/messages/share-group-messages.ts'
+} from '../../../../../src/lib/kafka/messages/share-group-messages.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { failureOf } from '../../../../support/failures.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'

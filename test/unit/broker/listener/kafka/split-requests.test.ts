@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../../../../src/base/error-code.ts'
+import { ErrorCode } from '../../../../../src/lib/base/error-code.ts'
 import { startCluster } from '../../../../../src/testing/cluster.ts'
 import { BulkAdmin, distinctCodes, numbered } from '../../../../support/admin-requests.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'

@@ -3,10 +3,10 @@
 
 import { expect } from 'chai'
 
-import { errorName } from '../../../../../src/base/error-code.ts'
-import { metadata } from '../../../../../src/kafka/messages/cluster-messages.ts'
-import { findCoordinator, offsetFetch } from '../../../../../src/kafka/messages/group-messages.ts'
-import { fetch, initProducerId, listOffsets, produce } from '../../../../../src/kafka/messages/record-messages.ts'
+import { errorName } from '../../../../../src/lib/base/error-code.ts'
+import { metadata } from '../../../../../src/lib/kafka/messages/cluster-messages.ts'
+import { findCoordinator, offsetFetch } from '../../../../../src/lib/kafka/messages/group-messages.ts'
+import { fetch, initProducerId, listOffsets, produce } from '../../../../../src/lib/kafka/messages/record-messages.ts'
 import {
   addOffsetsToTxn,
   addPartitionsToTxn,
@@ -14,9 +14,9 @@ import {
   endTxn,
   listTransactions,
   txnOffsetCommit
-} from '../../../../../src/kafka/messages/transaction-messages.ts'
-import { buildBatch } from '../../../../../src/records/builder.ts'
-import { recordsIn } from '../../../../../src/records/record.ts'
+} from '../../../../../src/lib/kafka/messages/transaction-messages.ts'
+import { buildBatch } from '../../../../../src/lib/records/builder.ts'
+import { recordsIn } from '../../../../../src/lib/records/record.ts'
 import { startCluster, type Cluster } from '../../../../../src/testing/cluster.ts'
 import { KafkaClient } from '../../../../support/kafka-client.ts'
 import { until } from '../../../../support/ledger.ts'

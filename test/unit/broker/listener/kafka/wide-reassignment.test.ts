@@ -5,9 +5,9 @@ import { expect } from 'chai'
 import type { AdminDependencies } from '../../../../../broker/listener/kafka/admin-requests.ts'
 import type { RequestContext } from '../../../../../broker/listener/kafka/dispatch.ts'
 import { reassignmentHandlers } from '../../../../../broker/listener/kafka/reassignment-apis.ts'
-import { NODE } from '../../../../../src/base/principal.ts'
-import { alterPartitionReassignments } from '../../../../../src/kafka/messages/topic-messages.ts'
-import { EMPTY_IMAGE } from '../../../../../src/metadata/image.ts'
+import { NODE } from '../../../../../src/lib/base/principal.ts'
+import { alterPartitionReassignments } from '../../../../../src/lib/kafka/messages/topic-messages.ts'
+import { EMPTY_IMAGE } from '../../../../../src/lib/metadata/image.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
 
 const NAMES = Array.from({ length: 5_000 }, (_, index) => `t${index}`)

@@ -6,9 +6,9 @@ import type { SegmentReadRequest } from '../../../../../broker/log/segment/segme
 import { PIN_MS } from '../../../../../broker/remote/read/chunk-cache.ts'
 import type { RemoteLog } from '../../../../../broker/remote/read/remote-log.ts'
 import { RemoteReader } from '../../../../../broker/remote/read/remote-reader.ts'
-import { sleep } from '../../../../../src/base/async.ts'
-import { baseOffset } from '../../../../../src/records/batch.ts'
-import { TierFixture } from '../../../src/archive/tier-fixture.ts'
+import { sleep } from '../../../../../src/lib/base/async.ts'
+import { baseOffset } from '../../../../../src/lib/records/batch.ts'
+import { TierFixture } from '../../../src/lib/archive/tier-fixture.ts'
 import { batch, concat } from '../../log/samples.ts'
 
 const MIB = 1024 * 1024

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { HoldMonitor, type HoldMonitorDependencies } from '../../../../../broker/replica/status/hold-monitor.ts'
-import { NODE } from '../../../../../src/base/principal.ts'
-import { createMetrics } from '../../../../../src/observe/metrics.ts'
+import { NODE } from '../../../../../src/lib/base/principal.ts'
+import { createMetrics } from '../../../../../src/lib/observe/metrics.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
 
 const NO_WARNING = '{topic="",reason=""} 0'

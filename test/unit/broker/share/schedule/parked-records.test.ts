@@ -7,8 +7,8 @@ import { HashTable } from '../../../../../broker/share/schedule/hash-table.ts'
 import { hashKey } from '../../../../../broker/share/schedule/key-index.ts'
 import { NO_HISTORY, timeOf, Turn, Wait, type ParkedRecord } from '../../../../../broker/share/schedule/parked-page.ts'
 import { ParkedRecords } from '../../../../../broker/share/schedule/parked-records.ts'
-import { noop } from '../../../../../src/base/async.ts'
-import { seededRandom } from '../../../../../src/base/seeded-random.ts'
+import { noop } from '../../../../../src/lib/base/async.ts'
+import { seededRandom } from '../../../../../src/lib/base/seeded-random.ts'
 
 const NOW = { wallMs: 1_700_000_000_000, monotonicMs: 5_000 }
 

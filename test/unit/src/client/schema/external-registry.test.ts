@@ -9,7 +9,7 @@ import { inspect } from 'node:util'
 
 import { secureNodes } from '../../../../../src/cli/secure/secure-files.ts'
 import { externalRegistry, SchemaRegistryError } from '../../../../../src/client/schema/index.ts'
-import { bind } from '../../../../../src/os/sockets.ts'
+import { bind } from '../../../../../src/lib/os/sockets.ts'
 import { customCertificate } from '../../../../support/custom-certificate.ts'
 import { failureOf, throwing } from '../../../../support/failures.ts'
 import { scratch } from '../../../../support/scratch.ts'
