@@ -204,7 +204,7 @@ async function createComponents(
   const archives = new Archives(ports, config, membership.image)
   const replication = createReplication(config, ports, membership, logs, options)
   const { replicas } = replication
-  const coordinators = await createCoordinators(config, ports, membership, replicas, security.access)
+  const coordinators = await createCoordinators(config, ports, membership, replicas, security.access, memory)
   const logEndReports = new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch })
   const loadReporter = createLoadReporter(config, ports, membership, logs, replicas)
   const { groups, shares } = coordinators

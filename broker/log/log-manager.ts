@@ -101,7 +101,7 @@ export class LogManager {
   readonly #hosted = new Map<string, HostedLog>()
   readonly #journal: Journal
   readonly #flusher: JournalFlusher
-  readonly #tailBudget: TailBudget
+  readonly tailBudget: TailBudget
   readonly #checkpointer: LogCheckpointer
   readonly #loader: LogLoader
   readonly #files: FilePool
@@ -176,7 +176,7 @@ export class LogManager {
     })
     this.#maintenance = new LogMaintenance(options)
     this.#scrubber = new LogScrubber(options)
-    this.#tailBudget = new TailBudget(options.tailCacheBytes)
+    this.tailBudget = new TailBudget(options.tailCacheBytes)
     this.#cleaner = new LogCleaner({
       ...options,
       cleaning: options.cleaner.cleaning,
@@ -423,7 +423,7 @@ export class LogManager {
       journal: this.#journal,
       epochJournal: this.#opened.epochJournal,
       quarantine: this.#quarantine,
-      tailBudget: this.#tailBudget,
+      tailBudget: this.tailBudget,
       remote: this,
       holdSources: {
         refresh: (cleanup, end) =>
@@ -612,7 +612,7 @@ export class LogManager {
 
   /** Must be called when an interval, the scrub rate or the cache size in the options has changed. */
   optionsChanged(): void {
-    this.#tailBudget.resize(this.#options.tailCacheBytes)
+    this.tailBudget.resize(this.#options.tailCacheBytes)
     for (const task of [...this.#tasks, this.#scrubber, this.#cleaner]) task.reschedule()
   }
 

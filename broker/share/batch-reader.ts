@@ -2,6 +2,7 @@
 // form, in a cache that all share partitions of a broker share.
 
 import type { Fault } from '../../src/lib/base/error-code.ts'
+import { BORROWING_CACHES, type ResizableCache } from '../../src/lib/base/memory/cache-budget.ts'
 import { baseOffset, batchBytes, codecOf, isControl, recordCount } from '../../src/lib/records/batch.ts'
 import { batchesIn } from '../../src/lib/records/record.ts'
 import { withoutAborted } from '../replica/fetch/committed-batches.ts'
@@ -31,25 +32,36 @@ export interface BatchRead {
   readonly isDeferred?: boolean
 }
 
-const CACHE_BYTES = 24 * 1024 * 1024
-/** A single batch can be larger than `CACHE_BYTES`. This many batches may together take `LARGE_BATCHES_BYTES`. */
+/** The cache grows beyond this size only to hold up to `LARGE_BATCHES` batches, since one alone can be larger. */
+const ORDINARY_BYTES_MAX = 24 * 1024 * 1024
 const LARGE_BATCHES = 8
-const LARGE_BATCHES_BYTES = 128 * 1024 * 1024
 /** A smaller batch is cheaper to read again than to cache. */
 const CACHED_BYTES_MIN = 8 * 1024
 
 /** Limits the memory of all readers, by evicting the least recently used batches. */
-export class BatchCache {
+export class BatchCache implements ResizableCache {
   bytes = 0
+  bytesMax = BORROWING_CACHES.queueBatchCache.bytesMax
   readonly #readers = new Map<DecodedBatch, BatchReader>()
 
   use(batch: DecodedBatch, reader: BatchReader): void {
     if (!this.#readers.delete(batch)) this.bytes += batch.memoryBytes
     this.#readers.set(batch, reader)
-    if (this.bytes <= CACHE_BYTES) return
+    this.#evict()
+  }
+
+  resize(bytesMax: number): void {
+    this.bytesMax = bytesMax
+    this.#evict()
+  }
+
+  /** The latest batch always stays. Otherwise, it would be decoded again for every few records. */
+  #evict(): void {
+    const ordinaryBytes = Math.min(ORDINARY_BYTES_MAX, this.bytesMax)
+    if (this.bytes <= ordinaryBytes) return
     for (const [oldest, owner] of this.#readers) {
-      const limit = this.#readers.size > LARGE_BATCHES ? CACHE_BYTES : LARGE_BATCHES_BYTES
-      if (this.bytes <= limit || oldest === batch) break
+      const limit = this.#readers.size > LARGE_BATCHES ? ordinaryBytes : this.bytesMax
+      if (this.bytes <= limit || this.#readers.size === 1) break
       owner.evict(oldest)
     }
   }

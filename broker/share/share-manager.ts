@@ -66,6 +66,7 @@ const SETTINGS_PENDING = fault(
 const UNLOADED = fault('COORDINATOR_NOT_AVAILABLE', 'the delivery state was unloaded', 'retry')
 
 export class ShareManager implements Shares, JobViews {
+  readonly batchCache = new BatchCache()
   readonly loadedHolds = new LoadedHolds()
   readonly #deps: SharePartitionDependencies & DeliveryGateDependencies
   readonly #boundary: ErrorBoundary
@@ -83,7 +84,7 @@ export class ShareManager implements Shares, JobViews {
     this.#boundary = new ErrorBoundary(deps, { task: 'share partitions' })
     this.#deps = {
       ...deps,
-      batchCache: new BatchCache(),
+      batchCache: this.batchCache,
       loadedHolds: this.loadedHolds,
       mayWarn: (kind) => warnings.allows(kind, deps.clock.monotonicMs()),
       nextTick: () =>

@@ -1,6 +1,7 @@
 // Creates a broker's group and transaction coordinators, and attaches them to the partitions that the broker leads.
 
 import type { Access } from '../../src/lib/access/authorizer.ts'
+import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
 import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
@@ -63,7 +64,8 @@ export async function createCoordinators(
   ports: Ports,
   membership: ClusterMembership,
   replicas: ReplicaManager,
-  access: Access
+  access: Access,
+  memory: MemoryBudget
 ): Promise<Coordinators> {
   const pendingMarks = await openPendingMarks(ports, config['data.dir'])
   const { clock, logger, onInternalError, timers } = ports
@@ -106,6 +108,8 @@ export async function createCoordinators(
     [...hosted.map(({ topic }) => topic), ...DEAD_JOBS_NAMES.map((name) => deadJobsTopic(name, config))]
   )
   const shares = createShares(config, ports, membership, { access, groups, internalTopics, pendingMarks, replicas })
+  memory.caches.addBorrowing('queueBatchCache', shares.batchCache)
+  memory.caches.addBorrowing('deadLetterCache', shares.letters.cache)
   return {
     runtimes: hosted.map(({ runtime }) => runtime),
     groups,

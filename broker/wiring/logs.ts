@@ -3,6 +3,7 @@
 import type { BROKER_KEYS } from '../../src/lib/config/keys.ts'
 import type { LiveConfig } from '../../src/lib/config/live-config.ts'
 import type { Ports } from '../../src/lib/ports.ts'
+import { idleBuffers } from '../log/buffer-pool.ts'
 import type { SegmentCleaning } from '../log/compaction/segment-cleaner.ts'
 import { LogManager } from '../log/log-manager.ts'
 import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
@@ -22,6 +23,8 @@ export async function openLogs(
   memory: MemoryBudget
 ): Promise<LogManager> {
   const logs = await openLogManager(live, ports, threads, memory)
+  memory.caches.addReserved('tailCache', logs.tailBudget)
+  memory.caches.addBorrowing('bufferCache', idleBuffers)
   live.onChange(
     [
       'log.tail.cache.bytes',
@@ -34,6 +37,7 @@ export async function openLogs(
     ],
     () => {
       logs.optionsChanged()
+      memory.caches.rebalance()
     }
   )
   return logs

@@ -46,6 +46,10 @@ export function createMemoryBudget(
       samples.add('weir_memory_used_bytes', usedBytes, { pool })
       samples.add('weir_memory_waiting', waitingCount, { pool })
     }
+    for (const [pool, cache] of budget.caches.sizes) {
+      samples.add('weir_memory_limit_bytes', cache.bytesMax, { pool })
+      samples.add('weir_memory_used_bytes', cache.bytes, { pool })
+    }
   })
   return budget
 }

@@ -50,6 +50,14 @@ export function createRemote(ports: Ports, membership: ClusterMembership, backen
   const { archives, logs, memory, search } = backends
   let opened: RemoteReader | undefined
   const reader = () => (opened ??= new RemoteReader({ ...ports, source: archives, search }, memory.remoteCacheBytes))
+  memory.caches.addReserved('remoteCache', {
+    get bytes() {
+      return opened?.cachedBytes ?? 0
+    },
+    get bytesMax() {
+      return opened === undefined && archives.url === '' ? 0 : memory.remoteCacheBytes
+    }
+  })
   logs.openRemote = (root) => reader().open(root)
   const loadNode: LoadNode = (ref) => reader().loadNode(ref)
   const reads = { problems: () => opened?.problems() ?? [], close: () => opened?.close() }

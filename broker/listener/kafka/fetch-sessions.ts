@@ -270,6 +270,18 @@ export class FetchSessions {
   get size(): number {
     return this.#sessions.size
   }
+  get bytes(): number {
+    return this.#countPartitions() * PARTITION_BYTES
+  }
+  get bytesMax(): number {
+    return this.#partitionsMax * PARTITION_BYTES
+  }
+
+  #countPartitions(): number {
+    let total = 0
+    for (const { size } of this.#sessions.values()) total += size
+    return total
+  }
 
   /** Creates or updates the request's session. Returns `ok(undefined)` if the request proceeds without a session. */
   open(request: SessionRequest): Result<FetchSession | undefined> {
@@ -353,8 +365,7 @@ export class FetchSessions {
   /** Returns true if the updated session is within the cache limits, evicting idle sessions if necessary. */
   #fits(session: FetchSession, { requested }: SessionRequest): boolean {
     if (session.size > PARTITIONS_MAX || requested.some(({ topic }) => topic.length > NAME_LENGTH_MAX)) return false
-    let total = 0
-    for (const { size } of this.#sessions.values()) total += size
+    let total = this.#countPartitions()
     for (const oldest of this.#sessions.values()) {
       if (total <= this.#partitionsMax || session.lastUsedMs - oldest.lastUsedMs < EVICTION_IDLE_MS) break
       this.#close(oldest.id)

@@ -127,7 +127,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
           ...data,
           random,
           brokerId: config['node.id'],
-          sessions: new FetchSessions(clock, random, deps.memory.shareOf('fetchSessions')),
+          sessions: createFetchSessions(deps),
           get fetchBytesMax() {
             return config['fetch.max.bytes']
           },
@@ -207,4 +207,10 @@ function createAutoCreation({ access, calls, config, image, ports }: HandlerDepe
     image,
     access
   })
+}
+
+function createFetchSessions({ memory, ports }: HandlerDependencies): FetchSessions {
+  const sessions = new FetchSessions(ports.clock, ports.random, memory.shareOf('fetchSessions'))
+  memory.caches.addReserved('fetchSessionCache', sessions)
+  return sessions
 }

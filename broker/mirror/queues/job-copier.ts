@@ -1,5 +1,6 @@
 // Copies the job states and the dead jobs of a Weir source's queues. It keeps the latest snapshots of both clusters, so
-// that a round transfers only what has changed. They are a cache: each round checks them against both coordinators.
+// that a round transfers only what has changed. Each round checks them against both coordinators. They cannot be
+// evicted, because a large one takes several rounds to read.
 
 import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { ErrorCode, valueOf, weirError, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
@@ -64,7 +65,7 @@ interface Step extends JobRound, Pick<LetterRound, 'logStartOffset' | 'hasTime' 
 /** After this long, the reading of states and then the copying of letters leave the rest to the next round. */
 const PHASE_MS = 1_000
 /** This is enough for about 20 million scheduled or dead jobs. */
-const CACHE_BYTES_MAX = 256 * 1024 * 1024
+const SNAPSHOT_BYTES_MAX = 256 * 1024 * 1024
 const PARTITIONS_PER_TURN = 100
 
 /** Rejects with a WeirError if the source is unreachable. */
@@ -167,12 +168,12 @@ export class JobCopier {
     })
   }
 
-  #cache(one: CopiedPartition, source: Snapshot): void {
+  #keepSnapshot(one: CopiedPartition, source: Snapshot): void {
     const bytes = [...source.pages.values()].reduce((sum, { content }) => sum + content.length, 0)
-    if (this.#bytes - one.bytes + bytes > CACHE_BYTES_MAX)
+    if (this.#bytes - one.bytes + bytes > SNAPSHOT_BYTES_MAX)
       throw weirError(
         'POLICY_VIOLATION',
-        `the job states of the mirror exceed ${CACHE_BYTES_MAX} bytes`,
+        `the job states of the mirror exceed ${SNAPSHOT_BYTES_MAX} bytes`,
         'split the mirror'
       )
     this.#bytes += bytes - one.bytes
@@ -191,7 +192,7 @@ export class JobCopier {
     const { sourceTopicId, startOffsets } = step.topics.get(topic)!.mirror!
     const [source, local] = [valueOf(readSource), valueOf(readLocal)]
     if (source.topicId !== sourceTopicId) throw weirError('UNKNOWN_TOPIC_ID', 'the source has re-created the topic')
-    this.#cache(one, source)
+    this.#keepSnapshot(one, source)
     one.local = local
     if (!isComplete(source) || !isComplete(local)) return 'behind'
     if (source.state === undefined) return 'current'

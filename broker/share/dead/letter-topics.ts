@@ -18,7 +18,7 @@ import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
 import { partitionOfId } from '../../../src/lib/metadata/partition-of-id.ts'
 import { DEAD_JOBS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
-import { baseOffset, batchBytes, codecOf, lastOffset } from '../../../src/lib/records/batch.ts'
+import { batchBytes, codecOf } from '../../../src/lib/records/batch.ts'
 import { RecordWalker } from '../../../src/lib/records/record.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import { faultOf } from '../../../src/lib/rpc/status-codec.ts'
@@ -27,6 +27,7 @@ import { offsetLister } from '../../cluster/offset-lister.ts'
 import { EARLIEST, LATEST } from '../../replica/fetch/list-offsets.ts'
 import { compressionFault, type RecompressBatch } from '../../replica/produce/batch-recompression.ts'
 import type { LetterPosition, PartitionId } from '../share-types.ts'
+import { LETTER_BATCH_BYTES_MAX, LetterCache } from './letter-cache.ts'
 import {
   batchOf,
   contentOf,
@@ -72,8 +73,6 @@ const TIMEOUT_MS = 5_000
 const CALLER = { principal: NODE, timeoutMs: TIMEOUT_MS + 500 }
 const LEASE_CALLER = { principal: NODE, timeoutMs: 1_000 }
 const FORM_BATCHES = 1
-/** Letters are mostly read in order, so the latest batches are kept. */
-const CACHE = { batches: 8, batchBytes: 512 * 1024 }
 /** It does not name the dead-letter topic, which a consumer may not be allowed to know. */
 export const UNAVAILABLE = fault(
   'LEADER_NOT_AVAILABLE',
@@ -93,7 +92,7 @@ const NAME_TAKEN = fault(
 
 export class LetterTopics {
   readonly #deps: LetterTopicsDependencies
-  #cache: readonly (PartitionId & { readonly leaderEpoch: number; readonly batch: Uint8Array })[] = []
+  readonly cache = new LetterCache()
   /** The internal partitions that have rejected letters for lack of space. The others are tried first. */
   readonly #full = new Set<number>()
   /** The memory that the letter indexes of all share partitions on this broker use. */
@@ -189,7 +188,7 @@ export class LetterTopics {
   /** Writes a record of any size in parts, and returns the content of the letter that refers to them. */
   async appendParts(target: LetterTarget, source: LetterSource, content: Content, nowMs: number): Promise<Content> {
     const whole = await this.recompress(batchOf([content], nowMs), 'gzip')
-    const size = Math.max(Math.min(target.bytesMax, CACHE.batchBytes), DEAD_LETTER_ALLOWANCE_BYTES / 2)
+    const size = Math.max(Math.min(target.bytesMax, LETTER_BATCH_BYTES_MAX), DEAD_LETTER_ALLOWANCE_BYTES / 2)
     const offsets = []
     for (let at = 0; at < whole.length; at += size) {
       const part = toPart(source.topicId, content, whole.subarray(at, at + size))
@@ -221,7 +220,7 @@ export class LetterTopics {
         if (!(error instanceof WeirError) || this.#deps.image().featureLevel >= QUEUE_HOLD_LEVEL) throw error
       })
     await Promise.all(this.#locate({ topicId, partition }).isr.map(send))
-    this.#cache = this.#cache.filter((one) => one.topicId !== topicId || one.partition !== partition)
+    this.cache.deletePartition({ topicId, partition })
   }
 
   /** Reads the letter of the job at `offset` in `source`. Resolves with undefined if it no longer exists. */
@@ -266,10 +265,9 @@ export class LetterTopics {
   async #batchAt({ offset, partition, topicId }: LetterPosition): Promise<Uint8Array | undefined> {
     if (isPurged(this.#deps.image(), topicId)) return undefined
     const { leader, leaderEpoch, topic } = this.#locate({ topicId, partition })
-    for (const { batch, ...one } of this.#cache) {
-      const isSameLog = one.topicId === topicId && one.partition === partition && one.leaderEpoch === leaderEpoch
-      if (isSameLog && baseOffset(batch) <= offset && offset <= lastOffset(batch)) return batch
-    }
+    const log = { topicId, partition, leaderEpoch }
+    const cached = this.cache.find(log, offset)
+    if (cached !== undefined) return cached
     const partitions = [{ topic, topicId, partition, offset, maxBytes: 1 }]
     const request = { maxWaitMs: 0, minBytes: 0, maxBytes: 1, form: FORM_BATCHES, partitions } as const
     const response = await this.#deps.brokerCalls.call(leader, methods.data.fetch, request, CALLER)
@@ -283,8 +281,7 @@ export class LetterTopics {
       throw weirError('OFFSET_NOT_AVAILABLE', 'the dead letter cannot be read yet', 'retry')
     }
     const batch = await this.recompress(Buffer.from(batches.subarray(0, batchBytes(batches))), 'none')
-    if (batch.length <= CACHE.batchBytes)
-      this.#cache = [{ topicId, partition, leaderEpoch, batch }, ...this.#cache].slice(0, CACHE.batches)
+    this.cache.add(log, batch)
     return batch
   }
 }

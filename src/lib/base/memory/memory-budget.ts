@@ -4,6 +4,7 @@
 // wait for response memory, but that is a separate pool, whose leases only wait for the disk and the client. Replication
 // and the controller link are exempt, so a request that waits for them always completes.
 
+import { CacheBudget } from './cache-budget.ts'
 import { ClientMemory, type Pools } from './client-memory.ts'
 import { MemoryPool, type MemoryDependencies } from './memory-pool.ts'
 
@@ -15,6 +16,7 @@ const REMOTE_TRANSFER_BYTES_MAX = 256 * 1024 * 1024
 export class MemoryBudget {
   readonly bytes: number
   readonly pools: Pools
+  readonly caches = new CacheBudget(() => this.#spareBytes())
   /** The cache for remote reads. A broker with a bucket takes it from the share for responses. */
   readonly remoteCacheBytes: number
   /**
@@ -29,11 +31,11 @@ export class MemoryBudget {
     this.remoteCacheBytes = Math.min(Math.floor(this.shareOf('responses') / 2), REMOTE_CACHE_BYTES_MAX)
     this.remoteTransferBytes = Math.min(Math.floor((bytes * 6) / 32), REMOTE_TRANSFER_BYTES_MAX)
     this.#onEvicted = onEvicted
-    const pool = (name: keyof Pools, remoteBytes = 0) =>
-      new MemoryPool(deps, this.shareOf(name) - (hasBucket ? remoteBytes : 0))
+    const pool = (name: keyof Pools, remoteBytes = 0, onUsageChanged?: () => void) =>
+      new MemoryPool(deps, this.shareOf(name) - (hasBucket ? remoteBytes : 0), onUsageChanged)
     this.pools = {
       requests: pool('requests'),
-      largeRequests: pool('largeRequests', this.remoteTransferBytes),
+      largeRequests: pool('largeRequests', this.remoteTransferBytes, () => this.caches.rebalance()),
       unauthenticated: pool('unauthenticated'),
       responses: pool('responses', this.remoteCacheBytes)
     }
@@ -41,6 +43,12 @@ export class MemoryBudget {
 
   shareOf(name: keyof typeof SHARES): number {
     return Math.floor((this.bytes * SHARES[name]) / 32)
+  }
+
+  /** The memory that large requests are not using, and the part of its share that the tail cache cannot use. */
+  #spareBytes(): number {
+    const tailBytes = this.caches.sizes.get('tailCache')?.bytesMax ?? Infinity
+    return Math.max(this.pools.largeRequests.freeBytes, 0) + Math.max(this.shareOf('tailCache') - tailBytes, 0)
   }
 
   /** The bytes that all connections hold. */

@@ -60,6 +60,7 @@ type WaitQueue = Map<Lease, () => void>
 export class MemoryPool {
   readonly limitBytes: number
   readonly #deps: MemoryDependencies
+  readonly #onUsageChanged: (() => void) | undefined
   #usedBytes = 0
   /** The part of `usedBytes` that large leases hold. */
   #largeBytes = 0
@@ -75,8 +76,9 @@ export class MemoryPool {
   #isGrantScheduled = false
   #isCheckScheduled = false
 
-  constructor(deps: MemoryDependencies, limitBytes: number) {
+  constructor(deps: MemoryDependencies, limitBytes: number, onUsageChanged?: () => void) {
     this.#deps = deps
+    this.#onUsageChanged = onUsageChanged
     this.limitBytes = limitBytes
   }
 
@@ -125,6 +127,7 @@ export class MemoryPool {
       this.#usedBytes -= lease.bytes
       if (lease.isLarge) this.#largeBytes -= lease.bytes
       lease.account.bytes -= lease.bytes
+      this.#onUsageChanged?.()
     } else if (!this.#established.delete(lease)) this.#newcomers.delete(lease)
     this.#scheduleGrants()
   }
@@ -137,6 +140,7 @@ export class MemoryPool {
     lease.account.bytes += lease.bytes
     lease.isLarge = lease.account.bytes > ALLOWANCE_BYTES
     if (lease.isLarge) this.#largeBytes += lease.bytes
+    this.#onUsageChanged?.()
     if (this.freeBytes < 0) this.#scheduleCheck()
   }
 
