@@ -146,6 +146,13 @@ describe('tidy', () => {
     expect(findMatches(writers, 'a leader', /(^|[{,])\s*leader(: (?!-1\b)|,|$| \})/)).to.deep.equal([])
   })
 
+  it('audits only the operations that declare it', () => {
+    expect(production.filter((file) => /[aA]ccess\.audit\(/.test(text(file)))).to.have.members([
+      'controller/service/admin-audit.ts',
+      'src/lib/access/operation-audit.ts'
+    ])
+  })
+
   it('forbids generic file names', () => {
     const generic = /\/(utils?|helpers?|common|misc|shared|index)((\.test)?\.tsx?$|\/)/
     expect(files.filter((file) => generic.test(`/${file}`) && !ROOTS.includes(file))).to.deep.equal([])

@@ -3,6 +3,8 @@
 import type { ActionName } from '../../src/lib/access/actions.ts'
 import type { Access } from '../../src/lib/access/authorizer.ts'
 import { mergeDenials } from '../../src/lib/access/batch-authorization.ts'
+import { auditChange, type AuditedOperation } from '../../src/lib/access/operation-audit.ts'
+import { actionOf } from '../../src/lib/access/operations.ts'
 import { yieldToEventLoop } from '../../src/lib/base/async.ts'
 import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
 import { pacer } from '../../src/lib/base/pacer.ts'
@@ -161,7 +163,7 @@ export class GroupCoordinator {
   // ---- classic protocol -------------------------------------------------------------------------------------
 
   join(request: ClassicJoinRequest, client: GroupClient): Promise<ClassicJoinResponse> {
-    return this.#whenLoaded(client.principal, 'joinGroup', request.groupId, (shard) =>
+    return this.#whenLoaded(client.principal, actionOf('Groups/Join'), request.groupId, (shard) =>
       callShardAsync(
         shard,
         ({ groups }) => groups.join(request, client),
@@ -171,12 +173,12 @@ export class GroupCoordinator {
   }
 
   sync(request: ClassicSyncRequest, client: GroupClient): Promise<Result<ClassicSyncResponse>> {
-    const shard = this.#authorizeAndFindShard(client.principal, 'joinGroup', request.groupId)
+    const shard = this.#authorizeAndFindShard(client.principal, actionOf('Groups/Join'), request.groupId)
     return callShardAsync(shard, ({ groups }) => groups.sync(request, client), errFrom)
   }
 
   heartbeat(request: MemberIdentity, client: GroupClient): Fault | undefined {
-    const shard = this.#authorizeAndFindShard(client.principal, 'joinGroup', request.groupId)
+    const shard = this.#authorizeAndFindShard(client.principal, actionOf('Groups/Join'), request.groupId)
     return callShard(shard, ({ groups }) => groups.heartbeat(request, client), asFault)
   }
 
@@ -185,7 +187,7 @@ export class GroupCoordinator {
     members: readonly LeavingMember[],
     principal: Principal
   ): Result<readonly MemberLeaveResult[]> {
-    const shard = this.#authorizeAndFindShard(principal, 'joinGroup', groupId)
+    const shard = this.#authorizeAndFindShard(principal, actionOf('LeaveGroup'), groupId)
     const left = callShard(
       shard,
       ({ groups }): Result<readonly MemberLeaveResult[]> => ok(groups.leave(groupId, members)),
@@ -195,7 +197,7 @@ export class GroupCoordinator {
     for (const [index, member] of members.entries()) {
       // Audit only removals by an administrator. A member that leaves on its own always sends its member id.
       const isRemoved = member.memberId === '' || member.reason === ADMIN_REASON
-      if (isRemoved) this.#audit(principal, 'RemoveMembers', groupId, left.value[index]!.fault, member)
+      if (isRemoved) this.#audit(principal, 'LeaveGroup', groupId, left.value[index]!.fault, member)
     }
     return left
   }
@@ -205,7 +207,7 @@ export class GroupCoordinator {
   consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
     const { groupId } = request
     return this.#ifMaySubscribe(request, client.principal, () =>
-      this.#whenLoaded(client.principal, 'joinGroup', groupId, (shard) =>
+      this.#whenLoaded(client.principal, actionOf('Groups/Join'), groupId, (shard) =>
         callShardAsync(shard, ({ groups }) => groups.consumerHeartbeat(request, client), errFrom)
       )
     )
@@ -260,7 +262,7 @@ export class GroupCoordinator {
     return this.#ifMaySubscribe(subscription, client.principal, async () => {
       const invalid = checkShareHeartbeat(request, client)
       if (invalid !== undefined) return errFrom(invalid)
-      return this.#whenLoaded(client.principal, 'joinGroup', request.groupId, (shard) =>
+      return this.#whenLoaded(client.principal, actionOf('ShareGroupHeartbeat'), request.groupId, (shard) =>
         callShardAsync(shard, ({ shares }) => shares.heartbeat(request, client), errFrom)
       )
     })
@@ -298,7 +300,7 @@ export class GroupCoordinator {
 
   describeShareGroup(groupId: string, principal: Principal): Result<VisibleShareGroup> {
     return callShard(
-      this.#authorizeAndFindShard(principal, 'describeGroup', groupId),
+      this.#authorizeAndFindShard(principal, actionOf('Queues/DescribeQueue'), groupId),
       ({ shares }): Result<VisibleShareGroup> => {
         const found = shares.find(groupId)
         return found.ok ? ok(visibleShareGroup(found.value.describe(), this.#topicFilter(principal))) : found
@@ -337,7 +339,7 @@ export class GroupCoordinator {
     positions: readonly SharePosition[],
     principal: Principal
   ): Promise<Result<readonly PartitionCommitResult[]>> {
-    const found = this.#authorizeAndFindShard(principal, 'commitOffsets', groupId)
+    const found = this.#authorizeAndFindShard(principal, actionOf('Queues/ResetQueue'), groupId)
     if (!found.ok) return found
     const faults = positions.map(({ topic }) => this.#access.authorize(principal, 'fetch', topic))
     const allowed = positions.filter((_position, index) => faults[index] === undefined)
@@ -354,7 +356,7 @@ export class GroupCoordinator {
           () => []
         )
       )
-    await this.#auditEach(principal, 'ResetOffsets', groupId, allowed, reset)
+    await this.#auditEach(principal, 'Queues/ResetQueue', groupId, allowed, reset)
     return reset.ok ? ok(mergeDenials(positions, faults, reset.value, partitionError)) : reset
   }
 
@@ -363,7 +365,7 @@ export class GroupCoordinator {
     topics: readonly string[],
     principal: Principal
   ): Promise<Result<readonly ShareTopicResult[]>> {
-    const found = this.#authorizeAndFindShard(principal, 'deleteOffsets', groupId)
+    const found = this.#authorizeAndFindShard(principal, actionOf('DeleteShareGroupOffsets'), groupId)
     if (!found.ok) return found
     const faults = topics.map((topic) => this.#access.authorize(principal, 'fetch', topic))
     const allowed = topics.filter((_topic, index) => faults[index] === undefined)
@@ -374,7 +376,7 @@ export class GroupCoordinator {
       : await callShardAsync(found, ({ shares }) => shares.deleteStates(groupId, allowed), errFrom)
     await this.#auditEach(
       principal,
-      'DeleteOffsets',
+      'DeleteShareGroupOffsets',
       groupId,
       allowed.map((topic) => ({ topic })),
       deleted
@@ -502,7 +504,7 @@ export class GroupCoordinator {
     partitions: readonly TopicPartition[],
     principal: Principal
   ): Promise<Result<readonly PartitionCommitResult[]>> {
-    const found = this.#authorizeAndFindShard(principal, 'deleteOffsets', groupId)
+    const found = this.#authorizeAndFindShard(principal, actionOf('OffsetDelete'), groupId)
     if (!found.ok) return found
     const faults = partitions.map(({ topic }) => this.#access.authorize(principal, 'fetch', topic))
     const allowed = partitions.filter((_partition, index) => faults[index] === undefined)
@@ -510,7 +512,7 @@ export class GroupCoordinator {
     for (const [index, { partition, topic }] of allowed.entries()) {
       if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await yieldToEventLoop(this.#timers)
       const failure = deleted.ok ? deleted.value[index]!.fault : deleted.fault
-      this.#audit(principal, 'DeleteOffsets', groupId, failure, { topic, partition })
+      this.#audit(principal, 'OffsetDelete', groupId, failure, { topic, partition })
     }
     return deleted.ok ? ok(mergeDenials(partitions, faults, deleted.value, partitionError)) : deleted
   }
@@ -571,7 +573,7 @@ export class GroupCoordinator {
 
   describe(groupId: string, principal: Principal): Result<VisibleDescription> {
     return callShard(
-      this.#authorizeAndFindShard(principal, 'describeGroup', groupId, true),
+      this.#authorizeAndFindShard(principal, actionOf('Groups/DescribeGroups'), groupId, true),
       (shard) => {
         const group = shard.describe(groupId)
         return group === undefined
@@ -583,12 +585,12 @@ export class GroupCoordinator {
   }
 
   async delete(groupId: string, principal: Principal): Promise<Fault | undefined> {
-    const found = this.#authorizeAndFindShard(principal, 'deleteGroup', groupId, true)
+    const found = this.#authorizeAndFindShard(principal, actionOf('Groups/DeleteGroups'), groupId, true)
     if (!found.ok) return found.fault
     const preparing = this.#prepareDiscard(groupId)
     const failure =
       (preparing && (await preparing)) ?? (await callShardAsync(found, (shard) => shard.delete(groupId), asFault))
-    this.#audit(principal, 'DeleteGroups', groupId, failure)
+    this.#audit(principal, 'Groups/DeleteGroups', groupId, failure)
     return failure
   }
 
@@ -617,7 +619,7 @@ export class GroupCoordinator {
     for (const [index, { offset, partition, topic }] of offsets.entries()) {
       if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await yieldToEventLoop(this.#timers)
       const failure = committed.ok ? committed.value[index]!.fault : committed.fault
-      this.#audit(principal, 'ResetOffsets', groupId, failure, { topic, partition, offset })
+      this.#audit(principal, 'Groups/ResetOffsets', groupId, failure, { topic, partition, offset })
     }
     return committed
   }
@@ -625,19 +627,25 @@ export class GroupCoordinator {
   /** Writes an audit log line for each of `requests`. `outcome` has their results in the same order. */
   async #auditEach(
     principal: Principal,
-    method: string,
+    operation: AuditedOperation,
     groupId: string,
     requests: readonly object[],
     outcome: Result<readonly { readonly fault: Fault | undefined }[]>
   ): Promise<void> {
     for (const [index, request] of requests.entries()) {
       if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await yieldToEventLoop(this.#timers)
-      this.#audit(principal, method, groupId, outcome.ok ? outcome.value[index]!.fault : outcome.fault, request)
+      this.#audit(principal, operation, groupId, outcome.ok ? outcome.value[index]!.fault : outcome.fault, request)
     }
   }
 
-  #audit(principal: Principal, method: string, groupId: string, failure: Fault | undefined, request = {}): void {
-    this.#access.audit(principal, { method, resource: `GROUP:${groupId}`, request, fault: failure })
+  #audit(
+    principal: Principal,
+    operation: AuditedOperation,
+    groupId: string,
+    failure: Fault | undefined,
+    request = {}
+  ): void {
+    auditChange(this.#access, principal, operation, { name: groupId, request, fault: failure })
   }
 }
 

@@ -1,6 +1,8 @@
 // Implements Kafka's DeleteRecords for the Kafka and gRPC listeners. Only records below the high watermark can be
 // deleted. The leader responds once the deletion is durable on all in-sync replicas.
 
+import { auditChange } from '../../src/lib/access/operation-audit.ts'
+import { actionOf } from '../../src/lib/access/operations.ts'
 import { assert } from '../../src/lib/base/assert.ts'
 import { err, errFrom, ErrorCode, ok, type Err, type Result } from '../../src/lib/base/error-code.ts'
 import { awaitParked } from '../../src/lib/base/timed-wait.ts'
@@ -42,16 +44,15 @@ export async function deleteRecordsBefore(
   request: DeleteRecordsRequest,
   { principal, timeoutMs }: Pick<Caller, 'principal' | 'timeoutMs'>
 ): Promise<Result<{ readonly logStartOffset: number }>> {
-  const found = authorizeAndFindLeader(deps, principal, 'deleteRecords', request)
+  const found = authorizeAndFindLeader(deps, principal, actionOf('Data/TrimPartition'), request)
   if (!found.ok) return found
   const { index, log, topic } = found.value
   const beforeOffset = request.beforeOffset === HIGH_WATERMARK ? log.highWatermark : request.beforeOffset
   const hasEffect = beforeOffset > log.logStartOffset
   const deleted = await deleteOnLeader(deps, found.value, { ...request, beforeOffset }, timeoutMs)
   if (hasEffect || !deleted.ok) {
-    deps.access.audit(principal, {
-      method: 'TrimPartition',
-      resource: `TOPIC:${topic}`,
+    auditChange(deps.access, principal, 'Data/TrimPartition', {
+      name: topic,
       request: { partition: index, beforeOffset },
       fault: deleted.ok ? undefined : deleted.fault
     })

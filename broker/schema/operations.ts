@@ -1,7 +1,9 @@
-// The table of the registry's operations: for each method of the Schemas service, its permission and its rule.
+// Maps each method of the Schemas service to its rule, and checks the permission that its operation declares.
 
-import type { ActionName } from '../../src/lib/access/actions.ts'
+import { ACTIONS, type ActionName } from '../../src/lib/access/actions.ts'
 import type { Access } from '../../src/lib/access/authorizer.ts'
+import { hasAuditedResource, type AuditedOperation } from '../../src/lib/access/operation-audit.ts'
+import { operationNameOf, operationOf } from '../../src/lib/access/operations.ts'
 import { throwIf } from '../../src/lib/base/error-code.ts'
 import type { Principal } from '../../src/lib/base/principal.ts'
 import type { Method } from '../../src/lib/ports.ts'
@@ -45,7 +47,8 @@ export interface Operation {
   readonly method: Method<RegistryRequest, RegistryResponse>
   readonly kind: OperationKind
   /** The permissions for a request with a subject and without one. Where there is none, `run` authorizes. */
-  readonly actions: readonly [onSubject?: ActionName, onRegistry?: ActionName]
+  readonly actions: readonly ActionName[]
+  readonly auditedAs: AuditedOperation | undefined
   readonly run: (scope: RequestScope, request: RegistryRequest) => RegistryResponse | Promise<RegistryResponse>
 }
 
@@ -53,34 +56,42 @@ function define<Req, Res extends RegistryResponse>(
   method: Method<Req, Res>,
   kind: OperationKind,
   run: (scope: RequestScope, request: NoInfer<Req>) => NoInfer<Res | Promise<Res>>,
-  ...actions: Operation['actions']
+  overrides: Partial<Pick<Operation, 'actions' | 'auditedAs'>> = {}
 ): [string, Operation] {
-  return [method.path, { method, kind, actions, run } as unknown as Operation]
+  const name = operationNameOf(method.path)
+  const { actions } = operationOf(name)
+  const auditedAs = hasAuditedResource(name) ? name : undefined
+  return [method.path, { method, kind, actions, auditedAs, run, ...overrides } as unknown as Operation]
 }
 
 const { schemas } = methods
+/** For a rule that authorizes the subjects that it finds. */
+const AUTHORIZES_ITSELF = { actions: [] }
 
 /** The operations by method path. */
 export const OPERATIONS: ReadonlyMap<string, Operation> = new Map([
-  define(schemas.registerSchema, 'put', registerSchema, 'writeSubject'),
-  define(schemas.lookupSchema, 'read', lookupSchema, 'readSubject'),
-  define(schemas.checkSchema, 'check', checkSchema, 'readSubject'),
-  define(schemas.getSchema, 'readId', getSchema),
-  define(schemas.getSchemaVersion, 'read', getVersion, 'readSubject'),
-  define(schemas.listSubjects, 'read', listSubjects),
-  define(schemas.listSchemaVersions, 'read', listVersions, 'describeSubject'),
-  define(schemas.listSchemaReferrers, 'read', listReferrers, 'describeSubject'),
-  define(schemas.deleteSubject, 'delete', deleteSubject, 'deleteSubject'),
-  define(schemas.deleteSchemaVersion, 'delete', deleteVersion, 'deleteSubject'),
-  define(schemas.getSchemaConfig, 'read', getConfig, 'describeSubjectConfigs', 'describeRegistry'),
-  define(schemas.setSchemaConfig, 'put', setConfig, 'alterSubjectConfigs', 'alterRegistry'),
-  define(schemas.deleteSchemaConfig, 'delete', deleteConfig, 'alterSubjectConfigs', 'alterRegistry'),
-  define(schemas.getSchemaMode, 'read', getMode, 'describeSubjectConfigs', 'describeRegistry'),
-  define(schemas.setSchemaMode, 'put', setMode, 'alterSubjectConfigs', 'alterRegistry'),
-  define(schemas.deleteSchemaMode, 'delete', deleteMode, 'alterSubjectConfigs', 'alterRegistry')
+  define(schemas.registerSchema, 'put', registerSchema),
+  define(schemas.lookupSchema, 'read', lookupSchema),
+  define(schemas.checkSchema, 'check', checkSchema),
+  define(schemas.getSchema, 'readId', getSchema, AUTHORIZES_ITSELF),
+  define(schemas.getSchemaVersion, 'read', getVersion),
+  define(schemas.listSubjects, 'read', listSubjects, AUTHORIZES_ITSELF),
+  define(schemas.listSchemaVersions, 'read', listVersions),
+  define(schemas.listSchemaReferrers, 'read', listReferrers),
+  define(schemas.deleteSubject, 'delete', deleteSubject),
+  define(schemas.deleteSchemaVersion, 'delete', deleteVersion),
+  define(schemas.getSchemaConfig, 'read', getConfig),
+  define(schemas.setSchemaConfig, 'put', setConfig),
+  define(schemas.deleteSchemaConfig, 'delete', deleteConfig),
+  define(schemas.getSchemaMode, 'read', getMode),
+  define(schemas.setSchemaMode, 'put', setMode),
+  define(schemas.deleteSchemaMode, 'delete', deleteMode)
 ])
 
-const [, REGISTER_AS_READER] = define(schemas.registerSchema, 'read', registerAsReader, 'readSubject')
+const [, REGISTER_AS_READER] = define(schemas.registerSchema, 'read', registerAsReader, {
+  actions: ['readSubject'],
+  auditedAs: undefined
+})
 
 export function operationFor(
   access: Access,
@@ -104,7 +115,8 @@ export function admit(
   { subject }: RegistryRequest
 ): void {
   if (subject !== undefined) checkSubject(subject)
-  const action = actions[subject === undefined ? 1 : 0]
+  const resource = subject === undefined ? 'CLUSTER' : 'SUBJECT'
+  const action = actions.find((name) => ACTIONS[name].resource === resource)
   if (action !== undefined) throwIf(access.authorize(principal, action, subject))
 }
 

@@ -1,6 +1,7 @@
 // The registry's coordinator. It runs each operation against the state, and responds once everything that the
 // operation saw or wrote is committed.
 
+import { auditChange } from '../../src/lib/access/operation-audit.ts'
 import { noop, SerialQueue } from '../../src/lib/base/async.ts'
 import {
   errFrom,
@@ -236,16 +237,15 @@ export class RegistryShard implements Shard<RegistryRecord> {
   }
 
   #audit({ caller, operation, request }: RegistryCall, result: Result<RegistryResponse>): void {
-    if (operation.kind !== 'put' && operation.kind !== 'delete') return
+    if (operation.auditedAs === undefined) return
     const { requestId: _requestId, schema: _schema, subject, withRules: _withRules, ...fields } = request
     // Metadata and the parameters of rules can hold secrets.
     for (const name of Object.keys(fields.config ?? {}))
       if (name in CONFIG_PARTS) fields.config = { ...fields.config, [name]: '[hidden]' }
     const { error, version } = result.ok ? result.value : { error: null, version: null }
     const rejection: Fault | undefined = error === null ? undefined : fault('INVALID_REQUEST', error.message)
-    this.#deps.access.audit(caller.principal, {
-      method: operation.method.path.split('/').at(-1)!,
-      resource: subject === undefined ? 'CLUSTER' : `SUBJECT:${subject}`,
+    auditChange(this.#deps.access, caller.principal, operation.auditedAs, {
+      name: subject,
       request: { ...fields, ...(version && { id: version.id, version: version.version }) },
       fault: result.ok ? rejection : result.fault
     })

@@ -3,6 +3,8 @@
 
 import type { ActionName } from '../../src/lib/access/actions.ts'
 import type { Access } from '../../src/lib/access/authorizer.ts'
+import { auditChange } from '../../src/lib/access/operation-audit.ts'
+import { actionOf } from '../../src/lib/access/operations.ts'
 import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
 import type { Principal } from '../../src/lib/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
@@ -78,7 +80,11 @@ export class TransactionCoordinator {
     // Kafka's admin tools abort a transaction by initializing a new instance of its producer, so audit the abort.
     if (expected === undefined && before?.status === 'Ongoing' && currentState() !== before) {
       const isAborted = result.ok || result.fault.code === ErrorCode.CONCURRENT_TRANSACTIONS
-      this.#auditAbort(principal, id, isAborted ? undefined : result.fault, { by: 'InitProducerId' })
+      auditChange(this.#access, principal, 'Transactions/InitProducerId', {
+        name: id,
+        request: { by: 'InitProducerId' },
+        fault: isAborted ? undefined : result.fault
+      })
     }
     return result
   }
@@ -90,7 +96,7 @@ export class TransactionCoordinator {
     topicPartitions: readonly TopicPartition[],
     principal: Principal
   ): Promise<readonly (Fault | undefined)[]> {
-    const found = await this.#authorizeAndFindShard(principal, 'addPartitionsToTransaction', id)
+    const found = await this.#authorizeAndFindShard(principal, actionOf('AddPartitionsToTxn'), id)
     if (!found.ok) return topicPartitions.map(() => found.fault)
     const image = this.#image()
     const faults = topicPartitions.map(
@@ -111,12 +117,12 @@ export class TransactionCoordinator {
     topicPartition: TopicPartition,
     principal: Principal
   ): Promise<Fault | undefined> {
-    const found = await this.#authorizeAndFindShard(principal, 'addOffsetsToTransaction', id)
+    const found = await this.#authorizeAndFindShard(principal, actionOf('AddOffsetsToTxn'), id)
     return callShardAsync(found, (shard) => shard.addPartitions(id, producer, [topicPartition]), asFault)
   }
 
   async end(id: string, end: EndTxnRequest, principal: Principal): Promise<Result<ProducerIdAndEpoch>> {
-    const found = await this.#authorizeAndFindShard(principal, 'useTransaction', id)
+    const found = await this.#authorizeAndFindShard(principal, actionOf('Transactions/EndTransaction'), id)
     return callShardAsync(found, (shard) => shard.end(id, end), errFrom)
   }
 
@@ -157,7 +163,7 @@ export class TransactionCoordinator {
     if (!listed.ok) return listed
     return ok(
       listed.value.filter(({ transactionalId }) =>
-        this.#access.isAuthorized(principal, 'describeTransaction', transactionalId)
+        this.#access.isAuthorized(principal, actionOf('Transactions/ListTransactions'), transactionalId)
       )
     )
   }
@@ -175,7 +181,7 @@ export class TransactionCoordinator {
 
   /** Returns the state of a transactional id, omitting the partitions of topics that `principal` may not describe. */
   async describe(id: string, principal: Principal): Promise<Result<TransactionState>> {
-    const found = await this.#authorizeAndFindShard(principal, 'describeTransaction', id)
+    const found = await this.#authorizeAndFindShard(principal, actionOf('Transactions/DescribeTransactions'), id)
     return callShard(
       found,
       (shard) => {
@@ -191,20 +197,11 @@ export class TransactionCoordinator {
   }
 
   async abort(id: string, principal: Principal): Promise<Fault | undefined> {
-    const found = await this.#authorizeAndFindShard(principal, 'useTransaction', id)
+    const found = await this.#authorizeAndFindShard(principal, actionOf('Transactions/AbortTransaction'), id)
     if (!found.ok) return found.fault
     const failure = await callShardAsync(found, (shard) => shard.abort(id), asFault)
-    this.#auditAbort(principal, id, failure)
+    auditChange(this.#access, principal, 'Transactions/AbortTransaction', { name: id, fault: failure })
     return failure
-  }
-
-  #auditAbort(principal: Principal, id: string, failure: Fault | undefined, request = {}): void {
-    this.#access.audit(principal, {
-      method: 'AbortTransaction',
-      resource: `TRANSACTIONAL_ID:${id}`,
-      request,
-      fault: failure
-    })
   }
 }
 

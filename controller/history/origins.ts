@@ -15,7 +15,7 @@ import type { Origin } from './events.ts'
 
 const DISCONNECTIONS_MAX = 10
 
-/** The causes of the commands that nodes submit. Admin methods declare theirs in service/admin-operations.ts. */
+/** The causes of the commands that nodes submit. Admin methods declare theirs in `API_OPERATIONS`. */
 const CAUSES: Readonly<Partial<Record<CommandKind, HistoryCause>>> = {
   purgeExpiredTopics: 'grace-period',
   formCluster: 'bootstrap',

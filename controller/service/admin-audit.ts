@@ -2,7 +2,8 @@
 // retried.
 
 import type { Access } from '../../src/lib/access/authorizer.ts'
-import { assert } from '../../src/lib/base/assert.ts'
+import { loggedMethodOf } from '../../src/lib/access/operation-audit.ts'
+import { operationNameOf } from '../../src/lib/access/operations.ts'
 import { yieldToEventLoop } from '../../src/lib/base/async.ts'
 import { ErrorCode, WeirError, type Fault } from '../../src/lib/base/error-code.ts'
 import { StringSet } from '../../src/lib/base/string-map.ts'
@@ -10,7 +11,7 @@ import { EMPTY_IMAGE } from '../../src/lib/metadata/image.ts'
 import type { Caller, Timers } from '../../src/lib/ports.ts'
 import { faultOf } from '../../src/lib/rpc/status-codec.ts'
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
-import { operationOf, type ResourceChange } from './admin-operations.ts'
+import { splitterOf, type ResourceChange } from './admin-changes.ts'
 
 const REQUEST_IDS_MAX = 10_000
 const CHANGES_PER_TICK = 200
@@ -36,9 +37,9 @@ export class AdminAudit {
   }
 
   audited<Req, Res>(path: string, handle: AdminHandler<Req, Res>): AdminHandler<Req, Res> {
-    const split = operationOf(path).audit
-    assert(split !== undefined, () => `${path} declares no audit entries in controller/service/admin-operations.ts`)
-    const method = path.slice(path.lastIndexOf('/') + 1)
+    const operation = operationNameOf(path)
+    const split = splitterOf(operation)
+    const method = loggedMethodOf(operation)
     const controller = this.#controller
     return async (request, caller) => {
       const { requestId = '', validateOnly = false } = request as ChangeOptions

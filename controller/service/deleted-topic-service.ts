@@ -1,5 +1,6 @@
 // The Admin RPCs that list, undelete and purge deleted topics.
 
+import { actionOf } from '../../src/lib/access/operations.ts'
 import { sleep } from '../../src/lib/base/async.ts'
 import { throwIf } from '../../src/lib/base/error-code.ts'
 import { inDeletionOrder, NEVER_EXPIRES_MS } from '../../src/lib/metadata/deleted-topics.ts'
@@ -40,7 +41,8 @@ export function deletedTopicService(deps: TopicServiceDependencies, timers: Time
       methods.admin.undeleteTopic,
       async ({ force, name, requestId, topicId }, { principal }, origin) => {
         throwIf(
-          access.authorize(principal, 'undeleteTopic', name) ?? checkTopicChange(deps, principal, 'createTopic', name)
+          access.authorize(principal, actionOf('Admin/UndeleteTopic'), name) ??
+            checkTopicChange(deps, principal, 'createTopic', name)
         )
         const mayAlterAcls = access.isAuthorized(principal, 'alterCluster')
         const command = {
@@ -63,7 +65,7 @@ export function deletedTopicService(deps: TopicServiceDependencies, timers: Time
     forwarder.idempotent(
       methods.admin.purgeDeletedTopic,
       async ({ name, requestId, topicId }, { principal }, origin) => {
-        throwIf(access.authorize(principal, 'deleteTopic', name))
+        throwIf(access.authorize(principal, actionOf('Admin/PurgeDeletedTopic'), name))
         await controller.submit({ kind: 'purgeDeletedTopic', name, topicId }, requestId, origin)
         await waitForBrokers(deps)
         return {}

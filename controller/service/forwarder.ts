@@ -4,6 +4,8 @@
 
 import { ACTIONS, type ActionName } from '../../src/lib/access/actions.ts'
 import type { Access } from '../../src/lib/access/authorizer.ts'
+import { clusterActionOf } from '../../src/lib/access/cluster-methods.ts'
+import { operationNameOf, operationOf } from '../../src/lib/access/operations.ts'
 import { ErrorCode, throwIf, WeirError, weirError } from '../../src/lib/base/error-code.ts'
 import { getOrCreate } from '../../src/lib/base/maps.ts'
 import { ANONYMOUS, NODE, principalText, type Principal } from '../../src/lib/base/principal.ts'
@@ -21,7 +23,6 @@ import {
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
 import type { Origin } from '../history/events.ts'
 import { AdminAudit, type AdminHandler } from './admin-audit.ts'
-import { operationOf } from './admin-operations.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
 import { checkNestedItems } from './nested-items.ts'
 import { requestedBy, viaOf } from './request-origin.ts'
@@ -149,12 +150,13 @@ export class Forwarder {
    */
   #guarded<Req, Res>(path: string, handle: OperationHandler<Req, Res>): AdminHandler<Req, Res> {
     const { access } = this.#deps
-    const { actions, cause } = operationOf(path)
+    const { actions, audit, cause } = operationOf(operationNameOf(path))
     const withOrigin: AdminHandler<Req, Res> = (request, caller) =>
       handle(request, caller, { ...(cause !== undefined && { cause }), ...requestedBy(caller) })
-    const [whole] = actions.length === 1 && ACTIONS[actions[0]].resource === 'CLUSTER' ? actions : []
-    const isChange = actions.some((action) => !isDescription(action))
-    const run = isChange ? this.#audit.audited(path, withOrigin) : withOrigin
+    const whole = clusterActionOf(path)
+    // `audited` fails at startup for a change that declares no audit.
+    const isAudited = audit !== undefined || actions.some((action) => !isDescription(action))
+    const run = isAudited ? this.#audit.audited(path, withOrigin) : withOrigin
     return async (request, caller) => {
       if (whole !== undefined) throwIf(access.authorize(caller.principal, whole))
       return run(this.#withScopedId(request, caller.principal), caller)

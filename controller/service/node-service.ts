@@ -1,9 +1,9 @@
 // The Node service of a controller. It reports the controller's local state and works without a quorum.
 
 import type { Access } from '../../src/lib/access/authorizer.ts'
-import { WeirError } from '../../src/lib/base/error-code.ts'
+import { authorizedUnary } from '../../src/lib/access/cluster-methods.ts'
 import { OWN_RELEASE } from '../../src/lib/metadata/feature-level.ts'
-import { unary, type Handler } from '../../src/lib/ports.ts'
+import type { Handler } from '../../src/lib/ports.ts'
 import type { DescribeNodeResponse, JoinStatus, NodeEndpoint } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
@@ -19,12 +19,7 @@ export interface NodeServiceDependencies {
 }
 
 export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
-  return [
-    unary(methods.node.describeNode, (_request, { principal }) => {
-      const error = deps.access.authorize(principal, 'describeCluster')
-      return error === undefined ? Promise.resolve(describeNode(deps)) : Promise.reject(new WeirError(error))
-    })
-  ]
+  return [authorizedUnary(deps.access, methods.node.describeNode, () => describeNode(deps))]
 }
 
 function describeNode({

@@ -2,6 +2,7 @@
 
 import type { Access } from '../../../src/lib/access/authorizer.ts'
 import { runAuthorized } from '../../../src/lib/access/batch-authorization.ts'
+import { auditChange } from '../../../src/lib/access/operation-audit.ts'
 import { fault, valueOf, weirError, type Fault, type WeirError } from '../../../src/lib/base/error-code.ts'
 import { pacer } from '../../../src/lib/base/pacer.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
@@ -74,12 +75,7 @@ export async function resetOffsets(
   const members = found.ok ? found.value.members : []
   if (execute && members.length > 0) {
     const error = nonEmptyGroupError(groupId, members)
-    deps.access.audit(principal, {
-      method: 'ResetOffsets',
-      resource: `GROUP:${groupId}`,
-      request,
-      fault: error.fault()
-    })
+    auditChange(deps.access, principal, 'Groups/ResetOffsets', { name: groupId, request, fault: error.fault() })
     throw error
   }
   const committed = valueOf(await deps.groups.fetchOffsets({ groupId, ...NOT_A_MEMBER, partitions: null }, principal))

@@ -2,6 +2,9 @@
 
 import type { ActionName } from '../../../src/lib/access/actions.ts'
 import { NO_METADATA, type Access } from '../../../src/lib/access/authorizer.ts'
+import { authorizedUnary } from '../../../src/lib/access/cluster-methods.ts'
+import { auditChange } from '../../../src/lib/access/operation-audit.ts'
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { withoutCredentials } from '../../../src/lib/base/bucket-url.ts'
 import { throwIf, valueOf } from '../../../src/lib/base/error-code.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
@@ -37,18 +40,27 @@ export interface BackupServiceDependencies {
   describeRestore(topic: string): Promise<DescribeRestoreResponse>
 }
 
+type Handle<Req, Res> = (caller: RoutedCaller, request: Req) => Promise<Res>
+
 export function backupService(deps: BackupServiceDependencies): readonly Handler[] {
   const { access, image } = deps
   const { backups } = methods
-  const serve = <Req, Res>(
-    action: ActionName | ((request: Req) => [action: ActionName, name: string]),
+  const withMetadata =
+    <Req, Res>(handle: Handle<Req, Res>) =>
+    (request: Req, { forwarded, principal, signal, timeoutMs }: RoutedCaller) => {
+      if (image().offset < 0) throwIf(NO_METADATA)
+      return handle({ forwarded, principal, signal, timeoutMs }, request)
+    }
+  const serve = <Req, Res>(method: Method<Req, Res>, handle: Handle<Req, Res>) =>
+    authorizedUnary(access, method, withMetadata(handle))
+  const serveTopic = <Req extends { readonly topic: string }, Res>(
+    actionFor: (topic: string) => ActionName,
     method: Method<Req, Res>,
-    handle: (caller: RoutedCaller, request: Req) => Promise<Res>
+    handle: Handle<Req, Res>
   ) =>
-    unary(method, async (request, { forwarded, principal, signal, timeoutMs }) => {
-      const [needed, name] = typeof action === 'string' ? [action] : action(request)
-      throwIf(access.authorize(principal, needed, name) ?? (image().offset < 0 ? NO_METADATA : undefined))
-      return await handle({ forwarded, principal, signal, timeoutMs }, request)
+    unary(method, async (request, caller) => {
+      throwIf(access.authorize(caller.principal, actionFor(request.topic), request.topic))
+      return await withMetadata(handle)(request, caller)
     })
   const isVisible = ({ principal }: RoutedCaller, { topic }: BackupProblem | BackupDamage) =>
     topic === '' || access.isAuthorized(principal, 'describeTopic', topic)
@@ -58,7 +70,7 @@ export function backupService(deps: BackupServiceDependencies): readonly Handler
   const redactDamage = (caller: RoutedCaller, damage: readonly BackupDamage[]) =>
     damage.map((one) => (isVisible(caller, one) ? one : { code: one.code, ...HIDDEN_DAMAGE }))
   return [
-    serve('describeCluster', backups.verifyBackup, async (caller, request) => {
+    serve(backups.verifyBackup, async (caller, request) => {
       const { archiveId, topics, url } = request
       // The names in another cluster's backup are not subject to this cluster's topic ACLs.
       if (url !== '' || archiveId !== '') {
@@ -70,8 +82,8 @@ export function backupService(deps: BackupServiceDependencies): readonly Handler
       const response = await deps.verifyBackup(request, caller)
       return { ...response, damage: redactDamage(caller, response.damage) }
     }),
-    serve('describeCluster', backups.probeBucket, () => deps.probeBucket()),
-    serve('describeCluster', backups.describeBackup, async (caller) => {
+    serve(backups.probeBucket, () => deps.probeBucket()),
+    serve(backups.describeBackup, async (caller) => {
       const status = await deps.describeBackup(caller)
       const leftOut = status.leftOut.filter((topic) => isVisible(caller, topic))
       return {
@@ -81,27 +93,25 @@ export function backupService(deps: BackupServiceDependencies): readonly Handler
         problems: redact(caller, status.problems)
       }
     }),
-    serve(toDescribeRestore, backups.describeRestore, async (caller, { topic }) => {
+    serveTopic(toDescribeRestore, backups.describeRestore, async (caller, { topic }) => {
       const status = await deps.describeRestore(topic)
       return { ...status, problems: redact(caller, status.problems) }
     }),
-    serve(toRestoreTopic, backups.restoreTopic, async (caller, request) => {
+    serveTopic(toRestoreTopic, backups.restoreTopic, async (caller, request) => {
       const name = request.newName || request.topic
       throwIf(access.authorize(caller.principal, 'createTopic', name))
       const result = await resultOf(deps.restoreTopic(request, caller))
       const { dryRun, ...selection } = request
       if (dryRun) return valueOf(result)
       const fault = result.ok ? undefined : result.fault
-      access.audit(caller.principal, { method: 'RestoreTopic', resource: `TOPIC:${name}`, request: selection, fault })
+      auditChange(access, caller.principal, 'Backups/RestoreTopic', { name, request: selection, fault })
       return valueOf(result)
     }),
-    serve('backUpCluster', backups.restoreCluster, async (caller, request) => {
+    serve(backups.restoreCluster, async (caller, request) => {
       const result = await resultOf(deps.restoreCluster(request, caller))
       const { dryRun, url, ...selection } = request
       if (dryRun) return valueOf(result)
-      access.audit(caller.principal, {
-        method: 'RestoreCluster',
-        resource: 'CLUSTER',
+      auditChange(access, caller.principal, 'Backups/RestoreCluster', {
         request: { url: withoutCredentials(url), ...selection },
         fault: result.ok ? undefined : result.fault
       })
@@ -110,10 +120,10 @@ export function backupService(deps: BackupServiceDependencies): readonly Handler
   ]
 }
 
-function toDescribeRestore({ topic }: { readonly topic: string }): [ActionName, string] {
-  return [topic ? 'describeTopic' : 'describeCluster', topic]
+function toDescribeRestore(topic: string): ActionName {
+  return topic ? 'describeTopic' : actionOf('Backups/DescribeRestore')
 }
 
-function toRestoreTopic({ topic }: { readonly topic: string }): [ActionName, string] {
-  return ['restoreTopic', topic]
+function toRestoreTopic(): ActionName {
+  return actionOf('Backups/RestoreTopic')
 }

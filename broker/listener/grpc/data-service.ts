@@ -5,6 +5,7 @@
 // - ProduceStream responds in request order, even if replication completes in a different order.
 // - A partition error is reported in that partition's status. Only an invalid request fails the whole call.
 
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { yieldToEventLoop, noop } from '../../../src/lib/base/async.ts'
 import { fault, WeirError, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
 import { Fifo } from '../../../src/lib/base/fifo.ts'
@@ -401,7 +402,7 @@ async function serveListOffsets(
   for (const requested of request.partitions) {
     checkNotAborted(signal)
     const result = await paced(async () => {
-      const found = authorizeAndFindLeader(deps, principal, 'findOffsets', {
+      const found = authorizeAndFindLeader(deps, principal, actionOf('Data/ListOffsets'), {
         ...requested,
         leaderEpoch: requested.leaderEpoch ?? -1
       })

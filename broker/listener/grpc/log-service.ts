@@ -1,8 +1,10 @@
 // The Data service methods that inspect or trim this broker's logs and report its configuration: TrimPartition,
 // AcceptLoss, DescribeProducers, DescribeLag, DescribeReplicas, DescribeLogDir, DescribeStaticConfig and PreviewRetention.
 
+import { authorizedUnary } from '../../../src/lib/access/cluster-methods.ts'
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { forEachYielding } from '../../../src/lib/base/async.ts'
-import { WeirError, weirError } from '../../../src/lib/base/error-code.ts'
+import { weirError } from '../../../src/lib/base/error-code.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import { unary, type Handler, type Timers } from '../../../src/lib/ports.ts'
 import type { LagPartition, PartitionLag } from '../../../src/lib/rpc/messages.ts'
@@ -47,7 +49,7 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
       return accepted.ok ? { status: okStatus, ...accepted.value } : { status: statusOf(accepted.fault), ...NO_LOSS }
     }),
     unary(methods.data.describeProducers, (requested, { principal }) => {
-      const found = authorizeAndFindReplica(deps, principal, 'describeProducers', requested)
+      const found = authorizeAndFindReplica(deps, principal, actionOf('Data/DescribeProducers'), requested)
       return Promise.resolve(
         found.ok
           ? {
@@ -85,14 +87,9 @@ export function logService(deps: LogServiceDependencies): readonly Handler[] {
     unary(methods.data.previewRetention, (request, { principal }) =>
       previewRetention(deps, principal, request).then((replicas) => ({ replicas }))
     ),
-    unary(methods.data.describeStaticConfig, (_request, { principal }) => {
-      const denied = deps.access.authorize(principal, 'describeClusterConfigs')
-      return denied !== undefined
-        ? Promise.reject(new WeirError(denied))
-        : Promise.resolve({
-            configs: [...deps.staticConfig].map(([key, value]) => ({ key, value }))
-          })
-    })
+    authorizedUnary(deps.access, methods.data.describeStaticConfig, () => ({
+      configs: [...deps.staticConfig].map(([key, value]) => ({ key, value }))
+    }))
   ]
 }
 
@@ -106,7 +103,11 @@ async function describeLag(
   { offset, partition, topic }: LagPartition,
   paced: ReadPacer
 ): Promise<PartitionLag> {
-  const found = authorizeAndFindLeader(deps, principal, 'findOffsets', { topic, partition, leaderEpoch: -1 })
+  const found = authorizeAndFindLeader(deps, principal, actionOf('Data/DescribeLag'), {
+    topic,
+    partition,
+    leaderEpoch: -1
+  })
   const lookUp = async () => (found.ok ? computeLag(deps.timers, found.value, offset, signal, bucketWaitMs()) : found)
   // The lag of a consumer that has caught up needs no read, so it does not wait for other lookups.
   const lag = await (found.ok && offset < found.value.log.highWatermark ? paced(lookUp) : lookUp())

@@ -1,13 +1,17 @@
 // The gRPC Mirrors service: authorization, auditing and routing.
 
 import { NO_METADATA, type Access } from '../../../src/lib/access/authorizer.ts'
+import { authorizedUnary } from '../../../src/lib/access/cluster-methods.ts'
+import { auditChange, hasAuditedResource } from '../../../src/lib/access/operation-audit.ts'
+import { operationNameOf } from '../../../src/lib/access/operations.ts'
+import { assert } from '../../../src/lib/base/assert.ts'
 import { fault, isRetriable, throwIf, valueOf, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
 import { WILDCARD } from '../../../src/lib/metadata/acl.ts'
 import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import { topicByName } from '../../../src/lib/metadata/image.ts'
 import { MIRROR_LEVEL, mirroredTopics } from '../../../src/lib/metadata/mirror.ts'
-import { unary, type Handler, type Method } from '../../../src/lib/ports.ts'
+import type { Handler, Method } from '../../../src/lib/ports.ts'
 import type {
   CreateMirrorRequest,
   DescribeMirrorRequest,
@@ -55,31 +59,27 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
   const { access, calls, image } = deps
   const { mirrors } = methods
   const barrier = new MetadataBarrier({ ...deps, calls: deps.adminCalls })
-  const serve = <Req, Res>(
-    action: 'describeCluster' | 'alterCluster',
-    method: Method<Req, Res>,
-    handle: Handle<Req, Res>
-  ) =>
-    unary(method, async (request, { forwarded, principal, signal, timeoutMs }) => {
-      throwIf(access.authorize(principal, action) ?? (image().offset < 0 ? NO_METADATA : undefined))
+  const serve = <Req, Res>(method: Method<Req, Res>, handle: Handle<Req, Res>) =>
+    authorizedUnary(access, method, async (request, { forwarded, principal, signal, timeoutMs }) => {
+      if (image().offset < 0) throwIf(NO_METADATA)
       // The transport's caller has accessors, which spreading would drop.
       return await handle(request, { forwarded, principal, signal, timeoutMs })
     })
-  const audited =
-    <Req extends Change, Res>(
-      { path }: Method<Req, Res>,
-      handle: Handle<Req, Res>,
-      refusalOf?: (response: Res) => Fault | undefined
-    ): Handle<Req, Res> =>
-    async (request, caller) => {
+  const audited = <Req extends Change, Res>(
+    { path }: Method<Req, Res>,
+    handle: Handle<Req, Res>,
+    refusalOf?: (response: Res) => Fault | undefined
+  ): Handle<Req, Res> => {
+    const operation = operationNameOf(path)
+    assert(hasAuditedResource(operation), () => `${operation} declares no audit`)
+    return async (request, caller) => {
       await barrier.catchUp(NODE)
       throwIf(checkFeatureLevel(image(), MIRROR_LEVEL, 'a mirror'))
       const result = await resultOf(handle(request, caller))
       const { dryRun, name, registry, secrets: _secrets, source, ...rest } = request
       if (dryRun === true) return valueOf(result)
-      access.audit(caller.principal, {
-        method: path.slice(path.lastIndexOf('/') + 1),
-        resource: `MIRROR:${name.slice(0, 100)}`,
+      auditChange(access, caller.principal, operation, {
+        name: name.slice(0, 100),
         // An invalid address could be a URL with a password.
         request: {
           ...rest,
@@ -90,8 +90,9 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
       })
       return valueOf(result)
     }
+  }
   const change = <Req extends Change, Res>(method: Method<Req, Res>, handle: Handle<Req, Res>) =>
-    serve('alterCluster', method, audited(method, handle))
+    serve(method, audited(method, handle))
   const promoteHere = audited(
     mirrors.promoteMirror,
     (request, caller) => promoteMirror(deps, request, caller),
@@ -102,13 +103,13 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
   )
   const verify = atManager(deps, mirrors.verifyMirror, (request) => verifyMirror(deps, request))
   return [
-    serve('describeCluster', mirrors.listMirrors, () => {
+    serve(mirrors.listMirrors, () => {
       const listings = [...image().mirrors.values()].map((mirror) => listingOf(image(), mirror))
       return Promise.resolve({ mirrors: listings.sort((a, b) => (a.name < b.name ? -1 : 1)) })
     }),
-    serve('describeCluster', mirrors.describeMirror, describe),
-    serve('alterCluster', mirrors.verifyMirror, verify),
-    serve('alterCluster', mirrors.promoteMirror, atManager(deps, mirrors.promoteMirror, promoteHere)),
+    serve(mirrors.describeMirror, describe),
+    serve(mirrors.verifyMirror, verify),
+    serve(mirrors.promoteMirror, atManager(deps, mirrors.promoteMirror, promoteHere)),
     change(mirrors.createMirror, async (request, caller) => {
       authorizeFollowing(access, request, caller)
       const skipSchemas = request.skipSchemas === true || !canFollow(access, caller)

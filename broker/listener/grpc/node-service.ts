@@ -2,10 +2,10 @@
 // reachable.
 
 import type { Access } from '../../../src/lib/access/authorizer.ts'
-import { WeirError } from '../../../src/lib/base/error-code.ts'
+import { authorizedUnary } from '../../../src/lib/access/cluster-methods.ts'
 import { isStalled, STALL_MS } from '../../../src/lib/base/stall.ts'
 import { OWN_RELEASE } from '../../../src/lib/metadata/feature-level.ts'
-import { unary, type Handler } from '../../../src/lib/ports.ts'
+import type { Handler } from '../../../src/lib/ports.ts'
 import type { BucketStatus, DescribeNodeResponse, NodeEndpoint } from '../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { BrokerReadiness } from '../../cluster/broker-readiness.ts'
@@ -37,9 +37,7 @@ export interface NodeServiceDependencies {
 
 export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
   return [
-    unary(methods.node.describeNode, async (_request, { principal }) => {
-      const denied = deps.access.authorize(principal, 'describeCluster')
-      if (denied !== undefined) throw new WeirError(denied)
+    authorizedUnary(deps.access, methods.node.describeNode, async (_request, { principal }) => {
       const strayReplicas = await deps.countStrays()
       const topics = deps.holds.describe(principal)
       return {

@@ -1,5 +1,7 @@
 // The admin methods of the gRPC Queues service. Each request is routed to the coordinator of its share group.
 
+import { auditChange } from '../../../src/lib/access/operation-audit.ts'
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { findTopic } from '../../../src/lib/access/visible-topics.ts'
 import { ErrorCode, throwIf, valueOf, weirError } from '../../../src/lib/base/error-code.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
@@ -60,14 +62,14 @@ export function queueAdminService(deps: QueueAdminDependencies): readonly Handle
     routed(methods.queues.redriveQueue, (request, caller) => redrives.step(request, caller)),
     routedJobs(methods.queues.listJobs, (request, caller) => listJobs(deps, request, caller)),
     routedJobs(methods.queues.describeJob, (request, caller) => describeJob(deps, request, caller)),
-    routedJobs(methods.queues.retryJob, (request, caller) => alterJob(deps, 'RetryJob', request, caller)),
-    routedJobs(methods.queues.cancelJob, (request, caller) => alterJob(deps, 'CancelJob', request, caller)),
+    routedJobs(methods.queues.retryJob, (request, caller) => alterJob(deps, 'Queues/RetryJob', request, caller)),
+    routedJobs(methods.queues.cancelJob, (request, caller) => alterJob(deps, 'Queues/CancelJob', request, caller)),
     routed(methods.queues.deleteQueue, async ({ group }, { principal }) => {
-      throwIf(access.authorize(principal, 'deleteGroup', group))
+      throwIf(access.authorize(principal, actionOf('Queues/DeleteQueue'), group))
       // `delete` would also delete a consumer group with this id.
       const found = groups.describeShareGroup(group, NODE)
       if (!found.ok && found.fault.code === ErrorCode.GROUP_ID_NOT_FOUND) {
-        access.audit(principal, { method: 'DeleteGroups', resource: `GROUP:${group}`, request: {}, fault: found.fault })
+        auditChange(access, principal, 'Queues/DeleteQueue', { name: group, fault: found.fault })
       }
       valueOf(found)
       throwIf(await groups.delete(group, principal))

@@ -1,6 +1,7 @@
 // Handlers for AlterConfigs and IncrementalAlterConfigs. Changes to loggers apply to this broker, and all other changes
 // are forwarded to the active controller.
 
+import { auditChange } from '../../../src/lib/access/operation-audit.ts'
 import { errFrom, ErrorCode, fault, ok, weirError, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
@@ -192,9 +193,8 @@ function alterLoggers(
     loggers.checkBroker(resource.resourceName) ??
     resource.configs.map(checkLoggerOperation).find((error) => error !== undefined)
   if (validateOnly) return invalid
-  access.audit(principal, {
-    method: 'AlterConfigs',
-    resource: `BROKER_LOGGER:${resource.resourceName}`,
+  auditChange(access, principal, 'IncrementalAlterConfigs', {
+    name: resource.resourceName,
     request: { set: resource.configs.map(({ name, value }) => ({ key: name, value })) },
     fault: invalid
   })

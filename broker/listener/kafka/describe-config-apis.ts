@@ -1,6 +1,7 @@
 // Handlers for DescribeConfigs and ListConfigResources. As in Kafka, both are served from this broker's metadata, and
 // work without a controller.
 
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { err, errFrom, ErrorCode, ok, type Result } from '../../../src/lib/base/error-code.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import { StringSet } from '../../../src/lib/base/string-map.ts'
@@ -109,7 +110,7 @@ export function describeConfigHandlers(deps: DescribeDependencies, barrier: Meta
       return { results: await mapPaced(resources, toResult, RESOURCE_WEIGHT) }
     }),
     pacedHandler(listConfigResources, async ({ resourceTypes }, { client, version }, mapPaced) => {
-      const denied = deps.access.authorize(client.principal, 'describeClusterConfigs')
+      const denied = deps.access.authorize(client.principal, actionOf('Admin/ListConfigResources'))
       if (denied !== undefined) return { errorCode: denied.code, configResources: [] }
       if (resourceTypes.some((type) => !SCOPES.has(type) && type !== ResourceType.clientMetrics)) {
         return { errorCode: ErrorCode.UNSUPPORTED_VERSION, configResources: [] }

@@ -1,6 +1,7 @@
 // The features that ApiVersions advertises, and the UpdateFeatures handler. Kafka's tools see Weir's feature level as
 // the feature `weir.version`. They map `metadata.version` to a Kafka release, so it names the one that Weir matches.
 
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import { updateFeatures } from '../../../src/lib/kafka/messages/cluster-messages.ts'
@@ -88,7 +89,7 @@ interface FeatureUpdate {
 export function updateFeaturesHandler({ access, calls, image, random }: AdminDependencies): ApiHandler {
   return handler(updateFeatures, async (request, { client }) => {
     const { featureUpdates, timeoutMs, validateOnly } = request
-    const denied = access.authorize(client.principal, 'alterCluster')
+    const denied = access.authorize(client.principal, actionOf('Admin/FinalizeUpgrade'))
     if (denied !== undefined) return faultResponse(updateFeatures, request, denied)
     const lastIndexes = new StringMap(featureUpdates.map(({ feature }, at) => [feature, at]))
     const updates = featureUpdates.filter(({ feature }, at) => lastIndexes.get(feature) === at)

@@ -1,5 +1,6 @@
 // The ListOffsets handler, which looks up offsets by timestamp on the partition leader.
 
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { withTimeout } from '../../../src/lib/base/async.ts'
 import { err, ErrorCode, ok, type Result } from '../../../src/lib/base/error-code.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
@@ -43,7 +44,7 @@ export function listOffsetsHandler(deps: LookupDependencies & ReadPacerDependenc
       topics: await mapPaced(await indexPartitions(topics, mapPaced), async ([name, partitions]) => ({
         name,
         partitions: await mapPaced(partitions, async ([partitionIndex, requested]) => {
-          const denied = deps.access.authorize(client.principal, 'findOffsets', name)
+          const denied = deps.access.authorize(client.principal, actionOf('Data/ListOffsets'), name)
           if (denied !== undefined) return { partitionIndex, errorCode: denied.code }
           if (requested === undefined) return { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST }
           const { currentLeaderEpoch: leaderEpoch, timestamp } = requested
@@ -84,7 +85,7 @@ async function find(
   if (timestamp < 0 && (FIRST_VERSION_OF.get(timestamp) ?? Infinity) > version) {
     return err('UNSUPPORTED_VERSION', `timestamp ${timestamp} is not supported in ListOffsets v${version}`)
   }
-  const found = authorizeAndFindLeader(deps, principal, 'findOffsets', requested)
+  const found = authorizeAndFindLeader(deps, principal, actionOf('Data/ListOffsets'), requested)
   if (!found.ok) return found
   if (timestamp <= EARLIEST_LOCAL) return lookUpTierOffset(found.value, timestamp, isolationOf(isolationLevel))
   let lookup = lookUpOffset(found.value, timestamp, isolationOf(isolationLevel))

@@ -1,5 +1,6 @@
 // Handlers for DescribeLogDirs and DescribeProducers, which describe the replicas on this broker.
 
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { describeLogDirs } from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import { describeProducers } from '../../../src/lib/kafka/messages/record-messages.ts'
 import { topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
@@ -43,7 +44,7 @@ export function logHandlers(deps: LookupDependencies & LogDirDependencies): read
         topics: await mapPaced(requested, async ([name, indexes]) => ({
           name,
           partitions: await mapPaced(indexes, (partitionIndex) => {
-            const found = authorizeAndFindReplica(deps, client.principal, 'describeProducers', {
+            const found = authorizeAndFindReplica(deps, client.principal, actionOf('Data/DescribeProducers'), {
               topic: name,
               partition: partitionIndex
             })

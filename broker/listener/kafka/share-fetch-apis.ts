@@ -1,6 +1,7 @@
 // The handlers for ShareFetch and ShareAcknowledge (KIP-932), which the members of a share group send to partition
 // leaders. Version 2 adds lock renewal (KIP-1222) and a strict record limit (KIP-1206).
 
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { err, errFrom, ErrorCode, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
@@ -125,7 +126,7 @@ function findMember(
   const disabled = checkFeatureLevel(deps.image(), 2, 'a share group')
   if (disabled !== undefined) return errFrom({ ...disabled, code: ErrorCode.UNSUPPORTED_VERSION })
   if (groupId === null) return err('INVALID_REQUEST', 'the group id must not be null')
-  const denied = deps.access.authorize(principal, 'work', groupId)
+  const denied = deps.access.authorize(principal, actionOf('Queues/Work'), groupId)
   if (denied !== undefined) return errFrom(denied)
   const [bytes, length] = [Buffer.byteLength(groupId), memberId?.length ?? 0]
   if (bytes > GROUP_ID_BYTES_MAX) {

@@ -1,6 +1,7 @@
 // Handlers for the transactional producer APIs: AddPartitionsToTxn, AddOffsetsToTxn, EndTxn and TxnOffsetCommit.
 
 import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { err, fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import {
   addOffsetsToTxn,
@@ -83,7 +84,7 @@ function addOffsetsToTxnHandler(deps: TransactionApiDependencies): ApiHandler {
     await deps.internalTopics.ensure(OFFSETS_TOPIC)
     const partition = coordinatorPartition(deps.image(), OFFSETS_TOPIC, groupId)
     const error =
-      deps.access.authorize(principal, 'addOffsetsToTransaction', transactionalId) ??
+      deps.access.authorize(principal, actionOf('AddOffsetsToTxn'), transactionalId) ??
       deps.access.authorize(principal, 'joinGroup', groupId) ??
       (partition === undefined
         ? OFFSETS_TOPIC_UNAVAILABLE
@@ -127,7 +128,7 @@ function txnOffsetCommitHandler(deps: TransactionApiDependencies): ApiHandler {
     const reduced = await reducePartitions(offsets, (one) => partitionError(deps, principal, one), mapPaced)
     const commit = { ...request, retentionTimeMs: -1, isTxnOffsetCommit: true, offsets: reduced.partitions }
     const denied =
-      deps.access.authorize(principal, 'commitInTransaction', transactionalId) ??
+      deps.access.authorize(principal, actionOf('TxnOffsetCommit'), transactionalId) ??
       deps.access.authorize(principal, 'commitOffsets', request.groupId)
     // A request without any valid partition must not start a transaction.
     const ownErrors = commit.offsets.map((offset) => partitionError(deps, principal, offset))

@@ -1,5 +1,6 @@
 // Serves `Records.Publish` on the entry broker: checks the call, builds its batches, and issues the next token.
 
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { throwIf, valueOf, WeirError } from '../../../src/lib/base/error-code.ts'
 import { TaskQueue } from '../../../src/lib/base/task-queue.ts'
 import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
@@ -51,7 +52,11 @@ export class Publisher {
     const { principal } = caller
     const marginMs = Math.min(DEADLINE_MARGIN_MS, caller.timeoutMs / 10)
     const deadlineMs = deps.clock.monotonicMs() + Math.min(caller.timeoutMs - marginMs, PUBLISH_TIMEOUT_MS_MAX)
-    throwIf(checkConnected(deps) ?? topicNameFault(name) ?? deps.access.authorize(principal, 'produce', name))
+    throwIf(
+      checkConnected(deps) ??
+        topicNameFault(name) ??
+        deps.access.authorize(principal, actionOf('Records/Publish'), name)
+    )
     if (isInternalTopic(deps.image(), name)) throw new WeirError(internalTopicFault(name))
     const token = producerToken.length === 0 ? undefined : valueOf(decodeToken(producerToken))
     const image = await requireMetadata(

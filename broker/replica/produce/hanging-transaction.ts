@@ -1,6 +1,8 @@
 // Aborts a hanging transaction. A transaction is hanging if it is open in a partition but no coordinator will ever
 // write a marker for it.
 
+import { auditChange } from '../../../src/lib/access/operation-audit.ts'
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import { authorizeAndFindLeader, checkWritable } from '../lookup.ts'
@@ -28,12 +30,15 @@ export async function abortHangingTransaction(
   { principal, timeoutMs }: { readonly principal: Principal; readonly timeoutMs: number }
 ): Promise<Fault | undefined> {
   const { partition, producerId, topic } = transaction
-  const found = authorizeAndFindLeader(deps, principal, 'writeMarkers', { topic, partition, leaderEpoch: -1 })
+  const found = authorizeAndFindLeader(deps, principal, actionOf('Transactions/AbortHangingTransaction'), {
+    topic,
+    partition,
+    leaderEpoch: -1
+  })
   if (!found.ok) return found.fault
   const failure = checkWritable(deps, found.value) ?? (await abortOnLeader(deps, found.value, transaction, timeoutMs))
-  deps.access.audit(principal, {
-    method: 'AbortHangingTransaction',
-    resource: `TOPIC:${topic}`,
+  auditChange(deps.access, principal, 'Transactions/AbortHangingTransaction', {
+    name: topic,
     request: { partition, producerId },
     fault: failure
   })

@@ -1,6 +1,8 @@
 // Appends a commit or abort marker to a partition that this broker leads. The marker completes the transaction in that
 // partition.
 
+import { auditChange } from '../../../src/lib/access/operation-audit.ts'
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { assert } from '../../../src/lib/base/assert.ts'
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { NODE, type Principal } from '../../../src/lib/base/principal.ts'
@@ -22,12 +24,11 @@ export async function writeMarker(
   timeoutMs: number,
   principal: Principal = NODE
 ): Promise<Fault | undefined> {
-  const found = authorizeAndFindLeader(deps, principal, 'writeMarkers', { ...marker, leaderEpoch: -1 })
+  const found = authorizeAndFindLeader(deps, principal, actionOf('WriteTxnMarkers'), { ...marker, leaderEpoch: -1 })
   if (!found.ok) return found.fault
   const failure = await appendMarker(deps, found.value, marker, timeoutMs)
-  deps.access.audit(principal, {
-    method: 'WriteTxnMarkers',
-    resource: `TOPIC:${marker.topic}`,
+  auditChange(deps.access, principal, 'WriteTxnMarkers', {
+    name: marker.topic,
     fault: failure,
     request: { partition: marker.partition, producerId: marker.producerId, marker: markerType(marker) }
   })

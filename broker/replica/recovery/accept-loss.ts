@@ -4,6 +4,8 @@
 // then copy like any other repair. All ranges are handled together, because one can hide the markers of transactions
 // that another interrupts. They are replaced in offset order, so a repetition after a crash finds a consistent prefix.
 
+import { auditChange } from '../../../src/lib/access/operation-audit.ts'
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { sleep } from '../../../src/lib/base/async.ts'
 import { errFrom, fault, ok, WeirError, weirError, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
@@ -45,7 +47,7 @@ export async function acceptLoss(
   request: LossRequest,
   principal: Principal
 ): Promise<Result<AcceptedLoss>> {
-  const found = authorizeAndFindLeader(deps, principal, 'acceptLoss', request)
+  const found = authorizeAndFindLeader(deps, principal, actionOf('Data/AcceptLoss'), request)
   if (!found.ok) return found
   const { offset, partition, topic, validateOnly } = request
   const invalid = checkLevel(deps, topic) ?? checkOffset(found.value, offset)
@@ -54,9 +56,8 @@ export async function acceptLoss(
       ? await acceptOnLeader(deps.losses, found.value, request).then(ok, (error: unknown) => errFrom(faultOf(error)))
       : errFrom(invalid)
   if (!validateOnly && (!result.ok || result.value.ranges.length > 0)) {
-    deps.access.audit(principal, {
-      method: 'AcceptLoss',
-      resource: `TOPIC:${topic}`,
+    auditChange(deps.access, principal, 'Data/AcceptLoss', {
+      name: topic,
       request: { partition, offset },
       fault: result.ok ? undefined : result.fault
     })

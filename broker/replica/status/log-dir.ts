@@ -2,6 +2,7 @@
 // of each replica.
 
 import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { throwIf } from '../../../src/lib/base/error-code.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import { DiskError, type Disk, type DiskSpace } from '../../../src/lib/ports.ts'
@@ -39,7 +40,7 @@ export async function describeLogDir(
   { access, replicas, disk, dir }: LogDirDependencies,
   principal: Principal
 ): Promise<LogDir> {
-  throwIf(access.authorize(principal, 'describeCluster'))
+  throwIf(access.authorize(principal, actionOf('Data/DescribeLogDir')))
   const space = await disk.space(dir).catch((error: unknown) => {
     if (error instanceof DiskError) return { totalBytes: -1, usableBytes: -1 }
     throw error

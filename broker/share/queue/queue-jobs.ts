@@ -1,6 +1,8 @@
 // Lists, retries and cancels the jobs of a queue. The group's coordinator authorizes each request, and then calls the
 // partition leaders.
 
+import { auditChange } from '../../../src/lib/access/operation-audit.ts'
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import {
   ErrorCode,
   fault,
@@ -69,7 +71,7 @@ export async function listJobs(
   { principal, timeoutMs }: BrokerCaller
 ): Promise<ListJobsResponse> {
   const [group, from, limit] = [request.group, request.from ?? START, request.limit || JOBS_PER_PAGE]
-  throwIf(deps.access.authorize(principal, 'describeJobs', group))
+  throwIf(deps.access.authorize(principal, actionOf('Queues/ListJobs'), group))
   const state = checkJobQuery(request.state, limit)
   // The counts, the series of calls and the last call each get a share of the timeout.
   const caller = { principal: NODE, timeoutMs: Math.ceil(timeoutMs / 3) }
@@ -109,7 +111,7 @@ export async function describeJob(
   request: JobRequest,
   { principal, timeoutMs }: BrokerCaller
 ): Promise<QueueJob> {
-  throwIf(deps.access.authorize(principal, 'describeJobs', request.group))
+  throwIf(deps.access.authorize(principal, actionOf('Queues/DescribeJob'), request.group))
   throwIf(deps.access.authorize(principal, 'describeTopic', request.topic))
   const { found, queue } = await locate(deps, request)
   const query = { ...request, topicId: found.topicId, state: '', limit: 1 }
@@ -124,20 +126,20 @@ export async function describeJob(
 /** Needs the permissions of a worker, which could also accept or release the job. */
 export async function alterJob(
   deps: Dependencies & { image(): MetadataImage },
-  method: 'RetryJob' | 'CancelJob',
+  operation: 'Queues/RetryJob' | 'Queues/CancelJob',
   request: JobRequest,
   { principal, timeoutMs }: BrokerCaller
 ): Promise<AlterJobResponse> {
   const { access, brokerCalls } = deps
   const { group, ...job } = request
-  throwIf(access.authorize(principal, 'alterJob', group))
+  throwIf(access.authorize(principal, actionOf(operation), group))
   throwIf(access.authorize(principal, 'fetch', job.topic))
   const audit = (error?: Fault) =>
-    access.audit(principal, { method, resource: `GROUP:${group}`, request: job, fault: error })
+    auditChange(access, principal, operation, { name: group, request: job, fault: error })
   try {
     const { found } = await locate(deps, request)
     throwIf(copiedJobsFault(deps.image(), group, found))
-    const change = { ...request, topicId: found.topicId, cancel: method === 'CancelJob' }
+    const change = { ...request, topicId: found.topicId, cancel: operation === 'Queues/CancelJob' }
     const response = await brokerCalls.callLeader(methods.replica.alterShareJob, change, { principal: NODE, timeoutMs })
     audit()
     return response

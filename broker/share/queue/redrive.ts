@@ -1,6 +1,8 @@
 // Sends a queue's dead jobs back to it. Nothing is written to the source topic: the leader of each partition makes the
 // offsets available to this one group again.
 
+import { auditChange } from '../../../src/lib/access/operation-audit.ts'
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import { fault, throwIf, valueOf, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
 import { NODE, type Principal } from '../../../src/lib/base/principal.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
@@ -33,7 +35,7 @@ export class Redrives {
   async step(request: RedriveQueueRequest, { principal, timeoutMs }: BrokerCaller): Promise<RedriveQueueResponse> {
     const { access, groups } = this.#deps
     const { group } = request
-    throwIf(access.authorize(principal, 'redriveQueue', group))
+    throwIf(access.authorize(principal, actionOf('Queues/RedriveQueue'), group))
     // The counts in the states must not be changed by another step between this read and their use.
     const isBusy = this.#running.has(group)
     this.#running.set(group, true)
@@ -49,12 +51,7 @@ export class Redrives {
       if (!request.cursor) throwIf(omitted)
       if (redriven + skipped.length > 0) {
         const change = { deadLetterTopic: topic.name, redriven, skipped: skipped.length }
-        access.audit(principal, {
-          method: 'RedriveQueue',
-          resource: `GROUP:${group}`,
-          request: change,
-          fault: undefined
-        })
+        auditChange(access, principal, 'Queues/RedriveQueue', { name: group, request: change, fault: undefined })
       }
       return {
         ...result,

@@ -3,6 +3,7 @@
 // Records are therefore never acquired for a worker that cannot start them.
 
 import type { Access } from '../../../src/lib/access/authorizer.ts'
+import { actionOf } from '../../../src/lib/access/operations.ts'
 import type { Quotas } from '../../../src/lib/access/quotas.ts'
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { AUTHENTICATION_ENDED, hostOf } from '../../../src/lib/base/principal.ts'
@@ -217,7 +218,7 @@ export class WorkSession implements LinkOwner {
   checkAccess(): void {
     const { access } = this.#deps
     const { principal } = this.#caller
-    let error = access.authorize(principal, 'work', this.open.group)
+    let error = access.authorize(principal, actionOf('Queues/Work'), this.open.group)
     for (const topic of this.#topics) error ??= access.authorize(principal, 'fetch', topic)
     if (error !== undefined) this.fail(error)
   }

@@ -3,7 +3,6 @@
 import { status as grpcStatus } from '@grpc/grpc-js'
 import protobuf from 'protobufjs'
 
-import type { Action } from '../../../src/lib/access/actions.ts'
 import { errorName, ErrorCode, isRetriable, type ErrorName } from '../../../src/lib/base/error-code.ts'
 import { ADMIN_KEYS } from '../../../src/lib/config/admin-keys.ts'
 import { DELETION_SETTINGS } from '../../../src/lib/config/deletion-settings.ts'
@@ -181,7 +180,7 @@ const nameOf = (name: string) => name.toLowerCase().replaceAll('_', '-')
 function permissions(): string {
   return table(
     ['Required permission', 'Kafka requests', 'gRPC methods'],
-    PERMISSIONS.map(({ also, operation, requests, resource }: Action) => {
+    PERMISSIONS.map(({ also, operation, requests, resource }) => {
       const kafkaRequests = requests.filter((name) => !name.includes('/'))
       const grpcMethods = requests.filter((name) => name.includes('/')).map((name) => name.replace('/', '.'))
       const needed = [

@@ -4,7 +4,6 @@ import { readFileSync } from 'node:fs'
 
 import { expect } from 'chai'
 
-import type { Action } from '../../../src/lib/access/actions.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../../src/client/index.ts'
 import { consumerGroupHeartbeat, offsetCommit } from '../../../src/lib/kafka/messages/group-messages.ts'
@@ -451,7 +450,7 @@ describe('the audit log of a cluster', () => {
   }
 
   it('has a test step for every request that creates, alters or deletes a resource', () => {
-    const changing = PERMISSIONS.flatMap(({ operation, requests }: Action) =>
+    const changing = PERMISSIONS.flatMap(({ operation, requests }) =>
       /^(CREATE|ALTER|DELETE)/.test(operation) ? requests : []
     )
     expect(STEPS.map(([request]) => request)).to.include.members(changing)

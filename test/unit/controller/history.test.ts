@@ -9,7 +9,6 @@ import { sentenceOf } from '../../../controller/history/sentences.ts'
 import { MetadataFeed } from '../../../controller/metadata-feed.ts'
 import { recoverQuorum } from '../../../controller/quorum/quorum-recovery.ts'
 import { decodeBackup, planRestore, restoreQuorum } from '../../../controller/quorum/quorum-restore.ts'
-import { operationOf } from '../../../controller/service/admin-operations.ts'
 import { QuorumBackups } from '../../../controller/service/backup-service.ts'
 import { CancellableDelays } from '../../../controller/service/cancellable-delays.ts'
 import { HistorySearches } from '../../../controller/service/history-service.ts'
@@ -17,6 +16,7 @@ import { requestedBy } from '../../../controller/service/request-origin.ts'
 import type { Command } from '../../../controller/state/commands.ts'
 import { NO_FAULTS, type Handicap, type Observations } from '../../../controller/state/leaders/facts.ts'
 import { OPEN_ACCESS, type Access } from '../../../src/lib/access/authorizer.ts'
+import { operationNameOf, operationOf } from '../../../src/lib/access/operations.ts'
 import { fault } from '../../../src/lib/base/error-code.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
 import { downloadBackup } from '../../../src/client/admin/backup-download.ts'
@@ -79,7 +79,8 @@ class Node {
 
   async run(command: Command, origin?: Partial<Origin>): Promise<void> {
     // Add the cause that the Admin method of the same name declares, as the forwarder does.
-    const cause = command.kind in methods.admin ? operationOf(command.kind).cause : undefined
+    const method = Object.entries(methods.admin).find(([name]) => name === command.kind)?.[1]
+    const cause = method && operationOf(operationNameOf(method.path)).cause
     const reply = this.controller.submit(command, '', { ...(cause !== undefined && { cause }), ...origin })
     this.controller.committed(this.log.slice(this.controller.image.offset))
     await reply
