@@ -24,24 +24,14 @@ import { POSITION } from '../arguments/arguments.ts'
 import type {
   AccessQuestion,
   Acl,
-  AddControllerOptions,
   Admin,
-  BackupOptions,
-  CanStopOptions,
   ConfigChange,
   ConfigResource,
   ControllerAddress,
-  DeletedTopicSelection,
-  DeleteTopicOptions,
-  UndeleteTopicOptions,
-  DrainOptions,
   CreateTopicOptions,
   DataLossQuery,
   JobLossQuery,
-  ExplainOptions,
-  FinalizeUpgradeOptions,
   GroupResetOptions,
-  GroupSelection,
   JobCountEnd,
   HistoryQuery,
   JobPosition,
@@ -49,8 +39,7 @@ import type {
   NewTopic,
   QuotaEntity,
   RedriveOptions,
-  TopicPartition,
-  DecommissionOptions
+  TopicPartition
 } from '../types.ts'
 import { BUCKET_PARAMETERS } from './bucket-arguments.ts'
 import { MIRROR_PARAMETERS } from './mirror-arguments.ts'
@@ -70,8 +59,18 @@ const DRY_RUN = { dryRun: { key: 'validateOnly', harmless: [false] } } as const
 const COUNT = defaultingTo(orOneOf(INTEGER, NaN, '', false), NaN, 0, -1)
 const NAMES = orOneOf(listOf(STRING), '')
 
+interface RuleFor<T> extends ArgumentRule {
+  /** Never set. It lets the compiler infer `T` from the rule's position in `PARAMETERS`. */
+  readonly argument?: T
+}
+
+/** Like `shape`, but takes the argument's type from the method's signature, so the two cannot disagree. */
+function fieldsOf<T>(fields: NoInfer<FieldRules<T>>, options?: NoInfer<ShapeOptions<T>>): RuleFor<T> {
+  return shape<T>(fields, options)
+}
+
 /** Accepts, in place of an options object, a falsy value or the index that `Array.map` passes to its callback. */
-function orIndex(options: ArgumentRule): ArgumentRule {
+function orIndex<T>(options: RuleFor<T>): RuleFor<T> {
   return {
     check: (value, call, path) => {
       if (value && typeof value !== 'number') applyRule(options, value, call, path)
@@ -80,7 +79,7 @@ function orIndex(options: ArgumentRule): ArgumentRule {
 }
 
 /** For options that an earlier release did not have, and in whose place it ignored anything but an object. */
-function ifObject(options: ArgumentRule): ArgumentRule {
+function ifObject<T>(options: RuleFor<T>): RuleFor<T> {
   return {
     check: (value, call, path) => {
       if (Object.prototype.toString.call(value) === '[object Object]') applyRule(options, value, call, path)
@@ -300,41 +299,38 @@ const EXTRA_READING_ARGUMENT = shape<object>({})
 /** The methods that change nothing, for which a dry run is the same as a real one. */
 const READING_METHOD = /^(?:list|describe|explain|offsets|waitFor)/
 
-type ParameterRule = readonly [name: string, rule: ArgumentRule]
-type ParameterRules<Arguments> = { readonly [Index in keyof Arguments]-?: ParameterRule }
+type ParameterRule<T = unknown> = readonly [name: string, rule: RuleFor<T>]
+type ParameterRules<Arguments> = { readonly [Index in keyof Arguments]-?: ParameterRule<NonNullable<Arguments[Index]>> }
 
 const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Admin[Call]>> } = {
   createTopic: [['topic', required(NEW_TOPIC_WITH_OPTIONS)]],
   createTopics: [
     ['topics', required(listOf(NEW_TOPIC))],
-    [
-      'options',
-      orIndex(shape<NonNullable<Parameters<Admin['createTopics']>[1]>>({ validateOnly: TRUTHY }, { aliases: DRY_RUN }))
-    ]
+    ['options', orIndex(fieldsOf({ validateOnly: TRUTHY }, { aliases: DRY_RUN }))]
   ],
   deleteTopic: [
     ['name', NAME],
-    ['options', ifObject(shape<DeleteTopicOptions>({ purge: BOOLEAN }, { aliases: NO_DRY_RUN }))]
+    ['options', ifObject(fieldsOf({ purge: BOOLEAN }, { aliases: NO_DRY_RUN }))]
   ],
   listDeletedTopics: [],
   undeleteTopic: [
     ['name', NAME],
-    ['options', shape<UndeleteTopicOptions>({ topicId: STRING, force: BOOLEAN }, { aliases: NO_DRY_RUN })]
+    ['options', fieldsOf({ topicId: STRING, force: BOOLEAN }, { aliases: NO_DRY_RUN })]
   ],
   purgeDeletedTopic: [
     ['name', NAME],
-    ['options', shape<DeletedTopicSelection>({ topicId: STRING }, { aliases: NO_DRY_RUN })]
+    ['options', fieldsOf({ topicId: STRING }, { aliases: NO_DRY_RUN })]
   ],
   listTopics: [],
   describeTopic: [['name', NAME]],
   addPartitions: [
     ['name', NAME],
     ['total', ID],
-    ['options', orIndex(shape<{ readonly force?: boolean }>({ force: BOOLEAN }))]
+    ['options', orIndex(fieldsOf({ force: BOOLEAN }))]
   ],
   describeConfigs: [
     ['resource', configResource('warn')],
-    ['options', orIndex(shape<NonNullable<Parameters<Admin['describeConfigs']>[1]>>({ includeSynonyms: BOOLEAN }))]
+    ['options', orIndex(fieldsOf({ includeSynonyms: BOOLEAN }))]
   ],
   alterConfigs: [
     ['resource', configResource('reject')],
@@ -351,14 +347,14 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   acceptLoss: [
     ['partition', PARTITION],
     ['offset', ID],
-    ['options', shape<{ readonly validateOnly?: boolean }>({ validateOnly: BOOLEAN }, { aliases: DRY_RUN })]
+    ['options', fieldsOf({ validateOnly: BOOLEAN }, { aliases: DRY_RUN })]
   ],
   acknowledgeDataLosses: [['selection', required(LOSS_SELECTION)]],
   listJobLosses: [['query', JOB_LOSS_QUERY]],
   acknowledgeJobLosses: [['selection', required(JOB_LOSS_SELECTION)]],
   explain: [
     ['subject', required(EXPLAIN_SUBJECT)],
-    ['options', shape<ExplainOptions>({ watchMs: INTEGER })]
+    ['options', fieldsOf({ watchMs: INTEGER })]
   ],
   doctor: [],
   listPartitions: [
@@ -367,74 +363,52 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   ],
   electLeaders: [
     ['partitions', required(listOf(PARTITION))],
-    [
-      'options',
-      orIndex(shape<NonNullable<Parameters<Admin['electLeaders']>[1]>>({ unclean: TRUTHY }, { aliases: NO_DRY_RUN }))
-    ]
+    ['options', orIndex(fieldsOf({ unclean: TRUTHY }, { aliases: NO_DRY_RUN }))]
   ],
   electUncleanLeader: [
     ['partition', PARTITION],
-    [
-      'options',
-      shape<NonNullable<Parameters<Admin['electUncleanLeader']>[1]>>(
-        { broker: INTEGER, validateOnly: BOOLEAN },
-        { aliases: DRY_RUN }
-      )
-    ]
+    ['options', fieldsOf({ broker: INTEGER, validateOnly: BOOLEAN }, { aliases: DRY_RUN })]
   ],
   movePartitions: [
     ['moves', required(listOf(MOVE))],
-    [
-      'options',
-      orIndex(shape<NonNullable<Parameters<Admin['movePartitions']>[1]>>({ queue: BOOLEAN }, { aliases: NO_DRY_RUN }))
-    ]
+    ['options', orIndex(fieldsOf({ queue: BOOLEAN }, { aliases: NO_DRY_RUN }))]
   ],
   listMoves: [['topics', NAMES]],
   listHistory: [['query', HISTORY_QUERY]],
   describeUpgrade: [],
-  finalizeUpgrade: [
-    ['options', shape<FinalizeUpgradeOptions>({ level: INTEGER, validateOnly: BOOLEAN }, { aliases: DRY_RUN })]
-  ],
+  finalizeUpgrade: [['options', fieldsOf({ level: INTEGER, validateOnly: BOOLEAN }, { aliases: DRY_RUN })]],
   planBalance: [],
   executeBalance: [],
   alterReplicationFactor: [
     ['topic', NAME],
     ['replicationFactor', ID],
-    ['options', shape<{ readonly validateOnly?: boolean }>({ validateOnly: BOOLEAN }, { aliases: DRY_RUN })]
+    ['options', fieldsOf({ validateOnly: BOOLEAN }, { aliases: DRY_RUN })]
   ],
   canStop: [
     ['id', ID],
-    [
-      'options',
-      shape<CanStopOptions>({ controller: BOOLEAN, reserve: BOOLEAN, allowDowntime: BOOLEAN, allowUnknown: BOOLEAN })
-    ]
+    ['options', fieldsOf({ controller: BOOLEAN, reserve: BOOLEAN, allowDowntime: BOOLEAN, allowUnknown: BOOLEAN })]
   ],
   drainBroker: [
     ['id', ID],
-    ['options', orIndex(shape<DrainOptions>({ onlyIfSafe: BOOLEAN, persistent: BOOLEAN }, { aliases: NO_DRY_RUN }))]
+    ['options', orIndex(fieldsOf({ onlyIfSafe: BOOLEAN, persistent: BOOLEAN }, { aliases: NO_DRY_RUN }))]
   ],
   resumeBroker: [['id', ID]],
   decommissionBroker: [
     ['id', ID],
-    [
-      'options',
-      orIndex(
-        shape<DecommissionOptions>({ onlyIfStarted: BOOLEAN, togetherWith: listOf(INTEGER) }, { aliases: NO_DRY_RUN })
-      )
-    ]
+    ['options', orIndex(fieldsOf({ onlyIfStarted: BOOLEAN, togetherWith: listOf(INTEGER) }, { aliases: NO_DRY_RUN }))]
   ],
   canStopHost: [
     ['host', NAME],
-    ['options', shape<Pick<CanStopOptions, 'allowDowntime' | 'reserve'>>({ reserve: BOOLEAN, allowDowntime: BOOLEAN })]
+    ['options', fieldsOf({ reserve: BOOLEAN, allowDowntime: BOOLEAN })]
   ],
   drainHost: [
     ['host', NAME],
-    ['options', shape<DrainOptions>({ onlyIfSafe: BOOLEAN, persistent: BOOLEAN }, { aliases: NO_DRY_RUN })]
+    ['options', fieldsOf({ onlyIfSafe: BOOLEAN, persistent: BOOLEAN }, { aliases: NO_DRY_RUN })]
   ],
   resumeHost: [['host', NAME]],
   decommissionHost: [
     ['host', NAME],
-    ['options', shape<Pick<DecommissionOptions, 'onlyIfStarted'>>({ onlyIfStarted: BOOLEAN }, { aliases: NO_DRY_RUN })]
+    ['options', fieldsOf({ onlyIfStarted: BOOLEAN }, { aliases: NO_DRY_RUN })]
   ],
   unregisterBroker: [['id', ID]],
   describeLogDir: [['brokerId', ID]],
@@ -443,7 +417,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['partitions', listOf(INTEGER)]
   ],
   describeProducers: [['partition', PARTITION]],
-  backupQuorum: [['options', shape<BackupOptions>({ onProgress: FUNCTION })]],
+  backupQuorum: [['options', fieldsOf({ onProgress: FUNCTION })]],
   describeQuorum: [],
   listUsers: [],
   setUser: [
@@ -453,7 +427,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
   removeUser: [['name', NAME]],
   addController: [
     ['controller', required(shape<ControllerAddress>({ id: ID, address: NAME }))],
-    ['options', shape<AddControllerOptions>({ onProgress: FUNCTION }, { aliases: NO_DRY_RUN })]
+    ['options', fieldsOf({ onProgress: FUNCTION }, { aliases: NO_DRY_RUN })]
   ],
   removeController: [['id', ID]],
   transferLeadership: [['to', ID]],
@@ -467,7 +441,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Ad
     ['before', required(POSITION)]
   ],
   listGroups: [],
-  summarizeGroups: [['selection', shape<GroupSelection>({ topic: STRING, groups: listOf(STRING) })]],
+  summarizeGroups: [['selection', fieldsOf({ topic: STRING, groups: listOf(STRING) })]],
   describeGroup: [['group', NAME]],
   resetGroup: [
     ['group', NAME],
