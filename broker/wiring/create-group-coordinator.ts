@@ -2,7 +2,7 @@
 
 import type { Access } from '../../src/lib/access/authorizer.ts'
 import type { BrokerConfig, GroupKeyName } from '../../src/lib/config/keys.ts'
-import { COORDINATOR_POLICY } from '../../src/lib/metadata/coordinator-topic.ts'
+import { internalPolicy } from '../../src/lib/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { Ports } from '../../src/lib/ports.ts'
@@ -68,7 +68,7 @@ export function offsetsTopic(config: BrokerConfig): MissingTopic {
     partitions: config['offsets.topic.num.partitions'],
     replicationFactor: config['offsets.topic.replication.factor'],
     configs: [
-      COORDINATOR_POLICY,
+      internalPolicy(OFFSETS_TOPIC),
       { key: 'compression.type', value: 'producer' },
       { key: 'segment.bytes', value: String(config['offsets.topic.segment.bytes']) }
     ]

@@ -3,7 +3,7 @@
 import { assert } from '../../src/lib/base/assert.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
 import { MIB } from '../../src/lib/config/key.ts'
-import { COORDINATOR_POLICY, coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
+import { coordinatorTopic, internalPolicy } from '../../src/lib/metadata/coordinator-topic.ts'
 import { SCHEMAS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { Ports } from '../../src/lib/ports.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
@@ -101,7 +101,7 @@ export function schemasTopic(config: BrokerConfig): MissingTopic {
     partitions: 1,
     replicationFactor: config['offsets.topic.replication.factor'],
     configs: [
-      COORDINATOR_POLICY,
+      internalPolicy(SCHEMAS_TOPIC),
       { key: 'compression.type', value: 'producer' },
       // The active segment is never compacted, and a failover has to read it.
       { key: 'segment.bytes', value: String(8 * MIB) },

@@ -3,7 +3,7 @@
 import { errFrom, ErrorCode, ok, WeirError, type Result } from '../../src/lib/base/error-code.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
-import { COORDINATOR_POLICY } from '../../src/lib/metadata/coordinator-topic.ts'
+import { internalPolicy } from '../../src/lib/metadata/coordinator-topic.ts'
 import { TRANSACTIONS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { Ports } from '../../src/lib/ports.ts'
 import type { ProducerIdManager } from '../cluster/producer-id-manager.ts'
@@ -88,7 +88,7 @@ export function transactionsTopic(config: BrokerConfig): MissingTopic {
     partitions: config['transaction.state.log.num.partitions'],
     replicationFactor: config['transaction.state.log.replication.factor'],
     configs: [
-      COORDINATOR_POLICY,
+      internalPolicy(TRANSACTIONS_TOPIC),
       { key: 'compression.type', value: 'producer' },
       { key: 'segment.bytes', value: String(config['offsets.topic.segment.bytes']) }
     ]

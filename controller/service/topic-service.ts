@@ -13,13 +13,7 @@ import { checkItemCount, checkSettingCount } from '../../src/lib/metadata/item-l
 import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../src/lib/metadata/image.ts'
 import { selectsTopic } from '../../src/lib/metadata/mirror-filter.ts'
 import { replicationFactorRange } from '../../src/lib/metadata/reassignment.ts'
-import {
-  DEAD_JOBS_TOPIC,
-  isReservedName,
-  RESERVED_DEAD_JOBS_TOPIC,
-  SCHEMAS_TOPIC,
-  topicNameFault
-} from '../../src/lib/metadata/topic-name.ts'
+import { INTERNAL_TOPICS, topicNameFault } from '../../src/lib/metadata/topic-name.ts'
 import type { Caller, Clock, Handler, Network, Random } from '../../src/lib/ports.ts'
 import type {
   AddPartitionsRequest,
@@ -209,7 +203,7 @@ export function placementOptions(
 
 /** The name is checked too, because a client with a node's certificate can auto-create ordinary topics. */
 function isForBrokers({ cause }: Partial<Origin>, name: string): boolean {
-  return cause === 'internal-topic' && (isReservedName(name) || name === DEAD_JOBS_TOPIC)
+  return cause === 'internal-topic' && INTERNAL_TOPICS.has(name)
 }
 
 /** A client that arrives before the copy does must not cause a name clash. */
@@ -229,8 +223,7 @@ function checkMirroredName(image: MetadataImage, caller: Caller, name: string): 
 
 /** A client could create such a topic with too few replicas, and nobody could delete it again. */
 function checkReservedName(caller: Caller, name: string): Fault | undefined {
-  if ((name !== SCHEMAS_TOPIC && name !== RESERVED_DEAD_JOBS_TOPIC) || viaOf(caller) === 'auto-creation')
-    return undefined
+  if (INTERNAL_TOPICS.get(name)?.isCreatedOnlyByBrokers !== true || viaOf(caller) === 'auto-creation') return undefined
   return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} is reserved: the brokers create it on first use`)
 }
 

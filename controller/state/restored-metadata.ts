@@ -17,7 +17,7 @@ import {
   type TopicImage
 } from '../../src/lib/metadata/image.ts'
 import type { MetadataRecord, PartitionRecord } from '../../src/lib/metadata/records.ts'
-import { DEAD_JOBS_NAMES, isReservedName, RESERVED_DEAD_JOBS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
+import { INTERNAL_TOPICS, isReservedName, RESERVED_DEAD_JOBS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { dropIneffectiveSettings } from './broker-settings.ts'
 import { PARTITIONS_MAX } from '../../src/lib/metadata/item-limit.ts'
 import { discardRecords } from './deleted-topic-commands.ts'
@@ -206,7 +206,7 @@ function* surveyRecords(
     if (isReservedName(name) || hasDeadJobs) yield* internalFlag(backup.featureLevel, current.id)
     differences.push(...emptyPartitions(name, [], current.holders))
     yield* partitionRecords(current.id, [], current.holders, surviving)
-    for (const setting of isReservedName(name) && !DEAD_JOBS_NAMES.includes(name)
+    for (const setting of INTERNAL_TOPICS.get(name)?.cleanupPolicy === 'compact'
       ? INTERNAL_SETTINGS
       : KEEP_EVERYTHING) {
       yield { kind: 'config', scope: 'topic', name: current.id, ...setting }

@@ -6,11 +6,11 @@ import { findTopic, visibleTopics } from '../../../src/lib/access/visible-topics
 import { ErrorCode, fault, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
 import { describeCluster, describeTopicPartitions, metadata } from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/lib/kafka/schema.ts'
-import { isDeadJobsTopic, isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
+import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
 import { TUNNEL_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
-import { SCHEMAS_TOPIC, topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
+import { INTERNAL_TOPICS, topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
 import type { AutoCreation } from './auto-creation.ts'
 import { handler, type ApiHandler, type ConnectionContext } from './dispatch.ts'
 import { brokerEndpoints, lacksListener, type ClientOrigin } from './endpoints.ts'
@@ -118,7 +118,7 @@ async function topicsOf(
     const image = deps.image()
     // Some clients match subscription patterns such as `.*jobs` against this list, including its internal topics.
     return visibleTopics(access, principal, image)
-      .filter(({ name }) => !isDeadJobsTopic(image, name) && name !== SCHEMAS_TOPIC)
+      .filter(({ name }) => INTERNAL_TOPICS.get(name)?.isUnlisted !== true || !isInternalTopic(image, name))
       .map((topic) => {
         const described = topicMetadata(image, view, topic, operationsOn(topic.name))
         return request.withMirrored === true && isMirrored(topic) ? { ...described, isMirrored: true } : described

@@ -7,7 +7,7 @@ import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
 import type { TopicImage } from '../../../src/lib/metadata/image.ts'
 import { replicationFactor } from '../../../src/lib/metadata/reassignment.ts'
 import { tierHeadOf, type TierHead } from '../../../src/lib/metadata/remote.ts'
-import { DEAD_JOBS_NAMES, OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
+import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 
 export interface SelectedTopic extends TopicImage {
   readonly replicationFactor: number
@@ -20,14 +20,13 @@ export function selectTopics(
   { image, partitions }: Pick<RestorePoint, 'image' | 'partitions'>,
   names: readonly string[]
 ): readonly SelectedTopic[] {
-  const named = new Set([
-    ...names.filter((name) => !isInternalTopic(image, name)),
-    ...DEAD_JOBS_NAMES.filter((name) => isInternalTopic(image, name)),
-    OFFSETS_TOPIC,
-    SCHEMAS_TOPIC
-  ])
+  const named = new Set(names)
+  const isSelected = (name: string) =>
+    isInternalTopic(image, name)
+      ? INTERNAL_TOPICS.get(name)?.isRestored === true
+      : names.length === 0 || named.has(name)
   return [...image.topics.values()]
-    .filter(({ name }) => named.has(name) || (names.length === 0 && !isInternalTopic(image, name)))
+    .filter(({ name }) => isSelected(name))
     .sort((a, b) => Number(a.name === OFFSETS_TOPIC) - Number(b.name === OFFSETS_TOPIC) || byText(a.name, b.name))
     .map((topic) => ({
       ...topic,

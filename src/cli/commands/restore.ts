@@ -5,7 +5,7 @@ import type { Command } from 'commander'
 import { weirError, WeirError } from '../../lib/base/error-code.ts'
 import { count } from '../../client/diagnosis/wording.ts'
 import type { Admin, BackupVerification, RestorePlan, VerifyBackupOptions } from '../../client/types.ts'
-import { DEAD_JOBS_TOPIC, isReservedName } from '../../lib/metadata/topic-name.ts'
+import { INTERNAL_TOPICS } from '../../lib/metadata/topic-name.ts'
 import { BUCKET_TIMEOUT_MS, followRestore, followVerification } from '../bucket-progress.ts'
 import { EXIT, option, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
 import { damageText, pointText, restorePlanText, topicPlanText } from '../output/bucket-text.ts'
@@ -108,10 +108,7 @@ async function restoreCluster(run: CommandRun, options: ClusterOptions): Promise
     await run.print(plan, () => restorePlanText(plan, found) + DRY_RUN)
     return EXIT.success
   }
-  const topics = count(
-    plan.topics.filter(({ name }) => !isReservedName(name) && name !== DEAD_JOBS_TOPIC).length,
-    'topic'
-  )
+  const topics = count(plan.topics.filter(({ name }) => !INTERNAL_TOPICS.has(name)).length, 'topic')
   const loss = acceptLoss && plan.damage.length > 0 ? ', without the damaged records' : ''
   run.io.note(restorePlanText(plan, found))
   if (!(await run.confirm(`this restores ${topics} into this cluster${loss}`, yes))) return EXIT.failure

@@ -6,7 +6,7 @@ import { getOrCreate, groupByKey } from '../base/maps.ts'
 import { canonicalHost, principalText, type Principal } from '../base/principal.ts'
 import { StringMap } from '../base/string-map.ts'
 import { CLUSTER_NAME, WILDCARD, OPERATIONS, type Acl, type Operation, type ResourceType } from '../metadata/acl.ts'
-import { DEAD_JOBS_TOPIC, RESERVED_DEAD_JOBS_TOPIC, SCHEMAS_TOPIC } from '../metadata/topic-name.ts'
+import { DEAD_JOBS_TOPIC, INTERNAL_TOPICS } from '../metadata/topic-name.ts'
 import { AclIndex } from './acl-index.ts'
 import { ACTIONS, type ActionName, type ProtectedResource } from './actions.ts'
 import type { AuditedChange } from './audit.ts'
@@ -19,13 +19,6 @@ const IMPLIED_BY: Readonly<Partial<Record<Operation, readonly Operation[]>>> = {
   DESCRIBE: ['READ', 'WRITE', 'DELETE', 'ALTER'],
   DESCRIBE_CONFIGS: ['ALTER_CONFIGS']
 }
-
-/** These topics have data that other ACLs protect, so even a wildcard ACL on topics could bypass a DENY. */
-const SUPER_USER_OPERATIONS = new Map<string, readonly Operation[]>([
-  [DEAD_JOBS_TOPIC, ['READ']],
-  [RESERVED_DEAD_JOBS_TOPIC, ['READ']],
-  [SCHEMAS_TOPIC, ['READ', 'ALTER_CONFIGS']]
-])
 
 const ERRORS = {
   TOPIC: 'TOPIC_AUTHORIZATION_FAILED',
@@ -206,7 +199,7 @@ export class Authorizer implements Access {
     if (principal.type === 'Node' || this.#deps.superUsers.has(principalName))
       return { isAllowed: true, by: 'super user' }
     const isOrdinary = name === DEAD_JOBS_TOPIC && this.#isDeadJobsNameTaken
-    if (type === 'TOPIC' && !isOrdinary && SUPER_USER_OPERATIONS.get(name)?.includes(operation) === true)
+    if (type === 'TOPIC' && !isOrdinary && INTERNAL_TOPICS.get(name)?.superUserOperations?.includes(operation) === true)
       return { isAllowed: false, by: 'only super users' }
     const acls = this.#index.matching(type, nameOf(type, name))
     const by = findDecidingAcl(acls, principal, operation)

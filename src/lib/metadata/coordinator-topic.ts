@@ -6,6 +6,7 @@ import type { InternalTopicRecord } from './records.ts'
 import {
   DEAD_JOBS_NAMES,
   DEAD_JOBS_TOPIC,
+  INTERNAL_TOPICS,
   isReservedName,
   RESERVED_DEAD_JOBS_TOPIC,
   TopicCollisions
@@ -13,9 +14,9 @@ import {
 
 export const COORDINATOR_POLICY = { key: 'cleanup.policy', value: 'compact' } as const
 
-/** Returns the cleanup policy that an internal topic must have. Only the topic of dead jobs is not compacted. */
+/** Returns the cleanup policy that an internal topic must have. */
 export function internalPolicy(name: string): { readonly key: string; readonly value: string } {
-  return DEAD_JOBS_NAMES.includes(name) ? { ...COORDINATOR_POLICY, value: 'delete' } : COORDINATOR_POLICY
+  return { ...COORDINATOR_POLICY, value: INTERNAL_TOPICS.get(name)?.cleanupPolicy ?? COORDINATOR_POLICY.value }
 }
 
 /** True if the topic belongs to the brokers, or would if a client created it. */

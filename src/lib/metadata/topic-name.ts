@@ -1,6 +1,8 @@
-// Validates topic names, which also appear in directory names and metrics.
+// Declares the names of the internal topics and their rules, and validates other topic names, which also appear in
+// directory names and metrics.
 
 import { fault, type Fault } from '../base/error-code.ts'
+import type { Operation } from './acl.ts'
 
 const LENGTH_MAX = 249
 /** The internal topic that stores group membership and committed offsets. */
@@ -16,18 +18,55 @@ export const DEAD_JOBS_NAMES: readonly string[] = [DEAD_JOBS_TOPIC, RESERVED_DEA
 export const SCHEMAS_TOPIC = '__weir~schemas'
 /** The name by which Kafka's tools refer to the metadata log, which is not a topic. */
 export const METADATA_TOPIC = '__cluster_metadata'
-/** Kafka's internal topics, and names that are not legal for users. Never add a legal name: a user may have it. */
-const RESERVED: ReadonlySet<string> = new Set([
-  OFFSETS_TOPIC,
-  TRANSACTIONS_TOPIC,
-  RESERVED_DEAD_JOBS_TOPIC,
-  SCHEMAS_TOPIC,
-  '__share_group_state'
+
+interface InternalTopicRules {
+  readonly cleanupPolicy: 'compact' | 'delete'
+  /** True if a user's topic may have the name. Any new name that is legal for users needs this. */
+  readonly isNameShared?: boolean
+  /** True if a client may not create the topic explicitly. */
+  readonly isCreatedOnlyByBrokers?: boolean
+  /** True if Kafka's list of all topics omits it. */
+  readonly isUnlisted?: boolean
+  /** True if remote.backup.enable has no effect. */
+  readonly ignoresBackupSetting?: boolean
+  /** True if every restore of a cluster includes it. */
+  readonly isRestored?: boolean
+  /** Other ACLs protect the topic's data, so even a wildcard ACL for these operations could bypass a DENY. */
+  readonly superUserOperations?: readonly Operation[]
+}
+
+const DEAD_JOBS_RULES: InternalTopicRules = {
+  cleanupPolicy: 'delete',
+  isUnlisted: true,
+  isRestored: true,
+  superUserOperations: ['READ']
+}
+
+/** The rules of each internal topic, by name. For a shared name, they apply only if `isInternalTopic` is true. */
+export const INTERNAL_TOPICS: ReadonlyMap<string, InternalTopicRules> = new Map<string, InternalTopicRules>([
+  [OFFSETS_TOPIC, { cleanupPolicy: 'compact', isRestored: true }],
+  [TRANSACTIONS_TOPIC, { cleanupPolicy: 'compact', ignoresBackupSetting: true }],
+  [DEAD_JOBS_TOPIC, { ...DEAD_JOBS_RULES, isNameShared: true }],
+  [RESERVED_DEAD_JOBS_TOPIC, { ...DEAD_JOBS_RULES, isCreatedOnlyByBrokers: true }],
+  [
+    SCHEMAS_TOPIC,
+    {
+      cleanupPolicy: 'compact',
+      isCreatedOnlyByBrokers: true,
+      isUnlisted: true,
+      ignoresBackupSetting: true,
+      isRestored: true,
+      superUserOperations: ['READ', 'ALTER_CONFIGS']
+    }
+  ],
+  // Only Kafka uses this topic.
+  ['__share_group_state', { cleanupPolicy: 'compact' }]
 ])
 
 /** True if `name` is reserved for the brokers. To classify a topic, use `isInternalTopic`. */
 export function isReservedName(name: string): boolean {
-  return RESERVED.has(name)
+  const rules = INTERNAL_TOPICS.get(name)
+  return rules !== undefined && rules.isNameShared !== true
 }
 
 /** Returns the error for a client that tries to produce to an internal topic or to delete its records. */
