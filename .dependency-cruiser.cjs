@@ -168,7 +168,8 @@ module.exports = {
     only(
       'src/web/console/ui/',
       'src/web/console/api/',
-      'src/lib/base/(backup-text|job-count-text|job-state|loss-text|printable)[.]ts$'
+      'src/client/findings/',
+      'src/lib/base/(backup-text|job-count-text|job-state|loss-text|printable|quantities)[.]ts$'
     ),
     only(
       'src/web/registry/gateway/',

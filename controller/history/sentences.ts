@@ -2,6 +2,7 @@
 
 import type { HistoryCause, HistoryType } from '../../src/lib/base/history-kinds.ts'
 import { lossText, offsetsText } from '../../src/lib/base/loss-text.ts'
+import { groupedCountText, plural } from '../../src/lib/base/quantities.ts'
 import type { Acl } from '../../src/lib/metadata/acl.ts'
 import type { DataLoss } from '../../src/lib/metadata/data-loss.ts'
 import { quotaEntity, quotaParts } from '../../src/lib/metadata/quota.ts'
@@ -23,12 +24,12 @@ const CHANGES: Readonly<Record<HistoryType, Phrase>> = {
   'controller-added': ({ controller, address }) => `Controller ${controller} at ${address} became a voter`,
   'controller-removed': ({ controller }) => `Controller ${controller} was removed from the quorum`,
   'topic-created': ({ topic, partitionCount = 0, replicationFactor, settings }) =>
-    `Topic ${topic} (${counted(partitionCount, 'partition')}, replication factor ${replicationFactor}` +
+    `Topic ${topic} (${groupedCountText(partitionCount, 'partition')}, replication factor ${replicationFactor}` +
     `${settings === undefined ? '' : `, ${settingList(settings, ({ key, after }) => `${key}=${after}`)}`}) was created`,
   'topic-deleted': ({ topic, partitionCount = 0 }) =>
-    `Topic ${topic} (${counted(partitionCount, 'partition')}) was deleted`,
+    `Topic ${topic} (${groupedCountText(partitionCount, 'partition')}) was deleted`,
   'topic-undeleted': ({ topic, partitionCount = 0 }) =>
-    `Topic ${topic} (${counted(partitionCount, 'partition')}) was undeleted`,
+    `Topic ${topic} (${groupedCountText(partitionCount, 'partition')}) was undeleted`,
   'topic-purged': ({ topic }) => `Deleted topic ${topic} was purged`,
   'partitions-added': ({ topic, partitionCount = 0, partitionTotal = 0 }) =>
     `Topic ${topic} was extended from ${partitionTotal - partitionCount} to ${partitionTotal} partitions`,
@@ -44,7 +45,7 @@ const CHANGES: Readonly<Record<HistoryType, Phrase>> = {
   'data-loss': ({ losses = [] }) => capitalized(lossList(losses, lossText).join('; ')),
   'data-loss-acknowledged': ({ losses = [] }) => {
     const ranges = lossList(losses, (loss) => `the loss of ${offsetsText(loss)} of ${loss.topic}:${loss.partition}`)
-    return capitalized(`${listed(ranges)} ${losses.length === 1 ? 'was' : 'were'} acknowledged`)
+    return capitalized(`${listed(ranges)} ${plural(losses.length, 'was', 'were')} acknowledged`)
   },
   'move-queued': (event) => move(event, 'queued'),
   'move-started': (event) => move(event, 'started'),
@@ -211,13 +212,13 @@ function eligibilityNote(transitions: readonly Transition[]): string {
   const ids = new Set(transitions.flatMap(({ eligible = [] }) => eligible))
   if (ids.size === 0) return ''
   const which = transitions.every(({ eligible }) => eligible?.length === ids.size) ? '' : ' some of them'
-  return ` ${capitalized(brokersText([...ids]))} ${ids.size === 1 ? 'remains' : 'remain'} eligible to lead${which}.`
+  return ` ${capitalized(brokersText([...ids]))} ${plural(ids.size, 'remains', 'remain')} eligible to lead${which}.`
 }
 
 function lossList(losses: readonly DataLoss[], describe: (loss: DataLoss) => string): readonly string[] {
   const more = losses.length - NAMED_PARTITIONS_MAX
   const named = losses.slice(0, NAMED_PARTITIONS_MAX).map(describe)
-  return more > 0 ? [...named, `${more} more ${more === 1 ? 'loss' : 'losses'}`] : named
+  return more > 0 ? [...named, `${more} more ${plural(more, 'loss', 'losses')}`] : named
 }
 
 export function partitionCountOf(transitions: readonly Transition[]): number {
@@ -239,7 +240,7 @@ function partitionsText(transitions: readonly Transition[]): string {
     return listed(rows.flatMap(([topic, ...partitions]) => partitions.map((one) => `${topic}:${one}`)).sort())
   }
   const topics = topicsOf(transitions)
-  return `${counted(count, 'partition')} of ${topics.size === 1 ? [...topics][0] : counted(topics.size, 'topic')}`
+  return `${groupedCountText(count, 'partition')} of ${topics.size === 1 ? [...topics][0] : groupedCountText(topics.size, 'topic')}`
 }
 
 function brokersIn(transitions: readonly Transition[], side: 'before' | 'after'): string {
@@ -248,7 +249,7 @@ function brokersIn(transitions: readonly Transition[], side: 'before' | 'after')
 
 function brokersText(ids: readonly number[]): string {
   const distinct = [...new Set(ids)].sort((a, b) => a - b)
-  return `${distinct.length === 1 ? 'broker' : 'brokers'} ${listed(distinct.map(String))}`
+  return `${plural(distinct.length, 'broker')} ${listed(distinct.map(String))}`
 }
 
 // ---- settings and ACLs ----------------------------------------------------------------------------------
@@ -274,10 +275,6 @@ function aclText({ permission, principal, operation, host, resourceType, resourc
 }
 
 // ---- words ----------------------------------------------------------------------------------------------
-
-function counted(count: number, noun: string): string {
-  return `${String(count).replace(/\B(?=(\d{3})+$)/g, ',')} ${noun}${count === 1 ? '' : 's'}`
-}
 
 function listed(items: readonly string[]): string {
   return items.length < 2 ? items.join() : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`

@@ -1,6 +1,7 @@
 // Summarizes a plan: each broker before and after it, the bytes to copy, its duration, and the imbalance that it fixes.
 
 import { getOrCreate } from '../../src/lib/base/maps.ts'
+import { countText } from '../../src/lib/base/quantities.ts'
 import type { BrokerLoad, ModelPartition } from './cluster-model.ts'
 import { allowance, type Tolerance } from './even-weights.ts'
 import { shouldYieldAt } from './layout.ts'
@@ -102,7 +103,7 @@ export function* summarize(
     emptied !== undefined
       ? `broker ${emptied.id} has been removed, but still has ${emptied.before.replicas} replicas`
       : spread > 0
-        ? `${spread} partition${spread === 1 ? ' has' : 's have'} several replicas in one rack or on one host`
+        ? `${countText(spread, 'partition has', 'partitions have')} several replicas in one rack or on one host`
         : unevenShare(brokers.filter(({ id }) => byId.get(id)!.status === 'available'))
   const estimate = yield* transfers.estimate(loads, concurrentMovesMax)
   return { brokers, copyBytes: transfers.bytes, pendingMoves, skippedPartitions, imbalance, ...estimate }

@@ -1,6 +1,7 @@
 // Permanently removes a broker from the cluster by reassigning all its replicas and then unregistering it.
 
 import { err } from '../../src/lib/base/error-code.ts'
+import { plural } from '../../src/lib/base/quantities.ts'
 import { OLDEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import { MOVE_QUEUE_LEVEL, moveKey, queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
@@ -75,7 +76,7 @@ export function decommissionBroker(
     return err(
       'BROKER_ID_NOT_REGISTERED',
       `broker ${brokerId} has already been unregistered, but is still assigned to ${held.length} ` +
-        (held.length === 1 ? 'partition' : 'partitions'),
+        plural(held.length, 'partition'),
       `replace its replicas with \`${command}\`; nothing else is needed to remove the broker`
     )
   }

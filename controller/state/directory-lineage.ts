@@ -1,6 +1,7 @@
 // Decides which copy of a broker's data directory is the current one, and which of two processes gets a broker id.
 
 import { err, type Err } from '../../src/lib/base/error-code.ts'
+import { plural } from '../../src/lib/base/quantities.ts'
 import { nextDirectoryEpoch } from '../../src/lib/metadata/directory-epoch.ts'
 import { LINEAGE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
@@ -87,7 +88,7 @@ function duplicateError(before: BrokerImage, claimant: Claimant, waitingPartitio
     return err(
       'DUPLICATE_BROKER_REGISTRATION',
       `${active}, and both data directories have records that the other lacks (this one for ${waitingPartitions} ` +
-        `offline partition${waitingPartitions === 1 ? '' : 's'})`,
+        `offline ${plural(waitingPartitions, 'partition')})`,
       `move the online partitions off broker ${before.id}, stop the process at ${before.address}, and start this one`
     )
   }

@@ -1,6 +1,8 @@
 // Describes the settings that delete data and on which the brokers disagree, with the remedy.
 
 import { groupByKey } from '../../src/lib/base/maps.ts'
+import { encodeMismatch } from '../../src/lib/base/mismatch-message.ts'
+import { plural } from '../../src/lib/base/quantities.ts'
 import {
   brokerValues,
   DELETION_SETTINGS,
@@ -22,7 +24,7 @@ export function retentionMismatches(image: MetadataImage, hasOlderBroker: boolea
     .filter(
       (name) => (!hasOlderBroker || lookup(BROKER_KEYS, name)!.defaultFor !== undefined) && isMismatched(image, name)
     )
-    .map((name) => `${describeMismatch(image, name)}${caveat}: ${remedy(image, name)}`)
+    .map((name) => encodeMismatch(describeMismatch(image, name) + caveat, remedy(image, name)))
 }
 
 export function describeMismatch(image: MetadataImage, name: string): string {
@@ -52,5 +54,5 @@ export function valueText(value: string): string {
 }
 
 export function brokersText(ids: readonly number[]): string {
-  return `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
+  return `${plural(ids.length, 'broker')} ${ids.join(', ')}`
 }

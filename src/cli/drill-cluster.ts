@@ -2,6 +2,7 @@
 
 import { noop } from '../lib/base/async.ts'
 import { weirError } from '../lib/base/error-code.ts'
+import { countText } from '../lib/base/quantities.ts'
 import type { CommandRun } from './command-run.ts'
 import { LocalCluster, type LocalClusterOptions } from './local/local-cluster.ts'
 
@@ -12,7 +13,7 @@ export async function withDrillCluster<T>(
   use: (cluster: LocalCluster, interrupted: Promise<never>) => Promise<T>
 ): Promise<T> {
   const { brokers, controllers } = options
-  run.note(`starting ${controllers === 1 ? '1 controller' : `${controllers} controllers`} and ${brokers} brokers`)
+  run.note(`starting ${countText(controllers, 'controller')} and ${brokers} brokers`)
   const stop = new AbortController()
   const removeHandler = run.io.onInterrupt(() => {
     stop.abort()

@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander'
 
+import { classify } from '../../client/findings/catalog.ts'
 import { WeirError } from '../../lib/base/error-code.ts'
 import type { DoctorReport } from '../../client/types.ts'
 import { EXIT, type CommandLine, type CommandRun, type ExitCode } from '../command-run.ts'
@@ -37,7 +38,7 @@ async function examine(run: CommandRun): Promise<DoctorReport> {
     subject: 'cluster',
     healthy: false,
     summary: 'This client cannot connect to the cluster.',
-    findings: [{ code: 'client-config-invalid', severity: 'error', message, nextStep }],
+    findings: [{ ...classify('client-config-invalid'), message, nextStep }],
     skipped: [],
     passed: []
   }

@@ -3,6 +3,7 @@
 import type { Command } from 'commander'
 
 import type { GroupReset, ResetTarget } from '../../client/types.ts'
+import { countText } from '../../lib/base/quantities.ts'
 import { errorDocument, toCommandFailure, option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { groupText, lagState } from '../output/group-text.ts'
 import { collectText, parseResetTarget, parseTopicOrPartition } from '../parse.ts'
@@ -122,7 +123,7 @@ async function remove(run: CommandRun, name: string, { yes }: GroupDeleteOptions
   const { admin } = await run.connect()
   const { partitions } = await admin.describeGroup(name)
   const committed = partitions.filter(({ offset }) => offset >= 0).length
-  const offsets = `the committed offsets of ${committed} partition${committed === 1 ? '' : 's'}`
+  const offsets = `the committed offsets of ${countText(committed, 'partition')}`
   if (!(await run.confirm(`this deletes group ${name} and ${offsets}`, yes))) return
   await admin.deleteGroup(name)
   await run.print({ group: name, partitions: committed }, () => `deleted group ${name}\n`)

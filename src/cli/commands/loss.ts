@@ -4,6 +4,7 @@ import type { Command } from 'commander'
 
 import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
 import { offsetsText, STATE_LOSS_WARNING } from '../../lib/base/loss-text.ts'
+import { countText } from '../../lib/base/quantities.ts'
 import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import type { AcceptedLoss, DataLoss, JobLoss } from '../../client/types.ts'
 import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
@@ -188,7 +189,7 @@ async function acknowledge(
   await run.print({ acknowledged }, () =>
     acknowledged === 0
       ? 'no unacknowledged loss matches\n'
-      : `acknowledged ${acknowledged} ${acknowledged === 1 ? 'loss' : 'losses'}\n`
+      : `acknowledged ${countText(acknowledged, 'loss', 'losses')}\n`
   )
   if (mayEndHolds && acknowledged > 0 && open?.total !== 0)
     run.note(`${STATE_LOSS_WARNING} Start the workers of every queue now, and check its position.`)

@@ -3,6 +3,7 @@
 import type { Command } from 'commander'
 
 import { weirError, type WeirError } from '../../lib/base/error-code.ts'
+import { countText, plural } from '../../lib/base/quantities.ts'
 import { partitionName } from '../../lib/base/topic-partition.ts'
 import type { Admin, CanStopOptions, Decommission, StopCheck, StopReason, TopicPartition } from '../../client/types.ts'
 import { brokerTarget, targetIds, targetName, type BrokerTarget, type HostOption } from '../broker-target.ts'
@@ -238,7 +239,7 @@ async function drain(
 }
 
 function leadershipMovedText(partitions: number): string {
-  return `the leadership of ${partitions} partition${partitions === 1 ? '' : 's'} was moved to other brokers`
+  return `the leadership of ${countText(partitions, 'partition')} was moved to other brokers`
 }
 
 async function resume(run: CommandRun, id: number | undefined, { host }: HostOption): Promise<void> {
@@ -270,7 +271,7 @@ async function decommission(
   const { nowMs, sleep, isErrTerminal, note } = run.io
   const { brokers } = await admin.describeCluster()
   const total = brokers.reduce((sum, { id, replicas }) => sum + (ids.includes(id) ? replicas : 0), 0)
-  const what = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
+  const what = `${plural(ids.length, 'broker')} ${ids.join(', ')}`
   if (host !== undefined) await warnIfFewHosts(run, admin, ids, new Set(brokers.map((one) => one.host)).size - 1)
   if (!(await run.confirm(`this permanently moves ${total} replicas off ${what}`, yes))) return
   const deadlineMs = nowMs() + run.timeoutMs
@@ -304,7 +305,7 @@ async function decommission(
       if (nowMs() > deadlineMs) {
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `${what} still ${ids.length === 1 ? 'has' : 'have'} ${left} replicas after ${run.timeoutMs} ms`,
+          `${what} still ${plural(ids.length, 'has', 'have')} ${left} replicas after ${run.timeoutMs} ms`,
           'the moves continue (see `weir partition moves`); run this command again with a longer --timeout to finish'
         )
       }

@@ -3,6 +3,7 @@
 import type { Command } from 'commander'
 
 import { WeirError, weirError } from '../../lib/base/error-code.ts'
+import { countText } from '../../lib/base/quantities.ts'
 import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import { cancelMoves } from '../../client/admin/move-cancellation.ts'
 import { summarizeMoves } from '../../client/admin/move-summary.ts'
@@ -263,5 +264,5 @@ async function confirmAndCancel(
 }
 
 function movesCountText(count: number): string {
-  return `${count} ${count === 1 ? 'move' : 'moves'}`
+  return countText(count, 'move')
 }

@@ -4,6 +4,7 @@ import type { Command } from 'commander'
 
 import { parseAddress } from '../../lib/base/address.ts'
 import type { ControllerAddress, QuorumDescription } from '../../client/types.ts'
+import { countText } from '../../lib/base/quantities.ts'
 import { integer, UsageError } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import type { RecoverOptions } from '../quorum-recover.ts'
@@ -161,7 +162,7 @@ function printChange(run: CommandRun, id: number, quorum: QuorumDescription, sum
 
 function toleranceText(voters: number): string {
   const failures = Math.floor((voters - 1) / 2)
-  const tolerated = failures === 0 ? 'no failure' : `${failures} failure${failures === 1 ? '' : 's'}`
+  const tolerated = failures === 0 ? 'no failure' : countText(failures, 'failure')
   return voters === 1 ? `1 voter, which tolerates ${tolerated}` : `${voters} voters, which tolerate ${tolerated}`
 }
 

@@ -3,6 +3,7 @@
 import type { Command } from 'commander'
 
 import type { Admin, CreatedTopic, Position, TopicDescription } from '../../client/types.ts'
+import { countText } from '../../lib/base/quantities.ts'
 import { collectPair, collectText, integer, parseEndPosition, UsageError } from '../parse.ts'
 import { option, type CommandRun, type CommandLine, type ExitCode } from '../command-run.ts'
 import { durationText } from '../output/group-text.ts'
@@ -130,7 +131,7 @@ async function create(run: CommandRun, names: readonly string[], options: Create
         .map(
           ({ name, partitions, replicationFactor }) =>
             `${dryRun ? 'would create' : verb} topic ${name}: ` +
-            `${count(partitions, 'partition')}, ${count(replicationFactor, 'replica')} each\n`
+            `${countText(partitions, 'partition')}, ${countText(replicationFactor, 'replica')} each\n`
         )
         .join('')
     )
@@ -250,7 +251,7 @@ async function remove(
   }
   const dryRun = options.dryRun === true
   const purge = options.purge === true
-  const what = `topic ${name}: ${count(partitions.length, 'partition')} and all records, on every replica`
+  const what = `topic ${name}: ${countText(partitions.length, 'partition')} and all records, on every replica`
   const jobs = jobWarning(run, await admin.countUnfinishedJobs(name))
   if (!dryRun) {
     if (!(await run.confirm(`this ${purge ? 'permanently ' : ''}deletes ${what}${jobs.prompt}`, options.yes))) return
@@ -277,7 +278,7 @@ async function addPartitions(run: CommandRun, name: string, total: number, { for
   const { admin } = await run.connect()
   await admin.addPartitions(name, total, { force })
   await admin.waitForTopic(name, run.timeoutMs)
-  await run.print({ name, partitions: total }, () => `topic ${name} has ${count(total, 'partition')}\n`)
+  await run.print({ name, partitions: total }, () => `topic ${name} has ${countText(total, 'partition')}\n`)
 }
 
 async function trim(run: CommandRun, name: string, options: TrimOptions): Promise<void> {
@@ -288,7 +289,7 @@ async function trim(run: CommandRun, name: string, options: TrimOptions): Promis
   const offset = Math.max(target!.offset, first!.offset)
   const dryRun = options.dryRun === true
   const records = offset - first!.offset
-  const what = `${count(records, 'record')} of ${name}:${partition}, offsets ${first!.offset} to ${offset - 1}`
+  const what = `${countText(records, 'record')} of ${name}:${partition}, offsets ${first!.offset} to ${offset - 1}`
   const jobs = jobWarning(run, await admin.countUnfinishedJobs(name, records > 0 ? [{ partition, offset }] : []))
   if (!dryRun && records > 0) {
     if (!(await run.confirm(`this deletes records from every replica: ${what}${jobs.prompt}`, options.yes))) return
@@ -300,8 +301,4 @@ async function trim(run: CommandRun, name: string, options: TrimOptions): Promis
       : `${dryRun ? 'would delete' : 'deleted'} ${what}\n`
   )
   jobs.note()
-}
-
-function count(number: number, noun: string): string {
-  return `${number} ${noun}${number === 1 ? '' : 's'}`
 }

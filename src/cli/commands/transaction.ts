@@ -3,6 +3,7 @@
 import type { Command } from 'commander'
 
 import type { TopicPartition, TransactionListing } from '../../client/types.ts'
+import { countText } from '../../lib/base/quantities.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { durationText } from '../output/group-text.ts'
 import { parseInteger, parseTopicPartition } from '../parse.ts'
@@ -90,7 +91,7 @@ async function abortHanging(
 async function abortById(run: CommandRun, id: string, yes: boolean | undefined): Promise<void> {
   const { admin } = await run.connect()
   const { partitions, state } = await admin.describeTransaction(id)
-  const what = `the records that ${id} wrote to ${partitions.length} partition${partitions.length === 1 ? '' : 's'}`
+  const what = `the records that ${id} wrote to ${countText(partitions.length, 'partition')}`
   if (state === 'Ongoing' && !(await run.confirm(`this aborts the open transaction and discards ${what}`, yes))) return
   await admin.abortTransaction(id)
   await run.print({ transactionalId: id, partitions }, () => `aborted the transaction of ${id}\n`)

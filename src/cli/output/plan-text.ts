@@ -1,6 +1,7 @@
 // Formats a plan of partition moves as text.
 
 import type { BrokerShare, MovePlan } from '../../client/types.ts'
+import { countText } from '../../lib/base/quantities.ts'
 import { durationText } from './group-text.ts'
 import { bytesText } from './progress-bar.ts'
 import { table } from './table.ts'
@@ -41,5 +42,5 @@ export function plannedMovesText({ moves, moveCount }: MovePlan): string {
 }
 
 export function partitionsText(count: number): string {
-  return `${count} ${count === 1 ? 'partition' : 'partitions'}`
+  return countText(count, 'partition')
 }

@@ -2,6 +2,7 @@
 // the input, because guessing types would change values such as 007 and long ids. Input that could be misread is
 // rejected with its line number.
 
+import { countText } from '../../lib/base/quantities.ts'
 import { nearest } from '../../lib/base/spelling.ts'
 import { quoted, UsageError } from '../parse.ts'
 import { CsvRowSplitter, type CsvBlock, type CsvRow } from './csv-rows.ts'
@@ -83,10 +84,8 @@ export class CsvInput {
     if (this.#header === undefined && headerLine !== undefined)
       throw new UsageError(`the input has no column names on or after line ${headerLine} (--header-line)`)
     const skipped = [
-      ...(this.#emptyRows === 0 ? [] : [`${this.#emptyRows} empty row${this.#emptyRows === 1 ? '' : 's'}`]),
-      ...(this.#repeatedHeaders === 0
-        ? []
-        : [`${this.#repeatedHeaders} repeated header${this.#repeatedHeaders === 1 ? '' : 's'}`])
+      ...(this.#emptyRows === 0 ? [] : [countText(this.#emptyRows, 'empty row')]),
+      ...(this.#repeatedHeaders === 0 ? [] : [countText(this.#repeatedHeaders, 'repeated header')])
     ]
     this.#checkTotal()
     const notes = [
@@ -326,7 +325,7 @@ function checkShape({ fields, line }: CsvRow, header: Pick<Header, 'names' | 'li
   // Even an empty extra field is an error, because it may be the last field of a row that an unquoted delimiter shifted.
   if (fields.length > names.length || fields.length <= names.findLastIndex((name) => name !== '')) {
     throw new UsageError(
-      `line ${line} has ${fields.length} ${fields.length === 1 ? 'field' : 'fields'}, but ${source} has ${names.length}`,
+      `line ${line} has ${countText(fields.length, 'field')}, but ${source} has ${names.length}`,
       fields.length > names.length
         ? `${titleHint}quote the fields that contain the delimiter, or specify another one with --delimiter`
         : 'add a delimiter for each missing field, or remove the line if it is a note or a total'

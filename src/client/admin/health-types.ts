@@ -1,5 +1,7 @@
 // The public types of the SDK for cluster health.
 
+import type { CodeOf } from '../findings/entry.ts'
+import type { HealthCatalog } from '../findings/health-catalog.ts'
 import type { ClusterDescription, QuorumDescription } from './cluster-types.ts'
 import type { HeldTopic } from './hold-types.ts'
 
@@ -93,53 +95,12 @@ export interface ClusterObservation {
 }
 
 /** Identifies a health problem. Future releases may add codes. */
-export type HealthProblemCode =
-  | 'no-quorum'
-  | 'controller-down'
-  | 'controller-behind'
-  | 'no-brokers'
-  | 'broker-inactive'
-  | 'broker-unreachable'
-  | 'brokers-disconnected'
-  | 'metadata-stalled'
-  | 'disk-full'
-  | 'disk-hung'
-  | 'replicas-failed'
-  | 'records-corrupt'
-  | 'data-loss'
-  | 'log-conflict'
-  | 'leaderless'
-  | 'under-min-isr'
-  | 'under-replicated'
-  | 'partitions-stalled'
-  | 'internal-topic-unavailable'
-  | 'coordinators-unavailable'
+export type HealthProblemCode = CodeOf<HealthCatalog, 'problem'>
 
-export type HealthWarningCode =
-  | 'cleanup-paused'
-  | 'controller-disk-low'
-  | 'controller-learner'
-  | 'moves-stalled'
-  | 'open-access'
-  | 'few-offsets-replicas'
-  | 'unbalanced'
-  | 'upgrade-not-finalized'
+export type HealthWarningCode = CodeOf<HealthCatalog, 'warning'>
 
 /** Identifies a warning in `HealthReport.notices`. Future releases may add codes. */
-export type HealthNoticeCode =
-  | 'bucket-failing'
-  | 'bucket-warning'
-  | 'job-loss'
-  | 'hold-large'
-  | 'hold-unknown'
-  | 'restore-running'
-  | 'colocated-replicas'
-  | 'mirror-stopped'
-  | 'retention-mismatch'
-  | 'stray-replicas'
-  | 'single-host-isr'
-  | 'broker-standby'
-  | 'volume-missing'
+export type HealthNoticeCode = CodeOf<HealthCatalog, 'notice'>
 
 export interface HealthFinding<Code> {
   readonly code: Code

@@ -3,7 +3,7 @@
 import { bytesText } from '../../lib/base/quantities.ts'
 import { command, shellWord } from '../../lib/base/shell-word.ts'
 import type { CleanupHold as ReportedHold } from '../../lib/rpc/messages.ts'
-import { heldTopicName } from './health-holds.ts'
+import { heldTopicName } from '../findings/health-catalog.ts'
 import type { CleanupHold } from './hold-types.ts'
 
 export const RESUME_CLEANUP =

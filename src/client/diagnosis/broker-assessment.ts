@@ -1,10 +1,11 @@
 // Derives the explanation of a broker from what `broker-observer.ts` collects. This module performs no I/O.
 
 import { brokerNotices, bucketNotices, problemsOfBroker } from '../admin/health-assessment.ts'
+import { classify } from '../findings/catalog.ts'
 import type { Diagnosis, Finding, PartitionListing } from '../types.ts'
 import type { BrokerObservation } from './broker-observer.ts'
 import { conclude, groupBy } from './findings.ts'
-import { inactiveBrokerFindings, problemFinding, quorumFindings, warningFinding } from './health-findings.ts'
+import { conditionFinding, inactiveBrokerFindings, quorumFindings } from './health-findings.ts'
 import { assessBrokerHolds } from './hold-assessment.ts'
 import { bytesText, command, count, durationText, list, sentence, timeText } from './wording.ts'
 
@@ -18,19 +19,14 @@ export function assessBroker(observation: BrokerObservation): Diagnosis {
   if (lastChange !== undefined) {
     const when = `${durationText(nowMs - lastChange.timeMs)} ago, at ${timeText(lastChange.timeMs)}`
     const message = `Its state last changed ${when}. ${sentence(lastChange.text)}`
-    history.push({ code: 'last-broker-change', severity: 'info', broker: id, message })
+    history.push({ ...classify('last-broker-change'), broker: id, message })
   }
   const registered = brokers.find((broker) => broker.id === id)
   if (registered === undefined) {
     const summary = `Broker ${id} is not registered.`
     const message = `${summary} The registered brokers are: ${list(brokers.map((broker) => broker.id)) || 'none'}.`
     const nextStep = 'If it is running, check its `node.id`, `cluster.id` and `controllers` settings, and its log.'
-    return conclude(
-      `broker ${id}`,
-      summary,
-      [{ code: 'not-found', severity: 'error', message, nextStep }, ...history],
-      skipped
-    )
+    return conclude(`broker ${id}`, summary, [{ ...classify('not-found'), message, nextStep }, ...history], skipped)
   }
   const { address } = registered
   const described = health?.observation.metadata?.cluster.brokers.find((broker) => broker.id === id)
@@ -38,18 +34,18 @@ export function assessBroker(observation: BrokerObservation): Diagnosis {
   const problems = health === undefined ? [] : problemsOfBroker(health.observation, id)
   const findings = [
     ...inactiveBrokerFindings({ id, address, state, error }, health),
-    ...(described === undefined ? [] : brokerNotices(described).map(warningFinding)),
-    ...bucketNotices(health?.observation.probes.filter((probe) => probe.id === id) ?? []).map(warningFinding),
+    ...(described === undefined ? [] : brokerNotices(described).map(conditionFinding)),
+    ...bucketNotices(health?.observation.probes.filter((probe) => probe.id === id) ?? []).map(conditionFinding),
     ...(state === 'active' && error !== undefined
       ? [
-          problemFinding({
+          conditionFinding({
             code: 'broker-unreachable',
-            message: `broker ${id} (${address}) is not fenced, but does not respond to this client (${error})`
+            text: `broker ${id} (${address}) is not fenced, but does not respond to this client (${error})`
           })
         ]
       : []),
     ...(described?.full === true ? [fullDisk(observation)] : []),
-    ...problems.filter(({ code }) => !REPLACED.has(code)).map(problemFinding),
+    ...problems.filter(({ code }) => !REPLACED.has(code)).map(conditionFinding),
     ...assessBrokerHolds(id, health),
     ...partitionFindings(observation, state === 'active')
   ].map((finding) => ({ ...finding, broker: id }))
@@ -71,9 +67,9 @@ function fullDisk({ id, logDir, minFreeBytes }: BrokerObservation): Finding {
     .sort((a, b) => b.bytes - a.bytes)
     .slice(0, LARGEST_TOPICS)
     .map(({ bytes, topic }) => `${topic} (${bytesText(bytes)})`)
-  return problemFinding({
+  return conditionFinding({
     code: 'disk-full',
-    message:
+    text:
       `broker ${id} rejects writes because it has ${free} than log.min.free.bytes` +
       `${minFreeBytes === undefined || minFreeBytes < 0 ? '' : ` (${bytesText(minFreeBytes)})`}.` +
       (largest.length === 0 ? '' : ` The most space is taken by ${list(largest)}.`)
@@ -87,8 +83,7 @@ function partitionFindings({ id, unhealthy }: BrokerObservation, isActive: boole
       ? []
       : [
           {
-            code,
-            severity: code === 'leaderless' ? 'error' : 'warning',
+            ...classify(code),
             message: `${text} ${count(partitions.length, 'partition')}: ${list(partitions.map(nameOf))}.`,
             nextStep: `Run ${command('explain', nameOf(partitions[0]!))} for the details.`
           }

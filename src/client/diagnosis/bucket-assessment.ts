@@ -2,10 +2,11 @@
 
 import { backupState } from '../../lib/base/backup-text.ts'
 import { timeText } from '../../lib/base/time-text.ts'
+import { classify } from '../findings/catalog.ts'
 import type { BackupStatus, Finding, HealthReport, PassedCheck } from '../types.ts'
 import type { BucketObservation } from './bucket-observer.ts'
 import { groupBy, type Assessment } from './findings.ts'
-import { warningFinding } from './health-findings.ts'
+import { healthFindings } from './health-findings.ts'
 import { durationText, named, sentence } from './wording.ts'
 
 const SEE_STATUS = 'Run `weir cluster backup status`.'
@@ -27,8 +28,7 @@ export function assessBucket({ bucket }: { readonly bucket?: BucketObservation |
       continue
     }
     findings.push({
-      code: 'bucket-unusable',
-      severity: 'error',
+      ...classify('bucket-unusable'),
       message: sentence(`${brokers} failed the test of the bucket: ${error}`),
       nextStep: "Check remote.storage.url, remote.storage.endpoint, and the brokers' credentials and permissions."
     })
@@ -36,8 +36,7 @@ export function assessBucket({ bucket }: { readonly bucket?: BucketObservation |
   for (const url of new Set(responses.filter(({ versioned }) => versioned).map((probe) => probe.url))) {
     // The brokers may not read the lifecycle rules, so a warning could never be cleared.
     findings.push({
-      code: 'bucket-versioned',
-      severity: 'info',
+      ...classify('bucket-versioned'),
       message: `The bucket of ${url} is versioned, so the objects that Weir deletes remain stored and readable.`,
       nextStep: 'Check that a lifecycle rule expires noncurrent versions and delete markers, but no current version.'
     })
@@ -60,12 +59,11 @@ export function assessTopicBackup(
   bucket: BucketObservation | undefined,
   health: HealthReport | undefined
 ): Finding[] {
-  const notices = (health?.notices ?? []).filter(({ code }) => code === 'bucket-failing' || code === 'restore-running')
-  const findings = notices.map(warningFinding)
+  const findings = healthFindings(health).filter(({ code }) => code === 'bucket-failing' || code === 'restore-running')
   const leftOut = bucket?.backup?.leftOut.find((one) => one.topic === topic && one.code !== 'mirrored')
   if (leftOut === undefined) return [...findings, ...backupFindings(bucket?.backup, topic)]
   const message = sentence(`The backup lacks the records of ${topic}: ${leftOut.message}`)
-  return [...findings, { code: 'not-backed-up', severity: 'info', topic, message, nextStep: SEE_STATUS }]
+  return [...findings, { ...classify('not-backed-up'), topic, message, nextStep: SEE_STATUS }]
 }
 
 function backupFindings(backup: BackupStatus | undefined, topic?: string): Finding[] {
@@ -80,7 +78,7 @@ function damageFindings({ damage, problems }: BackupStatus, topic: string | unde
   const message = problem?.message ?? (first && `a restore point needs an object that is ${first.code}`)
   if (message === undefined) return []
   const severity = problem !== undefined && topic === undefined ? 'error' : 'warning'
-  return [{ code: 'backup-damaged', severity, message: sentence(message), nextStep: SEE_STATUS }]
+  return [{ ...classify('backup-damaged', severity), message: sentence(message), nextStep: SEE_STATUS }]
 }
 
 function ageFindings(backup: BackupStatus): Finding[] {
@@ -91,8 +89,7 @@ function ageFindings(backup: BackupStatus): Finding[] {
   const state = ageMs < 0 ? 'There is no restore point yet' : `A restore would lose the last ${durationText(ageMs)}`
   return [
     {
-      code: 'backup-behind',
-      severity: isStarting ? 'info' : 'warning',
+      ...classify('backup-behind', isStarting ? 'info' : 'warning'),
       message: sentence(problem === undefined ? state : `${state}: ${problem.message}`),
       nextStep: SEE_STATUS
     }

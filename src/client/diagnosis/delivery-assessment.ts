@@ -1,5 +1,6 @@
 // Tells what keeps a queue from delivering jobs to its workers: a pause, a limit, a key or the workers themselves.
 
+import { classify } from '../findings/catalog.ts'
 import type { Finding, QueueDescription } from '../types.ts'
 import { command, count, durationText } from './wording.ts'
 
@@ -11,7 +12,7 @@ export function assessDelivery(queue: QueueDescription): Finding[] {
   const { blocked, group, inFlight, partitions, paused, ready, workerCount } = queue
   if (paused) {
     const message = `The queue is paused, so it does not deliver ${ready === 0 ? 'jobs' : `its ${count(ready, 'ready job')}`}.`
-    return [{ code: 'queue-paused', severity: 'info', message, nextStep: `Run ${command('queue resume', group)}.` }]
+    return [{ ...classify('queue-paused'), message, nextStep: `Run ${command('queue resume', group)}.` }]
   }
   if (workerCount === 0) return []
   const findings: Finding[] = []
@@ -23,8 +24,7 @@ export function assessDelivery(queue: QueueDescription): Finding[] {
     partitions.some((one) => one.ready > 0 && !one.atLimit && (one.waitingLimit ?? one.unreadable) === undefined)
   if (isLimited) {
     findings.push({
-      code: 'rate-limited',
-      severity: 'info',
+      ...classify('rate-limited'),
       message: `The rate limit of the queue is holding back ${count(ready, 'ready job')}.`,
       nextStep: `To raise it, run ${command('config alter group', group, '--set share.rate.limit.max=N')}.`
     })
@@ -33,8 +33,7 @@ export function assessDelivery(queue: QueueDescription): Finding[] {
   }
   if (blocked > 0 && assessDeadKeys(queue).length === 0) {
     findings.push({
-      code: 'keys-blocked',
-      severity: 'info',
+      ...classify('keys-blocked'),
       message: `Ordering holds back ${count(blocked, 'record')} until an earlier job with the same key has finished.`,
       nextStep: `Find that job among the running, retrying and scheduled ones with ${command('queue jobs', group)}.`
     })
@@ -47,8 +46,7 @@ export function assessDeadKeys({ blocked, group, partitions }: QueueDescription)
   if (jobs === 0) return []
   return [
     {
-      code: 'keys-blocked-by-dead-jobs',
-      severity: 'warning',
+      ...classify('keys-blocked-by-dead-jobs'),
       message:
         `Keys are blocked behind ${count(jobs, 'dead job')}, because the queue has share.ordering.block.on.dead=true. ` +
         `Ordering holds back ${count(blocked, 'record')}.`,
@@ -65,8 +63,7 @@ function stalled({ group, inFlight, ready }: QueueDescription, quietMs: number):
       ? 'The workers may be paused or frozen, or subscribed to other topics.'
       : `The workers have been running ${count(inFlight, 'job')} for at least that long, so a handler may be hung.`
   return {
-    code: 'workers-stalled',
-    severity: ready > 0 ? 'warning' : 'info',
+    ...classify('workers-stalled', ready > 0 ? 'warning' : 'info'),
     message: `No job has started for ${durationText(quietMs)}, with ${count(ready, 'record')} ready. ${cause}`,
     nextStep:
       inFlight === 0

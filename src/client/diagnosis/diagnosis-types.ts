@@ -1,7 +1,11 @@
 // The public types of `admin.explain` and `admin.doctor`.
 
-import type { HealthNoticeCode, HealthProblemCode, HealthWarningCode } from '../admin/health-types.ts'
+import type { HealthProblemCode, HealthWarningCode } from '../admin/health-types.ts'
 import type { CleanupHold } from '../admin/hold-types.ts'
+import type { Catalog } from '../findings/catalog.ts'
+import type { CodeOf, Severity } from '../findings/entry.ts'
+
+export type { Severity } from '../findings/entry.ts'
 
 export interface DiagnosisAdmin {
   /**
@@ -31,12 +35,6 @@ export interface ExplainOptions {
    */
   readonly watchMs?: number
 }
-
-/**
- * `error` means that something does not work now, and `warning` that something is degraded or at risk. `info` explains
- * normal behavior, such as why a segment has not been deleted yet.
- */
-export type Severity = 'error' | 'warning' | 'info'
 
 /** One conclusion. Names in its texts come from users, so display the texts as plain text. */
 export interface Finding {
@@ -85,141 +83,13 @@ export interface DoctorReport extends Diagnosis {
 }
 
 /** Identifies the cause of a finding. Future releases may add codes. */
-export type FindingCode =
-  | PartitionFindingCode
-  | StorageFindingCode
-  | GroupFindingCode
-  | QueueFindingCode
-  | ClusterFindingCode
-  | ConnectionFindingCode
-  | SettingFindingCode
-  // Programs may rely on the unions above being complete, so new codes go here.
-  | HealthNoticeCode
-  | 'queue-paused'
-  | 'rate-limited'
-  | 'workers-stalled'
-  | 'keys-blocked'
-  | 'keys-blocked-by-dead-jobs'
-  | 'waiting-limit-reached'
-  | 'jobs-unreadable'
-  | 'console-exposed'
-  | 'listener-missing'
-  | 'connection-limit'
-  | 'topic-mirrored'
-  | 'mirror-behind'
-  | 'mirror-blocked'
-  | 'mirror-difference'
-  | 'mirror-paused'
-  | 'mirror-retrying'
-  | 'bucket-unusable'
-  | 'bucket-versioned'
-  | 'backup-behind'
-  | 'backup-damaged'
-  | 'not-backed-up'
-  | 'tiered'
-  | 'records-held'
-  | 'hold-rejects-writes'
+export type FindingCode = keyof Catalog
 
-export type PartitionFindingCode =
-  | 'not-found'
-  | 'not-authorized'
-  | 'no-leader'
-  | 'leader-unreachable'
-  | 'leader-not-ready'
-  | 'under-min-isr'
-  | 'replica-down'
-  | 'replica-fenced'
-  | 'replica-draining'
-  | 'replica-failed'
-  | 'replica-disk-full'
-  | 'replica-disconnected'
-  | 'replica-throttled'
-  | 'replica-behind'
-  | 'move-stalled'
-  | 'follower-holds-high-watermark'
-  | 'disk-holds-high-watermark'
-  | 'open-transaction'
-  | 'untracked-transaction'
-  | 'last-leader-change'
-
-export type StorageFindingCode =
-  | 'cleanup-paused'
-  | 'retention-unlimited'
-  | 'retention-not-reached'
-  | 'retention-check-pending'
-  | 'retention-uncommitted'
-  | 'retention-future-timestamp'
-  | 'retention-whole-segments'
-  | 'compaction-failed'
-  | 'compaction-pending'
-  | 'compaction-active-segment'
-  | 'compaction-blocked'
-  | 'compaction-min-lag'
-  | 'compaction-dirty-ratio'
-
-export type GroupFindingCode =
-  | 'coordinator-unavailable'
-  | 'lag-unknown'
-  | 'no-members'
-  | 'partition-unassigned'
-  | 'topic-unassigned'
-  | 'offset-out-of-range'
-  | 'consumer-stuck'
-  | 'no-committed-offset'
-  | 'consumer-blocked-by-transaction'
-  | 'consumer-slow'
-  | 'consumer-catching-up'
-  | 'idle-members'
-  | 'rebalance-stuck'
-  | 'members-timing-out'
-  | 'frequent-rebalances'
-  | 'last-rebalance'
-
-export type QueueFindingCode =
-  | 'no-workers'
-  | 'all-records-waiting'
-  | 'unfinished-limit-reached'
-  | 'no-dead-letter-topic'
-  | 'dead-letter-topic-missing'
-  | 'dead-letters-blocked'
-  | 'dead-letters'
-  | 'records-expiring'
-
-export type ClusterFindingCode =
-  | HealthProblemCode
-  | HealthWarningCode
-  | 'broker-down'
-  | 'broker-fenced'
-  | 'broker-starting'
-  | 'broker-draining'
-  | 'last-broker-change'
-
-export type ConnectionFindingCode =
-  | 'client-config-invalid'
-  | 'bootstrap-unreachable'
-  | 'wrong-protocol'
-  | 'advertised-unreachable'
-  | 'advertised-wrong-node'
-  | 'tls-required'
-  | 'tls-not-enabled'
-  | 'certificate-untrusted'
-  | 'certificate-name-mismatch'
-  | 'certificate-expired'
-  | 'certificate-not-yet-valid'
-  | 'certificate-expiring'
-  | 'client-certificate-required'
-  | 'client-certificate-rejected'
-  | 'login-failed'
-  | 'node-not-serving'
-  | 'different-clusters'
-  | 'clock-skew'
-  | 'mixed-versions'
-
-export type SettingFindingCode =
-  | 'unclean-election-enabled'
-  | 'single-replica'
-  | 'min-isr-equals-replicas'
-  | 'unflushed-single-copy'
-  | 'no-disk-reserve'
-  | 'allow-everyone'
-  | 'single-controller'
+// Programs may rely on these unions being complete, so a new code of `explain` or `doctor` belongs to none of them.
+export type PartitionFindingCode = CodeOf<Catalog, 'partition'> | 'under-min-isr'
+export type StorageFindingCode = CodeOf<Catalog, 'storage'> | 'cleanup-paused'
+export type GroupFindingCode = CodeOf<Catalog, 'group'>
+export type QueueFindingCode = CodeOf<Catalog, 'queue'>
+export type ClusterFindingCode = HealthProblemCode | HealthWarningCode | CodeOf<Catalog, 'cluster'>
+export type ConnectionFindingCode = CodeOf<Catalog, 'connection'>
+export type SettingFindingCode = CodeOf<Catalog, 'setting'>

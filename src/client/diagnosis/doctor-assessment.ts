@@ -3,12 +3,13 @@
 import { WeirError } from '../../lib/base/error-code.ts'
 import { RELEASE_VERSION, versionText } from '../../lib/base/release.ts'
 import { nodeVersions } from '../admin/upgrade-status.ts'
+import { classify } from '../findings/catalog.ts'
 import type { DoctorReport } from '../types.ts'
 import { assessBucket } from './bucket-assessment.ts'
 import type { SetupObservation } from './doctor-observer.ts'
 import { assessEndpoints, replyOf } from './endpoint-assessment.ts'
 import { conclude, groupBy, noProblemText, type Assessment } from './findings.ts'
-import { problemFinding, warningFinding } from './health-findings.ts'
+import { healthFindings } from './health-findings.ts'
 import { mirrorFindings } from './mirror-assessment.ts'
 import { assessSettings } from './settings-assessment.ts'
 import { count, durationText, list, named } from './wording.ts'
@@ -56,7 +57,7 @@ function assessClusterIds({ endpoints }: SetupObservation): Assessment {
   const message = `The addresses belong to different clusters: ${members.join('; ')}.`
   const nextStep =
     "Remove the other cluster's addresses from `bootstrap`, or correct the `advertised` setting that names one."
-  return { findings: [{ code: 'different-clusters', severity: 'error', message, nextStep }], passed: [] }
+  return { findings: [{ ...classify('different-clusters'), message, nextStep }], passed: [] }
 }
 
 function assessClocks({ endpoints }: SetupObservation): Assessment {
@@ -81,7 +82,7 @@ function assessClocks({ endpoints }: SetupObservation): Assessment {
   const offset = (aheadMs: number) => `${durationText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`
   const effect =
     'Record timestamps, retention, consumer lag and the validity of certificates and tokens depend on the clock.'
-  const base = { code: 'clock-skew', severity: 'warning' } as const
+  const base = classify('clock-skew')
   const aheads = skewed.map(([, { aheadMs }]) => aheadMs)
   // If several brokers agree with each other, it is the client's clock that is wrong.
   if (clocks.size > 1 && skewed.length === clocks.size && Math.max(...aheads) - Math.min(...aheads) <= SKEW_MS) {
@@ -119,7 +120,7 @@ function assessVersions({ health }: SetupObservation): Assessment {
   )
   const message = `The nodes run different versions: ${parts.join('; ')}. ${client}`
   const nextStep = 'Complete the rolling upgrade. `weir cluster upgrade status` shows its progress.'
-  return { findings: [{ code: 'mixed-versions', severity: 'warning', message, nextStep }], passed: [] }
+  return { findings: [{ ...classify('mixed-versions'), message, nextStep }], passed: [] }
 }
 
 function assessMirrors({ mirrors = [] }: SetupObservation): Assessment {
@@ -132,10 +133,7 @@ function assessHealthReport({ health }: SetupObservation): Assessment {
   const partitions = count(health.observation.metadata?.cluster.health.partitions ?? 0, 'partition')
   const message = `The quorum, the brokers and ${partitions} are healthy.`
   return {
-    findings: [
-      ...health.problems.filter(({ code }) => !REPLACED.has(code)).map(problemFinding),
-      ...[...health.warnings, ...(health.notices ?? [])].map(warningFinding)
-    ],
+    findings: healthFindings(health).filter(({ code }) => !REPLACED.has(code)),
     passed: health.healthy ? [{ check: 'health', message }] : []
   }
 }

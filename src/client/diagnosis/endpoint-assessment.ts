@@ -6,6 +6,7 @@ import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
 import { readListeners, writeListeners } from '../../lib/base/listeners.ts'
 import type { Protocol } from '../../lib/os/endpoint-probe.ts'
 import { failureReason } from '../errors.ts'
+import { classify } from '../findings/catalog.ts'
 import type { Finding, PassedCheck } from '../types.ts'
 import type { Endpoint, NodeReply, SetupObservation } from './doctor-observer.ts'
 import { groupBy, type Assessment } from './findings.ts'
@@ -74,7 +75,8 @@ function assessEndpoint(observation: SetupObservation, endpoint: Endpoint): Find
   const { node, probe, protocol } = endpoint
   const certificate = assessServerCertificate(observation, endpoint)
   // Clients need no route to the controllers, so only their certificates are checked, if they can be seen from here.
-  if (node?.kind === 'controller') return certificate.map((finding) => ({ ...finding, severity: 'warning' }))
+  if (node?.kind === 'controller')
+    return certificate.map((finding) => ({ ...finding, ...classify(finding.code, 'warning') }))
   if (certificate.some(({ severity }) => severity === 'error')) return certificate
   if (protocol === 'grpc') return [...certificate, ...assessGrpc(observation, endpoint)]
   if (probe === undefined) return []
@@ -131,8 +133,7 @@ function assessGrpc(observation: SetupObservation, endpoint: Endpoint): Finding[
       const message = `Broker ${node.id} advertises ${address}, but that address leads to ${found.kind} ${found.id}.`
       return [
         {
-          code: 'advertised-wrong-node',
-          severity: 'error',
+          ...classify('advertised-wrong-node'),
           message,
           nextStep: changeAdvertised(observation, endpoint, node.id)
         }
@@ -144,13 +145,12 @@ function assessGrpc(observation: SetupObservation, endpoint: Endpoint): Finding[
     const message = `The address ${address} is reachable and speaks gRPC, but a request failed (${failureReason(reply)}).`
     const nextStep =
       'Check the load and the log of the node, and that the address does not lead to another gRPC service.'
-    return [{ code: 'node-not-serving', severity: 'error', message, nextStep }]
+    return [{ ...classify('node-not-serving'), message, nextStep }]
   }
   const isDenied = reply.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
   return [
     {
-      code: isDenied ? 'not-authorized' : 'node-not-serving',
-      severity: 'error',
+      ...classify(isDenied ? 'not-authorized' : 'node-not-serving'),
       message: `The node at ${address} responds, but does not serve this client: ${reply.message}.`,
       nextStep: isDenied
         ? 'This address belongs to a controller. Put the address of a broker in `bootstrap`.'
@@ -168,12 +168,12 @@ function unreachableBootstrap({ endpoints }: SetupObservation, endpoint: Endpoin
     const nextStep =
       `In \`bootstrap\` (or --bootstrap), use the port of the broker's \`listen\` setting instead of ` +
       `\`${setting}\`.`
-    return { code: 'wrong-protocol', severity, message, nextStep }
+    return { ...classify('wrong-protocol', severity), message, nextStep }
   }
   const nextStep =
     'Start the node, or correct `bootstrap` (or --bootstrap). A node whose `listen` setting is 127.0.0.1 cannot be ' +
     'reached from other machines, or from outside its container.'
-  return { code: 'bootstrap-unreachable', severity, message, nextStep: limitStep(endpoint) + nextStep }
+  return { ...classify('bootstrap-unreachable', severity), message, nextStep: limitStep(endpoint) + nextStep }
 }
 
 /** A node at its gRPC connection limit cannot be asked about it. */
@@ -189,8 +189,7 @@ function unreachableBroker(observation: SetupObservation, endpoint: Endpoint, id
   if (!hasQuorum(observation.health) && workingAddress(observation, id) === undefined) {
     const message = `Broker ${id} does not respond at ${endpoint.address}: ${reasonOf(endpoint)}.`
     return {
-      code: 'broker-unreachable',
-      severity: 'error',
+      ...classify('broker-unreachable'),
       message,
       nextStep: `Start it if it is down. Otherwise: ${change}`
     }
@@ -198,7 +197,7 @@ function unreachableBroker(observation: SetupObservation, endpoint: Endpoint, id
   const message =
     `Broker ${id} is running, but this client cannot reach its advertised address ${endpoint.address}: ` +
     `${reasonOf(endpoint)}.${loopbackNote(observation, endpoint)}`
-  return { code: 'advertised-unreachable', severity: 'error', message, nextStep: change }
+  return { ...classify('advertised-unreachable'), message, nextStep: change }
 }
 
 function loopbackNote({ endpoints }: SetupObservation, { address }: Endpoint): string {
@@ -233,8 +232,7 @@ function failedLogin({ client }: SetupObservation, { address }: Endpoint, error:
         `An administrator can set a new password with ${command('user set', client.user)}.`
   const who = client.user === undefined ? 'this client' : `user ${JSON.stringify(client.user)}`
   return {
-    code: 'login-failed',
-    severity: 'error',
+    ...classify('login-failed'),
     message: `The node at ${address} rejected the login of ${who}: ${error.message}.`,
     nextStep
   }
@@ -248,8 +246,7 @@ function connectionLimit({ address, node }: Endpoint, limit: string): Finding {
       'The open file limit also caps `max.connections`'
     : 'raise the quota with `weir quota set --ip ADDRESS --connections N`'
   return {
-    code: 'connection-limit',
-    severity: 'error',
+    ...classify('connection-limit'),
     message: `Broker ${node!.id} rejects new Kafka connections at ${address}, because it has reached ${limit}.`,
     nextStep: `Look for clients that leak connections, or ${change}.`
   }
@@ -266,7 +263,7 @@ function unreachableListener(observation: SetupObservation, endpoint: Endpoint):
     const nextStep =
       'To reach the console and the metrics from here, open that port, or change `http: ' +
       `${address}\` in the configuration of broker ${id}.`
-    return { code: 'advertised-unreachable', severity: 'warning', message, nextStep }
+    return { ...classify('advertised-unreachable', 'warning'), message, nextStep }
   }
   // A broker with several listeners usually has one that is meant only for another network.
   const hasOther = observation.endpoints.some(
@@ -275,13 +272,11 @@ function unreachableListener(observation: SetupObservation, endpoint: Endpoint):
   const nextStep = changeKafkaAdvertised(observation, endpoint)
   return hasOther
     ? {
-        code: 'advertised-unreachable',
-        severity: 'info',
+        ...classify('advertised-unreachable', 'info'),
         message: `${message} Another Kafka listener of the broker works from here.`
       }
     : {
-        code: 'advertised-unreachable',
-        severity: 'error',
+        ...classify('advertised-unreachable'),
         message: `${message} Kafka clients here can bootstrap, but then fail.`,
         nextStep
       }
@@ -298,7 +293,7 @@ function missingListeners({ endpoints }: SetupObservation): Finding[] {
       `The Kafka listener ${listener} is missing on ${named('broker', lacking)}, ` +
       'so its clients cannot reach the partitions and groups there.'
     const nextStep = `Add ${listener} to \`kafka.listen\` on every broker.`
-    return [{ code: 'listener-missing', severity: 'warning', message, nextStep }]
+    return [{ ...classify('listener-missing'), message, nextStep }]
   })
 }
 
@@ -313,8 +308,7 @@ function sharedAddress(observation: SetupObservation, endpoint: Endpoint): Findi
     'but an address leads to only one broker.'
   return [
     {
-      code: 'advertised-wrong-node',
-      severity: 'error',
+      ...classify('advertised-wrong-node'),
       message,
       nextStep: changeKafkaAdvertised(observation, endpoint)
     }

@@ -1,6 +1,7 @@
-// Merges findings that have the same cause, and assembles them into a diagnosis. This module performs no I/O.
+// Creates findings, merges those with the same cause, and assembles them into a diagnosis. This module performs no I/O.
 
 import { groupByKey } from '../../lib/base/maps.ts'
+import { classify } from '../findings/catalog.ts'
 import type { Diagnosis, Finding, PassedCheck, Severity, SkippedCheck } from './diagnosis-types.ts'
 import { named } from './wording.ts'
 
@@ -10,6 +11,10 @@ const SEVERITIES: readonly Severity[] = ['error', 'warning', 'info']
 export interface Assessment {
   readonly findings: readonly Finding[]
   readonly passed: readonly PassedCheck[]
+}
+
+export function findingOf(code: Finding['code'], message: string, nextStep?: string): Finding {
+  return { ...classify(code), message, ...(nextStep === undefined ? {} : { nextStep }) }
 }
 
 /** The verdict if nothing is wrong. It must not suggest that the skipped checks have passed. */

@@ -2,12 +2,14 @@
 
 import { lacksCommit } from '../../lib/base/consumer-lag.ts'
 import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
+import { plural } from '../../lib/base/quantities.ts'
 import { partitionName } from '../../lib/base/topic-partition.ts'
 import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
+import { classify } from '../findings/catalog.ts'
 import type { Diagnosis, Finding, GroupDescription, GroupLag, Rebalance } from '../types.ts'
 import { conclude, mergePartitions } from './findings.ts'
 import { isLagging, LAG_MS, type GroupObservation, type Progress } from './group-observer.ts'
-import { problemFinding } from './health-findings.ts'
+import { healthFindings } from './health-findings.ts'
 import { describeTransaction } from './topic-assessment.ts'
 import { command, count, durationText, list, named, sentence, timeText } from './wording.ts'
 
@@ -63,8 +65,7 @@ export function undescribed(
   error: WeirError
 ): Finding[] {
   const finding = (code: Finding['code'], message: string, nextStep: string): Finding => ({
-    code,
-    severity: 'error',
+    ...classify(code),
     message: sentence(message),
     nextStep
   })
@@ -84,7 +85,7 @@ export function undescribed(
       `the coordinator of the group is unavailable (${error.message}), so members can neither join nor commit`,
       `Run \`weir explain ${OFFSETS_TOPIC}\`. The leader of one of its partitions is the coordinator.`
     ),
-    ...(health?.problems ?? []).filter(({ code }) => COORDINATOR_PROBLEMS.has(code)).map(problemFinding)
+    ...healthFindings(health).filter(({ code }) => COORDINATOR_PROBLEMS.has(code))
   ]
 }
 
@@ -109,7 +110,7 @@ function assessLag(observation: GroupObservation, description: GroupDescription,
   const name = partitionName(lag)
   if (lag.error !== undefined) {
     const message = sentence(`the group cannot read ${name}, or its lag is unknown: ${lag.error.message}`)
-    return [{ code: 'lag-unknown', severity: 'error', message, nextStep: `Run ${command('explain', name)}.` }]
+    return [{ ...classify('lag-unknown'), message, nextStep: `Run ${command('explain', name)}.` }]
   }
   const findings = outOfRange(description, lag)
   if (!isLagging(lag)) return findings
@@ -151,8 +152,7 @@ function outOfRange({ group }: GroupDescription, lag: GroupLag): Finding[] {
   )
   return [
     {
-      code: 'offset-out-of-range',
-      severity: 'warning',
+      ...classify('offset-out-of-range'),
       message: `The committed offset of ${partitionName(lag)} is ${offset}, but ${why}.`,
       nextStep:
         'A consumer resumes according to its reset policy. To choose the position, ' +
@@ -165,8 +165,7 @@ function unread({ members, rebalances }: GroupDescription, lag: GroupLag): Findi
   if (members.length === 0) {
     return [
       {
-        code: 'no-members',
-        severity: 'warning',
+        ...classify('no-members'),
         message: `The group is ${lagText(lag)} and has no members.`,
         nextStep:
           'Start its consumers. Those that assign partitions manually are not members, and may still be running.'
@@ -178,8 +177,7 @@ function unread({ members, rebalances }: GroupDescription, lag: GroupLag): Findi
   const isSubscribed = members.some(({ topics }) => topics.includes(lag.topic))
   return [
     {
-      code: 'partition-unassigned',
-      severity: 'warning',
+      ...classify('partition-unassigned'),
       message:
         `The group is ${lagText(lag)}, because ` +
         `${isSubscribed ? 'it is assigned to no member' : `no member subscribes to ${lag.topic}`}.`,
@@ -195,8 +193,7 @@ function stuck({ nowMs, stableOffsets, watchedMs }: GroupObservation, lag: Group
   if (stable !== undefined && lag.highWatermark - lag.records >= stable.offset) {
     const { nextStep, owner } = describeTransaction(name, stable.transaction, nowMs)
     return {
-      code: 'consumer-blocked-by-transaction',
-      severity: 'error',
+      ...classify('consumer-blocked-by-transaction'),
       message:
         `The group is ${lagText(lag)} because it has reached an open transaction at offset ${stable.offset}, ` +
         `which a read_committed consumer cannot pass.${owner}`,
@@ -206,8 +203,7 @@ function stuck({ nowMs, stableOffsets, watchedMs }: GroupObservation, lag: Group
   // Kafka clients start at the end by default, and many commit nothing until they have received a record.
   if (lag.offset < 0) {
     return {
-      code: 'no-committed-offset',
-      severity: 'warning',
+      ...classify('no-committed-offset'),
       message:
         `The group has never committed an offset in ${name}, which has ${count(lag.records, 'record')}. ` +
         `Either ${member} started at the end and has received nothing yet, or it is stuck or does not commit.`,
@@ -217,8 +213,7 @@ function stuck({ nowMs, stableOffsets, watchedMs }: GroupObservation, lag: Group
   const offset = Math.max(lag.offset, lag.logStartOffset)
   const consume = command('consume', lag.topic, `--partition ${lag.partition} --from ${offset} --max 1`)
   return {
-    code: 'consumer-stuck',
-    severity: 'error',
+    ...classify('consumer-stuck'),
     message:
       `The group is ${lagText(lag)} and stuck: ${member} committed no progress in ${durationText(watchedMs)} ` +
       `and is still at offset ${lag.offset}.`,
@@ -240,12 +235,11 @@ function moving({ first, firstCommit, lastCommit }: Progress, lag: GroupLag, mem
   if (read > written) {
     const left = durationText((lag.records / (read - written)) * 1000)
     const message = `The group is ${lagText(lag)} and catching up: ${rates}, which closes the gap in about ${left}.`
-    return [{ code: 'consumer-catching-up', severity: 'info', message }]
+    return [{ ...classify('consumer-catching-up'), message }]
   }
   return [
     {
-      code: 'consumer-slow',
-      severity: 'warning',
+      ...classify('consumer-slow'),
       message: `The group is ${lagText(lag)}. It is not stuck but too slow: ${rates}.`,
       nextStep:
         'Speed up the processing, or add consumers. Each partition has one consumer, so you may need more partitions.'
@@ -270,8 +264,7 @@ function assessRebalances(description: GroupDescription, nowMs: number): Finding
   const latest: Finding =
     last.durationMs < 0 && nowMs - last.started >= LONG_REBALANCE_MS
       ? {
-          code: 'rebalance-stuck',
-          severity: 'error',
+          ...classify('rebalance-stuck'),
           message:
             `A rebalance began ${age} ago ${because}, and it is still waiting for a member to ` +
             `${description.type === 'classic' ? 'rejoin' : 'give up partitions'} (${description.state}).`,
@@ -280,8 +273,7 @@ function assessRebalances(description: GroupDescription, nowMs: number): Finding
             'rebalance timeout, which is max.poll.interval.ms in Kafka clients.'
         }
       : {
-          code: 'last-rebalance',
-          severity: 'info',
+          ...classify('last-rebalance'),
           message:
             `The last rebalance began ${age} ago, at ${timeText(last.started)}, ${because}. It ` +
             `${last.durationMs < 0 ? 'is still in progress' : `took ${durationText(last.durationMs)}`}.`
@@ -300,14 +292,14 @@ function repeatedRebalances(recent: readonly Rebalance[]): Finding[] {
     const nextStep =
       'Members miss heartbeats or take too long between polls. Look for pauses and crashes of the consumers, process ' +
       'fewer records per poll, or raise their session timeout and max.poll.interval.ms.'
-    return [{ code: 'members-timing-out', severity: 'warning', message, nextStep }]
+    return [{ ...classify('members-timing-out'), message, nextStep }]
   }
   const nextStep =
     having('subscription changed') + having('topics changed') >= REPEATED_MIN
       ? 'Check why the subscriptions of the consumers, or the topics that they match, keep changing.'
       : 'Unless this is a deployment, check why the consumers keep restarting. ' +
         'Members with an instance id restart without a rebalance.'
-  return [{ code: 'frequent-rebalances', severity: 'warning', message, nextStep }]
+  return [{ ...classify('frequent-rebalances'), message, nextStep }]
 }
 
 // ---- assignments --------------------------------------------------------------------------------------------
@@ -326,8 +318,7 @@ function unassignedTopics(topics: readonly string[]): Finding[] {
   const names = topics.map((topic) => JSON.stringify(topic))
   return [
     {
-      code: 'topic-unassigned',
-      severity: 'warning',
+      ...classify('topic-unassigned'),
       topic: topics[0]!,
       message:
         `The group subscribes to ${named('topic', names)}, of which no partition is assigned. Such a topic does not ` +
@@ -340,7 +331,7 @@ function unassignedTopics(topics: readonly string[]): Finding[] {
 function idleMembers(idle: number, members: number): Finding[] {
   if (idle === 0) return []
   const message =
-    `${idle} of ${count(members, 'member')} ${idle === 1 ? 'has' : 'have'} no partition, ` +
+    `${idle} of ${count(members, 'member')} ${plural(idle, 'has', 'have')} no partition, ` +
     'because a partition has only one consumer.'
-  return [{ code: 'idle-members', severity: 'info', message }]
+  return [{ ...classify('idle-members'), message }]
 }

@@ -5,6 +5,7 @@ import { holdWarnings, rejectionWarning, type HoldWarning } from '../admin/healt
 import { describeHold } from '../admin/hold-owners.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import type { ReplicaObservation } from '../admin/replica-observer.ts'
+import { classify } from '../findings/catalog.ts'
 import type { CleanupHold, Finding, HealthReport, QueueDescription } from '../types.ts'
 import { groupBy } from './findings.ts'
 import { sentence } from './wording.ts'
@@ -64,8 +65,7 @@ function warningsAbout(topics: readonly string[], health: HealthReport | undefin
 
 function warningFinding({ code, text, topic }: HoldWarning): Finding {
   return {
-    code,
-    severity: code === 'hold-rejects-writes' ? 'error' : 'warning',
+    ...classify(code),
     message: sentence(text),
     nextStep: `Release the holds of the topic${code === 'hold-unknown' ? '' : ', or add disk space'}.`,
     ...(topic !== '' && { topic })
@@ -73,5 +73,5 @@ function warningFinding({ code, text, topic }: HoldWarning): Finding {
 }
 
 function holdFinding(topic: string, { message, nextStep, ...hold }: CleanupHold): Finding {
-  return { code: 'records-held', severity: 'info', message, nextStep, hold, ...(topic !== '' && { topic }) }
+  return { ...classify('records-held'), message, nextStep, hold, ...(topic !== '' && { topic }) }
 }

@@ -3,6 +3,7 @@
 import { BACKUP_DAMAGE, conflictText, jobLossText, lossText, STATE_LOSS_WARNING } from '../../lib/base/loss-text.ts'
 import { shellWord } from '../../lib/base/shell-word.ts'
 import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
+import { classify } from '../findings/catalog.ts'
 import type { DataLoss, Finding, JobLoss, LogConflict } from '../types.ts'
 import { groupBy } from './findings.ts'
 import type { TopicObservation } from './topic-observer.ts'
@@ -24,8 +25,7 @@ export function assessJobLosses(losses: readonly JobLoss[]): Finding[] {
     const texts = same.slice(0, JOB_LOSSES_SHOWN).map((loss) => sentence(jobLossText(loss)))
     if (same.length > texts.length) texts.push(`There are ${same.length} such losses in all.`)
     return {
-      code: 'job-loss',
-      severity: 'error',
+      ...classify('job-loss', 'error'),
       topic,
       partitions: [...new Set(same.map(({ partition }) => partition))],
       message: texts.join(' '),
@@ -59,8 +59,7 @@ function lossFinding(losses: readonly DataLoss[]): Finding {
     steps.push('Start the workers of every queue.')
   }
   return {
-    code: 'data-loss',
-    severity: 'error',
+    ...classify('data-loss'),
     topic,
     partitions: [partition],
     message: texts.join(' '),
@@ -72,8 +71,7 @@ function conflictFinding(conflict: LogConflict): Finding {
   const { topic, partition, brokerId, leader, fromOffset } = conflict
   const elect = (id: number) => command('partition elect', `${topic}:${partition}`, `--unclean --broker ${id}`)
   return {
-    code: 'log-conflict',
-    severity: 'error',
+    ...classify('log-conflict'),
     topic,
     partitions: [partition],
     broker: brokerId,

@@ -1,6 +1,7 @@
 // Tells why a mirror has not caught up, and why its topics take no writes. This module performs no I/O.
 
 import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
+import { classify } from '../findings/catalog.ts'
 import type { Diagnosis, Finding, MirrorProblem, MirrorProgress, MirrorStatus } from '../types.ts'
 import { conclude, groupBy } from './findings.ts'
 import type { CopyObservation } from './mirror-observer.ts'
@@ -14,12 +15,11 @@ export function assessMirror(name: string, status: MirrorStatus | WeirError): Di
     return conclude(subject, 'The mirror could not be described.', [undescribed(status)], [])
   const { caughtUp, copyingTopics, promotedTopics, reason, source, state, stoppedTopics } = status
   const findings = mirrorFindings(status)
-  if (!caughtUp && findings.length === 0)
-    findings.push({ code: 'mirror-behind', severity: 'info', message: sentence(reason) })
+  if (!caughtUp && findings.length === 0) findings.push({ ...classify('mirror-behind'), message: sentence(reason) })
   for (const same of byCause(status.warnings)) {
     const { code, needsAction } = same[0]!
     const severity = code === 'late' || (code === 'difference' && needsAction) ? 'warning' : 'info'
-    findings.push({ code: 'mirror-difference', severity, ...merge(same) })
+    findings.push({ ...classify('mirror-difference', severity), ...merge(same) })
   }
   const summary =
     `Mirror ${name} of ${list(source.bootstrap)} is ${state}${caughtUp && state === 'active' ? ' and has caught up' : ''}. ` +
@@ -28,21 +28,20 @@ export function assessMirror(name: string, status: MirrorStatus | WeirError): Di
 }
 
 function undescribed(error: WeirError): Finding {
-  const base = { severity: 'error', message: sentence(error.message) } as const
+  const message = sentence(error.message)
   if (error.code === ErrorCode.RESOURCE_NOT_FOUND)
-    return { ...base, code: 'not-found', nextStep: 'Run `weir mirror list`.' }
+    return { ...classify('not-found'), message, nextStep: 'Run `weir mirror list`.' }
   if (error.code !== ErrorCode.CLUSTER_AUTHORIZATION_FAILED) throw error
   return {
-    ...base,
-    code: 'not-authorized',
+    ...classify('not-authorized'),
+    message,
     nextStep: 'Ask an administrator to run `weir acl add USER describe cluster`.'
   }
 }
 
 export function assessCopy(topic: string, { name, state, status }: CopyObservation): Finding[] {
   const readOnly: Finding = {
-    code: 'topic-mirrored',
-    severity: status === undefined && state !== 'copying' ? 'warning' : 'info',
+    ...classify('topic-mirrored', status === undefined && state !== 'copying' ? 'warning' : 'info'),
     topic,
     message:
       `${topic} takes no writes, because it belongs to mirror ${name} (${state}). ` +
@@ -60,13 +59,14 @@ export function mirrorFindings(status: MirrorStatus): Finding[] {
   const stopped = new Set(topics.filter(({ state }) => state === 'stopped').map((topic) => topic.name))
   const findings = byCause(problems).map((same): Finding => {
     const { code, needsAction, topic } = same[0]!
-    if (code === 'paused') return { code: 'mirror-paused', severity: 'warning', ...merge(same) }
+    if (code === 'paused') return { ...classify('mirror-paused'), ...merge(same) }
     const details = {
       ...merge(same),
       nextStep: `Run ${command('mirror status', name)}, and see "If a mirror stops" in the manual.`
     }
-    if (!needsAction) return { code: 'mirror-retrying', severity: 'warning', ...details }
-    return { code: stopped.has(topic) ? 'mirror-stopped' : 'mirror-blocked', severity: 'error', ...details }
+    if (!needsAction) return { ...classify('mirror-retrying'), ...details }
+    if (stopped.has(topic)) return { ...classify('mirror-stopped', 'error'), ...details }
+    return { ...classify('mirror-blocked'), ...details }
   })
   return progress.lagOffsets > 0 ? [...findings, lagFinding(status, progress)] : findings
 }
@@ -78,8 +78,7 @@ function lagFinding(
   const eta = etaMs < 0 ? '' : ` At ${bytesText(bytesPerSecond)}/s, it catches up in ${durationText(etaMs)}.`
   const throttle = `${bytesText(settings.bytesPerSecond)}/s`
   return {
-    code: 'mirror-behind',
-    severity: lagMs >= LONG_LAG_MS ? 'warning' : 'info',
+    ...classify('mirror-behind', lagMs >= LONG_LAG_MS ? 'warning' : 'info'),
     message: `Mirror ${name} has ${count(lagOffsets, 'offset')} left to copy.${eta}`,
     ...(settings.bytesPerSecond > 0 && {
       nextStep: `To remove its throttle of ${throttle}, run ${command('mirror update', name, '--rate 0')}.`

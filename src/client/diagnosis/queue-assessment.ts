@@ -3,6 +3,7 @@
 import { ErrorCode, WeirError } from '../../lib/base/error-code.ts'
 import { countJobs } from '../../lib/base/job-state.ts'
 import { partitionName } from '../../lib/base/topic-partition.ts'
+import { classify } from '../findings/catalog.ts'
 import type { Diagnosis, Finding, QueueDescription, QueuePartition } from '../types.ts'
 import { assessDeadKeys, assessDelivery } from './delivery-assessment.ts'
 import { conclude, mergePartitions } from './findings.ts'
@@ -21,7 +22,7 @@ export function assessQueue(observation: QueueObservation): Diagnosis {
     const nextStep = 'Run `weir queue list`. A queue exists from the start of its first worker until it is deleted.'
     const findings: Finding[] =
       queue.code === ErrorCode.GROUP_ID_NOT_FOUND
-        ? [{ code: 'not-found', severity: 'error', message: sentence(queue.message), nextStep }]
+        ? [{ ...classify('not-found'), message: sentence(queue.message), nextStep }]
         : undescribed(observation, queue)
     return conclude(subject, 'The queue could not be described.', [...findings, ...losses], skipped)
   }
@@ -60,8 +61,7 @@ function assessWorkers({ inFlight, paused, ready, waiting, workerCount }: QueueD
     const hasWork = ready + waiting > 0 && !paused
     return [
       {
-        code: 'no-workers',
-        severity: hasWork ? 'error' : 'info',
+        ...classify('no-workers', hasWork ? 'error' : 'info'),
         message: `The queue has no workers${hasWork ? ` to process its ${count(ready + waiting, 'job')}` : ''}.`,
         ...(hasWork && { nextStep: 'Start a worker, or check the logs of the workers that should be running.' })
       }
@@ -70,8 +70,7 @@ function assessWorkers({ inFlight, paused, ready, waiting, workerCount }: QueueD
   if (waiting === 0 || ready + inFlight > 0) return []
   return [
     {
-      code: 'all-records-waiting',
-      severity: 'warning',
+      ...classify('all-records-waiting'),
       message: `The workers are idle, because every unfinished job (${waiting}) is retrying after a backoff.`,
       nextStep: "Check the workers' logs for the errors. `share.retry.backoff.max.ms` limits the backoff."
     }
@@ -84,8 +83,7 @@ function assessPartition({ group, workerCount }: QueueDescription, partition: Qu
   const findings: Finding[] = []
   if (error !== undefined) {
     findings.push({
-      code: error.code === ErrorCode.LEADER_NOT_AVAILABLE ? 'no-leader' : 'leader-unreachable',
-      severity: 'error',
+      ...classify(error.code === ErrorCode.LEADER_NOT_AVAILABLE ? 'no-leader' : 'leader-unreachable'),
       message: sentence(`the queue cannot read ${name}, or its counts are unknown: ${error.message}`),
       nextStep: `Run ${command('explain', name)}.`
     })
@@ -93,9 +91,8 @@ function assessPartition({ group, workerCount }: QueueDescription, partition: Qu
   if (atLimit && ready > 0 && workerCount > 0) {
     const raise = command('config alter group', group, '--set share.partition.max.record.locks=N')
     findings.push({
-      code: 'unfinished-limit-reached',
       // Workers that are merely busy also reach the limit.
-      severity: waiting + deadPending > inFlight ? 'warning' : 'info',
+      ...classify('unfinished-limit-reached', waiting + deadPending > inFlight ? 'warning' : 'info'),
       message:
         `No new record of ${name} is delivered, because it has reached the limit on unfinished records: ` +
         `${inFlight} running, ${waiting} retrying and ${deadPending} dead but not yet written.`,
@@ -104,8 +101,7 @@ function assessPartition({ group, workerCount }: QueueDescription, partition: Qu
   }
   if (partition.unreadable !== undefined) {
     findings.push({
-      code: 'jobs-unreadable',
-      severity: 'error',
+      ...classify('jobs-unreadable'),
       message: sentence(
         `jobs of ${name} wait, without using attempts, because they are unreadable at ${partition.unreadable}`
       ),
@@ -117,16 +113,14 @@ function assessPartition({ group, workerCount }: QueueDescription, partition: Qu
       ? '`weir config alter broker --set group.share.waiting.max.bytes=N`'
       : command('config alter group', group, '--set share.partition.max.waiting.records=N')
     findings.push({
-      code: 'waiting-limit-reached',
-      severity: 'error',
+      ...classify('waiting-limit-reached'),
       message: sentence(`no new record of ${name} is read: ${partition.waitingLimit}`),
       nextStep: `Raise that setting with ${raise}, or cancel jobs with ${command('queue jobs', group)}.`
     })
   }
   if (expiring > 0) {
     findings.push({
-      code: 'records-expiring',
-      severity: 'warning',
+      ...classify('records-expiring'),
       message: `Retention (${expiringSetting}) will soon delete ${count(expiring, 'unfinished record')} of ${name}, because the queue does not hold them.`,
       nextStep:
         'Add workers, turn on both `share.hold.enable` for the queue and `queue.hold.enable` for the topic, ' +
@@ -149,15 +143,14 @@ function assessDeadLetters(queue: QueueDescription, isTopicMissing: boolean): Fi
   const configure = command('config alter group', group, '--set errors.deadletterqueue.topic.name=dlq.NAME')
   if (deadLetterTopic === '' && queue.keepsDeadJobs !== true && dead + deadPending === 0) {
     const message = 'The queue has no dead-letter topic, so records that are rejected or keep failing are discarded.'
-    return [{ code: 'no-dead-letter-topic', severity: 'info', message, nextStep: `To keep them, run ${configure}.` }]
+    return [{ ...classify('no-dead-letter-topic'), message, nextStep: `To keep them, run ${configure}.` }]
   }
   const held = `The queue holds ${count(deadPending, 'dead job')} until the topic accepts them.`
   if (deadLetterTopic !== undefined && isTopicMissing) {
     const create = command('topic create', deadLetterTopic)
     return [
       {
-        code: 'dead-letter-topic-missing',
-        severity: deadPending > 0 ? 'error' : 'warning',
+        ...classify('dead-letter-topic-missing', deadPending > 0 ? 'error' : 'warning'),
         message: `The dead-letter topic ${deadLetterTopic} does not exist.${deadPending > 0 ? ` ${held}` : ''}`,
         nextStep: `Run ${create}.`
       }
@@ -167,8 +160,7 @@ function assessDeadLetters(queue: QueueDescription, isTopicMissing: boolean): Fi
   if (error !== undefined) {
     return [
       {
-        code: 'dead-letters-blocked',
-        severity: 'error',
+        ...classify('dead-letters-blocked'),
         message: `${sentence(`dead letters cannot be written: ${error.message}`)} ${held}`,
         nextStep: `${sentence(error.hint ?? 'fix the topic')} To use another topic, run ${configure}.`
       }
@@ -177,8 +169,7 @@ function assessDeadLetters(queue: QueueDescription, isTopicMissing: boolean): Fi
   if (dead === 0) return []
   return [
     {
-      code: 'dead-letters',
-      severity: 'info',
+      ...classify('dead-letters'),
       message: `The queue has ${count(dead, 'dead job')}.`,
       nextStep: `After fixing the cause, run ${command('queue redrive', group)}.`
     }

@@ -2,12 +2,14 @@
 // module performs no I/O.
 
 import { ErrorCode } from '../../lib/base/error-code.ts'
+import { plural } from '../../lib/base/quantities.ts'
 import { isStalled } from '../../lib/base/stall.ts'
 import type { LocalReplica } from '../../lib/rpc/messages.ts'
-import { giveUpStep, remountStep } from '../admin/health-assessment.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
 import { failureReason } from '../errors.ts'
+import { classify } from '../findings/catalog.ts'
+import { giveUpStep, remountStep } from '../findings/health-catalog.ts'
 import type { ComparedLog, Finding, HealthReport, PartitionMove } from '../types.ts'
 import { hasQuorum } from './health-findings.ts'
 import type { TopicObservation } from './topic-observer.ts'
@@ -110,8 +112,7 @@ function awaitedAfterRecovery(context: PartitionContext): Finding {
 
 function noLeaderFinding(name: string, { why, awaited, nextStep }: Wait): Finding {
   return {
-    code: 'no-leader',
-    severity: 'error',
+    ...classify('no-leader'),
     ...(awaited.length === 1 ? { broker: awaited[0]! } : {}),
     message: `${name} takes no writes and serves no reads because it has no leader. ${why}`,
     nextStep
@@ -213,8 +214,7 @@ function rejectedWrites(context: PartitionContext): Finding[] {
   const findings: Finding[] = []
   if (brokers.get(broker)?.response?.diskFull === true) {
     findings.push({
-      code: 'disk-full',
-      severity: 'error',
+      ...classify('disk-full'),
       broker,
       message:
         `${name} takes no writes because its leader, broker ${broker}, ` +
@@ -247,13 +247,12 @@ function underMinIsr(context: PartitionContext, led: LocalReplica): Finding {
   if (hasController && cutOff.length === 0) {
     steps.push(
       `If writes cannot wait, ${command('topic alter', topic, `--set min.insync.replicas=${inSync.length}`)} allows ` +
-        `them, but they are lost if ${named('broker', inSync)} ${inSync.length === 1 ? 'fails' : 'fail'} too. ` +
+        `them, but they are lost if ${named('broker', inSync)} ${plural(inSync.length, 'fails', 'fail')} too. ` +
         'Restore the setting afterward.'
     )
   }
   return {
-    code: 'under-min-isr',
-    severity: 'error',
+    ...classify('under-min-isr'),
     message:
       `${name} rejects writes with acks=all, and its high watermark stays at ${led.highWatermark}, because it has ` +
       `only ${count(inSync.length, 'in-sync replica')} (${named('broker', inSync)}) and min.insync.replicas is ` +
@@ -271,8 +270,7 @@ function silentLeader({ brokers, hasController, name, observed }: PartitionConte
     const reason = hasFailed ? 'its log has had a disk error' : 'it has not finished opening the log'
     return [
       {
-        code: 'leader-not-ready',
-        severity: 'error',
+        ...classify('leader-not-ready'),
         broker,
         message: `Broker ${broker} is the leader of ${name} but does not serve it, because ${reason}.`,
         nextStep: `If this lasts for more than a few seconds, check the log and the disk of broker ${broker}.`
@@ -281,8 +279,7 @@ function silentLeader({ brokers, hasController, name, observed }: PartitionConte
   }
   return [
     {
-      code: 'leader-unreachable',
-      severity: 'error',
+      ...classify('leader-unreachable'),
       broker,
       message:
         `This client cannot write to ${name} because its leader, broker ${broker} at ${address}, does not respond ` +
@@ -385,7 +382,7 @@ function outOfSync(context: PartitionContext, id: number): Finding {
         `${sinceMs > 0 ? `, and last had all records ${durationText(sinceMs)} ago` : ''}.`
   const rejoin = hasController ? '' : ' It cannot rejoin the ISR without an active controller.'
   const message = `The replica of ${name} on broker ${id} is out of sync because ${reason}.${gap}${rejoin}`
-  return { code, severity: 'warning', broker: id, message, nextStep }
+  return { ...classify(code), broker: id, message, nextStep }
 }
 
 function heldHighWatermark(context: PartitionContext): Finding[] {
@@ -398,8 +395,7 @@ function heldHighWatermark(context: PartitionContext): Finding[] {
     const canDrain = hasController && observed.isr.length > Number(minIsrOf(context) ?? 1)
     return [
       {
-        code: 'disk-holds-high-watermark',
-        severity: 'error',
+        ...classify('disk-holds-high-watermark'),
         broker: observed.leader,
         message: `${stall} The leader, broker ${observed.leader}, has not flushed them to its own disk.`,
         nextStep:
@@ -411,8 +407,7 @@ function heldHighWatermark(context: PartitionContext): Finding[] {
   if (observed.eligible.length > 0 && !hasController) {
     return [
       {
-        code: 'follower-holds-high-watermark',
-        severity: 'error',
+        ...classify('follower-holds-high-watermark'),
         broker: observed.eligible[0]!,
         message: `${stall} The leader needs an active controller to commit without ${named('broker', observed.eligible)}.`,
         nextStep: 'Restore the controller quorum.'
@@ -429,8 +424,7 @@ function heldHighWatermark(context: PartitionContext): Finding[] {
         ? 'The leader removes the replica from the ISR after replica.lag.time.max.ms.'
         : 'The leader cannot remove the replica from the ISR without an active controller.'
       return {
-        code: 'follower-holds-high-watermark',
-        severity: 'error',
+        ...classify('follower-holds-high-watermark'),
         broker: brokerId,
         message:
           `${stall} The in-sync replica on broker ${brokerId} has not acknowledged them, ` +
@@ -451,8 +445,7 @@ function singleHostIsr(context: PartitionContext, health: HealthReport | undefin
   if (required < 2 || elsewhere.some((id) => observed.isr.includes(id))) return []
   return [
     {
-      code: 'single-host-isr',
-      severity: 'warning',
+      ...classify('single-host-isr'),
       message:
         `${name} meets min.insync.replicas only with ${named('broker', observed.isr)} on host ${host}, ` +
         'so a failure of that host can lose acknowledged records.',
@@ -468,8 +461,7 @@ function stalledMove({ move, name, topic }: PartitionContext): Finding[] {
   if (move?.stall === undefined) return []
   return [
     {
-      code: 'move-stalled',
-      severity: 'warning',
+      ...classify('move-stalled'),
       message: sentence(`the move of ${name} cannot complete: ${move.stall.message}`),
       nextStep: `Remove the cause, or cancel the move. \`weir partition moves --topic=${topic}\` shows its progress.`
     }
@@ -480,8 +472,7 @@ function corruption({ name, observed }: PartitionContext): Finding[] {
   return [...observed.reported]
     .filter(([, { corrupt }]) => corrupt.length > 0)
     .map(([broker, { corrupt }]) => ({
-      code: 'records-corrupt',
-      severity: broker === observed.leader ? 'error' : 'warning',
+      ...classify('records-corrupt', broker === observed.leader ? 'error' : 'warning'),
       broker,
       message:
         `The replica of ${name} on broker ${broker} has corrupt records at offsets ` +

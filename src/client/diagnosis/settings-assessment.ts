@@ -1,7 +1,8 @@
 // Finds the settings that put data or availability at risk. This module performs no I/O.
 
 import { CONSOLE_ACCESS_SETTINGS, isConsoleExposed, type ConsoleAccessConfig } from '../../lib/base/console-access.ts'
-import type { Finding, Severity } from '../types.ts'
+import { classify } from '../findings/catalog.ts'
+import type { Finding } from '../types.ts'
 import { declaredHostOf } from './declared-host.ts'
 import type { Settings, SetupObservation, TopicSetting } from './doctor-observer.ts'
 import type { Assessment } from './findings.ts'
@@ -11,7 +12,6 @@ type Topic = SetupObservation['topics'][number]
 
 interface TopicRule {
   readonly code: Finding['code']
-  readonly severity: Severity
   applies(topic: Topic, hosts: number): boolean
   /** Completes a sentence that begins with the affected topics. */
   readonly risk: string
@@ -24,7 +24,6 @@ const minIsrOf = ({ settings }: Topic) => Number(valueOf(settings, 'min.insync.r
 const TOPIC_RULES: readonly TopicRule[] = [
   {
     code: 'unclean-election-enabled',
-    severity: 'warning',
     applies: ({ replicationFactor, settings }) =>
       replicationFactor > 1 && valueOf(settings, 'unclean.leader.election.enable') === 'true',
     risk: 'unclean.leader.election.enable is true, so a failover can lose acknowledged records',
@@ -36,7 +35,6 @@ const TOPIC_RULES: readonly TopicRule[] = [
   },
   {
     code: 'single-replica',
-    severity: 'warning',
     applies: ({ replicationFactor }, hosts) => replicationFactor === 1 && hosts > 1,
     risk:
       'the replication factor is 1, so a restart of one broker stops a partition, ' +
@@ -45,7 +43,6 @@ const TOPIC_RULES: readonly TopicRule[] = [
   },
   {
     code: 'min-isr-equals-replicas',
-    severity: 'warning',
     applies: (topic) => topic.replicationFactor > 1 && minIsrOf(topic) >= topic.replicationFactor,
     risk:
       'min.insync.replicas is not below the replication factor, ' +
@@ -56,7 +53,6 @@ const TOPIC_RULES: readonly TopicRule[] = [
   },
   {
     code: 'unflushed-single-copy',
-    severity: 'warning',
     applies: (topic) =>
       valueOf(topic.settings, 'flush.mode') === 'replicated' &&
       Math.min(minIsrOf(topic), topic.replicationFactor) === 1,
@@ -98,8 +94,7 @@ export function assessSettings(observation: SetupObservation): Assessment {
       )}, ${rule.risk}.`
       return [
         {
-          code: rule.code,
-          severity: rule.severity,
+          ...classify(rule.code),
           topic: first.name,
           message,
           nextStep: rule.nextStep(first, { brokers: active.length, hosts })
@@ -123,8 +118,7 @@ function assessNodes({ brokers, brokerSettings, health }: SetupObservation): Fin
   const unreserved = having('log.min.free.bytes', '0')
   if (unreserved.length > 0) {
     findings.push({
-      code: 'no-disk-reserve',
-      severity: 'warning',
+      ...classify('no-disk-reserve'),
       message:
         `On ${named('broker', unreserved)}, log.min.free.bytes is 0, ` +
         'so producers can fill the disk until logs fail.',
@@ -136,8 +130,7 @@ function assessNodes({ brokers, brokerSettings, health }: SetupObservation): Fin
   const permissive = having('allow.everyone.if.no.acl.found', 'true')
   if (permissive.length > 0) {
     findings.push({
-      code: 'allow-everyone',
-      severity: 'warning',
+      ...classify('allow-everyone'),
       message:
         `On ${named('broker', permissive)}, allow.everyone.if.no.acl.found is true, ` +
         'so every user has full access to each resource that has no ACL.',
@@ -147,8 +140,7 @@ function assessNodes({ brokers, brokerSettings, health }: SetupObservation): Fin
   }
   if (health?.observation.metadata?.quorum.voters.length === 1 && brokers.length > 1) {
     findings.push({
-      code: 'single-controller',
-      severity: 'info',
+      ...classify('single-controller'),
       message: 'The cluster has one controller. While it is down, no partition can fail over.',
       nextStep: 'For production, add two controllers with `weir quorum add ID@HOST:PORT`.'
     })
@@ -169,5 +161,5 @@ function assessConsoles({ brokerSettings }: SetupObservation): Finding[] {
   if (exposed.length === 0) return []
   const message = `On ${named('broker', exposed)}, the console shows records to anyone who can reach the metrics port.`
   const nextStep = 'Set `console.mode: off`, or require a login with `tls.mode: required`.'
-  return [{ code: 'console-exposed', severity: 'warning', message, nextStep }]
+  return [{ ...classify('console-exposed'), message, nextStep }]
 }

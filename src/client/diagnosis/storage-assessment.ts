@@ -6,7 +6,9 @@ import type { LocalReplica, ReplicaStorage, ReplicaTier, SegmentDescription } fr
 import { RESUME_CLEANUP } from '../admin/hold-owners.ts'
 import { leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
+import { classify } from '../findings/catalog.ts'
 import type { Finding } from '../types.ts'
+import { findingOf } from './findings.ts'
 import { bytesText, command, count, durationText, timeText } from './wording.ts'
 
 /** A timestamp that is ahead by less than this is put down to ordinary clock skew. */
@@ -60,8 +62,7 @@ export function assessStorage({ brokers, topic }: ReplicaObservation, observed: 
   if (text('log.cleanup.paused') === 'true' && !isReservedName(topic)) {
     return [
       {
-        code: 'cleanup-paused',
-        severity: 'warning',
+        ...classify('cleanup-paused'),
         message: `No record of ${log.name} is deleted or compacted, because log.cleanup.paused is set for the cluster.`,
         nextStep: RESUME_CLEANUP
       }
@@ -75,10 +76,6 @@ export function assessStorage({ brokers, topic }: ReplicaObservation, observed: 
   return log.storage.holds.length === 0 ? findings : findings.filter(({ code }) => !FORECASTS.has(code))
 }
 
-function info(code: Finding['code'], message: string, nextStep?: string): Finding {
-  return { code, severity: 'info', message, ...(nextStep === undefined ? {} : { nextStep }) }
-}
-
 // ---- retention ----------------------------------------------------------------------------------------------
 
 function unlimited(log: Log, policy: string): Finding {
@@ -86,12 +83,12 @@ function unlimited(log: Log, policy: string): Finding {
   // A compacted topic holds the current value of every key, so adding retention is not a step to suggest.
   if (policy.includes('compact')) {
     const reason = policy.includes('delete') ? UNLIMITED : `cleanup.policy is ${JSON.stringify(policy)}`
-    return info('retention-unlimited', `${kept}: ${reason}.`)
+    return findingOf('retention-unlimited', `${kept}: ${reason}.`)
   }
   const [reason, key] = policy.includes('delete')
     ? [UNLIMITED, 'retention.ms']
     : ['cleanup.policy is empty', 'cleanup.policy']
-  return info('retention-unlimited', `${kept}: ${reason}.`, `To delete old records, run ${log.alter(key)}.`)
+  return findingOf('retention-unlimited', `${kept}: ${reason}.`, `To delete old records, run ${log.alter(key)}.`)
 }
 
 function tiered(log: Log, { endOffset, localStartOffset, sizeBytes }: ReplicaTier): Finding {
@@ -106,7 +103,7 @@ function tiered(log: Log, { endOffset, localStartOffset, sizeBytes }: ReplicaTie
       : replica.lastStableOffset < active.baseOffset
         ? `Uploads cannot pass the last stable offset, which is ${replica.lastStableOffset}.`
         : `The closed segments before offset ${active.baseOffset} are waiting for their upload.`
-  return info(
+  return findingOf(
     'tiered',
     `${remote}, and the leader keeps ${bytesText(storage.sizeBytes)} from offset ${localStartOffset} on. ${next} ` +
       'retention.ms and retention.bytes apply to both tiers together.',
@@ -119,7 +116,7 @@ function retention(log: Log): Finding {
   const [retentionMs, retentionBytes] = [log.setting('retention.ms'), log.setting('retention.bytes')]
   if (storage.deletableSegments > 0) {
     const intervalMs = log.setting('log.retention.check.interval.ms')
-    return info(
+    return findingOf(
       'retention-check-pending',
       `The next retention check will delete ${count(storage.deletableSegments, 'segment')} of ${name}. It runs every ` +
         `${Number.isNaN(intervalMs) ? '' : `${durationText(intervalMs)}, as set by `}log.retention.check.interval.ms.`
@@ -129,15 +126,14 @@ function retention(log: Log): Finding {
   const isExpired = (timestamp: number) => retentionMs >= 0 && timestamp >= 0 && nowMs - timestamp > retentionMs
   const isOversized = retentionBytes >= 0 && storage.sizeBytes > retentionBytes
   if (oldest.endOffset > replica.highWatermark && isExpired(oldest.newestTimestamp)) {
-    return info(
+    return findingOf(
       'retention-uncommitted',
       `Retention cannot delete ${segment} until the high watermark, now ${replica.highWatermark}, has passed its end.`
     )
   }
   if (retentionMs >= 0 && oldest.newestTimestamp > nowMs + FUTURE_MS) {
     return {
-      code: 'retention-future-timestamp',
-      severity: 'warning',
+      ...classify('retention-future-timestamp'),
       message:
         `A record in ${segment} has the timestamp ${timeText(oldest.newestTimestamp)}, which is ` +
         `${durationText(oldest.newestTimestamp - nowMs)} in the future. retention.ms counts from that time, and no ` +
@@ -154,7 +150,7 @@ function wholeSegments(log: Log, segment: string, isExpired: (timestamp: number)
   const { nowMs, oldest, storage } = log
   const retentionMs = log.setting('retention.ms')
   if (!isExpired(oldest.firstTimestamp)) {
-    return info(
+    return findingOf(
       'retention-whole-segments',
       `${log.name} holds ${bytesText(storage.sizeBytes)} although retention.bytes is ` +
         `${bytesText(log.setting('retention.bytes'))}. Only whole segments are deleted, ` +
@@ -164,7 +160,7 @@ function wholeSegments(log: Log, segment: string, isExpired: (timestamp: number)
     )
   }
   const expiry = `in ${durationText(oldest.newestTimestamp + retentionMs - nowMs)}`
-  return info(
+  return findingOf(
     'retention-whole-segments',
     `The first record in ${segment} is ${durationText(nowMs - oldest.firstTimestamp)} old although retention.ms is ` +
       `${durationText(retentionMs)}. Only whole segments are deleted, and the newest record in this one expires ` +
@@ -188,7 +184,7 @@ function notReached(log: Log, segment: string): Finding {
         '(retention.bytes)'
     )
   }
-  return info('retention-not-reached', `Retention will delete ${segment} ${limits.join(', or ')}.`)
+  return findingOf('retention-not-reached', `Retention will delete ${segment} ${limits.join(', or ')}.`)
 }
 
 function rollText(log: Log): string {
@@ -207,8 +203,7 @@ function compaction(log: Log): Finding[] {
     const nextStep = 'Check the log, the disk and the free space of the leader.'
     return [
       {
-        code: 'compaction-failed',
-        severity: 'error',
+        ...classify('compaction-failed'),
         message: `${kept}, because compaction failed: ${failure}.`,
         nextStep
       }
@@ -216,24 +211,28 @@ function compaction(log: Log): Finding[] {
   }
   if (running || storage.compactionDue) {
     const state = running ? 'is running' : 'is due'
-    return [info('compaction-pending', `${kept}. A compaction of ${bytesText(dirtyBytes)} ${state}.`)]
+    return [findingOf('compaction-pending', `${kept}. A compaction of ${bytesText(dirtyBytes)} ${state}.`)]
   }
   if (dirtyBytes > 0) {
     const message =
       `${kept}, because only ${Math.round(storage.dirtyRatio * 100)} % of the log is uncompacted, and compaction ` +
       `starts above min.cleanable.dirty.ratio=${log.setting('min.cleanable.dirty.ratio')}.`
-    return [info('compaction-dirty-ratio', message, `To set a deadline, run ${log.alter('max.compaction.lag.ms')}.`)]
+    return [
+      findingOf('compaction-dirty-ratio', message, `To set a deadline, run ${log.alter('max.compaction.lag.ms')}.`)
+    ]
   }
   if (storage.cleanableOffset >= active.baseOffset) {
     if (active.sizeBytes === 0) return []
     const message = `${kept}, because those records are in the active segment, which is never compacted. ${rollText(log)}`
-    return [info('compaction-active-segment', message, `To set a deadline, run ${log.alter('max.compaction.lag.ms')}.`)]
+    return [
+      findingOf('compaction-active-segment', message, `To set a deadline, run ${log.alter('max.compaction.lag.ms')}.`)
+    ]
   }
   const minLagMs = log.setting('min.compaction.lag.ms')
   if (replica.lastStableOffset < active.baseOffset || minLagMs === 0) {
     const message = `${kept}, because compaction cannot pass the last stable offset, which is ${replica.lastStableOffset}.`
-    return [info('compaction-blocked', message)]
+    return [findingOf('compaction-blocked', message)]
   }
   const message = `${kept}, because their segment has records younger than min.compaction.lag.ms (${durationText(minLagMs)}).`
-  return [info('compaction-min-lag', message)]
+  return [findingOf('compaction-min-lag', message)]
 }

@@ -2,17 +2,15 @@
 
 import { bareHost, hostOf } from '../../lib/base/address.ts'
 import { readListenerFiles } from '../../lib/base/listeners.ts'
+import { classify } from '../findings/catalog.ts'
 import type { Finding } from '../types.ts'
 import type { Endpoint, SetupObservation } from './doctor-observer.ts'
+import { findingOf } from './findings.ts'
 import { durationText, list, timeText } from './wording.ts'
 
 /** A certificate that expires sooner is reported. Nodes log a warning from the same day on. */
 const EXPIRING_MS = 14 * 86_400_000
 const TIME_ERRORS: ReadonlySet<string | undefined> = new Set(['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'])
-
-function error(code: Finding['code'], message: string, nextStep: string): Finding {
-  return { code, severity: 'error', message, nextStep }
-}
 
 /** A client without TLS settings has no CA against which a certificate could be checked. */
 export function assessServerCertificate(
@@ -38,13 +36,13 @@ export function assessServerCertificate(
     const message = `${name} was issued by ${JSON.stringify(issuer)}, and cannot be verified with ${trusted} (${chainError}).`
     const nextStep =
       "Set `tls.ca` in the client file to the cluster's CA, which is the file in the nodes' `tls.ca.file`."
-    findings.push(error('certificate-untrusted', message, nextStep))
+    findings.push(findingOf('certificate-untrusted', message, nextStep))
   } else if (chainError === 'CERT_NOT_YET_VALID') {
     const message =
       `${name}, or that of its CA, is not valid yet. It starts at ${timeText(validFromMs)}, ` +
       `and this client's time is ${timeText(nowMs)}.`
     findings.push(
-      error(
+      findingOf(
         'certificate-not-yet-valid',
         message,
         'Check the clocks of this machine and of the one that issued the certificate.'
@@ -53,12 +51,12 @@ export function assessServerCertificate(
   } else if (chainError !== undefined) {
     findings.push(
       validToMs <= nowMs
-        ? error(
+        ? findingOf(
             'certificate-expired',
             `${name} expired ${durationText(nowMs - validToMs)} ago, at ${timeText(validToMs)}.`,
             renew
           )
-        : error(
+        : findingOf(
             'certificate-expired',
             `${name} was issued by ${JSON.stringify(issuer)}, whose own certificate has expired.`,
             'Renew the certificate of the CA.'
@@ -66,13 +64,13 @@ export function assessServerCertificate(
     )
   } else if (validToMs - nowMs < EXPIRING_MS) {
     const message = `${name} expires in ${durationText(validToMs - nowMs)}, at ${timeText(validToMs)}.`
-    findings.push({ code: 'certificate-expiring', severity: 'warning', message, nextStep: renew })
+    findings.push({ ...classify('certificate-expiring'), message, nextStep: renew })
   }
   if (!matchesHost) {
     const host = bareHost(hostOf(address))
     const message = `${name} is valid for ${list(hosts) || 'no host'}, but not for ${host}.`
     const nextStep = `Connect by a name in the certificate, or add ${host} to its hosts, for example with ${reissue}.`
-    findings.push(error('certificate-name-mismatch', message, nextStep))
+    findings.push(findingOf('certificate-name-mismatch', message, nextStep))
   }
   return findings
 }
@@ -83,25 +81,25 @@ export function assessHandshake({ client }: SetupObservation, { address, probe }
   if (probe.certificate === undefined) {
     if (probe.protocol === undefined || client.tls === undefined) return undefined
     const nextStep = 'Remove `tls` from the client file, or set `tls.mode: required` and a certificate on the node.'
-    return error('tls-not-enabled', `This client uses TLS, but the node at ${address} does not.`, nextStep)
+    return findingOf('tls-not-enabled', `This client uses TLS, but the node at ${address} does not.`, nextStep)
   }
   if (client.tls === undefined) {
     const nextStep =
       'Pass `--client FILE` with a client file from `weir secure client DIR NAME`, or set the `tls` option of `connect`.'
-    return error('tls-required', `The node at ${address} requires TLS, but this client does not use it.`, nextStep)
+    return findingOf('tls-required', `The node at ${address} requires TLS, but this client does not use it.`, nextStep)
   }
   if (probe.protocol !== undefined || probe.isClosed !== true) return undefined
   const closes = `The node at ${address} closes the connection after the TLS handshake`
   const issue = '`weir secure client DIR NAME` issues one'
   return client.tls.cert === undefined
-    ? error(
+    ? findingOf(
         'client-certificate-required',
         `${closes}, because it requires a client certificate and this client has none, ` +
           'or because it has reached `grpc.max.connections`.',
         `Set \`tls.cert\` in the client file (${issue}). To allow passwords and tokens instead, ` +
           'set `tls.client.auth: none` and `sasl.enabled.mechanisms` on the nodes.'
       )
-    : error(
+    : findingOf(
         'client-certificate-rejected',
         `${closes}, so it does not accept the certificate in ${client.tls.cert}. ` +
           'It may be from another CA, or revoked. A node at `grpc.max.connections` behaves in the same way.',
@@ -114,8 +112,7 @@ export function assessClientCertificate({ client: { expiresMs, tls }, nowMs }: S
   if (expiresMs - nowMs >= EXPIRING_MS) return []
   return [
     {
-      code: 'certificate-expiring',
-      severity: 'warning',
+      ...classify('certificate-expiring'),
       message:
         `The certificate of this client, ${tls?.cert}, expires in ${durationText(expiresMs - nowMs)}, ` +
         `at ${timeText(expiresMs)}.`,

@@ -5,6 +5,7 @@ import { isReservedName } from '../../lib/metadata/topic-name.ts'
 import { describePartition, leaderReport } from '../admin/replica-description.ts'
 import type { ObservedPartition, ReplicaObservation } from '../admin/replica-observer.ts'
 import { failureReason } from '../errors.ts'
+import { classify } from '../findings/catalog.ts'
 import type { Diagnosis, Finding, SkippedCheck } from '../types.ts'
 import { assessTopicBackup } from './bucket-assessment.ts'
 import { conclude, mergePartitions } from './findings.ts'
@@ -55,7 +56,7 @@ export function assessTopic(observation: TopicObservation): Diagnosis {
     const message =
       `The last leader change was ${durationText(nowMs - lastChange.timeMs)} ago, ` +
       `at ${timeText(lastChange.timeMs)}. ${sentence(lastChange.text)}`
-    findings.push({ code: 'last-leader-change', severity: 'info', topic, message })
+    findings.push({ ...classify('last-leader-change'), topic, message })
   }
   const summary =
     (hasQuorum(health) ? '' : 'There is no quorum, so this is the last known state. ') +
@@ -64,15 +65,14 @@ export function assessTopic(observation: TopicObservation): Diagnosis {
 }
 
 function missingFinding({ lastChange, topic }: TopicObservation, error: WeirError): Finding {
-  const base = { severity: 'error', topic } as const
   if (error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
     const nextStep = `Ask an administrator to run ${command('acl add USER describe', `topic:${topic}`)}.`
-    return { ...base, code: 'not-authorized', message: sentence(error.message), nextStep }
+    return { ...classify('not-authorized'), topic, message: sentence(error.message), nextStep }
   }
   const deletion =
     lastChange === undefined ? '' : ` The history says, at ${timeText(lastChange.timeMs)}: ${sentence(lastChange.text)}`
   const nextStep = 'Run `weir topic list` to see the topics and their partition counts.'
-  return { ...base, code: 'not-found', message: sentence(error.message) + deletion, nextStep }
+  return { ...classify('not-found'), topic, message: sentence(error.message) + deletion, nextStep }
 }
 
 function accessFindings({ brokers, topic }: ReplicaObservation): Finding[] {
@@ -82,8 +82,7 @@ function accessFindings({ brokers, topic }: ReplicaObservation): Finding[] {
   if (missing.length === 0) return []
   return [
     {
-      code: 'not-authorized',
-      severity: 'info',
+      ...classify('not-authorized', 'info'),
       topic,
       message: `No ACL allows this user to ${missing.join(' or ')} the records of ${topic}.`,
       nextStep:
@@ -104,7 +103,7 @@ function assessStableOffset(observation: TopicObservation, observed: ObservedPar
   const effect =
     `An open transaction holds the last stable offset of ${name} at ${lastStableOffset}, so read_committed ` +
     `consumers cannot read the last ${count(highWatermark - lastStableOffset, 'record')}.`
-  if (copy !== undefined) return [{ code: 'open-transaction', severity: 'info', message: effect }]
+  if (copy !== undefined) return [{ ...classify('open-transaction'), message: effect }]
   return assessTransaction(name, effect, transactions.get(observed.partition), nowMs)
 }
 
@@ -117,11 +116,11 @@ export function assessTransaction(
 ): Finding[] {
   const { nextStep, owner } = describeTransaction(name, transaction, nowMs)
   const message = `${effect}${owner}`
-  if (transaction === undefined) return [{ code: 'open-transaction', severity: 'info', message, nextStep }]
+  if (transaction === undefined) return [{ ...classify('open-transaction'), message, nextStep }]
   const { listing, producer } = transaction
   const isLong = nowMs - (listing?.startTime ?? producer.lastTimestamp) >= LONG_TRANSACTION_MS
   const code = listing === undefined ? 'untracked-transaction' : 'open-transaction'
-  return [{ code, severity: isLong ? 'warning' : 'info', message, nextStep }]
+  return [{ ...classify(code, isLong ? 'warning' : 'info'), message, nextStep }]
 }
 
 /** Returns a sentence, with a leading space, that says whose transaction it is, and the way to end the transaction. */

@@ -1,19 +1,14 @@
 // Formats the numbers, lists and command arguments in the sentences of findings.
 
-import { durationText as positiveDurationText } from '../../lib/base/quantities.ts'
+import { durationText as positiveDurationText, plural } from '../../lib/base/quantities.ts'
 
-export { bytesText } from '../../lib/base/quantities.ts'
+export { bytesText, groupedCountText as count } from '../../lib/base/quantities.ts'
 export { command } from '../../lib/base/shell-word.ts'
 
 const LISTED_MAX = 5
 /** The latest time that JavaScript can format. */
 const TIME_MS_MAX = 8.64e15
 let timeFormat: Intl.DateTimeFormat | undefined
-
-/** Returns, for example, `1 record` or `12,000 records`. */
-export function count(number: number, noun: string): string {
-  return `${String(number).replaceAll(/\B(?=(\d{3})+$)/g, ',')} ${noun}${number === 1 ? '' : 's'}`
-}
 
 /** Returns, for example, `1, 2 and 3`. A long list ends with the number of omitted items. */
 export function list(items: readonly (string | number)[]): string {
@@ -24,7 +19,7 @@ export function list(items: readonly (string | number)[]): string {
 /** Returns, for example, `broker 2` or `brokers 2 and 3`. Numbers are listed in ascending order. */
 export function named(noun: string, items: readonly (string | number)[]): string {
   const sorted = items.every((item) => typeof item === 'number') ? items.toSorted((a, b) => a - b) : items
-  return `${noun}${items.length === 1 ? '' : 's'} ${list(sorted)}`
+  return `${plural(items.length, noun)} ${list(sorted)}`
 }
 
 /** Turns the text of an error or a health problem into a sentence. */

@@ -1,5 +1,6 @@
 // Explains why a search leaves out records: they follow an open transaction, or their timestamps are out of order.
 
+import { countText } from '../../lib/base/quantities.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
 import { isRetriableError } from '../errors.ts'
 import type { OffsetRange } from './search-cursor.ts'
@@ -16,7 +17,7 @@ export function transactionWarnings(topic: string, hidden: readonly OffsetRange[
   if (hidden.length === 0) return []
   const offsets = hidden.reduce((sum, { end, start }) => sum + end - start, 0)
   const message =
-    `an open transaction hides up to ${offsets} ${offsets === 1 ? 'record' : 'records'} from ${positionsText(topic, hidden)}; ` +
+    `an open transaction hides up to ${countText(offsets, 'record')} from ${positionsText(topic, hidden)}; ` +
     'see `weir transaction list`, or use the isolation level read_uncommitted'
   return [{ code: 'open-transaction', message }]
 }

@@ -1,5 +1,7 @@
 // Says how many unfinished jobs a deletion removes, in the same words for the CLI and the console.
 
+import { countText } from './quantities.ts'
+
 /** The JSON output has all queues. */
 const QUEUES_SHOWN = 10
 
@@ -16,7 +18,7 @@ export function jobCountText({ queues, unknown }: JobCounts, records = 'these re
   if (unknown !== undefined) return `the number of unfinished jobs among ${records} is unknown: ${unknown}`
   const parts = queues.slice(0, QUEUES_SHOWN).map(({ exact, group, jobs }) => {
     const owner = group === '' ? 'queues that this user may not describe' : `queue ${group}`
-    return `${exact ? '' : 'up to '}${jobs} unfinished job${jobs === 1 ? '' : 's'} of ${owner}`
+    return `${exact ? '' : 'up to '}${countText(jobs, 'unfinished job')} of ${owner}`
   })
   if (queues.length > QUEUES_SHOWN) parts.push(`jobs of other queues (${queues.length - QUEUES_SHOWN})`)
   const last = parts.pop()

@@ -1,5 +1,6 @@
 // The states of a queue's jobs. A job that was accepted or canceled has none.
 
+import { groupedCountText } from './quantities.ts'
 import type { TopicPartition } from './topic-partition.ts'
 
 /** The maximum number of jobs in one page of a list. */
@@ -47,12 +48,12 @@ export function countUnfinished({ blocked, deadPending, inFlight, ready, schedul
 export function replayText(count: number | undefined): string {
   if (count === undefined) return 'an unknown number of finished jobs will run again'
   if (count === 0) return 'no finished job will run again'
-  return `up to ${count.toLocaleString('en-US')} finished or dead job${count === 1 ? '' : 's'} will run again`
+  return `up to ${groupedCountText(count, 'finished or dead job')} will run again`
 }
 
 /** Says what the deletion of a queue means for the jobs that it holds. */
 export function releaseText(unfinished: number): string {
-  return `cleanup can remove its ${unfinished.toLocaleString('en-US')} unfinished job${unfinished === 1 ? '' : 's'}`
+  return `cleanup can remove its ${groupedCountText(unfinished, 'unfinished job')}`
 }
 
 /** Returns the name by which messages, the command line and the console identify a job. */

@@ -1,6 +1,7 @@
 // Decides whether a node can stop without making a partition or the controller quorum unavailable.
 
 import { WeirError, type Fault } from './error-code.ts'
+import { countText } from './quantities.ts'
 import type { TopicPartition } from './topic-partition.ts'
 
 const LISTED_MAX = 10
@@ -125,7 +126,7 @@ export function brokerStopReasons(ids: readonly number[], cluster: StopCluster):
   const shortage = ids.length === 1 ? 'the replication factor is too low' : 'too few replicas are on other hosts'
   return [...groups.values()].map(({ awaited, code, count, partitions, permanent }) => {
     const cause = permanent ? `, because ${shortage}` : awaitedText('broker', [...awaited])
-    const message = `${count} partition${count === 1 ? '' : 's'} ${EFFECTS[code]}${cause}`
+    const message = `${countText(count, 'partition')} ${EFFECTS[code]}${cause}`
     return { code, message, permanent, partitions }
   })
 }

@@ -31,6 +31,7 @@ import { APIS } from '../../unit/src/lib/kafka/apis.ts'
 import { repoPath } from '../../support/paths.ts'
 import { commands, globalOptions } from './command-line.ts'
 import { comparisonTables, headlineTable } from './figures.ts'
+import { codesOfAlert, FINDING_SECTIONS } from './finding-tables.ts'
 import { code, table } from './markdown.ts'
 import { PERMISSIONS } from '../../support/permission-table.ts'
 
@@ -68,15 +69,17 @@ export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   metrics: () => metricsTable([...NODE_METRICS, ...METRICS]),
   'cluster-metrics': () => metricsTable(ACTIVE_CONTROLLER_METRICS),
   'broker-metrics': () => metricsTable(BROKER_METRICS),
+  ...FINDING_SECTIONS,
   alerts: () =>
     table(
-      ['Alert', 'Severity', 'Condition', 'For', 'Next step'],
+      ['Alert', 'Severity', 'Condition', 'For', 'Next step', 'Findings'],
       alertRules().map(({ alert, labels, annotations, for: duration }) => [
         `[${alert}](${annotations.runbook.replace(/^docs\//, '')})`,
         labels.severity,
         annotations.summary,
         duration ?? '',
-        annotations.next_step
+        annotations.next_step,
+        codesOfAlert(alert).map(code).join(', ')
       ])
     ),
   drills: () =>

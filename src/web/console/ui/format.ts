@@ -1,17 +1,13 @@
 // Formats numbers, sizes, durations and times. Times are shown in the browser's time zone.
 
+import { BYTE_UNITS, plural, TIME_UNITS } from '../../../lib/base/quantities.ts'
+
 /** Shown in place of a value that is unknown or does not apply. */
 export const NO_VALUE = '–'
 
 const EXACT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 1 })
 const COMPACT = new Intl.NumberFormat('en-US', { notation: 'compact', maximumSignificantDigits: 3 })
-const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB']
-const TIME_UNITS = [
-  ['d', 86_400_000],
-  ['h', 3_600_000],
-  ['min', 60_000],
-  ['s', 1000]
-] as const
+const SIZE_UNITS = [...BYTE_UNITS, 'PiB', 'EiB']
 
 /** Formats a number with thousands separators: "1,234,567". */
 export function formatNumber(value: number | undefined): string {
@@ -25,16 +21,16 @@ export function formatCompact(value: number | undefined): string {
 }
 
 /** Formats a count with its noun: "1 topic", "2 topics". */
-export function formatCount(count: number, noun: string, plural = `${noun}s`): string {
-  return `${formatNumber(count)} ${count === 1 ? noun : plural}`
+export function formatCount(count: number, noun: string, many?: string): string {
+  return `${formatNumber(count)} ${plural(count, noun, many)}`
 }
 
 /** Formats a size in binary units: "1.5 MiB". */
 export function formatBytes(bytes: number | undefined): string {
   if (bytes === undefined) return NO_VALUE
-  const power = Math.min(Math.floor(Math.log2(Math.max(1, bytes)) / 10), BYTE_UNITS.length - 1)
+  const power = Math.min(Math.floor(Math.log2(Math.max(1, bytes)) / 10), SIZE_UNITS.length - 1)
   const value = bytes / 1024 ** power
-  return `${EXACT.format(power === 0 || value >= 100 ? Math.round(value) : value)} ${BYTE_UNITS[power]}`
+  return `${EXACT.format(power === 0 || value >= 100 ? Math.round(value) : value)} ${SIZE_UNITS[power]}`
 }
 
 /** Formats a duration with at most two units: "250 ms", "12 s", "3 h 20 min". */

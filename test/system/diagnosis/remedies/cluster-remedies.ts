@@ -46,7 +46,13 @@ async function unreachable(sim: SimulatedState): Promise<void> {
 }
 
 export const CLUSTER_REMEDIES: readonly SimulatedRemedy[] = [
-  { state: 'a drained broker', stage: drained, ask: HEALTH, code: 'broker-inactive', fix: ['health: node resume'] },
+  {
+    state: 'a drained broker',
+    stage: drained,
+    ask: HEALTH,
+    code: 'broker-inactive',
+    fix: ['health-catalog: node resume']
+  },
   {
     state: 'a drained broker',
     stage: drained,
@@ -66,7 +72,7 @@ export const CLUSTER_REMEDIES: readonly SimulatedRemedy[] = [
     stage: standby,
     ask: `${HEALTH} --wait 10s`,
     code: 'broker-standby',
-    fix: ['health: node resume']
+    fix: ['health-catalog: node resume']
   },
   {
     state: 'a standby',
@@ -114,7 +120,7 @@ export const CLUSTER_REMEDIES: readonly SimulatedRemedy[] = [
     stage: down([1, 3]),
     ask: 'doctor',
     code: 'under-replicated',
-    inspect: ['health-findings: partition list', 'health-findings: explain'],
+    inspect: ['health-catalog: partition list', 'health-catalog: explain'],
     values: { TOPIC: 't', PARTITION: '0' }
   },
   {
@@ -129,7 +135,7 @@ export const CLUSTER_REMEDIES: readonly SimulatedRemedy[] = [
     stage: unreachable,
     ask: 'explain broker 3',
     code: 'broker-unreachable',
-    inspect: ['health-findings: doctor']
+    inspect: ['health-catalog: doctor']
   },
   {
     state: 'a firewall',
@@ -144,13 +150,19 @@ export const CLUSTER_REMEDIES: readonly SimulatedRemedy[] = [
     says: /^skipped[^]*/m,
     inspect: ['doctor-observer: doctor']
   },
-  { state: 'a wanted learner', stage: learner, ask: HEALTH, code: 'controller-learner', fix: ['health: quorum add'] },
+  {
+    state: 'a wanted learner',
+    stage: learner,
+    ask: HEALTH,
+    code: 'controller-learner',
+    fix: ['health-catalog: quorum add']
+  },
   {
     state: 'an unwanted learner',
     stage: learner,
     ask: HEALTH,
     code: 'controller-learner',
-    fix: ['health: quorum remove']
+    fix: ['health-catalog: quorum remove']
   },
   {
     state: 'one voter',
@@ -160,7 +172,13 @@ export const CLUSTER_REMEDIES: readonly SimulatedRemedy[] = [
     fix: ['settings: quorum add'],
     values: { ID: '2', HOST: 'c2', PORT: '9000' }
   },
-  { state: 'paused cleanup', stage: paused, ask: HEALTH, code: 'cleanup-paused', fix: ['health: config alter broker'] },
+  {
+    state: 'paused cleanup',
+    stage: paused,
+    ask: HEALTH,
+    code: 'cleanup-paused',
+    fix: ['health-catalog: config alter broker']
+  },
   {
     state: 'paused cleanup',
     stage: paused,
@@ -173,7 +191,7 @@ export const CLUSTER_REMEDIES: readonly SimulatedRemedy[] = [
     cluster: { controllerConfig: { 'initial.feature.level': '3' } },
     ask: HEALTH,
     code: 'upgrade-not-finalized',
-    fix: ['health: cluster upgrade finalize']
+    fix: ['health-catalog: cluster upgrade finalize']
   },
   {
     state: 'a broker that reports another version',
@@ -192,7 +210,7 @@ export const CLUSTER_REMEDIES: readonly SimulatedRemedy[] = [
     stage: ({ admin }) => admin.createTopic({ name: 't', assignment: Array.from({ length: 6 }, () => [1, 2]) }),
     ask: HEALTH,
     code: 'unbalanced',
-    inspect: ['health: cluster balance']
+    inspect: ['health-catalog: cluster balance']
   },
   {
     state: 'replicas on one host',
@@ -200,7 +218,7 @@ export const CLUSTER_REMEDIES: readonly SimulatedRemedy[] = [
     stage: topic([1, 2]),
     ask: HEALTH,
     code: 'colocated-replicas',
-    fix: ['health: cluster balance']
+    fix: ['health-catalog: cluster balance']
   },
   {
     state: 'replicas on one host',
@@ -208,7 +226,7 @@ export const CLUSTER_REMEDIES: readonly SimulatedRemedy[] = [
     stage: topic([1, 2], MIN_ISR),
     ask: HEALTH,
     code: 'single-host-isr',
-    fix: ['health: cluster balance']
+    fix: ['health-catalog: cluster balance']
   },
   {
     state: 'replicas on one host',

@@ -64,7 +64,7 @@ export const CONSUMER_REMEDIES: readonly SimulatedRemedy[] = [
     },
     ask: 'cluster health',
     code: 'job-loss',
-    inspect: ['health-holds: loss list']
+    inspect: ['health-catalog: loss list']
   },
   { state: 'a missing group', ask: GROUP, code: 'not-found', inspect: ['group: group list', 'group: queue list'] },
   {

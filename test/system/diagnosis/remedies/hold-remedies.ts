@@ -60,7 +60,7 @@ export const HOLD_REMEDIES: readonly SimulatedRemedy[] = [
     },
     ask: 'cluster health',
     code: 'hold-large',
-    inspect: ['health-holds: explain topic']
+    inspect: ['health-catalog: explain topic']
   },
   {
     state: 'a large hold on a nearly full disk',

@@ -26,7 +26,8 @@ const SIMULATED = [
 ]
 const ALL = [...SIMULATED, ...SECURITY_REMEDIES]
 
-const DIAGNOSIS = /^src\/(client\/(diagnosis\/|admin\/health-)|cli\/(output\/(health|diagnosis)-|commands\/doctor))/
+const DIAGNOSIS =
+  /^src\/(client\/(diagnosis\/|findings\/|admin\/health-)|cli\/(output\/(health|diagnosis)-|commands\/doctor))/
 /** The other files whose advice appears in findings. */
 const QUOTED = [
   'broker/mirror/admin/measurement.ts',

@@ -106,7 +106,7 @@ export const REPLICA_REMEDIES: readonly SimulatedRemedy[] = [
     stage: unmounted,
     ask: 'cluster health',
     code: 'volume-missing',
-    fix: ['health: partition elect']
+    fix: ['health-catalog: partition elect']
   },
   ...['doctor', 'explain broker 1'].map(
     (ask): SimulatedRemedy => ({
@@ -146,7 +146,7 @@ export const REPLICA_REMEDIES: readonly SimulatedRemedy[] = [
     stage: lost,
     ask: 'cluster health',
     code: 'data-loss',
-    inspect: ['health: loss list']
+    inspect: ['health-catalog: loss list']
   },
   {
     state: 'an unclean election',
@@ -162,7 +162,7 @@ export const REPLICA_REMEDIES: readonly SimulatedRemedy[] = [
     stage: conflict,
     ask: 'cluster health',
     code: 'log-conflict',
-    inspect: ['health: explain'],
+    inspect: ['health-catalog: explain'],
     values: { TOPIC: 't' }
   },
   {
@@ -193,7 +193,7 @@ export const REPLICA_REMEDIES: readonly SimulatedRemedy[] = [
     files: [1, /-stray$/],
     ask: 'cluster health',
     code: 'stray-replicas',
-    inspect: ['health: log export'],
+    inspect: ['health-catalog: log export'],
     finish: (_, output) => expect(output.trim().split('\n')).to.have.length(3)
   },
   {
@@ -201,7 +201,7 @@ export const REPLICA_REMEDIES: readonly SimulatedRemedy[] = [
     stage: corrupt('t', [1]),
     ask: 'explain t',
     code: 'records-corrupt',
-    fix: ['health: loss accept']
+    fix: ['health-catalog: loss accept']
   },
   {
     state: 'a sole replica',

@@ -218,7 +218,7 @@ export const STORAGE_REMEDIES: readonly SimulatedRemedy[] = [
     },
     ask: 'cluster health',
     code: 'restore-running',
-    fix: ['health: cluster restore'],
+    fix: ['health-catalog: cluster restore'],
     values: { URL: BUCKET_URL }
   },
   { state: 'a missing mirror', ask: 'explain mirror m', code: 'not-found', inspect: ['mirror: mirror list'] },
@@ -242,7 +242,7 @@ export const STORAGE_REMEDIES: readonly SimulatedRemedy[] = [
     stage: stoppedMirror,
     ask: 'cluster health',
     code: 'mirror-stopped',
-    inspect: ['health: mirror list', 'health: mirror status'],
+    inspect: ['health-catalog: mirror list', 'health-catalog: mirror status'],
     values: { NAME: 'm' }
   },
   {

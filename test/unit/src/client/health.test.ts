@@ -77,7 +77,7 @@ describe('assessHealth', () => {
   })
 
   it('documents every code in the manual', () => {
-    const manual = read('docs/monitoring.md')
+    const manual = read('docs/reference/health.md')
     for (const code of ['no-quorum', 'no-brokers', ...Object.keys(CASES)]) {
       expect(manual).to.contain(`\`${code}\``)
     }

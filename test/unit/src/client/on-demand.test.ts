@@ -26,6 +26,7 @@ describe('loading the SDK on demand', () => {
     for (const file of loaded) {
       for (const { kind, path } of metafile.inputs[file]?.imports ?? []) if (kind !== 'dynamic-import') loaded.add(path)
     }
+    expect([...loaded]).to.not.include('dist/src/client/findings/diagnosis-catalog.js')
     const upper = [...loaded].flatMap((file) => /client\/(?:admin|diagnosis|search)\/(.*)\.js/.exec(file)?.[1] ?? [])
     expect(upper).to.have.members([
       'admin-arguments',

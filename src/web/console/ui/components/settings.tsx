@@ -2,6 +2,7 @@
 
 import { useState } from 'preact/hooks'
 
+import { classify } from '../../../../client/findings/catalog.ts'
 import type { Page } from '../../api/responses.ts'
 import type { Setting, SettingChange, SettingPreview, SettingResult } from '../../api/settings.ts'
 import { api } from '../data/api.ts'
@@ -116,11 +117,7 @@ const HOLDS_SHOWN = 5
 
 function Holds({ retention }: { readonly retention: Retention }) {
   const holds = retention.topics.flatMap((topic) => topic.holds ?? []).sort((a, b) => b.sizeBytes - a.sizeBytes)
-  return (
-    <Findings
-      findings={holds.slice(0, HOLDS_SHOWN).map((hold) => ({ ...hold, code: 'records-held', severity: 'info' }))}
-    />
-  )
+  return <Findings findings={holds.slice(0, HOLDS_SHOWN).map((hold) => ({ ...hold, ...classify('records-held') }))} />
 }
 
 function EditDialog(props: { readonly resource: Resource; readonly setting: Setting; readonly onClose: () => void }) {

@@ -1,5 +1,7 @@
 // The start page: the cluster's health with its reasons, its nodes, its throughput and its recent changes.
 
+import type { HealthEntry } from '../../../../../client/findings/entry.ts'
+import { HEALTH_FINDINGS } from '../../../../../client/findings/health-catalog.ts'
 import './overview.css'
 
 import type { Overview } from '../../../api/cluster.ts'
@@ -16,28 +18,27 @@ import { DoctorCard } from './doctor-card.tsx'
 import { LossCard } from './loss-card.tsx'
 import { formatRate, sumRates, TrafficCard, useOverview, type Traffic } from './traffic.tsx'
 
-const PARTITION_PROBLEMS = new Set([
-  'leaderless',
-  'under-min-isr',
-  'under-replicated',
-  'internal-topic-unavailable',
-  'log-conflict',
-  'volume-missing'
-])
-/** With these problems the cluster still serves every request. */
-const TOLERATED = new Set(['controller-down', 'controller-behind', 'broker-inactive', 'under-replicated'])
+/** During an upgrade, the server may report a code that this page does not know. */
+const ENTRIES: Readonly<Partial<Record<string, HealthEntry>>> = HEALTH_FINDINGS
+
+const LINKS = {
+  topics: ['Show the topics', withQuery(paths.topics, { show: 'unhealthy' })],
+  moves: ['Show the moves', paths.moves]
+} as const
 
 function linkFor(code: string): readonly [string, string] | undefined {
-  if (PARTITION_PROBLEMS.has(code)) return ['Show the topics', withQuery(paths.topics, { show: 'unhealthy' })]
-  if (code === 'unbalanced' || code === 'colocated-replicas' || code === 'moves-stalled')
-    return ['Show the moves', paths.moves]
-  return undefined
+  const page = ENTRIES[code]?.page
+  return page === undefined ? undefined : LINKS[page]
+}
+
+function isTolerated(code: string): boolean {
+  return ENTRIES[code]?.tolerated === true
 }
 
 function Health({ overview: { problems, warnings } }: { readonly overview: Overview }) {
-  const tone = problems.length === 0 ? 'ok' : problems.every(({ code }) => TOLERATED.has(code)) ? 'warn' : 'danger'
+  const tone = problems.length === 0 ? 'ok' : problems.every(({ code }) => isTolerated(code)) ? 'warn' : 'danger'
   const findings = [
-    ...problems.map((problem) => ({ ...problem, tone: TOLERATED.has(problem.code) ? 'warn' : 'danger' }) as const),
+    ...problems.map((problem) => ({ ...problem, tone: isTolerated(problem.code) ? 'warn' : 'danger' }) as const),
     ...warnings.map((warning) => ({ ...warning, tone: 'info' }) as const)
   ]
   return (
