@@ -2,8 +2,8 @@
 // index and term, because LevelDB can return a corrupt value, or the value of another key, without reporting an error.
 
 import { err, ok, type Result } from '../../src/lib/base/error-code.ts'
-import { readInt64, readUint32, writeInt32, writeInt64 } from '../../src/lib/base/int64.ts'
-import { crc32c } from '../../src/lib/records/crc32c.ts'
+import { readInt64, readUint32, writeInt64 } from '../../src/lib/base/int64.ts'
+import { crc32c, isSealed, seal } from '../../src/lib/records/crc32c.ts'
 import { decodeMembership, encodeMembership } from '../../src/lib/storage/quorum-membership.ts'
 import type { LogEntry, InitialVoter, HardState, SnapshotMeta, VoterState } from '../raft/types.ts'
 
@@ -148,15 +148,16 @@ export function decodeState(value: Uint8Array): Result<StoreState> {
 /** Writes the version and the checksum into the header of `value`. */
 function withChecksum(value: Uint8Array, version: number): Uint8Array {
   value[4] = version
-  writeInt32(value, crc32c(value.subarray(4)), 0)
-  return value
+  return seal(value, 0)
 }
 
 function valueFault(value: Uint8Array, minBytes: number, newestVersion: number): string | undefined {
   if (value.length < minBytes) return `has ${value.length} bytes, expected at least ${minBytes}`
-  const expected = readUint32(value, 0)
-  const found = crc32c(value.subarray(4))
-  if (expected !== found) return `has CRC-32C ${found.toString(16)}, expected ${expected.toString(16)}`
+  if (!isSealed(value, 0)) {
+    const expected = readUint32(value, 0)
+    const found = crc32c(value.subarray(4))
+    return `has CRC-32C ${found.toString(16)}, expected ${expected.toString(16)}`
+  }
   const version = value[4]!
   if (version >= VERSION && version <= newestVersion) return undefined
   return `has version ${version}, but this release supports only versions up to ${newestVersion}`

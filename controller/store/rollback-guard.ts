@@ -4,8 +4,8 @@
 
 import { assert } from '../../src/lib/base/assert.ts'
 import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from '../../src/lib/base/int64.ts'
-import { crc32c } from '../../src/lib/records/crc32c.ts'
 import { DiskError, type Disk, type DiskFile } from '../../src/lib/ports.ts'
+import { isSealed, seal } from '../../src/lib/records/crc32c.ts'
 import { writeSmallFile } from '../../src/lib/storage/small-file.ts'
 import { corruptStateError } from './corrupt-state.ts'
 
@@ -130,7 +130,7 @@ function encodeSlot(into: Uint8Array, record: GuardRecord): void {
   writeInt64(into, record.lastIndex, 32)
   writeInt64(into, record.lastTerm, 40)
   writeInt64(into, record.recoveryEpoch, 48)
-  writeInt32(into, crc32c(into.subarray(0, CRC_AT)), CRC_AT)
+  seal(into, CRC_AT, into.subarray(0, CRC_AT))
 }
 
 async function readSlot(file: DiskFile, at: 0 | 1): Promise<GuardRecord | undefined> {
@@ -140,7 +140,7 @@ async function readSlot(file: DiskFile, at: 0 | 1): Promise<GuardRecord | undefi
     read === SLOT_BYTES &&
     readUint32(slot, 0) === MAGIC &&
     readInt32(slot, 4) === VERSION &&
-    readUint32(slot, CRC_AT) === crc32c(slot.subarray(0, CRC_AT))
+    isSealed(slot, CRC_AT, slot.subarray(0, CRC_AT))
   if (!isValid) return undefined
   return {
     sequence: readInt64(slot, 8),

@@ -5,13 +5,13 @@ import { ByteReader, ByteWriter } from '../../../src/lib/base/bytes.ts'
 import { err, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
 import { ANONYMOUS, principalText, type Principal } from '../../../src/lib/base/principal.ts'
 import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
-import { crc32c } from '../../../src/lib/records/crc32c.ts'
+import { crc32c, CRC_BYTES, isSealed, seal } from '../../../src/lib/records/crc32c.ts'
 import { PRODUCERS_MAX } from '../../log/producer/producer-state.ts'
 
 const VERSION = 1
 const TOKEN_BYTES = 59
 const TOPIC_ID_BYTES = 16
-const CHECKSUM_BYTES = 4
+const CRC_AT = TOKEN_BYTES - CRC_BYTES
 /** The part of producer.id.expiration.ms for which a token is valid. The rest allows for clock skew between brokers. */
 const VALID_FRACTION = 0.9
 const NO_OWNER = 0
@@ -60,8 +60,7 @@ export function encodeToken(token: ProducerToken): Uint8Array {
   writer.int32(token.partitionCount)
   writer.int32(token.keylessPartition)
   writer.int32(token.batchBytesMax)
-  writer.int32(checksumOf(bytes))
-  return bytes
+  return seal(bytes, CRC_AT, bytes.subarray(0, CRC_AT))
 }
 
 export function decodeToken(bytes: Uint8Array): Result<ProducerToken> {
@@ -79,17 +78,13 @@ export function decodeToken(bytes: Uint8Array): Result<ProducerToken> {
     keylessPartition: reader.int32(),
     batchBytesMax: reader.int32()
   }
-  if (reader.int32() !== checksumOf(bytes)) return damaged('its checksum is wrong')
+  if (!isSealed(bytes, CRC_AT, bytes.subarray(0, CRC_AT))) return damaged('its checksum is wrong')
   const isValid =
     version === VERSION &&
     Math.min(token.firstProducerId, token.epoch, token.keylessPartition, token.batchBytesMax) >= 0 &&
     Number.isSafeInteger(token.firstProducerId + PRODUCER_IDS) &&
     token.keylessPartition < token.partitionCount
   return isValid ? ok(token) : damaged('a field is out of range')
-}
-
-function checksumOf(token: Uint8Array): number {
-  return crc32c(token.subarray(0, TOKEN_BYTES - CHECKSUM_BYTES)) | 0
 }
 
 function damaged(reason: string): Result<never> {

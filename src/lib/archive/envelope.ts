@@ -1,13 +1,12 @@
 // The header of every object that does not consist of record batches: magic, checksum, kind and version.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
-import { crc32c } from '../records/crc32c.ts'
+import { CRC_BYTES, isSealed, seal } from '../records/crc32c.ts'
 import { corruptObject, getObject, type ObjectRef, type ObjectSource } from './object-ref.ts'
 
 /** "WEIR" in ASCII. */
 const MAGIC = 0x57454952
 const CRC_AT = 4
-const CRC_FROM = 8
 const UPGRADE = 'upgrade Weir'
 
 export interface ObjectFormat<T> {
@@ -27,15 +26,15 @@ export function encodeObject<T>(format: ObjectFormat<T>, value: T): Uint8Array {
   writer.string(format.kind)
   writer.int16(format.version)
   format.write(writer, value)
-  writer.patchInt32(CRC_AT, crc32c(writer.finish().subarray(CRC_FROM)))
-  return writer.finish()
+  return seal(writer.finish(), CRC_AT)
 }
 
 /** Throws ObjectStoreError if the object is invalid. */
 export function decodeObject<T>(format: ObjectFormat<T>, bytes: Uint8Array): T {
   const reader = new ByteReader(bytes)
   if (reader.int32() !== MAGIC) throw corruptObject('it is corrupt or was not written by Weir')
-  if (reader.uint32() !== crc32c(bytes.subarray(CRC_FROM)))
+  reader.skip(CRC_BYTES)
+  if (reader.fault === undefined && !isSealed(bytes, CRC_AT))
     throw corruptObject('the content is corrupt (CRC-32C mismatch)')
   if (reader.string() !== format.kind) throw corruptObject(`expected an object of kind ${format.kind}`)
   const version = reader.int16()

@@ -10,8 +10,8 @@
 //          of the file that holds it (int8), then pairs of partition directory name (string) and sequence number (int64)
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
-import { readClampedInt64, readInt32, readUint32, writeInt16, writeInt32, writeInt64 } from '../base/int64.ts'
-import { crc32c } from '../records/crc32c.ts'
+import { readClampedInt64, readInt32, writeInt16, writeInt32, writeInt64 } from '../base/int64.ts'
+import { CRC_BYTES, isSealed, seal } from '../records/crc32c.ts'
 import { parsePartitionDir } from './file-names.ts'
 
 /** The alignment of frames. Direct I/O requires it, and it keeps a torn write from damaging an earlier frame. */
@@ -19,7 +19,6 @@ export const BLOCK_BYTES = 4096
 export const FRAME_BYTES_MAX = 8 * 1024 * 1024
 
 const VERSION = 1
-const CRC_BYTES = 4
 const ID_AT = 8
 const ID_BYTES = 32
 const SEQUENCE_AT = ID_AT + ID_BYTES
@@ -81,7 +80,7 @@ export function sealFrame(frame: Uint8Array, id: string, sequence: number): void
   writeInt32(frame, frame.length, CRC_BYTES)
   writeAscii(frame, id, ID_AT)
   writeInt64(frame, sequence, SEQUENCE_AT)
-  writeInt32(frame, crc32c(frame.subarray(CRC_BYTES)), 0)
+  seal(frame, 0)
 }
 
 function writeAscii(into: Uint8Array, text: string, at: number): void {
@@ -102,7 +101,7 @@ export function readFrameHeader(bytes: Uint8Array, at: number, state: JournalSta
 
 /** Returns the entries of a whole frame, or undefined if it is torn or corrupt. The entries share its buffer. */
 export function readEntries(frame: Uint8Array): JournalEntry[] | undefined {
-  if (readUint32(frame, 0) !== crc32c(frame.subarray(CRC_BYTES))) return undefined
+  if (!isSealed(frame, 0)) return undefined
   const reader = new ByteReader(frame, FRAME_HEADER_BYTES)
   const entries: JournalEntry[] = []
   while (reader.remaining > 0) {
@@ -129,15 +128,14 @@ export function encodeJournalState({ fences, firstFile, firstSequence, id }: Jou
     writer.string(name)
     writer.int64(sequence)
   }
-  const bytes = writer.finish()
-  writer.patchInt32(0, crc32c(bytes.subarray(CRC_BYTES)))
-  return bytes
+  return seal(writer.finish(), 0)
 }
 
 /** Returns the state, or an error message if the file is invalid. */
 export function decodeJournalState(bytes: Uint8Array): JournalState | string {
   const reader = new ByteReader(bytes)
-  if (reader.uint32() !== crc32c(bytes.subarray(CRC_BYTES))) return 'checksum mismatch'
+  reader.skip(CRC_BYTES)
+  if (reader.fault === undefined && !isSealed(bytes, 0)) return 'checksum mismatch'
   const version = reader.int16()
   if (version !== VERSION) return `unsupported version ${version}, expected ${VERSION}`
   const id = reader.string()

@@ -11,11 +11,10 @@
 //       (int32 each, relative to the segment)
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
-import { readInt32, readUint32, writeInt32 } from '../base/int64.ts'
-import { crc32c } from '../records/crc32c.ts'
+import { readInt32, writeInt32 } from '../base/int64.ts'
+import { CRC_BYTES, isSealed, seal } from '../records/crc32c.ts'
 import type { EpochStart } from './checkpoint-format.ts'
 
-const CRC_BYTES = 4
 /** No log start offset begins with this byte. */
 const LIST_TAG = 0xff
 const GAPS_FLAG = 1
@@ -130,9 +129,7 @@ export function encodeEpochEntry({ epoch, name, sequence, startOffset }: EpochEn
   writer.int32(epoch)
   writer.int16(name.length)
   writer.bytes(Buffer.from(name, 'latin1'))
-  const bytes = writer.finish()
-  writer.patchInt32(0, crc32c(bytes.subarray(CRC_BYTES)))
-  return bytes
+  return seal(writer.finish(), 0)
 }
 
 /** Yields the valid entries of an epoch journal file. An invalid entry does not hide the later ones. */
@@ -140,7 +137,7 @@ export function* decodeEpochEntries(bytes: Uint8Array): Iterable<EpochEntry> {
   for (let at = 0; at + EPOCH_HEADER_BYTES < bytes.length; ) {
     // A directory name has at most 255 characters.
     const end = at + EPOCH_HEADER_BYTES + bytes[at + EPOCH_HEADER_BYTES - 1]!
-    if (end > bytes.length || readUint32(bytes, at) !== crc32c(bytes.subarray(at + CRC_BYTES, end))) {
+    if (end > bytes.length || !isSealed(bytes, at, bytes.subarray(at + CRC_BYTES, end))) {
       at++
       continue
     }
@@ -158,12 +155,12 @@ export function* decodeEpochEntries(bytes: Uint8Array): Iterable<EpochEntry> {
 export function writeGapEntry(into: Uint8Array, from: number, to: number): void {
   writeInt32(into, from, CRC_BYTES)
   writeInt32(into, to, CRC_BYTES + 4)
-  writeInt32(into, crc32c(into.subarray(CRC_BYTES, GAP_ENTRY_BYTES)), 0)
+  seal(into, 0, into.subarray(CRC_BYTES, GAP_ENTRY_BYTES))
 }
 
 /** Returns the two relative offsets of an entry, or undefined if its checksum does not match. */
 export function readGapEntry(bytes: Uint8Array, entry: number): readonly [from: number, to: number] | undefined {
   const at = entry * GAP_ENTRY_BYTES
-  if (readUint32(bytes, at) !== crc32c(bytes.subarray(at + CRC_BYTES, at + GAP_ENTRY_BYTES))) return undefined
+  if (!isSealed(bytes, at, bytes.subarray(at + CRC_BYTES, at + GAP_ENTRY_BYTES))) return undefined
   return [readInt32(bytes, at + CRC_BYTES), readInt32(bytes, at + CRC_BYTES + 4)]
 }

@@ -4,11 +4,10 @@
 //   Layout: CRC-32C of the remaining bytes, version (int16), broker epoch (int64), then the logs until the end of file
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
-import { crc32c } from '../records/crc32c.ts'
+import { CRC_BYTES, isSealed, seal } from '../records/crc32c.ts'
 import type { EpochStart } from './checkpoint-format.ts'
 
 const VERSION = 1
-const CRC_BYTES = 4
 const SEGMENT_FIELDS = [
   'baseOffset',
   'nextOffset',
@@ -55,9 +54,7 @@ export function encodeSummaries(brokerEpoch: number, logs: Iterable<readonly [st
       writer.bytes(bytes)
     }
   }
-  const bytes = writer.finish()
-  writer.patchInt32(0, crc32c(bytes.subarray(CRC_BYTES)))
-  return bytes
+  return seal(writer.finish(), 0)
 }
 
 /**
@@ -66,7 +63,8 @@ export function encodeSummaries(brokerEpoch: number, logs: Iterable<readonly [st
  */
 export function decodeSummaries(bytes: Uint8Array, brokerEpoch: number): Map<string, LogSummary> | string {
   const reader = new ByteReader(bytes)
-  if (reader.uint32() !== crc32c(bytes.subarray(CRC_BYTES))) return 'checksum mismatch'
+  reader.skip(CRC_BYTES)
+  if (reader.fault === undefined && !isSealed(bytes, 0)) return 'checksum mismatch'
   const version = reader.int16()
   if (version !== VERSION) return `unsupported version ${version}, expected ${VERSION}`
   const writtenIn = reader.int64()

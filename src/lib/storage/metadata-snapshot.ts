@@ -5,8 +5,8 @@
 // A version 2 file also stores the quorum's membership. It follows the header, prefixed with its length, and is covered
 // by the length and the checksum of the image. Version 1 is written until the membership has changed.
 
-import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from '../base/int64.ts'
-import { crc32c } from '../records/crc32c.ts'
+import { readInt32, readInt64, writeInt32, writeInt64 } from '../base/int64.ts'
+import { isSealed, seal } from '../records/crc32c.ts'
 import { decodeMembership, encodeMembership, type StoredMembership } from './quorum-membership.ts'
 
 const MAGIC = 0x57534e50
@@ -44,8 +44,8 @@ function encodeHeader({ index, term, data }: MetadataSnapshot, version: number):
   writeInt64(header, index, 8)
   writeInt64(header, term, 16)
   writeInt64(header, data.length, 24)
-  writeInt32(header, crc32c(data), 32)
-  writeInt32(header, crc32c(header.subarray(0, HEADER_CRC_AT)), HEADER_CRC_AT)
+  seal(header, 32, data)
+  seal(header, HEADER_CRC_AT, header.subarray(0, HEADER_CRC_AT))
   return header
 }
 
@@ -58,7 +58,7 @@ export function decodeSnapshot(bytes: Uint8Array): MetadataSnapshot & { readonly
   const invalidHeader = (problem: string) => ({ index: -1, term: -1, data, problem })
   if (bytes.length < SNAPSHOT_HEADER_BYTES)
     return invalidHeader(`has ${bytes.length} bytes, which is too short for the header`)
-  if (readUint32(bytes, HEADER_CRC_AT) !== crc32c(bytes.subarray(0, HEADER_CRC_AT))) {
+  if (!isSealed(bytes, HEADER_CRC_AT, bytes.subarray(0, HEADER_CRC_AT))) {
     return invalidHeader('has a corrupt header')
   }
   const version = readInt32(bytes, 4)
@@ -68,7 +68,7 @@ export function decodeSnapshot(bytes: Uint8Array): MetadataSnapshot & { readonly
   const problem =
     data.length !== dataBytes
       ? `has ${data.length} data bytes, expected ${dataBytes}`
-      : readUint32(bytes, 32) === crc32c(data)
+      : isSealed(bytes, 32, data)
         ? undefined
         : 'has corrupt data'
   const snapshot = { index: readInt64(bytes, 8), term: readInt64(bytes, 16), data, problem }

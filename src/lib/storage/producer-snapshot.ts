@@ -2,11 +2,12 @@
 // partition, as of the offset in the file name.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
-import { crc32c } from '../records/crc32c.ts'
+import { crc32c, isSealed, seal } from '../records/crc32c.ts'
 
 const VERSION = 1
 /** The size of the version and checksum fields, which the checksum does not cover. */
 const PREFIX_BYTES = 6
+const CRC_AT = 2
 const ENTRY_BYTES = 46
 
 /** One batch of a producer. Kafka writes only one entry per producer, and uses the last entry if there are several. */
@@ -42,14 +43,12 @@ export function encodeProducers(entries: readonly ProducerEntry[]): Uint8Array {
     writer.int32(entry.coordinatorEpoch)
     writer.int64(entry.currentTxnFirstOffset)
   }
-  const bytes = writer.finish()
-  writer.patchInt32(2, crc32c(bytes.subarray(PREFIX_BYTES)))
-  return bytes
+  return seal(writer.finish(), CRC_AT)
 }
 
 /** Returns the checksum that is stored in a snapshot, without verifying it. */
 export function snapshotChecksum(bytes: Uint8Array): number {
-  return bytes.length < PREFIX_BYTES ? -1 : new ByteReader(bytes, 2).uint32()
+  return bytes.length < PREFIX_BYTES ? -1 : new ByteReader(bytes, CRC_AT).uint32()
 }
 
 /**
@@ -80,8 +79,8 @@ export function decodeProducers(bytes: Uint8Array): {
     if (reader.fault !== undefined) break
     entries.push(entry)
   }
-  const computed = crc32c(bytes.subarray(PREFIX_BYTES))
-  if (crc !== computed) {
+  if (!isSealed(bytes, CRC_AT)) {
+    const computed = crc32c(bytes.subarray(PREFIX_BYTES))
     return { entries, problem: `CRC-32C mismatch: computed ${computed.toString(16)}, stored ${crc.toString(16)}` }
   }
   if (reader.fault === undefined && reader.remaining > 0) reader.fail(`found ${reader.remaining} trailing bytes`)

@@ -3,8 +3,8 @@
 // positions in every version, so that a release can tell a newer format from a corrupt file.
 
 import { err, ok, type Result } from '../base/error-code.ts'
-import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from '../base/int64.ts'
-import { crc32c } from '../records/crc32c.ts'
+import { readInt32, readInt64, writeInt32, writeInt64 } from '../base/int64.ts'
+import { isSealed, seal } from '../records/crc32c.ts'
 
 /** "WBAK" in ASCII. */
 const MAGIC = 0x5742414b
@@ -34,8 +34,8 @@ export function encodeBackupFile({ createdMs, featureLevel, offset, records, ter
   writeInt64(bytes, term, 20)
   writeInt64(bytes, createdMs, 28)
   writeInt64(bytes, records.length, 36)
-  writeInt32(bytes, crc32c(records), 44)
-  writeInt32(bytes, crc32c(bytes.subarray(0, HEADER_CRC_AT)), HEADER_CRC_AT)
+  seal(bytes, 44, records)
+  seal(bytes, HEADER_CRC_AT, bytes.subarray(0, HEADER_CRC_AT))
   bytes.set(records, HEADER_BYTES)
   return bytes
 }
@@ -60,7 +60,7 @@ export function decodeBackupFile(bytes: Uint8Array, name: string): Result<Backup
   if (bytes.length < HEADER_BYTES) {
     return corrupt(`truncated: it has ${bytes.length} bytes, but its header alone needs ${HEADER_BYTES}`)
   }
-  if (readUint32(bytes, HEADER_CRC_AT) !== crc32c(bytes.subarray(0, HEADER_CRC_AT))) {
+  if (!isSealed(bytes, HEADER_CRC_AT, bytes.subarray(0, HEADER_CRC_AT))) {
     return corrupt('corrupt: the checksum of its header does not match')
   }
   const size = HEADER_BYTES + readInt64(bytes, 36)
@@ -68,7 +68,7 @@ export function decodeBackupFile(bytes: Uint8Array, name: string): Result<Backup
     return corrupt(`${bytes.length < size ? 'truncated' : 'corrupt'}: it has ${bytes.length} bytes, expected ${size}`)
   }
   const records = bytes.subarray(HEADER_BYTES)
-  if (readUint32(bytes, 44) !== crc32c(records)) return corrupt('corrupt: the checksum of its records does not match')
+  if (!isSealed(bytes, 44, records)) return corrupt('corrupt: the checksum of its records does not match')
   return ok({
     featureLevel: readInt32(bytes, 8),
     offset: readInt64(bytes, 12),

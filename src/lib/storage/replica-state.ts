@@ -9,7 +9,7 @@
 //           the tier state (see tier-state.ts) comes next.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
-import { crc32c } from '../records/crc32c.ts'
+import { CRC_BYTES, isSealed, seal } from '../records/crc32c.ts'
 import { readTierState, writeTierState, type TierState } from './tier-state.ts'
 
 const VERSION = 1
@@ -17,7 +17,6 @@ const VERSION = 1
 const LINEAGE_VERSION = 2
 /** The problem that `decodeReplicaState` reports for a file that was changed or truncated. */
 export const CHECKSUM_MISMATCH = 'checksum mismatch'
-const CRC_BYTES = 4
 const CONDITIONS = ['intact', 'uncertain', 'incomplete'] as const
 const COPY_FLAG = 0x40
 const TIER_FLAG = 0x20
@@ -157,15 +156,13 @@ export function encodeReplicaState(state: ReplicaState): Uint8Array {
     writer.varlong(damage.lostEnd)
     writer.string(damage.reason)
   }
-  const bytes = writer.finish()
-  writer.patchInt32(0, crc32c(bytes.subarray(CRC_BYTES)))
-  return bytes
+  return seal(writer.finish(), 0)
 }
 
 /** Returns the state, or an error message if the file is invalid. */
 export function decodeReplicaState(bytes: Uint8Array): ReplicaState | string {
-  const reader = new ByteReader(bytes)
-  if (bytes.length <= CRC_BYTES || reader.uint32() !== crc32c(bytes.subarray(CRC_BYTES))) return CHECKSUM_MISMATCH
+  if (bytes.length <= CRC_BYTES || !isSealed(bytes, 0)) return CHECKSUM_MISMATCH
+  const reader = new ByteReader(bytes, CRC_BYTES)
   const version = reader.int16()
   if (version !== VERSION && version !== LINEAGE_VERSION) {
     return reader.fault ?? `unsupported version ${version}, expected ${VERSION} or ${LINEAGE_VERSION}`
