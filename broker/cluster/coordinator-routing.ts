@@ -1,7 +1,8 @@
 // Routes a group or transaction request to its coordinator, so that a client can send the request to any broker.
 
-import { backoffMs, sleep } from '../../src/lib/base/async.ts'
+import { sleep } from '../../src/lib/base/async.ts'
 import { errFrom, ErrorCode, fault, ok, WeirError, weirError, type Result } from '../../src/lib/base/error-code.ts'
+import { backoffMs, retry } from '../../src/lib/base/retry.ts'
 import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { Caller, Clock, Method, Random, Timers } from '../../src/lib/ports.ts'
@@ -9,8 +10,7 @@ import type { BrokerCalls, BrokerCaller } from './broker-calls.ts'
 import type { InternalTopics } from './internal-topic-creator.ts'
 import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
 
-const RETRY_FIRST_MS = 5
-const RETRY_MAX_MS = 100
+const RETRY_BACKOFF = { firstMs: 5, maxMs: 100 }
 /** The errors after which the coordinator is looked up again and the call is retried. */
 const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
@@ -96,26 +96,20 @@ export class CoordinatorRouting {
 }
 
 /** Retries `attempt` after coordinator errors until the caller's deadline. A request may therefore be executed twice. */
-export async function retryAtCoordinator<T>(
+export function retryAtCoordinator<T>(
   { clock, random, timers }: Pick<CoordinatorRoutingDependencies, 'clock' | 'random' | 'timers'>,
   caller: RoutedCaller,
   attempt: (callFor: BrokerCaller) => Promise<T>
 ): Promise<T> {
   const { principal, signal, timeoutMs } = caller
   const deadlineMs = clock.monotonicMs() + timeoutMs
-  for (let failures = 0; ; failures++) {
-    try {
-      return await attempt({ principal, timeoutMs: deadlineMs - clock.monotonicMs() })
-    } catch (error) {
-      if (!(error instanceof WeirError) || !COORDINATOR_ERRORS.has(error.code)) throw error
-      const waitMs = backoffMs({
-        attempt: failures,
-        firstMs: RETRY_FIRST_MS,
-        maxMs: RETRY_MAX_MS,
-        unit: random.uint32() / 2 ** 32
-      })
-      if (signal.aborted || clock.monotonicMs() + waitMs + RETRY_MAX_MS > deadlineMs) throw error
-      await sleep(timers, waitMs)
+  return retry({
+    run: () => attempt({ principal, timeoutMs: deadlineMs - clock.monotonicMs() }),
+    isRetriable: (error) => error instanceof WeirError && COORDINATOR_ERRORS.has(error.code),
+    pause: (failures, error) => {
+      const waitMs = backoffMs(RETRY_BACKOFF, failures, random)
+      if (signal.aborted || clock.monotonicMs() + waitMs + RETRY_BACKOFF.maxMs > deadlineMs) throw error
+      return sleep(timers, waitMs)
     }
-  }
+  })
 }

@@ -1,8 +1,9 @@
 // Manages the coordinator shards of this broker: one for each partition of an internal topic that the broker leads.
 // Each group id or transactional id maps to one partition, and therefore to one broker.
 
-import { backoffMs, noop, sleep } from '../../src/lib/base/async.ts'
+import { noop, sleep } from '../../src/lib/base/async.ts'
 import { err, errFrom, ok, type Result } from '../../src/lib/base/error-code.ts'
+import { backoffMs } from '../../src/lib/base/retry.ts'
 import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
 import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
@@ -56,7 +57,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     const startedMs = clock.monotonicMs()
     const running = new RunningShard(this.#deps, partition, () => {
       const attempt = clock.monotonicMs() - startedMs < STABLE_MS ? failures : 0
-      const delayMs = backoffMs({ ...RELOAD_BACKOFF, attempt, unit: random.uint32() / 2 ** 32 })
+      const delayMs = backoffMs(RELOAD_BACKOFF, attempt, random)
       slot.reload = timers.after(delayMs, () => {
         this.#load(partition, attempt + 1)
       })

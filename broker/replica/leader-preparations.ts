@@ -2,11 +2,11 @@
 // replica serves neither clients nor followers, and other partitions are not delayed.
 
 import { sleep } from '../../src/lib/base/async.ts'
+import { backoffMs, retry } from '../../src/lib/base/retry.ts'
 import type { Ports } from '../../src/lib/ports.ts'
 import type { Partition } from './partition.ts'
 
-const FIRST_BACKOFF_MS = 50
-const BACKOFF_MS_MAX = 2_000
+const RETRY_BACKOFF = { firstMs: 50, maxMs: 2_000 }
 
 /** One attempt to prepare a log, in one leader epoch. */
 export interface PreparationRun {
@@ -63,17 +63,18 @@ export class LeaderPreparations {
     const { partition, signal } = run
     // A truncation of the previous role may still be running.
     await partition.transitions.idle()
-    for (let backoffMs = FIRST_BACKOFF_MS; !signal.aborted; backoffMs = Math.min(backoffMs * 2, BACKOFF_MS_MAX)) {
-      try {
+    await retry({
+      run: async () => {
+        if (signal.aborted) return
         if (preparation.isNeeded(partition)) await preparation.prepare(run)
         this.failures.delete(partition)
-        return
-      } catch (error) {
+      },
+      pause: (attempt, error) => {
         if (!signal.aborted) this.obstacles.set(partition, error)
         this.#failed(run, (error as Error).message)
+        return sleep(this.#ports.timers, backoffMs(RETRY_BACKOFF, attempt))
       }
-      await sleep(this.#ports.timers, backoffMs)
-    }
+    })
   }
 
   #failed({ partition, signal }: PreparationRun, reason: string): void {

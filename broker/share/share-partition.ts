@@ -1,9 +1,10 @@
 // One share group's delivery state in a partition that this broker leads. It connects the record states to the log, the
 // timers, the coordinator and the dead-letter topic. An instance lives for at most one leader epoch.
 
-import { backoffMs, SerialQueue } from '../../src/lib/base/async.ts'
+import { SerialQueue } from '../../src/lib/base/async.ts'
 import { errFrom, errorName, fault, ok, throwIf, type Fault, type Result } from '../../src/lib/base/error-code.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
+import { backoffMs } from '../../src/lib/base/retry.ts'
 import { ErrorBoundary, INTERNAL_ERROR } from '../../src/lib/error-boundary.ts'
 import type { LogFields, Logger, Ports, Timer } from '../../src/lib/ports.ts'
 import { UNSCANNED_RANGE_LEVEL } from '../group/share/delivery-state.ts'
@@ -481,7 +482,7 @@ export class SharePartition {
       { holder, memberId: holder.memberId, expiresAtMs: nowMs + lockDurationMs },
       {
         deliveryCountLimit,
-        backoffMs: (failures) => backoffMs({ attempt: failures - 1, firstMs, maxMs, unit: random.uint32() / 2 ** 32 })
+        backoffMs: (failures) => backoffMs({ firstMs, maxMs }, failures - 1, random)
       },
       nowMs
     )

@@ -3,8 +3,9 @@
 // The state in memory is never rolled back. A failed update is repeated until it succeeds or the coordinator reports that
 // another copy has been opened. One update is in progress at a time.
 
+import { backoffMs } from '../../src/lib/base/retry.ts'
 import { splitBySize } from '../../src/lib/base/split-by-size.ts'
-import { backoffMs, deferred, sleep, type Deferred } from '../../src/lib/base/async.ts'
+import { deferred, sleep, type Deferred } from '../../src/lib/base/async.ts'
 import { ErrorCode, fault, type Fault } from '../../src/lib/base/error-code.ts'
 import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
 import type { Random, Timer } from '../../src/lib/ports.ts'
@@ -205,7 +206,7 @@ export class StateWriter {
     if (this.#closedBy !== undefined) return undefined
     if (result.ok) return result.value
     if (FINAL_ERRORS.has(result.fault.code)) this.#deps.onFenced(result.fault)
-    else await sleep(boundary, backoffMs({ ...RETRY_BACKOFF, attempt, unit: random.uint32() / 2 ** 32 }))
+    else await sleep(boundary, backoffMs(RETRY_BACKOFF, attempt, random))
     return undefined
   }
 }

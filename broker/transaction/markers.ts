@@ -1,9 +1,10 @@
 // Writes a commit or abort marker to every partition of a transaction, retrying until each leader has accepted it.
 
-import { backoffMs, sleep } from '../../src/lib/base/async.ts'
+import { sleep } from '../../src/lib/base/async.ts'
 import { ErrorCode, WeirError } from '../../src/lib/base/error-code.ts'
 import { groupByKey } from '../../src/lib/base/maps.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
+import { backoffMs } from '../../src/lib/base/retry.ts'
 import { UNDELETE_LEVEL } from '../../src/lib/metadata/deleted-topics.ts'
 import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import { isMirrored } from '../../src/lib/metadata/mirror.ts'
@@ -44,8 +45,7 @@ type AddressedMarker = Omit<TransactionMarker, 'joinedEpochs'> &
   TopicPartition & { readonly topicId?: string | undefined; readonly joinedEpoch?: number | undefined }
 
 const CALLER = { principal: NODE, timeoutMs: 5_000 }
-const RETRY_MS = 10
-const RETRY_MAX_MS = 500
+const RETRY_BACKOFF = { firstMs: 10, maxMs: 500 }
 /** The maximum number of topics that are looked up on the controller per attempt. */
 const DESCRIBED_TOPICS_MAX = 1_000
 
@@ -126,15 +126,7 @@ export function createMarkerWriter(deps: MarkerWriterDependencies, random: Rando
         // The markers follow on a timer, which does not fire if the shard has stopped meanwhile.
         else await storeMissedMarkers(deps, missed, marker, partitions)
         if (remaining.length === 0 && topicsMissing(image(), marker, partitions, beganAt).length === 0) return
-        await sleep(
-          timers,
-          backoffMs({
-            attempt,
-            firstMs: RETRY_MS,
-            maxMs: RETRY_MAX_MS,
-            unit: random.uint32() / 2 ** 32
-          })
-        )
+        await sleep(timers, backoffMs(RETRY_BACKOFF, attempt, random))
       }
     }
   }

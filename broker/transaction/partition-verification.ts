@@ -4,6 +4,7 @@
 import { sleep } from '../../src/lib/base/async.ts'
 import { ErrorCode, fault, WeirError, type Fault } from '../../src/lib/base/error-code.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
+import { backoffMs } from '../../src/lib/base/retry.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import { TRANSACTIONS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { Clock, Timers } from '../../src/lib/ports.ts'
@@ -15,8 +16,7 @@ import type { AddOrVerifyPartition, VerifyingLeader } from '../replica/produce/t
 
 /** The maximum time to wait for the coordinator. After that, the client gets a retriable error. */
 const TIMEOUT_MS = 2_000
-const RETRY_MS = 10
-const RETRY_MAX_MS = 100
+const RETRY_BACKOFF = { firstMs: 10, maxMs: 100 }
 
 /** The errors that occur during a coordinator change, or while the previous transaction is still completing. */
 const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
@@ -64,10 +64,11 @@ export function createPartitionVerifier({
   return async ({ transactionalId, verifyOnly }, producer, topicPartition, leader) => {
     const deadlineMs = clock.monotonicMs() + TIMEOUT_MS
     const request = { transactionalId, ...producer, ...topicPartition, joins: !verifyOnly, leaderEpoch: leader?.epoch }
-    for (let waitMs = RETRY_MS; ; waitMs = Math.min(waitMs * 2, RETRY_MAX_MS)) {
+    for (let attempt = 0; ; attempt++) {
       const error = await callCoordinator(request, transactionalId, deadlineMs - clock.monotonicMs(), leader)
       if (error === undefined) return undefined
       if (!TRANSIENT_ERRORS.has(error.code)) return toProduceFault(error)
+      const waitMs = backoffMs(RETRY_BACKOFF, attempt)
       // Return NOT_ENOUGH_REPLICAS, because every Kafka client retries a batch after that error.
       if (clock.monotonicMs() + waitMs >= deadlineMs) return { ...error, code: ErrorCode.NOT_ENOUGH_REPLICAS }
       await sleep(timers, waitMs)

@@ -5,6 +5,7 @@
 // the active controller. It is not necessarily fenced: if only responses are lost, its requests keep its session alive.
 
 import type { Fault } from '../../src/lib/base/error-code.ts'
+import { backoffMs } from '../../src/lib/base/retry.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { Clock, Logger } from '../../src/lib/ports.ts'
 
@@ -108,7 +109,7 @@ export class StrandedBrokers {
     const served = [...image.brokers.values()].filter(({ fenced, id }) => !fenced && !stranded.includes(id)).length
     if (nowMs - this.#lastStrandedMs > BACKOFF_RESET_MS) this.#requests = 0
     this.#lastStrandedMs = nowMs
-    const urgentMs = Math.min(URGENT_INTERVAL_MS * 2 ** Math.max(this.#requests - 1, 0), INTERVAL_MS)
+    const urgentMs = backoffMs({ firstMs: URGENT_INTERVAL_MS, maxMs: INTERVAL_MS }, Math.max(this.#requests - 1, 0))
     if (nowMs - this.#requestedMs < (stranded.length > served ? urgentMs : INTERVAL_MS)) return
     this.#requests++
     this.#requestedMs = nowMs

@@ -3,6 +3,7 @@
 
 import { isWildcard } from '../../src/lib/base/address.ts'
 import { WeirError } from '../../src/lib/base/error-code.ts'
+import { backoffMs } from '../../src/lib/base/retry.ts'
 import { NetworkError, type Logger, type Network, type Peer } from '../../src/lib/ports.ts'
 import type { NodeEndpoint } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
@@ -10,8 +11,7 @@ import type { CancellableDelays } from '../service/cancellable-delays.ts'
 
 const REQUEST_TIMEOUT_MS = 5_000
 /** The pause after every seed has been tried. It doubles each time, up to the maximum. */
-const RETRY_MS_MIN = 100
-const RETRY_MS_MAX = 10_000
+const RETRY_BACKOFF = { firstMs: 100, maxMs: 10_000 }
 
 export interface QuorumJoinDependencies {
   readonly nodeId: number
@@ -38,11 +38,11 @@ export class QuorumJoin {
       logger.info('waiting for `weir quorum add`, because `listen` is a wildcard address and `advertised` is not set')
       return
     }
-    for (let waitMs = RETRY_MS_MIN; !this.#isDone; waitMs = Math.min(2 * waitMs, RETRY_MS_MAX)) {
+    for (let attempt = 0; !this.#isDone; attempt++) {
       for (const seed of this.#deps.seeds()) {
         if (seed.id !== nodeId && !this.#isDone && (await this.#ask(seed, address))) return
       }
-      await delays.for(waitMs)
+      await delays.for(backoffMs(RETRY_BACKOFF, attempt))
     }
   }
 

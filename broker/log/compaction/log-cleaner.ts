@@ -1,7 +1,8 @@
 // Schedules log compaction. Logs are compacted one at a time, starting with the highest dirty ratio. A failed
 // compaction is retried with exponential backoff.
 
-import { backoffMs, SerialQueue } from '../../../src/lib/base/async.ts'
+import { SerialQueue } from '../../../src/lib/base/async.ts'
+import { backoffMs } from '../../../src/lib/base/retry.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Random, type Timers } from '../../../src/lib/ports.ts'
 import type { HostedLog } from '../hosted-log.ts'
 import type { PassLimits, PassResult } from './log-compaction.ts'
@@ -141,12 +142,7 @@ export class LogCleaner {
     const { clock, logger, metrics, random } = this.#deps
     const { log, partition, topic } = hosted
     const attempts = (this.#failures.get(log)?.attempts ?? 0) + 1
-    const pauseMs = backoffMs({
-      attempt: attempts,
-      firstMs: this.#deps.intervalMs(),
-      maxMs: BACKOFF_MAX_MS,
-      unit: random.uint32() / 2 ** 32
-    })
+    const pauseMs = backoffMs({ firstMs: this.#deps.intervalMs(), maxMs: BACKOFF_MAX_MS }, attempts, random)
     this.#failures.set(log, { ...hosted, attempts, retryMs: clock.monotonicMs() + pauseMs })
     metrics.gauge(FAILING, 1, { topic, partition: String(partition) })
     const fields = { topic, partition, attempts, retryInMs: Math.round(pauseMs) }

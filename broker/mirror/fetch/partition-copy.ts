@@ -1,5 +1,6 @@
 // The copy of one source partition during one local leader epoch: its progress, its failures and its link to the source.
 
+import { backoffMs } from '../../../src/lib/base/retry.ts'
 import type { MirrorChanges } from '../../../src/lib/metadata/mirror-changes.ts'
 import type { TopicMirror } from '../../../src/lib/metadata/mirror.ts'
 import type { Ports } from '../../../src/lib/ports.ts'
@@ -16,8 +17,7 @@ const CONFIRMATION_MS = 2_000
 /** A partition that commits nothing for this long is left out, so that it does not hold back the others. */
 const STALL_MS = 1_000
 const RATE_WINDOW_MS = 5_000
-const RETRY_MS_MIN = 100
-const RETRY_MS_MAX = 1_600
+const RETRY_BACKOFF = { firstMs: 100, maxMs: 1_600 }
 const FRESH_MS = 2_000
 
 type Halt = 'paused' | 'stopped' | undefined
@@ -117,7 +117,7 @@ export class PartitionCopy {
     this.link = undefined
     this.#reason = reason
     // Rounding lets the partitions that keep failing share one lookup.
-    const delayMs = Math.min(RETRY_MS_MIN * 2 ** this.#failures++, RETRY_MS_MAX)
+    const delayMs = backoffMs(RETRY_BACKOFF, this.#failures++)
     this.retryAtMs = Math.round(this.#deps.clock.monotonicMs() / delayMs + 1) * delayMs
     this.#deps.onRetry(this, reason)
   }

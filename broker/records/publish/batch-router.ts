@@ -1,8 +1,9 @@
 // Sends the batches of Publish calls to their leaders, and retries through leader changes until the deadline.
 
-import { backoffMs, noop, sleep, yieldToEventLoop } from '../../../src/lib/base/async.ts'
+import { noop, sleep, yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { ErrorCode, fault, isRetriable, throwIf, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { backoffMs } from '../../../src/lib/base/retry.ts'
 import { ErrorBoundary, INTERNAL_ERROR } from '../../../src/lib/error-boundary.ts'
 import type { Caller, Random, Timer } from '../../../src/lib/ports.ts'
 import type { RecordPosition } from '../../../src/lib/rpc/messages.ts'
@@ -16,8 +17,7 @@ import type { ProducerToken } from './producer-token.ts'
 
 /** Batches of this total size fit in a request with the smallest max.request.bytes. A larger record travels alone. */
 export const APPEND_BYTES_MAX = 1_000_000
-const RETRY_FIRST_MS = 5
-const RETRY_MAX_MS = 100
+const RETRY_BACKOFF = { firstMs: 5, maxMs: 100 }
 const CHECK_MS = 100
 const CLOSE_GRACE_MS = 500
 /** From a leader, these errors mean that its metadata is behind. They must not reach the client as NOT_FOUND. */
@@ -80,11 +80,9 @@ export class BatchRouter {
       const failure = await this.#sendNextBatches(call, queues, positions)
       queues = queues.filter(({ length }) => length > 0)
       if (queues.length === 0) return positions
-      const unit = random.uint32() / 2 ** 32
-      const waitMs =
-        failure === undefined
-          ? 0
-          : backoffMs({ attempt: attempt++, firstMs: RETRY_FIRST_MS, maxMs: RETRY_MAX_MS, unit })
+      const delayMs = backoffMs(RETRY_BACKOFF, attempt, random)
+      const waitMs = failure === undefined ? 0 : delayMs
+      if (failure !== undefined) attempt++
       if (call.caller.signal.aborted || clock.monotonicMs() + 2 * waitMs >= call.deadlineMs) {
         const cause = failure ?? fault('REQUEST_TIMED_OUT', 'the deadline has passed')
         throw new WeirError({ ...cause, hint: 'some records of this call may be stored, so repeat the same request' })

@@ -14,6 +14,7 @@ import { walkRound, walkTier, type Needed, type Walk } from '../../../src/lib/ar
 import { sleep } from '../../../src/lib/base/async.ts'
 import { byText } from '../../../src/lib/base/compare.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
+import { backoffMs, retry } from '../../../src/lib/base/retry.ts'
 import { currentBackup, UPKEEP_LEVEL, upkeepOf } from '../../../src/lib/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { changedHeads, currentArchive, NO_REMOTE, tierHeadOf } from '../../../src/lib/metadata/remote.ts'
@@ -149,13 +150,14 @@ export class ContentScan {
   /** The result repeats a read until the bucket responds. It holds no memory while it waits. */
   #patientReader(step: Step): Bucket['get'] {
     const { archives, config, downloads, image } = this.#deps
-    return async (key, decode, range) => {
-      for (let waitMs = PAUSE_MS; ; waitMs = Math.min(2 * waitMs, config['remote.upload.interval.ms'])) {
-        try {
+    return (key, decode, range) =>
+      retry({
+        run: async () => {
           const value = await downloads.run(2 * (range?.length ?? 0), () => archives.get(key, decode, range))
           this.#onRead(step)
           return value
-        } catch (error) {
+        },
+        pause: async (attempt, error) => {
           if (!(error instanceof ObjectStoreError) || this.#isAbsent(key)) throw error
           // Every object of a bucket that is not mounted is missing.
           const isMounted = () =>
@@ -165,11 +167,11 @@ export class ContentScan {
             )
           if (damageCodeOf(error) !== undefined && (await isMounted())) throw error
           this.#onRead(step, error)
+          const waitMs = backoffMs({ firstMs: PAUSE_MS, maxMs: config['remote.upload.interval.ms'] }, attempt)
+          for (let leftMs = waitMs; leftMs > 0; leftMs -= PAUSE_MS) await this.#sleep(PAUSE_MS)
+          await this.#pace()
         }
-        for (let leftMs = waitMs; leftMs > 0; leftMs -= PAUSE_MS) await this.#sleep(PAUSE_MS)
-        await this.#pace()
-      }
-    }
+      })
   }
 
   /** Precedes a stored position, which says nothing about a copy of the bucket. */

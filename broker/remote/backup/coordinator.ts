@@ -1,5 +1,6 @@
 // Schedules the rounds of one archive while this broker is the backup coordinator, and keeps their status.
 
+import { backoffMs } from '../../../src/lib/base/retry.ts'
 import { ErrorBoundary, INTERNAL_ERROR } from '../../../src/lib/error-boundary.ts'
 import { currentBackup, type RoundRef } from '../../../src/lib/metadata/backup.ts'
 import type { Timer } from '../../../src/lib/ports.ts'
@@ -13,8 +14,7 @@ import { RESTORING, Rounds } from './rounds.ts'
 
 /** The delay of the first round, which lets a failover finish. */
 const START_MS = 1_000
-const RETRY_FIRST_MS = 250
-const RETRY_MAX_MS = 15_000
+const RETRY_BACKOFF = { firstMs: 250, maxMs: 15_000 }
 
 export class BackupCoordinator {
   readonly archiveId: string
@@ -157,7 +157,7 @@ export class BackupCoordinator {
     if (failure) metrics.count('weir_backup_failures_total')
     if (failure && this.#failures >= 4 && Number.isInteger(Math.log2(this.#failures)))
       logger.warn('failed to take a restore point, retrying', { attempts: this.#failures, reason: failure.message })
-    const retryMs = Math.min(RETRY_FIRST_MS * 2 ** this.#failures, RETRY_MAX_MS)
+    const retryMs = backoffMs(RETRY_BACKOFF, this.#failures)
     const hasPoint = problems.length === 0 || problems.some(({ code }) => code === STALE)
     this.#timer = this.#schedule(() =>
       hasPoint ? startMs + this.#pauseAfter(startMs) : endMs + Math.min(retryMs, this.#intervalMs)

@@ -12,6 +12,7 @@ import { readSegmentIndex } from '../../../src/lib/archive/segment-index.ts'
 import { copySegment, hasRecordsBeforeStart, trimSegment } from '../../../src/lib/archive/segment-parts.ts'
 import { PART_BYTES_MAX } from '../../../src/lib/archive/segment-writer.ts'
 import { weirError } from '../../../src/lib/base/error-code.ts'
+import { backoffMs } from '../../../src/lib/base/retry.ts'
 import type { TierHead } from '../../../src/lib/metadata/remote.ts'
 import { ObjectStoreError } from '../../../src/lib/ports.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
@@ -158,7 +159,7 @@ export class TierReplacements {
       // An unreadable segment must not delay the uploads.
       if (!(error instanceof ObjectStoreError)) throw error
       this.#trimFailure = error.message
-      this.#nextTrimMs = clock.monotonicMs() + Math.min(2 ** this.#failedTrims++ * intervalMs, periodMs)
+      this.#nextTrimMs = clock.monotonicMs() + backoffMs({ firstMs: intervalMs, maxMs: periodMs }, this.#failedTrims++)
     }
     return done
   }

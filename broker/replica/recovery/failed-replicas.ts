@@ -3,6 +3,7 @@
 
 import { sleep } from '../../../src/lib/base/async.ts'
 import { errorName, WeirError } from '../../../src/lib/base/error-code.ts'
+import { backoffMs } from '../../../src/lib/base/retry.ts'
 import { NetworkError, type Clock, type DiskError, type Logger, type Timers } from '../../../src/lib/ports.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { ControllerLink } from '../../cluster/controller-link.ts'
@@ -11,8 +12,7 @@ const REQUEST_TIMEOUT_MS = 1_000
 const REPORT_RETRY_MS = 50
 /** The maximum number of replicas per report. */
 const REPORT_MAX = 1_000
-const FIRST_BACKOFF_MS = 500
-const BACKOFF_MS_MAX = 8_000
+const RETRY_BACKOFF = { firstMs: 500, maxMs: 8_000 }
 /** The backoff is reset once a restored replica has been online for this long. */
 const STABLE_MS = 60_000
 
@@ -48,7 +48,8 @@ interface ReplicaFailure {
   readonly replica: FailedReplica
   /** If the reopened log fails again while the replica is being restored, the new failures are collected here. */
   readonly laterFailures: FailedReplica[]
-  backoffMs: number
+  /** The number of recent attempts to restore the replica, which determines the backoff. */
+  attempts: number
   /** The monotonic time at which the replica came back online, or undefined if it is still offline. */
   restoredMs: number | undefined
 }
@@ -85,7 +86,7 @@ export class FailedReplicas {
       replica,
       laterFailures: [],
       restoredMs: undefined,
-      backoffMs: isOld ? FIRST_BACKOFF_MS : Math.min(known.backoffMs * 2, BACKOFF_MS_MAX)
+      attempts: isOld ? 0 : known.attempts + 1
     }
     this.#failed.set(key, failed)
     this.#toReport.add(failed)
@@ -126,7 +127,7 @@ export class FailedReplicas {
    */
   async #awaitRemoval({ replica }: ReplicaFailure): Promise<void> {
     this.#failed.delete(keyOf(replica))
-    await sleep(this.#deps.timers, FIRST_BACKOFF_MS)
+    await sleep(this.#deps.timers, RETRY_BACKOFF.firstMs)
     if (this.#deps.isOffline(replica)) this.add(replica)
   }
 
@@ -159,7 +160,7 @@ export class FailedReplicas {
     const { topic, partition } = failed.replica
     let loggedCode = ''
     for (;;) {
-      await sleep(this.#deps.timers, failed.backoffMs)
+      await sleep(this.#deps.timers, backoffMs(RETRY_BACKOFF, failed.attempts))
       if (this.#closed) return
       // Discard duplicate reports of the original failure.
       failed.laterFailures.length = 0
@@ -175,7 +176,7 @@ export class FailedReplicas {
         })
       }
       loggedCode = error.code
-      failed.backoffMs = Math.min(failed.backoffMs * 2, BACKOFF_MS_MAX)
+      failed.attempts++
     }
     failed.restoredMs = this.#deps.clock.monotonicMs()
     const [laterFailure] = failed.laterFailures

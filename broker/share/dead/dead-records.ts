@@ -1,8 +1,9 @@
 // Finishes the dead records of one share partition, which were rejected or have reached the delivery limit. Their letters
 // are written, with retries for as long as it takes, unless the group discards them.
 
-import { backoffMs, sleep } from '../../../src/lib/base/async.ts'
+import { sleep } from '../../../src/lib/base/async.ts'
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { backoffMs } from '../../../src/lib/base/retry.ts'
 import type { Ports } from '../../../src/lib/ports.ts'
 import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
@@ -133,8 +134,7 @@ export class DeadRecords {
       failures = this.fault === undefined ? 0 : failures + 1
       if (this.fault === undefined || owner.states() === undefined) continue
       owner.warn('failed to write dead letters, retrying', { error: this.fault.message })
-      const unit = this.#deps.random.uint32() / 2 ** 32
-      await sleep(owner.boundary, backoffMs({ ...RETRY_BACKOFF, attempt: failures - 1, unit }))
+      await sleep(owner.boundary, backoffMs(RETRY_BACKOFF, failures - 1, this.#deps.random))
     }
     this.#isWriting = false
   }

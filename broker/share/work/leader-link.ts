@@ -1,9 +1,9 @@
 // The connection from a worker's broker to one partition leader. It tracks the jobs, settlements and slots that are at
 // that leader, and reconnects after a failure. With every partition that it adds, it claims the worker's jobs there.
 
-import { backoffMs } from '../../../src/lib/base/async.ts'
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { indexPartitions, type PartitionIndex } from '../../../src/lib/base/partition-index.ts'
+import { backoffMs } from '../../../src/lib/base/retry.ts'
 import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
 import type { Timer } from '../../../src/lib/ports.ts'
 import type {
@@ -22,8 +22,7 @@ import { PersistentFault } from './persistent-fault.ts'
 import type { JobLink, StreamJob, StreamJobs } from './stream-jobs.ts'
 import type { WorkResponses } from './work-responses.ts'
 
-const RETRY_FIRST_MS = 10
-const RETRY_MAX_MS = 250
+const RETRY_BACKOFF = { firstMs: 10, maxMs: 250 }
 /** An idle link is pinged after this many ticks without a response, and any link fails after `SILENT_TICKS_MAX`. */
 const IDLE_TICKS = 4
 const SILENT_TICKS_MAX = 8
@@ -273,8 +272,7 @@ export class LeaderLink implements JobLink {
     this.#disconnect(error)
     if (!this.#isRetired) {
       if (this.#failure.isDue()) this.#owner.responses.warn(statusOf(error))
-      const unit = this.#deps.random.uint32() / 2 ** 32
-      const waitMs = backoffMs({ attempt: this.#failures++, firstMs: RETRY_FIRST_MS, maxMs: RETRY_MAX_MS, unit })
+      const waitMs = backoffMs(RETRY_BACKOFF, this.#failures++, this.#deps.random)
       this.#timer = this.#owner.boundary.after(waitMs, () => {
         this.#timer = undefined
         this.#connect()

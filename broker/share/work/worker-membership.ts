@@ -1,7 +1,6 @@
 // Keeps a worker in its share group, by sending heartbeats to the group's coordinator on the worker's behalf. A worker
 // reads all partitions of its topics, so it ignores the assignment, and keeps its jobs when it has to join again.
 
-import { backoffMs } from '../../../src/lib/base/async.ts'
 import {
   errFrom,
   ErrorCode,
@@ -14,6 +13,7 @@ import {
   type Result
 } from '../../../src/lib/base/error-code.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
+import { backoffMs } from '../../../src/lib/base/retry.ts'
 import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
 import type { Clock, Random, Timer } from '../../../src/lib/ports.ts'
 import type { WorkerHeartbeatRequest, WorkerHeartbeatResponse } from '../../../src/lib/rpc/messages.ts'
@@ -108,7 +108,7 @@ export class WorkerMembership {
     } else if (!isRetriable(error.code) || clock.monotonicMs() - this.#failingSinceMs >= OUTAGE_MS) {
       return this.#events.failed(error)
     }
-    const waitMs = backoffMs({ ...RETRY_BACKOFF, attempt: this.#failures++, unit: random.uint32() / 2 ** 32 })
+    const waitMs = backoffMs(RETRY_BACKOFF, this.#failures++, random)
     this.#timer = this.#boundary.after(waitMs, () => this.start())
   }
 

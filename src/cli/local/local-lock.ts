@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 
+import { retry } from '../../lib/base/retry.ts'
 import { lockPath } from '../../lib/os/file-lock.ts'
 import { DiskError, type DiskLock } from '../../lib/ports.ts'
 import { UsageError } from '../parse.ts'
@@ -38,12 +39,11 @@ export async function lockData(data: string): Promise<DiskLock> {
   }
 }
 
-async function acquireLock(data: string, path: string, waitMs: number): Promise<DiskLock> {
+function acquireLock(data: string, path: string, waitMs: number): Promise<DiskLock> {
   const untilMs = performance.now() + waitMs
-  for (;;) {
-    try {
-      return await lockPath(path)
-    } catch (error) {
+  return retry({
+    run: () => lockPath(path),
+    pause: (_attempt, error) => {
       if (!(error instanceof DiskError) || error.code !== 'EBUSY') throw error
       if (performance.now() >= untilMs) {
         throw new UsageError(
@@ -51,7 +51,7 @@ async function acquireLock(data: string, path: string, waitMs: number): Promise<
           'stop the process that uses it (another `weir up`?), or use a different --data directory'
         )
       }
+      return delay(RETRY_MS)
     }
-    await delay(RETRY_MS)
-  }
+  })
 }

@@ -1,6 +1,7 @@
 // Downloads a backup of the cluster's metadata, page by page.
 
 import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
+import { retry } from '../../lib/base/retry.ts'
 import { BACKUP_BYTES_MAX } from '../../lib/base/size-limits.ts'
 import type { BackupQuorumRequest, BackupQuorumResponse } from '../../lib/rpc/messages.ts'
 import type { BackupOptions, QuorumBackup } from './cluster-types.ts'
@@ -10,15 +11,12 @@ const ATTEMPTS_MAX = 3
 
 type FetchPage = (request: BackupQuorumRequest) => Promise<BackupQuorumResponse>
 
-export async function downloadBackup(fetchPage: FetchPage, options: BackupOptions): Promise<QuorumBackup> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await download(fetchPage, options)
-    } catch (error) {
-      const isGone = error instanceof WeirError && error.code === ErrorCode.RESOURCE_NOT_FOUND
-      if (!isGone || attempt === ATTEMPTS_MAX) throw error
-    }
-  }
+export function downloadBackup(fetchPage: FetchPage, options: BackupOptions): Promise<QuorumBackup> {
+  return retry({
+    run: () => download(fetchPage, options),
+    isRetriable: (error) => error instanceof WeirError && error.code === ErrorCode.RESOURCE_NOT_FOUND,
+    attemptsMax: ATTEMPTS_MAX
+  })
 }
 
 async function download(fetchPage: FetchPage, { onProgress }: BackupOptions): Promise<QuorumBackup> {

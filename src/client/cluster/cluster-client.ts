@@ -7,8 +7,9 @@
 // - A leader hint in an error response is applied immediately.
 
 import { ErrorCode, WeirError, weirError, type LeaderHint } from '../../lib/base/error-code.ts'
-import { backoffMs, noop } from '../../lib/base/async.ts'
+import { noop } from '../../lib/base/async.ts'
 import { getOrCreate } from '../../lib/base/maps.ts'
+import { backoffMs } from '../../lib/base/retry.ts'
 import { NetworkError, type Method, type Peer } from '../../lib/ports.ts'
 import type { GetMetadataResponse } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
@@ -35,8 +36,7 @@ const FINAL_ERRORS = new Map<unknown, readonly number[]>([
     [ErrorCode.ELECTION_NOT_NEEDED, ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]
   ]
 ])
-const RETRY_FIRST_MS = 10
-const RETRY_MAX_MS = 500
+const RETRY_BACKOFF = { firstMs: 10, maxMs: 500 }
 /**
  * If a topic is missing from the broker's metadata for this long, the client asks the active controller whether the
  * topic exists.
@@ -359,12 +359,7 @@ export class ClusterClient {
 
   /** Sleeps before the next attempt. Rejects with an error describing `failure` if the deadline would pass first. */
   async backOff(attempt: number, deadlineMs: number, failure: unknown): Promise<void> {
-    const waitMs = backoffMs({
-      attempt,
-      firstMs: RETRY_FIRST_MS,
-      maxMs: RETRY_MAX_MS,
-      unit: this.ports.random.uint32() / 2 ** 32
-    })
+    const waitMs = backoffMs(RETRY_BACKOFF, attempt, this.ports.random)
     if (this.nowMs + waitMs >= deadlineMs) throw this.#timeoutError('the operation', failure)
     await this.lifetime.sleep(waitMs)
   }

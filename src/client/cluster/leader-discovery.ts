@@ -2,12 +2,12 @@
 
 import { noop } from '../../lib/base/async.ts'
 import type { WeirError } from '../../lib/base/error-code.ts'
+import { backoffMs } from '../../lib/base/retry.ts'
 import { isAuthenticationError } from '../errors.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { ClusterClient } from './cluster-client.ts'
 
-const RETRY_FIRST_MS = 10
-const RETRY_MAX_MS = 100
+const RETRY_BACKOFF = { firstMs: 10, maxMs: 100 }
 
 export interface LeaderDiscoveryEvents {
   /** Returns true while a leader is unknown, unresponsive or possibly outdated. */
@@ -46,13 +46,13 @@ export class LeaderDiscovery {
   }
 
   async #run(): Promise<void> {
-    for (let backoffMs = RETRY_FIRST_MS; ; backoffMs = Math.min(backoffMs * 2, RETRY_MAX_MS)) {
+    for (let attempt = 0; ; attempt++) {
       this.#failure = await this.#cluster.refresh().catch((error: unknown) => error)
       if (this.#hasEnded) return
       if (isAuthenticationError(this.#failure)) return this.#events.authenticationFailed(this.#failure)
       this.#events.refreshed()
       if (!this.#events.isNeeded()) return
-      await this.#lifetime.sleep(backoffMs).catch(noop)
+      await this.#lifetime.sleep(backoffMs(RETRY_BACKOFF, attempt)).catch(noop)
       if (this.#hasEnded) return
     }
   }

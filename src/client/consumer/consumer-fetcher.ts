@@ -1,8 +1,9 @@
 // Subscribes to each of a consumer's active partitions on the partition's leader, using one fetch stream per broker.
 // Partitions are resubscribed after errors and leader changes.
 
-import { backoffMs, noop } from '../../lib/base/async.ts'
+import { noop } from '../../lib/base/async.ts'
 import { ErrorCode, type WeirError } from '../../lib/base/error-code.ts'
+import { backoffMs } from '../../lib/base/retry.ts'
 import type { FetchResult, Isolation } from '../../lib/rpc/messages.ts'
 import { errorOf } from '../../lib/rpc/status-codec.ts'
 import { CreditPool } from './fetch-credit.ts'
@@ -19,8 +20,7 @@ const SILENT_MS = 500
 const SILENT_REFRESH_MS = 1_000
 /** The normal metadata refresh interval, which bounds the time to discover added partitions. */
 const REFRESH_MS = 5_000
-const RETRY_FIRST_MS = 10
-const RETRY_MAX_MS = 1_000
+const RETRY_BACKOFF = { firstMs: 10, maxMs: 1_000 }
 /** If a partition is reported as unknown for this long, the consumer assumes that it has been deleted. */
 const UNKNOWN_GRACE_MS = 10_000
 
@@ -195,12 +195,7 @@ export class ConsumerFetcher {
       // CORRUPT_MESSAGE is retriable for producers, but fetching a corrupt stored batch again does not help.
       return this.#events.stopped(partition, error)
     }
-    const waitMs = backoffMs({
-      attempt: partition.failures,
-      firstMs: RETRY_FIRST_MS,
-      maxMs: RETRY_MAX_MS,
-      unit: this.#cluster.ports.random.uint32() / 2 ** 32
-    })
+    const waitMs = backoffMs(RETRY_BACKOFF, partition.failures, this.#cluster.ports.random)
     partition.failures++
     partition.notBeforeMs = this.#cluster.nowMs + waitMs
     this.#lifetime.after(waitMs, () => {

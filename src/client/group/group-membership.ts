@@ -1,8 +1,9 @@
 // The client side of Groups.Join. It finds the group coordinator, keeps a stream open to it, and passes assignments and
 // revocations to the consumer. If the stream is lost, it rejoins with the same member id.
 
-import { backoffMs, deferred, noop, SerialQueue } from '../../lib/base/async.ts'
+import { deferred, noop, SerialQueue } from '../../lib/base/async.ts'
 import { ErrorCode, weirError, type WeirError } from '../../lib/base/error-code.ts'
+import { backoffMs } from '../../lib/base/retry.ts'
 import type { MessageStream } from '../../lib/ports.ts'
 import type {
   AssignedPartition,
@@ -21,9 +22,8 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { GroupHeartbeats } from './group-heartbeats.ts'
 import type { Lifetime } from '../lifetime.ts'
 
-const RETRY_FIRST_MS = 10
 /** The maximum backoff is short, because a coordinator failover takes only a fraction of a second. */
-const RETRY_MAX_MS = 100
+const RETRY_BACKOFF = { firstMs: 10, maxMs: 100 }
 /**
  * How long to wait for a response to a join request before trying another broker. A broker that is starting may not
  * know the coordinator yet.
@@ -183,12 +183,7 @@ export class GroupMembership {
   }
 
   #scheduleConnect(address?: string): void {
-    const waitMs = backoffMs({
-      attempt: this.#failures++,
-      firstMs: RETRY_FIRST_MS,
-      maxMs: RETRY_MAX_MS,
-      unit: this.#cluster.ports.random.uint32() / 2 ** 32
-    })
+    const waitMs = backoffMs(RETRY_BACKOFF, this.#failures++, this.#cluster.ports.random)
     this.#lifetime.after(waitMs, () => {
       this.#connect(address ?? this.#cluster.healthiestBroker ?? '')
     })
@@ -303,7 +298,7 @@ export class GroupMembership {
         failure = error
         if (!isRetriableError(error) && !isRejoinPending(error)) throw asWeirError(error)
       }
-      await this.#lifetime.sleep(RETRY_FIRST_MS)
+      await this.#lifetime.sleep(RETRY_BACKOFF.firstMs)
     }
   }
 

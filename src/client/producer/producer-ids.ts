@@ -2,6 +2,7 @@
 // restart its sequence numbers at 0 gets a new id.
 
 import type { ProducerIdAndEpoch } from '../../lib/base/producer-id-and-epoch.ts'
+import { backoffMs } from '../../lib/base/retry.ts'
 import type { Transaction } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
 import type { Lifetime } from '../lifetime.ts'
@@ -9,7 +10,7 @@ import type { PartitionQueue } from './partition-queue.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 
 const CALL_TIMEOUT_MS = 10_000
-const RETRY_MAX_MS = 2_000
+const RETRY_BACKOFF = { firstMs: 100, maxMs: 2_000 }
 
 const NO_TRANSACTIONS = { transactionalId: '', timeoutMs: 0 }
 
@@ -72,8 +73,7 @@ export class ProducerIds implements ProducerIdSource {
         // Retry indefinitely. The records waiting for the id have their own delivery timeout.
         if (!(error instanceof Error)) throw error
         this.#failure = error
-        const waitMs = Math.min(100 * 2 ** attempt, RETRY_MAX_MS)
-        await this.#lifetime.sleep(waitMs).catch(() => {
+        await this.#lifetime.sleep(backoffMs(RETRY_BACKOFF, attempt)).catch(() => {
           /* the producer was closed, which the loop condition checks */
         })
       }

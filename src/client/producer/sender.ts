@@ -6,8 +6,8 @@
 // - Batches in flight to a former leader are resent to the new leader without waiting for responses. With idempotence,
 //   the new leader detects duplicates.
 
-import { backoffMs } from '../../lib/base/async.ts'
 import { ErrorCode, fault, weirError, WeirError, type Fault } from '../../lib/base/error-code.ts'
+import { backoffMs } from '../../lib/base/retry.ts'
 import type { CompressionCodec } from '../../lib/records/compression.ts'
 import type { ProducePartition, ProduceResult } from '../../lib/rpc/messages.ts'
 import { faultOf } from '../../lib/rpc/status-codec.ts'
@@ -323,12 +323,8 @@ export class Sender {
   #scheduleRetry(queue: PartitionQueue): void {
     if (queue.leaderUncertain) this.#discovery.start()
     if (queue.sentCount > 0) return
-    const waitMs = backoffMs({
-      attempt: queue.failures,
-      firstMs: this.#options.retryBackoffMs,
-      maxMs: RETRY_MAX_MS,
-      unit: this.#cluster.ports.random.uint32() / 2 ** 32
-    })
+    const backoff = { firstMs: this.#options.retryBackoffMs, maxMs: RETRY_MAX_MS }
+    const waitMs = backoffMs(backoff, queue.failures, this.#cluster.ports.random)
     queue.failures++
     queue.notBeforeMs = this.#cluster.nowMs + waitMs
     queue.cancelBackoff?.()

@@ -3,6 +3,7 @@
 // Binary data that starts with a zero byte appears to have a schema id. A failure for one id therefore never prevents
 // the lookup of another, unless it shows that the whole registry is unusable.
 
+import { backoffMs } from '../../lib/base/retry.ts'
 import type { Clock } from '../../lib/ports.ts'
 import type { UndecodablePart } from './decoder-types.ts'
 import type { SchemaKey } from './framing.ts'
@@ -50,9 +51,9 @@ export class FailedLookups {
     // Several records can share one lookup.
     if (previous && atMs < previous.atMs + previous.delayMs) return previous.failure
     const failure = { problem, reason: `cannot load schema ${key}: ${error.message}` }
-    const backoffMs = previous ? Math.min(2 * previous.delayMs, RETRY_AFTER_MS) : FIRST_RETRY_AFTER_MS
+    const nextMs = previous ? backoffMs({ firstMs: previous.delayMs, maxMs: RETRY_AFTER_MS }, 1) : FIRST_RETRY_AFTER_MS
     this.#entries.delete(key)
-    this.#entries.set(key, { failure, atMs, delayMs: problem === 'unknown-schema' ? backoffMs : RETRY_AFTER_MS })
+    this.#entries.set(key, { failure, atMs, delayMs: problem === 'unknown-schema' ? nextMs : RETRY_AFTER_MS })
     if (this.#entries.size > FAILURES_MAX) this.#entries.delete(this.#entries.keys().next().value!)
     return failure
   }

@@ -2,6 +2,7 @@
 
 import { yieldToEventLoop } from '../../lib/base/async.ts'
 import { ErrorCode, weirError } from '../../lib/base/error-code.ts'
+import { retry } from '../../lib/base/retry.ts'
 import type { FetchResult, Isolation } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
 import { errorOf } from '../../lib/rpc/status-codec.ts'
@@ -97,23 +98,24 @@ export class SearchSession {
    * range is undefined if it needs a retry. The only error that a result can have is OFFSET_OUT_OF_RANGE. Resolves with
    * no results if the first partition has no leader.
    */
-  async fetch(ranges: readonly FetchRange[], isolation: Isolation): Promise<readonly (FetchResult | undefined)[]> {
+  fetch(ranges: readonly FetchRange[], isolation: Isolation): Promise<readonly (FetchResult | undefined)[]> {
     const { cluster, deadlineMs } = this
-    for (let attempt = 0; ; attempt++) {
-      const address = this.leaderOf(ranges[0]!.partition)
-      if (address === '') return []
-      try {
+    return retry({
+      run: async () => {
+        const address = this.leaderOf(ranges[0]!.partition)
+        if (address === '') return []
         const results = await this.#lifetime.within(this.#fetchAt(address, ranges, isolation))
         this.#stepStartMs = Math.max(this.#stepStartMs, cluster.nowMs - FETCH_WORK_MS)
         return results
-      } catch (error) {
+      },
+      pause: async (attempt, error) => {
         this.#lifetime.throwIfEnded()
         const isUnknown = (error as { readonly code?: unknown }).code === ErrorCode.UNKNOWN_TOPIC_ID
         if (!isUnknown && !isRetriableError(error)) throw asWeirError(error)
         await this.wait(cluster.backOff(attempt, deadlineMs, error))
         await this.refreshTopic()
       }
-    }
+    })
   }
 
   async #fetchAt(address: string, ranges: readonly FetchRange[], isolation: Isolation) {

@@ -1,7 +1,8 @@
 // The client side of Queues.Work. It keeps a stream open to one broker, and opens another if that one fails or is silent.
 
-import { backoffMs, deferred, noop } from '../../lib/base/async.ts'
+import { deferred, noop } from '../../lib/base/async.ts'
 import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
+import { backoffMs } from '../../lib/base/retry.ts'
 import type { MessageStream } from '../../lib/ports.ts'
 import type { Settlement, WorkOpen, WorkRequest, WorkResponse } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
@@ -259,9 +260,9 @@ export class WorkConnection {
     }
     this.#lastFailure = (error as Error).message
     this.#watchOutage()
-    const unit = this.#cluster.ports.random.uint32() / 2 ** 32
+    const { random } = this.#cluster.ports
     const backoff = isRefusal ? REFUSAL_BACKOFF : RETRY_BACKOFF
-    this.#lifetime.after(backoffMs({ ...backoff, attempt: this.#failures++, unit }), () => void this.#connect())
+    this.#lifetime.after(backoffMs(backoff, this.#failures++, random), () => void this.#connect())
   }
 
   /** A token function that has worked before may be late with the next token. Other credentials never change. */

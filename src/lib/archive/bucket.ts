@@ -1,7 +1,8 @@
 // All access to an object store. It adds deadlines, retries and paging, and remembers what currently fails.
 // Every method rejects with ObjectStoreError once a request has made no progress for remote.storage.timeout.ms.
 
-import { backoffMs, sleep } from '../base/async.ts'
+import { sleep } from '../base/async.ts'
+import { backoffMs, retry } from '../base/retry.ts'
 import {
   ObjectStoreError,
   type ObjectFaultCode,
@@ -12,6 +13,7 @@ import {
 } from '../ports.ts'
 
 const ATTEMPTS_MAX = 4
+const RETRY_BACKOFF = { firstMs: 50, maxMs: 1_000 }
 const DELETED_KEYS_MAX = 1_000
 /** A listing fails after this many empty pages in a row, because a faulty store could return them forever. */
 const EMPTY_PAGES_MAX = 10_000
@@ -187,19 +189,24 @@ export class Bucket {
     })
   }
 
-  async #retry<T>(send: Send<T>, signal: AbortSignal, onProgress: () => void, failures: string[]): Promise<T> {
+  #retry<T>(send: Send<T>, signal: AbortSignal, onProgress: () => void, failures: string[]): Promise<T> {
     const { metrics, random, timers } = this.#ports
-    for (let attempt = 0; ; attempt++) {
-      if (this.#store === undefined || signal.aborted) throw new ObjectStoreError('unavailable', 'the bucket is closed')
-      metrics.count('weir_remote_requests_total')
-      try {
-        return await send(this.#store, signal, onProgress)
-      } catch (error) {
-        if (!isTemporary(error) || attempt + 1 === ATTEMPTS_MAX) throw error
-        failures.push(error.message)
+    let isClosed = false
+    return retry({
+      run: () => {
+        const store = signal.aborted ? undefined : this.#store
+        isClosed = store === undefined
+        if (store === undefined) throw new ObjectStoreError('unavailable', 'the bucket is closed')
+        metrics.count('weir_remote_requests_total')
+        return send(store, signal, onProgress)
+      },
+      isRetriable: (error) => !isClosed && isTemporary(error),
+      attemptsMax: ATTEMPTS_MAX,
+      pause: (attempt, error) => {
+        failures.push((error as Error).message)
+        return sleep(timers, backoffMs(RETRY_BACKOFF, attempt, random))
       }
-      await sleep(timers, backoffMs({ attempt, firstMs: 50, maxMs: 1_000, unit: random.uint32() / 2 ** 32 }))
-    }
+    })
   }
 }
 

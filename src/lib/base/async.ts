@@ -1,4 +1,4 @@
-// Helpers for promises: deferred, queues, long loops, backoff, sleep and timeout.
+// Helpers for promises: deferred, queues, long loops, sleep and timeout.
 
 import { Fifo } from './fifo.ts'
 import { Priority, schedule, type EventLoop } from './scheduler.ts'
@@ -94,20 +94,6 @@ export async function forEachYielding<T>(
 
 export function noop(): void {
   // Intentionally empty.
-}
-
-/**
- * Returns an exponential backoff delay with jitter. The result is uniform in [base/2, base), where base is
- * min(firstMs·2^attempt, maxMs). `unit` must be a uniform random number in [0, 1).
- */
-export function backoffMs(options: {
-  readonly attempt: number
-  readonly firstMs: number
-  readonly maxMs: number
-  readonly unit: number
-}): number {
-  const base = Math.min(options.firstMs * 2 ** Math.min(options.attempt, 30), options.maxMs)
-  return base / 2 + (base / 2) * options.unit
 }
 
 /** The part of the Timers port that `sleep` and `withTimeout` use. */

@@ -5,6 +5,7 @@ import { createReadStream } from 'node:fs'
 
 import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose'
 
+import { backoffMs } from '../base/retry.ts'
 import type { Clock, Logger } from '../ports.ts'
 
 const TIMEOUT_MS = 5_000
@@ -34,8 +35,8 @@ export class SigningKeys {
   readonly #ports: SigningKeyPorts
   #keys: JWTVerifyGetKey | undefined
   #attemptedMs = -Infinity
-  #hasFailed = false
-  #backoffMs = 0
+  /** The number of consecutive failed loads. */
+  #failures = 0
   #loading: Promise<void> | undefined
 
   constructor(source: KeySource, ports: SigningKeyPorts) {
@@ -45,7 +46,7 @@ export class SigningKeys {
 
   /** True if the last load failed, in which case the provider may have keys that are missing from the cache. */
   get isStale(): boolean {
-    return this.#hasFailed
+    return this.#failures > 0
   }
 
   /** Returns the keys, refreshing them if necessary. Returns undefined if they have never been loaded. */
@@ -54,7 +55,7 @@ export class SigningKeys {
     const loading = this.#loadAfter(/^file:/i.test(keys) ? Math.min(refreshMs, FILE_AGE_MAX_MS) : refreshMs)
     // If the previous load failed, the current load is likely to time out. In that case, use the old keys without
     // waiting.
-    if (!this.#hasFailed || this.#keys === undefined) await loading
+    if (this.#failures === 0 || this.#keys === undefined) await loading
     return this.#keys
   }
 
@@ -66,8 +67,9 @@ export class SigningKeys {
 
   /** Starts a load if one is due, and otherwise returns undefined. The promise never rejects. */
   #loadAfter(ageMs: number): Promise<void> | undefined {
-    if (this.#ports.clock.monotonicMs() - this.#attemptedMs < (this.#hasFailed ? this.#backoffMs : ageMs))
-      return undefined
+    const backoff = { firstMs: this.#source.backoffMs, maxMs: this.#source.backoffMaxMs }
+    const waitMs = this.#failures > 0 ? backoffMs(backoff, this.#failures - 1) : ageMs
+    if (this.#ports.clock.monotonicMs() - this.#attemptedMs < waitMs) return undefined
     return (this.#loading ??= this.#load())
   }
 
@@ -76,7 +78,7 @@ export class SigningKeys {
     try {
       const { createLocalJWKSet } = await import('jose')
       this.#keys = createLocalJWKSet(JSON.parse(await readText(new URL(this.#source.keys))) as JSONWebKeySet)
-      this.#hasFailed = false
+      this.#failures = 0
     } catch (error) {
       const { cause, message } = error as Error
       logger.warn('failed to load token signing keys', {
@@ -84,9 +86,7 @@ export class SigningKeys {
         reason: cause instanceof Error ? cause.message : message,
         usesLastKeys: this.#keys !== undefined
       })
-      const { backoffMaxMs, backoffMs } = this.#source
-      this.#backoffMs = Math.min(this.#hasFailed ? 2 * this.#backoffMs : backoffMs, backoffMaxMs)
-      this.#hasFailed = true
+      this.#failures++
     }
     this.#attemptedMs = clock.monotonicMs()
     this.#loading = undefined

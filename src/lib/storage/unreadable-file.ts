@@ -1,5 +1,6 @@
 // Treats a file that the disk cannot read like a corrupt one.
 
+import { retry } from '../base/retry.ts'
 import { DiskError, type Disk } from '../ports.ts'
 import { readSmallBytes } from './small-file.ts'
 
@@ -9,14 +10,16 @@ const READ_ATTEMPTS = 3
 
 /** Resolves with the error if `read` keeps failing with a media error. Rejects with any other error. */
 export async function tryRead<T>(read: () => Promise<T>): Promise<T | DiskError> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await read()
-    } catch (error) {
-      if (!(error instanceof DiskError) || !MEDIA_ERRORS.has(error.code)) throw error
-      if (attempt === READ_ATTEMPTS) return error
-    }
+  try {
+    return await retry({ run: read, isRetriable: isMediaError, attemptsMax: READ_ATTEMPTS })
+  } catch (error) {
+    if (isMediaError(error)) return error
+    throw error
   }
+}
+
+function isMediaError(error: unknown): error is DiskError {
+  return error instanceof DiskError && MEDIA_ERRORS.has(error.code)
 }
 
 /** Like `readSmallBytes`, but an unreadable file appears empty, which no format accepts. */

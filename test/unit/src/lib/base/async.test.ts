@@ -1,8 +1,8 @@
-// Tests the serial queue, exponential backoff, and timeouts on a virtual clock.
+// Tests the serial queue, and timeouts on a virtual clock.
 
 import { expect } from 'chai'
 
-import { backoffMs, deferred, SerialQueue, sleep, withTimeout } from '../../../../../src/lib/base/async.ts'
+import { deferred, SerialQueue, sleep, withTimeout } from '../../../../../src/lib/base/async.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
 
 async function rejection(promise: Promise<unknown>): Promise<unknown> {
@@ -81,23 +81,6 @@ describe('SerialQueue', () => {
     gate.resolve()
     expect(await idle).to.equal(2)
     await Promise.all([first, second])
-  })
-})
-
-describe('backoffMs', () => {
-  it('doubles from firstMs to maxMs, with jitter over the upper half', () => {
-    const at = (attempt: number, unit: number) => backoffMs({ attempt, firstMs: 100, maxMs: 1000, unit })
-    expect([0, 1, 2, 3, 4, 50].map((attempt) => at(attempt, 0))).to.deep.equal([50, 100, 200, 400, 500, 500])
-    expect([0, 1, 2, 3, 4, 50].map((attempt) => at(attempt, 0.5))).to.deep.equal([75, 150, 300, 600, 750, 750])
-    expect(at(3, 1 - 2 ** -32))
-      .to.be.lessThan(800)
-      .and.greaterThan(799.9)
-  })
-
-  it('stays finite after any number of attempts', () => {
-    for (const attempt of [30, 31, 1023, 1024, 1e9]) {
-      expect(backoffMs({ attempt, firstMs: 1, maxMs: 5000, unit: 0 })).to.equal(2500)
-    }
   })
 })
 
