@@ -4,7 +4,9 @@
 // is a controller outage, in which all other brokers confirm that they cannot reach a controller either. Partition
 // leaders cannot change during such an outage, so the broker stays ready.
 
-import type { Clock, Logger, Timer, Timers } from '../../src/lib/ports.ts'
+import { noop } from '../../src/lib/base/async.ts'
+import { every } from '../../src/lib/base/background-task.ts'
+import type { Clock, Logger, Timers } from '../../src/lib/ports.ts'
 import type { BrokerState } from './broker-lifecycle.ts'
 
 const CHECK_MS = 250
@@ -36,7 +38,7 @@ export class BrokerReadiness {
   readonly #silenceMaxMs: number
   #onChange: ((ready: boolean) => void) | undefined
   #reported: Readiness = { state: 'starting', ready: false }
-  #timer: Timer | undefined
+  #stopChecks = noop
 
   constructor(deps: BrokerReadinessDependencies) {
     this.#deps = deps
@@ -64,11 +66,11 @@ export class BrokerReadiness {
   /** Calls `onChange` whenever readiness changes, until `close` is called. The broker is initially not ready. */
   start(onChange: (ready: boolean) => void): void {
     this.#onChange = onChange
-    this.#schedule()
+    this.#stopChecks = every(this.#deps.timers, CHECK_MS, () => this.check())
   }
 
   close(): void {
-    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    this.#stopChecks()
     this.#onChange = undefined
   }
 
@@ -82,12 +84,5 @@ export class BrokerReadiness {
       this.#deps.logger.info('reconnected to the active controller')
     }
     if (now.ready !== before.ready) this.#onChange?.(now.ready)
-  }
-
-  #schedule(): void {
-    this.#timer = this.#deps.timers.after(CHECK_MS, () => {
-      this.#schedule()
-      this.check()
-    })
   }
 }

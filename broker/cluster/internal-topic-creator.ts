@@ -1,13 +1,14 @@
 // Creates the internal topics in which coordinators store their state. A topic is created when its coordinator is first
 // needed. If too few brokers were available at that time, replicas are added later.
 
+import { noop } from '../../src/lib/base/async.ts'
+import { every } from '../../src/lib/base/background-task.ts'
 import { getOrCreate } from '../../src/lib/base/maps.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../src/lib/error-boundary.ts'
 import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
 import { isActive, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import { isReassigning } from '../../src/lib/metadata/reassignment.ts'
-import type { Timer } from '../../src/lib/ports.ts'
 import { createMissingTopics, type MissingTopic, type TopicCreationDependencies } from './topic-creation.ts'
 
 /** The interval between checks for internal topics that can be given more replicas. */
@@ -22,7 +23,7 @@ export class InternalTopics {
   readonly #boundary: ErrorBoundary
   readonly #topics: ReadonlyMap<string, MissingTopic>
   readonly #creations = new Map<string, Promise<void>>()
-  #timer: Timer | undefined
+  #stopChecks = noop
 
   constructor(deps: InternalTopicsDependencies, topics: readonly MissingTopic[]) {
     this.#deps = deps
@@ -31,8 +32,7 @@ export class InternalTopics {
   }
 
   start(): void {
-    this.#timer = this.#boundary.after(CHECK_MS, () => {
-      this.start()
+    this.#stopChecks = every(this.#boundary, CHECK_MS, () => {
       for (const topic of this.#topics.values()) {
         if (this.#canAddReplicas(topic)) this.#boundary.spawn(this.#create(topic))
       }
@@ -40,7 +40,7 @@ export class InternalTopics {
   }
 
   close(): void {
-    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    this.#stopChecks()
   }
 
   /**

@@ -11,6 +11,8 @@
 // controller tells it so, and it then tests the link from its side. Both brokers also ping all their other peers once,
 // because the controller needs to know which of the two is better connected.
 
+import { noop } from '../../src/lib/base/async.ts'
+import { every } from '../../src/lib/base/background-task.ts'
 import { ErrorCode, WeirError } from '../../src/lib/base/error-code.ts'
 import { getOrCreate } from '../../src/lib/base/maps.ts'
 import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
@@ -23,7 +25,6 @@ import {
   type Metrics,
   type Network,
   type Peer,
-  type Timer,
   type Timers
 } from '../../src/lib/ports.ts'
 import type { PingRequest, PingResponse } from '../../src/lib/rpc/messages.ts'
@@ -106,7 +107,7 @@ export class PeerMonitor {
   #suspectedBy: ReadonlySet<number> = new Set()
   /** True if `onChange` is due. A round calls it once, however many peers have changed. */
   #hasChanged = false
-  #timer: Timer | undefined
+  #stopRounds = noop
   #hooks: PeerMonitorHooks | undefined
 
   constructor(deps: PeerMonitorDependencies) {
@@ -187,11 +188,11 @@ export class PeerMonitor {
   start(hooks: PeerMonitorHooks): void {
     this.#hooks = hooks
     this.#deps.metrics.gauge('weir_disconnected_brokers', 0)
-    this.#scheduleRound()
+    this.#stopRounds = every(this.#deps.timers, ROUND_MS, () => this.#runRound())
   }
 
   close(): void {
-    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    this.#stopRounds()
     for (const { connection } of this.#peers.values()) connection.close()
     this.#peers.clear()
     // Close the incoming ping streams, because other brokers never do. Open streams would delay the listener's
@@ -209,13 +210,6 @@ export class PeerMonitor {
       this.#update(id)
     }
     this.#notify()
-  }
-
-  #scheduleRound(): void {
-    this.#timer = this.#deps.timers.after(ROUND_MS, () => {
-      this.#scheduleRound()
-      this.#runRound()
-    })
   }
 
   #runRound(): void {

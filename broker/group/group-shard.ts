@@ -1,6 +1,7 @@
 // The coordinator shard for one `__consumer_offsets` partition: its groups and their committed offsets.
 
 import type { Access } from '../../src/lib/access/authorizer.ts'
+import { every } from '../../src/lib/base/background-task.ts'
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
 import { indexedItems, indexPartitions } from '../../src/lib/base/partition-index.ts'
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
@@ -10,7 +11,6 @@ import type { MetadataDelta } from '../../src/lib/metadata/delta.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
-import type { Timer } from '../../src/lib/ports.ts'
 import type { Shard, ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
 import { STRING_BYTES_MAX } from './consumer/consumer-checks.ts'
@@ -57,7 +57,7 @@ export class GroupShard implements Shard<GroupRecord> {
   readonly #pending = new PendingOffsets()
   readonly #displaced: DisplacedOffsets
   #isStarted = false
-  #expiryCheck: { readonly timer: Timer; readonly intervalMs: number } | undefined
+  #expiryCheck: { readonly stop: () => void; readonly intervalMs: number } | undefined
 
   /** `compile` compiles the regular expressions that members subscribe to. */
   constructor(
@@ -173,12 +173,8 @@ export class GroupShard implements Shard<GroupRecord> {
   #scheduleExpiry(): void {
     const { timers } = this.#context
     const intervalMs = this.#settings.offsetsCheckIntervalMs
-    if (this.#expiryCheck !== undefined) timers.cancel(this.#expiryCheck.timer)
-    const timer = timers.after(intervalMs, () => {
-      this.#expire()
-      this.#scheduleExpiry()
-    })
-    this.#expiryCheck = { timer, intervalMs }
+    this.#expiryCheck?.stop()
+    this.#expiryCheck = { stop: every(timers, intervalMs, () => this.#expire()), intervalMs }
   }
 
   #expire(): void {

@@ -3,6 +3,7 @@
 
 import { assert } from '../../src/lib/base/assert.ts'
 import { forEachYielding, noop } from '../../src/lib/base/async.ts'
+import { BackgroundTask } from '../../src/lib/base/background-task.ts'
 import {
   DiskError,
   type Clock,
@@ -32,7 +33,6 @@ import { LogScrubber, type ScrubSettings } from './repair/log-scrubber.ts'
 import { LogMaintenance } from './log-maintenance.ts'
 import type { PartitionLogDependencies } from './log-core.ts'
 import { PartitionLog } from './partition-log.ts'
-import { PeriodicTask } from './periodic-task.ts'
 import { Quarantine, type QuarantineLimits } from './quarantine/quarantine.ts'
 import { RetainedLogs } from './retained-logs.ts'
 import type { SegmentCleaning } from './compaction/segment-cleaner.ts'
@@ -111,7 +111,7 @@ export class LogManager {
   readonly #scrubber: LogScrubber
   readonly #cleaner: LogCleaner
   readonly #holdSources: HoldSource[] = []
-  readonly #tasks: PeriodicTask[] = []
+  readonly #tasks: BackgroundTask[] = []
   /** The most recent pending open or delete operation of each partition, keyed by directory name. */
   readonly #pendingOperations = new Map<string, Promise<void>>()
   /** The directories whose log failed to open. They need recovery even if the last shutdown was clean. */
@@ -600,7 +600,8 @@ export class LogManager {
 
   /** Runs `act` periodically until the manager closes. A DiskError is logged with `failureMessage`. */
   #runPeriodically(intervalMs: () => number, failureMessage: string, act: () => Promise<void>): void {
-    this.#tasks.push(new PeriodicTask(this.#options.timers, intervalMs, () => this.#logFailure(failureMessage, act())))
+    const task = new BackgroundTask(this.#options.timers, intervalMs, () => this.#logFailure(failureMessage, act()))
+    this.#tasks.push(task.start())
   }
 
   #logFailure(message: string, action: Promise<void>): Promise<void> {
@@ -637,7 +638,7 @@ export class LogManager {
   async close(brokerEpoch: number | undefined): Promise<void> {
     if (this.#closed) return
     this.#closed = true
-    for (const task of this.#tasks) task.close()
+    for (const task of this.#tasks) task.stop()
     this.#scrubber.close()
     await this.#cleaner.close()
     await this.retained.close()

@@ -5,6 +5,7 @@ import type { Bucket } from '../../src/lib/archive/bucket.ts'
 import { encodeObject } from '../../src/lib/archive/envelope.ts'
 import { ARCHIVE_IDENTITY, identityKey, readIdentity, type ArchiveIdentity } from '../../src/lib/archive/identity.ts'
 import { archiveIdOf } from '../../src/lib/archive/keys.ts'
+import { BackgroundTask } from '../../src/lib/base/background-task.ts'
 import { byNumber } from '../../src/lib/base/compare.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
@@ -19,7 +20,6 @@ import { ObjectStoreError, type Ports } from '../../src/lib/ports.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import type { BrokerIdentity } from '../cluster/admin-calls.ts'
 import type { ControllerLink } from '../cluster/controller-link.ts'
-import { PeriodicTask } from '../log/periodic-task.ts'
 import { findRolledBack, type Archives } from './archives.ts'
 import { TaskFault } from './task-fault.ts'
 
@@ -53,7 +53,7 @@ export function brokersWithBucket({ brokers, configs }: MetadataImage): number[]
 export class ArchiveKeeper {
   readonly fault: TaskFault
   readonly #deps: ArchiveKeeperDependencies
-  readonly #task: PeriodicTask
+  readonly #task: BackgroundTask
   /** The earlier archives that this broker has searched for in its own bucket. */
   readonly #searched = new Set<string>()
   /** The archive that this broker has offered to the controller. */
@@ -66,11 +66,11 @@ export class ArchiveKeeper {
   constructor(deps: ArchiveKeeperDependencies) {
     this.#deps = deps
     this.fault = new TaskFault(deps, 'use the bucket')
-    this.#task = new PeriodicTask(
+    this.#task = new BackgroundTask(
       deps.timers,
       () => this.#pauseMs,
       () => this.fault.attempt(() => this.#check())
-    )
+    ).start()
   }
 
   /** Must be called after each metadata change. */
@@ -79,7 +79,7 @@ export class ArchiveKeeper {
   }
 
   close(): void {
-    this.#task.close()
+    this.#task.stop()
   }
 
   /** The cluster that this one was restored from counts only if it has a later point than the restored one. */

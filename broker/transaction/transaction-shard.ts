@@ -3,6 +3,7 @@
 // partition of the transaction.
 
 import { sleep } from '../../src/lib/base/async.ts'
+import { every } from '../../src/lib/base/background-task.ts'
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/lib/base/producer-id-and-epoch.ts'
 import { StringMap } from '../../src/lib/base/string-map.ts'
@@ -108,7 +109,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
       if (lost === undefined) this.#onStateChanged(transaction)
       else this.#retire(transaction, lost)
     }
-    this.#scheduleExpiry()
+    every(this.#context.timers, EXPIRY_CHECK_MS, () => this.#expire())
   }
 
   /**
@@ -255,13 +256,6 @@ export class TransactionShard implements Shard<TransactionRecord> {
       this.#onStateChanged(transaction)
     }
     return write
-  }
-
-  #scheduleExpiry(): void {
-    this.#context.timers.after(EXPIRY_CHECK_MS, () => {
-      this.#expire()
-      this.#scheduleExpiry()
-    })
   }
 
   #expire(): void {

@@ -1,10 +1,11 @@
 // Exports consumer lag metrics for the groups that this broker coordinates.
 
+import { BackgroundTask } from '../../src/lib/base/background-task.ts'
 import { lacksCommit } from '../../src/lib/base/consumer-lag.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
 import { StringMap } from '../../src/lib/base/string-map.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../src/lib/error-boundary.ts'
-import type { Clock, Metrics, Timer } from '../../src/lib/ports.ts'
+import type { Clock, Metrics } from '../../src/lib/ports.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import type { GroupCoordinator } from '../group/group-coordinator.ts'
@@ -43,29 +44,22 @@ interface GroupTopicLag {
 
 export class GroupLagMetrics {
   readonly #deps: GroupLagDependencies
-  readonly #boundary: ErrorBoundary
+  readonly #task: BackgroundTask<unknown>
   #exportedLabels: readonly LagLabels[] = []
-  #timer: Timer | undefined
-  #closed = false
 
   constructor(deps: GroupLagDependencies) {
     this.#deps = deps
-    this.#boundary = new ErrorBoundary(deps, { task: 'group lag metrics' })
+    const boundary = new ErrorBoundary(deps, { task: 'group lag metrics' })
+    const measureAll = () => Promise.all([this.measure(), deps.queues?.measure(), deps.holds?.measure()])
+    this.#task = new BackgroundTask(boundary, () => INTERVAL_MS, measureAll)
   }
 
   start(): void {
-    this.#timer = this.#boundary.after(INTERVAL_MS, () => {
-      this.#boundary.spawn(
-        Promise.all([this.measure(), this.#deps.queues?.measure(), this.#deps.holds?.measure()]).finally(() => {
-          if (!this.#closed) this.start()
-        })
-      )
-    })
+    this.#task.start()
   }
 
   close(): void {
-    this.#closed = true
-    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    this.#task.stop()
   }
 
   /** Updates the gauges once, and removes the gauges of groups and topics that no longer exist. */

@@ -1,6 +1,8 @@
 // Moves leadership back to preferred leaders that have been unfenced for long enough. Runs only on the active
 // controller.
 
+import { noop } from '../../src/lib/base/async.ts'
+import { every } from '../../src/lib/base/background-task.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { Clock, Timer, Timers } from '../../src/lib/ports.ts'
 
@@ -31,7 +33,7 @@ export class PreferredLeaderRebalancer {
   #timer: Timer | undefined
   /** The value of `delayMs` for which `#timer` was set. */
   #scheduledDelayMs = 0
-  #settingTimer: Timer | undefined
+  #stopSettingChecks = noop
 
   constructor(deps: RebalancerDependencies) {
     this.#deps = deps
@@ -40,23 +42,17 @@ export class PreferredLeaderRebalancer {
   /** Called when this controller becomes active. */
   start(): void {
     this.#schedule()
-    this.#scheduleSettingCheck()
+    this.#stopSettingChecks = every(this.#deps.timers, SETTING_CHECK_MS, () => {
+      if (this.#scheduledDelayMs !== this.#deps.delayMs) this.#schedule()
+    })
   }
 
   /** Called when this controller stops being active. */
   stop(): void {
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
-    if (this.#settingTimer !== undefined) this.#deps.timers.cancel(this.#settingTimer)
+    this.#stopSettingChecks()
     this.#timer = undefined
-    this.#settingTimer = undefined
     this.#unfencedSince.clear()
-  }
-
-  #scheduleSettingCheck(): void {
-    this.#settingTimer = this.#deps.timers.after(SETTING_CHECK_MS, () => {
-      this.#scheduleSettingCheck()
-      if (this.#scheduledDelayMs !== this.#deps.delayMs) this.#schedule()
-    })
   }
 
   #schedule(): void {

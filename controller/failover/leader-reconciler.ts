@@ -1,9 +1,11 @@
 // Has the partitions decided again while a running broker is disconnected, has a faulty disk or is a standby. It chooses
 // no leaders itself. Runs only on the active controller.
 
+import { noop } from '../../src/lib/base/async.ts'
+import { every } from '../../src/lib/base/background-task.ts'
 import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
 import { isActive, partitionOf, type MetadataImage } from '../../src/lib/metadata/image.ts'
-import type { Logger, Timer } from '../../src/lib/ports.ts'
+import type { Logger } from '../../src/lib/ports.ts'
 import type { Handicap, Observations } from '../state/leaders/facts.ts'
 import {
   handicappedBrokers,
@@ -31,7 +33,7 @@ export interface LeaderReconcilerDependencies {
 
 export class LeaderReconciler {
   readonly #deps: LeaderReconcilerDependencies
-  #timer: Timer | undefined
+  #stopChecks = noop
   #checks = 0
   #pairs = ''
   /** The input of the last commands. They scan every partition, so they are repeated only when it has changed. */
@@ -45,15 +47,12 @@ export class LeaderReconciler {
 
   /** Called when this controller becomes active. */
   start(): void {
-    this.#timer = this.#deps.boundary.after(CHECK_MS, () => {
-      this.start()
-      this.#check()
-    })
+    this.#stopChecks = every(this.#deps.boundary, CHECK_MS, () => this.#check())
   }
 
   /** Called when this controller stops being active. */
   stop(): void {
-    if (this.#timer !== undefined) this.#deps.boundary.cancel(this.#timer)
+    this.#stopChecks()
     this.#checks = 0
     this.#handled = ''
   }

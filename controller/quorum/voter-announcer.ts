@@ -2,10 +2,12 @@
 // while all the controllers that it knows were replaced cannot find the quorum by itself, and there may be no other
 // broker that can tell it. Runs only on the active controller.
 
+import { noop } from '../../src/lib/base/async.ts'
+import { every } from '../../src/lib/base/background-task.ts'
 import { WeirError } from '../../src/lib/base/error-code.ts'
 import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
 import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
-import { NetworkError, type Logger, type Network, type Peer, type Timer } from '../../src/lib/ports.ts'
+import { NetworkError, type Logger, type Network, type Peer } from '../../src/lib/ports.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import { votersIn } from './quorum-members.ts'
 import type { Membership } from '../raft/types.ts'
@@ -28,7 +30,7 @@ export class VoterAnnouncer {
   readonly #deps: VoterAnnouncerDependencies
   /** The connections of the calls in progress, keyed by broker id. */
   readonly #calls = new Map<number, Peer>()
-  #timer: Timer | undefined
+  #stopRounds = noop
 
   constructor(deps: VoterAnnouncerDependencies) {
     this.#deps = deps
@@ -36,15 +38,12 @@ export class VoterAnnouncer {
 
   /** Called when this controller becomes active. */
   start(): void {
-    this.#timer = this.#deps.boundary.after(ROUND_MS, () => {
-      this.start()
-      this.#announce()
-    })
+    this.#stopRounds = every(this.#deps.boundary, ROUND_MS, () => this.#announce())
   }
 
   /** Called when this controller stops being active. */
   stop(): void {
-    if (this.#timer !== undefined) this.#deps.boundary.cancel(this.#timer)
+    this.#stopRounds()
     for (const peer of this.#calls.values()) peer.close()
   }
 

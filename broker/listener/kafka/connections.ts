@@ -5,6 +5,7 @@
 // start, the listener stops reading from the socket, and TCP backpressure slows the client down.
 
 import type { Quotas } from '../../../src/lib/access/quotas.ts'
+import { every } from '../../../src/lib/base/background-task.ts'
 import { Fifo } from '../../../src/lib/base/fifo.ts'
 import { AUTHENTICATION_ENDED, userPrincipal, type Principal } from '../../../src/lib/base/principal.ts'
 import type { ClientMemory } from '../../../src/lib/base/memory/client-memory.ts'
@@ -23,8 +24,7 @@ import type {
   Metrics,
   TlsMode,
   Tcp,
-  TcpListener,
-  Timer
+  TcpListener
 } from '../../../src/lib/ports.ts'
 import { CloseConnection, NO_RESPONSE, type DispatchResult, type ConnectionContext, type Dispatch } from './dispatch.ts'
 import { FrameReader } from './frame-reader.ts'
@@ -116,7 +116,7 @@ export class KafkaListener {
   readonly #clients = new Set<ClientConnection>()
   readonly #countByPeer = new Map<string, number>()
   readonly #listeners: TcpListener[] = []
-  #timeoutCheck: Timer | undefined
+  #stopTimeoutChecks: (() => void) | undefined
   #serving = false
   #closing: (() => void) | undefined
   #reportedMs = -Infinity
@@ -146,7 +146,7 @@ export class KafkaListener {
       name
     )
     this.#listeners.push(listener)
-    if (this.#timeoutCheck === undefined) this.#scheduleTimeoutCheck()
+    this.#stopTimeoutChecks ??= every(this.deps.timers, TIMEOUT_CHECK_MS, () => this.#enforceTimeouts())
     return listener.address
   }
 
@@ -170,7 +170,7 @@ export class KafkaListener {
   /** Stops starting new requests, waits up to `graceMs` for requests in progress, and then closes all connections. */
   async close(graceMs: number): Promise<void> {
     if (this.#listeners.length === 0) return
-    if (this.#timeoutCheck !== undefined) this.deps.timers.cancel(this.#timeoutCheck)
+    this.#stopTimeoutChecks?.()
     this.#serving = false
     await new Promise<void>((resolve) => {
       const deadline = this.deps.timers.after(graceMs, resolve)
@@ -263,14 +263,11 @@ export class KafkaListener {
     this.#closing?.()
   }
 
-  #scheduleTimeoutCheck(): void {
-    this.#timeoutCheck = this.deps.timers.after(TIMEOUT_CHECK_MS, () => {
-      for (const client of this.#clients)
-        client.boundary.run(() => {
-          client.enforceTimeouts(this.nowMs)
-        })
-      this.#scheduleTimeoutCheck()
-    })
+  #enforceTimeouts(): void {
+    for (const client of this.#clients)
+      client.boundary.run(() => {
+        client.enforceTimeouts(this.nowMs)
+      })
   }
 }
 

@@ -2,12 +2,12 @@
 // compaction is retried with exponential backoff.
 
 import { SerialQueue } from '../../../src/lib/base/async.ts'
+import { BackgroundTask } from '../../../src/lib/base/background-task.ts'
 import { backoffMs } from '../../../src/lib/base/retry.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Random, type Timers } from '../../../src/lib/ports.ts'
 import type { HostedLog } from '../hosted-log.ts'
 import type { PassLimits, PassResult } from './log-compaction.ts'
 import type { PartitionLog } from '../partition-log.ts'
-import { PeriodicTask } from '../periodic-task.ts'
 import type { SegmentCleaning } from './segment-cleaner.ts'
 import { STALE } from '../segment/file-pool.ts'
 
@@ -38,7 +38,7 @@ interface CompactionFailure extends HostedLog {
 export class LogCleaner {
   readonly #deps: LogCleanerDependencies
   readonly #failures = new Map<PartitionLog, CompactionFailure>()
-  readonly #rounds: PeriodicTask
+  readonly #rounds: BackgroundTask
   readonly #passes = new SerialQueue()
   /** The logs whose pass waits for a refresh of their holds, which can outlast a round. */
   readonly #waiting = new Set<PartitionLog>()
@@ -47,11 +47,11 @@ export class LogCleaner {
 
   constructor(deps: LogCleanerDependencies) {
     this.#deps = deps
-    this.#rounds = new PeriodicTask(
+    this.#rounds = new BackgroundTask(
       deps.timers,
       () => deps.intervalMs(),
       () => this.#cleanAll()
-    )
+    ).start()
   }
 
   /** Must be called when the interval or the rate limit has changed. */
@@ -64,7 +64,7 @@ export class LogCleaner {
   /** Aborts the running compaction pass. Once the promise resolves, the cleaner performs no more writes. */
   async close(): Promise<void> {
     this.#closed = true
-    this.#rounds.close()
+    this.#rounds.stop()
     for (const { log } of this.#deps.logs()) log.compaction.abort()
     await this.#rounds.idle()
     await this.#endCleaning()

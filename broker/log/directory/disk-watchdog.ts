@@ -2,8 +2,10 @@
 // While any disk in the cluster is suspect, every broker makes test writes, so that an idle disk cannot pass for a
 // working one. Detection uses only a timer, so it works when hung calls have exhausted the thread pool.
 
+import { noop } from '../../../src/lib/base/async.ts'
+import { every } from '../../../src/lib/base/background-task.ts'
 import { DiskState, isSuspectDisk } from '../../../src/lib/base/disk-state.ts'
-import { DiskError, type Disk, type Ports, type Timer } from '../../../src/lib/ports.ts'
+import { DiskError, type Disk, type Ports } from '../../../src/lib/ports.ts'
 import { PROBE_FILE } from '../../../src/lib/storage/file-names.ts'
 import { watchedDisk } from './watched-disk.ts'
 
@@ -46,7 +48,7 @@ export class DiskWatchdog {
   /** The number of consecutive test writes that have succeeded. */
   #probes = 0
   #probing: Promise<void> | undefined
-  #timer: Timer | undefined
+  #stopChecks = noop
 
   constructor(deps: DiskWatchdogDependencies) {
     this.#deps = deps
@@ -68,8 +70,7 @@ export class DiskWatchdog {
   }
 
   start(hooks: DiskWatchdogHooks): void {
-    this.#timer = this.#deps.timers.after(TICK_MS, () => {
-      this.start(hooks)
+    this.#stopChecks = every(this.#deps.timers, TICK_MS, () => {
       this.#checkCalls()
       if (!isSuspectDisk(this.state) && !hooks.isProbeWanted()) this.#probes = 0
       else this.#probing ??= this.#probe()
@@ -77,7 +78,7 @@ export class DiskWatchdog {
   }
 
   async close(): Promise<void> {
-    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    this.#stopChecks()
     await this.#probing
   }
 

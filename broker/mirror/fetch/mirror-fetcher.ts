@@ -1,6 +1,7 @@
 // Copies the partitions of one mirror that this broker leads. It assigns each to the fetch loop of its source leader,
 // and asks the controller to stop a topic whose problem is confirmed.
 
+import { BackgroundTask } from '../../../src/lib/base/background-task.ts'
 import { LogThrottle } from '../../../src/lib/base/log-throttle.ts'
 import type { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
 import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
@@ -18,7 +19,6 @@ import { FetchLoop, type FetchLoopDependencies } from './fetch-loop.ts'
 import { PartitionCopy, type CopyDependencies } from './partition-copy.ts'
 import type { PartitionProgress } from './progress.ts'
 import { PurgeChecker } from './purge-checker.ts'
-import { Sleeper } from './sleeper.ts'
 import { isSameLeader, SourceLeaders, type SourceLeader } from './source-leaders.ts'
 import { SourceLink, type LinkDependencies } from './source-link.ts'
 import { failureReason } from './source-requests.ts'
@@ -48,12 +48,11 @@ export class MirrorFetcher {
   readonly #boundary: ErrorBoundary
   readonly #leaders: SourceLeaders
   readonly #loops = new Map<string, FetchLoop>()
-  readonly #sleepers: Sleeper[] = []
+  readonly #tasks: BackgroundTask[] = []
   #copies = new Map<PartitionLeader, PartitionCopy>()
   #mirror: MirrorImage
   #topics: readonly TopicImage[] = []
   #refreshedMs = -Infinity
-  #isClosed = false
 
   constructor(deps: MirrorFetcherDependencies, mirror: MirrorImage) {
     const { clock, logger, random, timers } = deps.ports
@@ -82,10 +81,10 @@ export class MirrorFetcher {
       }
     }
     this.#leaders = new SourceLeaders(timers, shared.source, mirror.source.addresses)
-    this.#boundary.spawn(this.#repeat(LINK_INTERVAL_MS, () => this.#linkCopies()))
-    this.#boundary.spawn(this.#repeat(CHECK_INTERVAL_MS, () => this.#stopTopics()))
+    this.#repeat(LINK_INTERVAL_MS, () => this.#linkCopies())
+    this.#repeat(CHECK_INTERVAL_MS, () => this.#stopTopics())
     // A replica that has recovered from a disk error can become leader without a metadata change.
-    this.#boundary.spawn(this.#repeat(CHECK_INTERVAL_MS, () => this.apply(this.#mirror, this.#topics)))
+    this.#repeat(CHECK_INTERVAL_MS, () => this.apply(this.#mirror, this.#topics))
   }
 
   /** False if the mirror was removed, or its connection settings have changed. */
@@ -129,24 +128,14 @@ export class MirrorFetcher {
   }
 
   close(): void {
-    this.#isClosed = true
     this.apply(this.#mirror, [])
     for (const loop of this.#loops.values()) loop.close('the mirror is closed')
-    for (const sleeper of this.#sleepers) sleeper.wake()
+    for (const task of this.#tasks) task.stop()
     this.#parts.source.close()
   }
 
-  async #repeat(intervalMs: number, task: () => Promise<void> | void): Promise<void> {
-    const sleeper = new Sleeper(this.#deps.ports.timers)
-    this.#sleepers.push(sleeper)
-    while (!this.#isClosed) {
-      await sleeper.sleep(intervalMs)
-      try {
-        await task()
-      } catch (error) {
-        this.#boundary.fail(error)
-      }
-    }
+  #repeat(intervalMs: number, act: () => Promise<void> | void): void {
+    this.#tasks.push(new BackgroundTask(this.#boundary, () => intervalMs, act).start())
   }
 
   async #linkCopies(): Promise<void> {

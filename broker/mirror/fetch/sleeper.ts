@@ -1,4 +1,4 @@
-// A sleep that can be cut short. It serves one background loop.
+// A sleep that can be cut short. It serves one waiter, which checks its condition before each sleep.
 
 import type { Timers } from '../../../src/lib/ports.ts'
 

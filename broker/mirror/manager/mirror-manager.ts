@@ -1,6 +1,7 @@
 // The manager of one mirror. It is replaced whenever the mirror's manager epoch, state, source or settings change, so
 // no result that it returns rests on an earlier definition.
 
+import type { BackgroundTask } from '../../../src/lib/base/background-task.ts'
 import { weirError } from '../../../src/lib/base/error-code.ts'
 import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
 import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
@@ -15,7 +16,7 @@ import type { AclSync } from './acl-sync.ts'
 import { findHidden, readReplicaSizes } from './hidden-names.ts'
 import type { ManagedMirror, MirrorDependencies } from './managed-mirror.ts'
 import { QuietWatch } from './quiet-watch.ts'
-import { Rounds } from './rounds.ts'
+import { createPacedTask } from './paced-task.ts'
 import { selectTopics } from './topic-selection.ts'
 import { TopicSync, type TopicRound } from './topic-sync.ts'
 
@@ -37,10 +38,10 @@ export class MirrorManager implements ManagedMirror {
   readonly problemCounts = { topics: 0, groups: 0 }
   readonly #initial: MirrorImage
   readonly #copier: GroupCopier
-  readonly #topicRounds: Rounds<TopicRound>
-  readonly #groupRounds: Rounds<GroupReport>
-  readonly #quietRounds: Rounds<void>
-  readonly #comparisons: Rounds<Comparison>
+  readonly #topicRounds: BackgroundTask<TopicRound>
+  readonly #groupRounds: BackgroundTask<GroupReport>
+  readonly #quietRounds: BackgroundTask
+  readonly #comparisons: BackgroundTask<Comparison>
   readonly #closing = new AbortController()
   /** The groups that have offsets in the copies. */
   #groupTopics = new Map<string, readonly string[]>()
@@ -56,16 +57,16 @@ export class MirrorManager implements ManagedMirror {
     this.topics = new TopicSync(this, acls)
     this.#copier = new GroupCopier(deps, mirror.name, mirror.manager.epoch)
     const boundary = new ErrorBoundary(deps, { task: 'mirror manager', mirror: mirror.name })
-    this.#topicRounds = new Rounds(deps.clock, boundary, TOPIC_PAUSE_MS, () => this.#syncTopics())
-    this.#groupRounds = new Rounds(deps.clock, boundary, GROUP_PAUSE_MS, () => this.#copyGroups())
-    this.#quietRounds = new Rounds(deps.clock, boundary, TOPIC_PAUSE_MS, async () => {
+    this.#topicRounds = createPacedTask(deps.clock, boundary, TOPIC_PAUSE_MS, () => this.#syncTopics())
+    this.#groupRounds = createPacedTask(deps.clock, boundary, GROUP_PAUSE_MS, () => this.#copyGroups())
+    this.#quietRounds = createPacedTask(deps.clock, boundary, TOPIC_PAUSE_MS, async () => {
       if (this.isCurrent) await this.quiet.sample(this, this.topics.catalog)
     })
-    this.#comparisons = new Rounds(deps.clock, boundary, 0, () => compare(this.#sides!))
+    this.#comparisons = createPacedTask(deps.clock, boundary, 0, () => compare(this.#sides!))
     if (mirror.state !== 'active') return
-    this.#quietRounds.start()
-    this.#topicRounds.start()
-    this.#groupRounds.start()
+    this.#quietRounds.startNow()
+    this.#topicRounds.startNow()
+    this.#groupRounds.startNow()
     if (mirror.registry !== undefined || mirror.awaitsSchemas === true)
       this.schemas = new SchemaFollower(this, boundary)
   }

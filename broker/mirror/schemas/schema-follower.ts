@@ -3,12 +3,13 @@
 // long, so they run beside the probes: at intervals, on request, and when a probe fails. A built-in registry also has a
 // revision, which tells a probe that anything has changed.
 
+import type { BackgroundTask } from '../../../src/lib/base/background-task.ts'
 import { isRetriable, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
 import { durationText } from '../../../src/lib/base/quantities.ts'
 import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
 import { SOURCE_REGISTRY } from '../../../src/lib/metadata/mirror.ts'
 import { NO_FINDINGS } from '../manager/problems.ts'
-import { Rounds } from '../manager/rounds.ts'
+import { createPacedTask } from '../manager/paced-task.ts'
 import { passConfigs, passVersions } from './registry-pass.ts'
 import {
   findingsOf,
@@ -45,8 +46,8 @@ export class SchemaFollower {
   findings: SchemaFindings = NO_FINDINGS
   readonly #managed: Standby
   readonly #name: string
-  readonly #rounds: Rounds<SchemaFindings>
-  readonly #probes: Rounds<void>
+  readonly #rounds: BackgroundTask<SchemaFindings>
+  readonly #probes: BackgroundTask
   readonly #equivalents = new Map<string, string>()
   readonly #closing = new AbortController()
   /** Undefined while the mirror only awaits the source's schemas. */
@@ -72,10 +73,10 @@ export class SchemaFollower {
   constructor(managed: Standby, boundary: ErrorBoundary) {
     this.#managed = managed
     this.#name = managed.mirror().name
-    this.#rounds = new Rounds(managed.deps.clock, boundary, ROUND_PAUSE_MS, () => this.#round())
-    this.#probes = new Rounds(managed.deps.clock, boundary, ROUND_PAUSE_MS, () => this.#probe())
-    this.#rounds.start()
-    this.#probes.start()
+    this.#rounds = createPacedTask(managed.deps.clock, boundary, ROUND_PAUSE_MS, () => this.#round())
+    this.#probes = createPacedTask(managed.deps.clock, boundary, ROUND_PAUSE_MS, () => this.#probe())
+    this.#rounds.startNow()
+    this.#probes.startNow()
   }
 
   /** Copies the versions that the source has after this call. Warns if the configurations are older. */

@@ -2,10 +2,10 @@
 
 import { firstSegment } from '../../../src/lib/archive/manifest.ts'
 import { forEachYielding } from '../../../src/lib/base/async.ts'
+import { BackgroundTask } from '../../../src/lib/base/background-task.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { finalHead, NO_TIER, tierHeadOf } from '../../../src/lib/metadata/remote.ts'
 import type { MetricSamples } from '../../../src/lib/ports.ts'
-import { PeriodicTask } from '../../log/periodic-task.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
@@ -27,7 +27,7 @@ export class TierManager {
   readonly #replicas: ReplicaManager
   readonly #isSpaceLow: () => boolean
   readonly #byLeader = new WeakMap<PartitionLeader, LedTier>()
-  readonly #tasks: PeriodicTask[] = []
+  readonly #tasks: BackgroundTask[] = []
   readonly #faults: TaskFault[] = []
   #isClosed = false
 
@@ -82,7 +82,7 @@ export class TierManager {
 
   close(): void {
     this.#isClosed = true
-    for (const task of this.#tasks) task.close()
+    for (const task of this.#tasks) task.stop()
   }
 
   get #tiers(): LedTier[] {
@@ -113,7 +113,7 @@ export class TierManager {
   #repeat(action: string, intervalMs: () => number, task: () => Promise<void>): void {
     const fault = new TaskFault(this.#deps, action)
     this.#faults.push(fault)
-    this.#tasks.push(new PeriodicTask(this.#deps.timers, intervalMs, () => fault.attempt(task)))
+    this.#tasks.push(new BackgroundTask(this.#deps.timers, intervalMs, () => fault.attempt(task)).start())
   }
 
   #applyRetention(tiers: readonly LedTier[]): Promise<void> {

@@ -1,11 +1,11 @@
 // Marks the topics of the queues that this broker coordinates. A leader does so only for a queue that it has
 // loaded, which an idle queue may never be.
 
+import { BackgroundTask } from '../../../src/lib/base/background-task.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
 import { coordinatorTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
 import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
-import type { Timer } from '../../../src/lib/ports.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { StoredTopic } from '../../group/share/stored-states.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
@@ -25,21 +25,24 @@ const RETRY_MS = 250
 
 export class QueueMarks {
   readonly #deps: QueueMarksDependencies
-  readonly #boundary: ErrorBoundary
-  #isChecking = false
-  #timer: Timer | undefined
+  readonly #task: BackgroundTask
   #nextDelayMs = CHECK_MS
   #isClosed = false
 
   constructor(deps: QueueMarksDependencies) {
     this.#deps = deps
-    this.#boundary = new ErrorBoundary(deps, { task: 'marking the topics of queues' })
+    const boundary = new ErrorBoundary(deps, { task: 'marking the topics of queues' })
+    this.#task = new BackgroundTask(
+      boundary,
+      () => this.#nextDelayMs,
+      () => this.#check()
+    )
   }
 
   /** Call this when this broker may have a new queue, as by a setting, a mirror or an election. It starts the checks. */
   checkSoon(): void {
     this.#nextDelayMs = 0
-    if (!this.#isChecking) this.#schedule()
+    if (!this.#isClosed) this.#task.start()
   }
 
   /** A reset can create a hold or lower one, which the replicas must know before their next deletion. */
@@ -49,23 +52,11 @@ export class QueueMarks {
 
   close(): void {
     this.#isClosed = true
-    this.#schedule()
-  }
-
-  #schedule(): void {
-    this.#isChecking = false
-    if (this.#timer !== undefined) this.#boundary.cancel(this.#timer)
-    this.#timer = undefined
-    if (this.#isClosed) return
-    this.#timer = this.#boundary.after(this.#nextDelayMs, () => {
-      this.#timer = undefined
-      this.#isChecking = true
-      this.#nextDelayMs = CHECK_MS
-      this.#boundary.spawn(this.#check().finally(() => this.#schedule()))
-    })
+    this.#task.stop()
   }
 
   async #check(): Promise<void> {
+    this.#nextDelayMs = CHECK_MS
     const jobTopics = this.#deps.replicas.jobTopics!
     const { groups } = this.#deps
     const unconfirmed = this.#unconfirmedPartitions()

@@ -5,6 +5,8 @@
 import type { Access } from '../../../src/lib/access/authorizer.ts'
 import { actionOf } from '../../../src/lib/access/operations.ts'
 import type { Quotas } from '../../../src/lib/access/quotas.ts'
+import { noop } from '../../../src/lib/base/async.ts'
+import { every } from '../../../src/lib/base/background-task.ts'
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { AUTHENTICATION_ENDED, hostOf } from '../../../src/lib/base/principal.ts'
 import { DEAD_LETTER_TOPIC_KEY } from '../../../src/lib/config/keys.ts'
@@ -90,7 +92,7 @@ export class WorkSession implements LinkOwner {
   #hasDelivered = false
   #heardMs: number
   #throttledSinceMs: number | undefined
-  #tickTimer: Timer | undefined
+  #stopTicks = noop
   #quotaTimer: Timer | undefined
   #isFull = false
   #state: 'joining' | 'working' | 'ending' | 'closed' = 'joining'
@@ -158,7 +160,7 @@ export class WorkSession implements LinkOwner {
     this.checkAccess()
     if (this.#state === 'closed') return
     this.#membership.start()
-    this.#scheduleTick()
+    this.#stopTicks = every(this.boundary, HEARTBEAT_MS, () => this.#tick())
     this.metadataChanged()
   }
 
@@ -335,18 +337,15 @@ export class WorkSession implements LinkOwner {
     return true
   }
 
-  #scheduleTick(): void {
-    this.#tickTimer = this.boundary.after(HEARTBEAT_MS, () => {
-      this.#scheduleTick()
-      this.#isolation.tick(this.#deps.clock.monotonicMs())
-      const stranded = this.jobs.tick()
-      for (const link of [...this.#links.values()]) link.tick()
-      this.#warnOfMissingTopics()
-      const error = this.#checkSilence() ?? this.#checkBroker() ?? this.#checkStranded(stranded)
-      this.#hasDelivered = false
-      if (error === undefined) this.changed()
-      else this.fail(error)
-    })
+  #tick(): void {
+    this.#isolation.tick(this.#deps.clock.monotonicMs())
+    const stranded = this.jobs.tick()
+    for (const link of [...this.#links.values()]) link.tick()
+    this.#warnOfMissingTopics()
+    const error = this.#checkSilence() ?? this.#checkBroker() ?? this.#checkStranded(stranded)
+    this.#hasDelivered = false
+    if (error === undefined) this.changed()
+    else this.fail(error)
   }
 
   #checkSilence(): Fault | undefined {
@@ -395,7 +394,8 @@ export class WorkSession implements LinkOwner {
     if (this.#state === 'closed') return
     this.#state = 'closed'
     this.#concurrency = 0
-    for (const timer of [this.#tickTimer, this.#quotaTimer]) if (timer !== undefined) this.boundary.cancel(timer)
+    this.#stopTicks()
+    if (this.#quotaTimer !== undefined) this.boundary.cancel(this.#quotaTimer)
     this.#isolation.giveBack()
     const end = { kind, isBlameless: isBlameless === true || this.#isWorkerClosing }
     // A leader of release 0.3 ignores `end`.

@@ -1,8 +1,9 @@
 // Reports the shortest remaining validity of the node's TLS certificates as a metric, and logs a warning before each
 // certificate expires.
 
+import { every } from '../base/background-task.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../error-boundary.ts'
-import type { Ports, Timer } from '../ports.ts'
+import type { Ports } from '../ports.ts'
 import type { NodeTls } from '../rpc/node-tls.ts'
 
 const CHECK_MS = 60_000
@@ -17,9 +18,7 @@ export function watchExpiry(
   const { logger, metrics } = deps
   const boundary = new ErrorBoundary(deps, { task: 'certificate expiry check' })
   let checks = 0
-  let timer: Timer
   const check = () => {
-    timer = boundary.after(CHECK_MS, check)
     const all = [
       { daysLeft: certificates.daysLeft },
       ...Array.from(listeners, ([listener, { daysLeft }]) => ({ daysLeft, listener }))
@@ -31,7 +30,5 @@ export function watchExpiry(
     }
   }
   boundary.run(check)
-  return () => {
-    boundary.cancel(timer)
-  }
+  return every(boundary, CHECK_MS, check)
 }

@@ -1,7 +1,8 @@
 // Monitors the data directory of a running node. Checks every second for missing files and low disk space.
 
+import { BackgroundTask } from '../base/background-task.ts'
 import { lowSpaceBytes } from '../base/low-space.ts'
-import type { Disk, DiskSpace, Logger, Metrics, Timer, Timers } from '../ports.ts'
+import type { Disk, DiskSpace, Logger, Metrics, Timers } from '../ports.ts'
 import { DiskError } from '../ports.ts'
 
 const CHECK_INTERVAL_MS = 1_000
@@ -31,7 +32,7 @@ function isNearlyFull({ totalBytes, usableBytes }: DiskSpace): boolean {
 
 export class DataDirectoryMonitor {
   readonly #deps: DataDirectoryDependencies
-  #timer: Timer | undefined
+  readonly #task: BackgroundTask
   #space: DiskSpace | undefined
   #suspect: string | undefined
   #nearlyFullChecks = 0
@@ -39,6 +40,11 @@ export class DataDirectoryMonitor {
 
   constructor(deps: DataDirectoryDependencies) {
     this.#deps = deps
+    this.#task = new BackgroundTask(
+      deps.timers,
+      () => CHECK_INTERVAL_MS,
+      () => this.#check()
+    )
   }
 
   /** True if the most recent check found the volume nearly full. */
@@ -49,15 +55,12 @@ export class DataDirectoryMonitor {
   /** Resolves after the first check. Checks then repeat until `close` is called. */
   async start(): Promise<void> {
     await this.#check()
-    if (this.#closed) return
-    this.#timer = this.#deps.timers.after(CHECK_INTERVAL_MS, () => {
-      void this.start()
-    })
+    if (!this.#closed) this.#task.start()
   }
 
   close(): void {
     this.#closed = true
-    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    this.#task.stop()
   }
 
   async #check(): Promise<void> {
