@@ -7,6 +7,8 @@ import { fileURLToPath } from 'node:url'
 import type { DrillMember, MemberReport } from '../../drill/group-readers.ts'
 import type { QueueReport } from '../../drill/queue-drill.ts'
 import type { WorkerReport } from '../../drill/queue-workers.ts'
+import { awaitExit } from '../../lib/os/child-policy.ts'
+import { systemTimers } from '../../lib/os/system.ts'
 
 const ENTRY = fileURLToPath(new URL('./main.js', import.meta.url))
 /** The time allowed for a stopping member to leave the consumer group. After this time, its process is killed. */
@@ -72,12 +74,8 @@ function startProcess(args: readonly string[], report: (what: MemberReport & Que
     },
     stop: async () => {
       isExitExpected = true
-      const killTimer = setTimeout(() => {
-        child.kill('SIGKILL')
-      }, LEAVE_TIMEOUT_MS)
       child.stdin.end()
-      await exited
-      clearTimeout(killTimer)
+      await awaitExit(systemTimers(), exited, LEAVE_TIMEOUT_MS, () => child.kill('SIGKILL'))
     }
   }
 }

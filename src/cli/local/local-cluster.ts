@@ -11,16 +11,17 @@ import { weirError } from '../../lib/base/error-code.ts'
 import { getOrCreate } from '../../lib/base/maps.ts'
 import { LOCAL_GROUPS } from '../../lib/config/local-settings.ts'
 import { NO_LAST_POINT } from '../../lib/metadata/backup.ts'
+import { awaitExit, RestartBackoff } from '../../lib/os/child-policy.ts'
 import { writeOutputFile } from '../../lib/os/output-file.ts'
 import { EPHEMERAL_DIR_VARIABLE, removeEphemeral } from '../../lib/os/parent-pipe.ts'
 import { PortReservations } from '../../lib/os/port-reservations.ts'
+import { systemTimers } from '../../lib/os/system.ts'
 import type { DiskLock } from '../../lib/ports.ts'
 import { hostsOf, LOOPBACK, type HostOptions } from './local-hosts.ts'
 import { lockData } from './local-lock.ts'
 import { LocalNode } from './local-node.ts'
 import { fixedPorts, freePorts, withRegistryPorts, type NodePorts, type PortPlan } from './local-ports.ts'
 import { warnIfBucketOmitted } from './omitted-bucket.ts'
-import { RestartBackoff } from './restart-backoff.ts'
 import type { BucketLocation } from '../parse-bucket.ts'
 import { fileError, UsageError } from '../parse.ts'
 
@@ -408,11 +409,7 @@ async function stop(node: LocalNode): Promise<void> {
   node.expectExit()
   node.kill('SIGTERM')
   node.kill('SIGCONT')
-  const killTimer = setTimeout(() => {
-    node.kill('SIGKILL')
-  }, STOP_TIMEOUT_MS)
-  await node.exited
-  clearTimeout(killTimer)
+  await awaitExit(systemTimers(), node.exited, STOP_TIMEOUT_MS, () => node.kill('SIGKILL'))
 }
 
 /**

@@ -2,10 +2,10 @@
 
 import { deferred } from '../../lib/base/async.ts'
 import { BROKER_KEYS } from '../../lib/config/keys.ts'
+import { awaitExit, RestartBackoff } from '../../lib/os/child-policy.ts'
 import { EXIT, type NodeExitCode } from '../../lib/os/process.ts'
 import type { SupervisorNotice } from '../../lib/os/supervision.ts'
 import type { Ports, Timer } from '../../lib/ports.ts'
-import { RestartBackoff } from '../local/restart-backoff.ts'
 
 /** drain.timeout.ms is dynamic, so only its maximum is known here. The rest is for flushing the logs. */
 const STOP_TIMEOUT_MS = BROKER_KEYS['drain.timeout.ms'].max + 60_000
@@ -49,8 +49,7 @@ export class Supervisor {
   readonly #done = deferred<NodeExitCode>()
   /** The exit code for the first failure that no restart followed. */
   #failure: NodeExitCode | undefined
-  /** Defined once the supervisor is stopping. */
-  #stopTimer: Timer | undefined
+  #isStopping = false
 
   constructor(brokers: readonly SupervisedBroker[], ports: SupervisorPorts) {
     this.#ports = ports
@@ -65,9 +64,10 @@ export class Supervisor {
 
   /** Shuts down all brokers gracefully. They stop together, so that leadership moves to other hosts. */
   stop(): void {
-    if (this.#stopTimer !== undefined) return
+    if (this.#isStopping) return
     const { logger, timers } = this.#ports
-    this.#stopTimer = timers.after(STOP_TIMEOUT_MS, () => {
+    this.#isStopping = true
+    void awaitExit(timers, this.#done.promise, STOP_TIMEOUT_MS, () => {
       logger.error('shutdown timed out, killing the brokers', { timeoutMs: STOP_TIMEOUT_MS })
       this.kill()
     })
@@ -100,7 +100,7 @@ export class Supervisor {
   }
 
   #onListening(slot: Slot): void {
-    if (slot.hasListened || this.#stopTimer !== undefined) return
+    if (slot.hasListened || this.#isStopping) return
     slot.hasListened = true
     if (slot === this.#slots[0]) for (const other of this.#slots) if (other.broker.isNew) this.#start(other)
     if (this.#slots.every(({ hasListened }) => hasListened)) this.#ports.logger.info('all brokers are listening')
@@ -112,8 +112,8 @@ export class Supervisor {
     if (status === EXIT.failed) slot.hasFailed = true
     if (REQUESTED_EXITS.has(status)) {
       // A restart would register a decommissioned broker again.
-      if (this.#stopTimer === undefined) logger.warn('broker was stopped, not restarting it', fields)
-    } else if (this.#stopTimer !== undefined) {
+      if (!this.#isStopping) logger.warn('broker was stopped, not restarting it', fields)
+    } else if (this.#isStopping) {
       logger.error('broker did not shut down cleanly', fields)
       this.#failure ??= EXIT.failed
     } else if (this.#slots.every(({ broker, hasFailed, hasListened }) => !hasListened && (hasFailed || broker.isNew))) {
@@ -132,7 +132,6 @@ export class Supervisor {
 
   #finishIfIdle(): void {
     if (this.#slots.some(({ process, restart }) => process !== undefined || restart !== undefined)) return
-    if (this.#stopTimer !== undefined) this.#ports.timers.cancel(this.#stopTimer)
     this.#done.resolve(this.#failure ?? EXIT.ok)
   }
 }

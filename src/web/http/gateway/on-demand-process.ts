@@ -1,9 +1,10 @@
 // Starts a host process at its first use, stops it when it has been idle, and delays its restart after a crash.
 
 import { ErrorBoundary } from '../../../lib/error-boundary.ts'
+import { RestartBackoff } from '../../../lib/os/child-policy.ts'
 import type { Ports, Timer } from '../../../lib/ports.ts'
 
-const RESTART_DELAY_MS = 2_000
+const RESTART_BACKOFF = { firstMs: 2_000, maxMs: 2_000 }
 
 type Dependencies = Pick<Ports, 'clock' | 'logger' | 'timers' | 'onInternalError'>
 
@@ -17,10 +18,10 @@ export class OnDemandProcess<Process extends { stop(): void }> {
   readonly #deps: Dependencies
   readonly #options: Options<Process>
   readonly #boundary: ErrorBoundary
+  readonly #restarts = new RestartBackoff(RESTART_BACKOFF)
   #process: Process | undefined
   #holds = 0
   #idleTimer: Timer | undefined
-  #crashedMs = -Infinity
   #isClosed = false
 
   constructor(deps: Dependencies, options: Options<Process>) {
@@ -57,9 +58,9 @@ export class OnDemandProcess<Process extends { stop(): void }> {
     const { name } = this.#options
     const crashed = `the ${name} process is not running: retry in a few seconds, and see the broker's log for the reason`
     if (this.#isClosed) return 'the broker is shutting down'
-    if (clock.monotonicMs() < this.#crashedMs + RESTART_DELAY_MS) return crashed
+    if (!this.#restarts.canStart(clock.monotonicMs())) return crashed
     const onCrash = () => {
-      this.#crashedMs = clock.monotonicMs()
+      this.#restarts.next(clock.monotonicMs())
       this.#stop()
     }
     try {
