@@ -38,6 +38,15 @@ const IN_PRODUCTION: readonly (readonly [what: string, pattern: RegExp, exemptFi
   // The spaces distinguish a shift operator from the `>>` that closes nested type arguments.
   ['a 32-bit shift of an offset', /[oO]ffset\)? (>>>?|<<)=?( |$)/],
   ['markup from a string', /dangerouslySetInnerHTML/],
+  [
+    'a backoff without backoffMs',
+    /\b[24] \*\* [\w.#]*(attempt|fail|fault)|(\w+Ms)\b.*Math\.min\((2 \* [\w.#]*\2|[\w.#]*\2 \* 2)/
+  ],
+  [
+    'a stored checksum without seal or isSealed',
+    /Int32\(.*\bcrc32c\(|[uU]int32\(.*== crc32c\(/,
+    /^src\/lib\/records\/crc32c\.ts$/
+  ],
   // Offsets and timestamps are numbers. Only the values in users' records need all 64 bits.
   ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/, /^src\/lib\/schema\//]
 ]
@@ -47,7 +56,6 @@ const OUTSIDE_BOUNDARIES = [
   // These files manage the log and the data directory.
   /^broker\/log\//,
   /^(broker|controller)\/server\.ts$/,
-  /^src\/lib\/observe\/data-directory\.ts$/,
   // These files implement replication.
   /^broker\/replica\/(copy-writer|partition|partition-leader|replica-manager)\.ts$/,
   /^broker\/replica\/(replication\/(isr-updates|replica-follower)|recovery\/(repairs|failed-replicas))\.ts$/,
@@ -135,6 +143,18 @@ describe('tidy', () => {
     expect(findMatches(guarded, 'void', /\bvoid [\w(]/)).to.deep.equal([])
   })
 
+  it('leaves timers that always repeat at a constant interval to `every`', () => {
+    const rearming = /(#?\w+)\(.*\{\n.*\.after\([A-Z_]+, \(\) => \{\n\s*this\.\1\(/
+    expect('start(): void {\n timers.after(TICK_MS, () => {\n this.start()').to.match(rearming)
+    expect(production.filter((file) => rearming.test(text(file)))).to.deep.equal([])
+  })
+
+  it('leaves the kill timeout of a child process to awaitExit', () => {
+    const killTimer = /(setTimeout|\.after)\(.*\n?.*\.kill\('SIGKILL'/
+    expect("setTimeout(() => {\n child.kill('SIGKILL')").to.match(killTimer)
+    expect(production.filter((file) => killTimer.test(text(file)))).to.deep.equal([])
+  })
+
   it('leaves the choice of leaders to decidePartition', () => {
     const others = production.filter((file) => /^controller\/(?!state\/leaders\/)/.test(file))
     expect(
@@ -187,6 +207,8 @@ describe('tidy self-test', () => {
     ['a catch clause without an error variable', '} catch {'],
     ['a 32-bit shift of an offset', 'const high = (baseOffset >> 8)'],
     ['markup from a string', '<p dangerouslySetInnerHTML={html} />'],
+    ['a backoff without backoffMs', 'waitMs = Math.min(2 * waitMs, MAX_MS)'],
+    ['a stored checksum without seal or isSealed', 'writeInt32(bytes, crc32c(body), 0)'],
     ['a bigint', 'const x = 1n']
   ]
   const patterns = [...EVERYWHERE, ...IN_PRODUCTION]

@@ -7,6 +7,7 @@ import { ARCHIVE_IDENTITY, identityKey, readIdentity, type ArchiveIdentity } fro
 import { archiveIdOf } from '../../src/lib/archive/keys.ts'
 import { BackgroundTask } from '../../src/lib/base/background-task.ts'
 import { byNumber } from '../../src/lib/base/compare.ts'
+import { backoffMs } from '../../src/lib/base/retry.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import {
@@ -97,7 +98,8 @@ export class ArchiveKeeper {
     const { archives, config } = this.#deps
     const isSettled = archives.writable !== undefined && this.fault.count === 0 && !needsArchive(this.#deps.image())
     if (isSettled || this.#rank < 0) return config['remote.upload.interval.ms']
-    return Math.min(FIRST_PAUSE_MS * 4 ** this.fault.count, RETRY_MS_MAX)
+    // The pause quadruples with each failure.
+    return backoffMs({ firstMs: FIRST_PAUSE_MS, maxMs: RETRY_MS_MAX }, 2 * this.fault.count)
   }
 
   /** The position among `brokersWithBucket`, or -1 if this broker cannot use its bucket yet. */

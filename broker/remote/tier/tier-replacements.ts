@@ -191,8 +191,9 @@ export class TierReplacements {
     this.#failure = pass.failure
     if (pass.failure === undefined) this.#failedPasses = 0
     else {
-      const intervals = Math.min(2 ** this.#failedPasses++, PAUSE_INTERVALS_MAX)
-      pass.repeatMs = clock.monotonicMs() + intervals * config['remote.upload.interval.ms']
+      const firstMs = config['remote.upload.interval.ms']
+      const backoff = { firstMs, maxMs: PAUSE_INTERVALS_MAX * firstMs }
+      pass.repeatMs = clock.monotonicMs() + backoffMs(backoff, this.#failedPasses++)
     }
   }
 
