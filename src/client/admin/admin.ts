@@ -3,6 +3,7 @@
 
 import { ErrorCode, weirError, WeirError } from '../../lib/base/error-code.ts'
 import { listAllMoves } from '../../lib/base/move-pages.ts'
+import { retry } from '../../lib/base/retry.ts'
 import { NetworkError, type Method } from '../../lib/ports.ts'
 import { LOG_CONDITIONS } from '../../lib/base/log-condition.ts'
 import type { MovePlan as WirePlan, NewTopic as WireTopic, PartitionMetadata } from '../../lib/rpc/messages.ts'
@@ -404,15 +405,14 @@ function brokerAdmin(cluster: ClusterClient) {
       const broker = (await this.describeCluster()).brokers.find(({ id }) => id === brokerId)
       if (broker === undefined) throw brokerNotRegistered(brokerId)
       const retryUntilMs = broker.state === 'fenced' ? 0 : Math.min(deadlineMs, cluster.nowMs + RECONNECT_WITHIN_MS)
-      for (;;) {
-        try {
-          return await cluster.callAt(broker.address, methods.data.describeLogDir, {}, deadlineMs - cluster.nowMs)
-        } catch (error) {
+      return await retry({
+        run: () => cluster.callAt(broker.address, methods.data.describeLogDir, {}, deadlineMs - cluster.nowMs),
+        pause: (_attempt, error) => {
           if (!(error instanceof NetworkError) || cluster.nowMs + RECONNECT_RETRY_MS >= retryUntilMs)
             throw asWeirError(error)
+          return cluster.lifetime.sleep(RECONNECT_RETRY_MS)
         }
-        await cluster.lifetime.sleep(RECONNECT_RETRY_MS)
-      }
+      })
     }
   } satisfies AdminPart
 }

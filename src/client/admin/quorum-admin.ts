@@ -1,6 +1,7 @@
 // Describes the controller quorum, and adds and removes its members.
 
 import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
+import { retry } from '../../lib/base/retry.ts'
 import type { AddControllerResponse } from '../../lib/rpc/messages.ts'
 import { methods } from '../../lib/rpc/protos.ts'
 import { callUserFunction } from '../callbacks.ts'
@@ -73,16 +74,15 @@ async function addStep(
   deadlineMs: number
 ): Promise<AddControllerResponse> {
   const graceEndMs = Math.min(deadlineMs, cluster.nowMs + UNREACHABLE_GRACE_MS)
-  for (;;) {
-    try {
+  return await retry({
+    run: () => {
       const untilMs = Math.max(deadlineMs, cluster.nowMs + REQUEST_TIMEOUT_MS_MIN)
-      return await cluster.callAny(methods.admin.addController, { ...controller, learnerOnly: false }, untilMs)
-    } catch (error) {
-      const isUnreachable = error instanceof WeirError && error.code === ErrorCode.BROKER_NOT_AVAILABLE
-      if (!isUnreachable || cluster.nowMs >= graceEndMs) throw error
-    }
-    await cluster.lifetime.sleep(POLL_MS)
-  }
+      return cluster.callAny(methods.admin.addController, { ...controller, learnerOnly: false }, untilMs)
+    },
+    isRetriable: (error) =>
+      error instanceof WeirError && error.code === ErrorCode.BROKER_NOT_AVAILABLE && cluster.nowMs < graceEndMs,
+    pause: () => cluster.lifetime.sleep(POLL_MS)
+  })
 }
 
 /** Undoes a failed addition. If that fails too, the learner remains, which does not affect the majority. */
