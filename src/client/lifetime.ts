@@ -42,6 +42,11 @@ export class Lifetime {
     return cancel
   }
 
+  /** Cancels a result of `after`. With this method, a lifetime can serve as the timers of a background task. */
+  cancel(timer: () => void): void {
+    timer()
+  }
+
   soon(run: () => void): void {
     this.#timers.soon(() => {
       if (this.#endError === undefined) run()

@@ -2,6 +2,7 @@
 // Partitions are resubscribed after errors and leader changes.
 
 import { noop } from '../../lib/base/async.ts'
+import { every } from '../../lib/base/background-task.ts'
 import { ErrorCode, type WeirError } from '../../lib/base/error-code.ts'
 import { backoffMs } from '../../lib/base/retry.ts'
 import type { FetchResult, Isolation } from '../../lib/rpc/messages.ts'
@@ -77,7 +78,7 @@ export class ConsumerFetcher {
       this.#onTopicChanged(topic)
     })
     this.#refreshedMs = cluster.nowMs
-    this.#scheduleTick()
+    every(this.#lifetime, TICK_MS, () => this.#tick())
   }
 
   add(partition: FetchedPartition): void {
@@ -212,13 +213,6 @@ export class ConsumerFetcher {
       this.update(partition)
     }
     this.#events.topicChanged(topic)
-  }
-
-  #scheduleTick(): void {
-    this.#lifetime.after(TICK_MS, () => {
-      this.#tick()
-      this.#scheduleTick()
-    })
   }
 
   #tick(): void {

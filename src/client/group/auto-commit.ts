@@ -1,6 +1,7 @@
 // Commits the offsets of a group member automatically, both periodically and before partitions are revoked. A failed
 // commit is reported but does not stop the member, because the next commit covers the same records.
 
+import { BackgroundTask } from '../../lib/base/background-task.ts'
 import { WeirError } from '../../lib/base/error-code.ts'
 import { emitWarning } from '../../lib/os/warning.ts'
 import type { GroupConsumerSettings } from '../consumer/consumer-settings.ts'
@@ -29,7 +30,11 @@ export class AutoCommit {
     this.#settings = settings
     this.#offsets = offsets
     this.#fail = fail
-    this.#scheduleCommit()
+    new BackgroundTask(
+      this.#lifetime,
+      () => this.#settings.commitIntervalMs,
+      () => this.commit()
+    ).start()
   }
 
   /**
@@ -61,13 +66,5 @@ export class AutoCommit {
       )
     }
     this.#isFailing = true
-  }
-
-  #scheduleCommit(): void {
-    this.#lifetime.after(this.#settings.commitIntervalMs, () => {
-      void this.commit().finally(() => {
-        this.#scheduleCommit()
-      })
-    })
   }
 }

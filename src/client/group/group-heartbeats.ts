@@ -5,6 +5,7 @@
 // record.
 
 import { deferred, type Deferred } from '../../lib/base/async.ts'
+import { every } from '../../lib/base/background-task.ts'
 import type { Lifetime } from '../lifetime.ts'
 
 const INTERVAL_MS = 1_000
@@ -25,7 +26,7 @@ export class GroupHeartbeats {
     this.#lifetime = lifetime
     this.#send = send
     this.#sentMs = lifetime.clock.monotonicMs()
-    this.#scheduleHeartbeat()
+    every(this.#lifetime, INTERVAL_MS, () => this.#sendHeartbeat())
   }
 
   /** True if a stall has occurred since the last `catchUp`. */
@@ -60,12 +61,5 @@ export class GroupHeartbeats {
     this.#hadGap = this.hasStalled
     this.#sentMs = this.#lifetime.clock.monotonicMs()
     this.#send(++this.#number)
-  }
-
-  #scheduleHeartbeat(): void {
-    this.#lifetime.after(INTERVAL_MS, () => {
-      this.#sendHeartbeat()
-      this.#scheduleHeartbeat()
-    })
   }
 }

@@ -6,6 +6,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 
+import { every } from '../../lib/base/background-task.ts'
 import type { ConsumedRecord } from '../consumer/consumer-types.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { RunningJob } from './running-job.ts'
@@ -28,7 +29,10 @@ export class LateAccepts {
     this.#lifetime = lifetime
     this.#jobsMax = jobsMax
     this.#checkedMs = lifetime.clock.monotonicMs()
-    this.#scheduleCheck()
+    every(this.#lifetime, CHECK_MS, () => {
+      this.#check()
+      if (--this.#checksLeft === 0) this.#jobs.clear()
+    })
   }
 
   /** Call this for a job whose settlement has failed. */
@@ -51,14 +55,6 @@ export class LateAccepts {
     const nowMs = this.#lifetime.clock.monotonicMs()
     if (nowMs - this.#checkedMs >= BLOCKED_MS) this.#unblockedMs = nowMs
     this.#checkedMs = nowMs
-  }
-
-  #scheduleCheck(): void {
-    this.#lifetime.after(CHECK_MS, () => {
-      this.#check()
-      if (--this.#checksLeft === 0) this.#jobs.clear()
-      this.#scheduleCheck()
-    })
   }
 }
 

@@ -1,6 +1,7 @@
 // The client side of Queues.Work. It keeps a stream open to one broker, and opens another if that one fails or is silent.
 
 import { deferred, noop } from '../../lib/base/async.ts'
+import { every } from '../../lib/base/background-task.ts'
 import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
 import { backoffMs } from '../../lib/base/retry.ts'
 import type { MessageStream } from '../../lib/ports.ts'
@@ -74,7 +75,7 @@ export class WorkConnection {
     this.#events = events
     this.#jobs = new JobLedger(lifetime, events)
     lifetime.onEnd(() => this.#takeStream()?.destroy('the worker has stopped'))
-    this.#scheduleHeartbeat()
+    every(this.#lifetime, HEARTBEAT_MS, () => this.#tick())
     this.#watchOutage()
     lifetime.soon(() => void this.#connect())
   }
@@ -287,15 +288,12 @@ export class WorkConnection {
     this.#write({})
   }
 
-  #scheduleHeartbeat(): void {
-    this.#lifetime.after(HEARTBEAT_MS, () => {
-      this.#scheduleHeartbeat()
-      if (this.#stream === undefined || this.#hasEnded) return
-      if (this.#unanswered++ < UNANSWERED_HEARTBEATS_MAX) return this.#sendHeartbeat()
-      this.#cluster.markSuspect(this.#address)
-      const silenceMs = UNANSWERED_HEARTBEATS_MAX * HEARTBEAT_MS
-      this.#detach(weirError('REQUEST_TIMED_OUT', `${this.#address} did not respond within ${silenceMs} ms`))
-    })
+  #tick(): void {
+    if (this.#stream === undefined || this.#hasEnded) return
+    if (this.#unanswered++ < UNANSWERED_HEARTBEATS_MAX) return this.#sendHeartbeat()
+    this.#cluster.markSuspect(this.#address)
+    const silenceMs = UNANSWERED_HEARTBEATS_MAX * HEARTBEAT_MS
+    this.#detach(weirError('REQUEST_TIMED_OUT', `${this.#address} did not respond within ${silenceMs} ms`))
   }
 }
 

@@ -26,7 +26,7 @@ describe('SchemaFollower', () => {
     const clock = { monotonicMs: () => nowMs }
     const deps = { callRegistry: fixture.call.bind(fixture), clock, logger: { warn: noop }, timers: systemTimers() }
     const managed = { deps, mirror: () => ({ registry }) }
-    const follower = new SchemaFollower(managed as never, { after: noop, spawn: noop } as never)
+    const follower = new SchemaFollower(managed as never, { after: noop, cancel: noop, spawn: noop } as never)
     try {
       expect((await follower.sync()).problems).to.deep.equal([])
       for (compatibilityLevel of ['NONE', 'FORWARD']) {
