@@ -22,6 +22,7 @@ import {
   type Fault,
   type Result
 } from '../src/lib/base/error-code.ts'
+import { supports } from '../src/lib/base/features.ts'
 import { Fifo } from '../src/lib/base/fifo.ts'
 import {
   decodeRecord,
@@ -37,7 +38,7 @@ import { EMPTY_IMAGE, type MetadataImage } from '../src/lib/metadata/image.ts'
 import type { MetadataRecord } from '../src/lib/metadata/records.ts'
 import { decodeSnapshotWithHistory, encodeSnapshot } from '../src/lib/metadata/snapshot.ts'
 import type { Logger, Metrics } from '../src/lib/ports.ts'
-import { HISTORY_LEVEL, type Origin } from './history/events.ts'
+import type { Origin } from './history/events.ts'
 import { HistoryRecorder } from './history/history-recorder.ts'
 import { originRecord } from './history/metadata-history.ts'
 import { originOf } from './history/origins.ts'
@@ -325,7 +326,7 @@ export class ActiveController {
       )
     }
     // The origin has at most a few kilobytes, and does not count toward the limit.
-    const isRecorded = origin !== undefined && next.featureLevel >= HISTORY_LEVEL
+    const isRecorded = origin !== undefined && supports(next, 'history')
     const first = isRecorded ? [originRecord(this.#deps.wallMs(), origin)] : []
     const entry = Buffer.concat([encodeJoined(first), data])
     return this.#deps.propose(entry)

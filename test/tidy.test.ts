@@ -166,6 +166,11 @@ describe('tidy', () => {
     expect(findMatches(writers, 'a leader', /(^|[{,])\s*leader(: (?!-1\b)|,|$| \})/)).to.deep.equal([])
   })
 
+  it('declares feature levels only in FEATURE_LEVELS', () => {
+    const level = /const (?!ZSTD_)\w+_LEVEL = \d|featureLevel [<>]=? \d|checkFeatureLevel\([^,]+, \d/
+    expect(findMatches(production, 'a feature level', level)).to.deep.equal([])
+  })
+
   it('audits only the operations that declare it', () => {
     expect(production.filter((file) => /[aA]ccess\.audit\(/.test(text(file)))).to.have.members([
       'controller/service/admin-audit.ts',

@@ -2,8 +2,8 @@
 // registration, when a copy tries to register, and during a controlled shutdown. See src/lib/metadata/directory-epoch.ts.
 
 import { deferred } from '../../src/lib/base/async.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { nextDirectoryEpoch } from '../../src/lib/metadata/directory-epoch.ts'
-import { LINEAGE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type { BrokerImage } from '../../src/lib/metadata/image.ts'
 import type { Timers } from '../../src/lib/ports.ts'
 import type { BrokerLifecycle } from './broker-lifecycle.ts'
@@ -46,7 +46,7 @@ export class DirectoryEpochs {
   get #registration(): BrokerImage | undefined {
     const { brokerId, lifecycle, metadata } = this.#deps
     const own = metadata.image.brokers.get(brokerId)
-    return metadata.image.featureLevel >= LINEAGE_LEVEL && own?.epoch === lifecycle.brokerEpoch ? own : undefined
+    return supports(metadata.image, 'lineage') && own?.epoch === lifecycle.brokerEpoch ? own : undefined
   }
 
   /** Resolves even if the write fails, because a broker with a full disk must still serve and delete records. */

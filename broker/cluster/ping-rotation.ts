@@ -1,10 +1,8 @@
 // Chooses the peers that a broker pings in each round although it has no reason to suspect them.
 
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import { hostOfBroker } from '../../src/lib/metadata/broker-host.ts'
 import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
-
-/** From this level, every controller relays suspicions and no broker expects pings that it has not asked for. */
-const PING_ROTATION_LEVEL = 3
 
 function byHost(a: BrokerImage, b: BrokerImage): number {
   if (hostOfBroker(a) === hostOfBroker(b)) return a.id - b.id
@@ -30,7 +28,7 @@ export class PingRotation {
    * the ring, because pings between the brokers of one host do not test the network.
    */
   next({ brokers, featureLevel }: Pick<MetadataImage, 'brokers' | 'featureLevel'>): ReadonlySet<number> | undefined {
-    if (featureLevel < PING_ROTATION_LEVEL || brokers.size - 1 <= this.#peersPerRound) return undefined
+    if (featureLevel < FEATURE_LEVELS.pingRotation || brokers.size - 1 <= this.#peersPerRound) return undefined
     if (brokers !== this.#brokers) {
       const ids = [...brokers.values()].sort(byHost).map(({ id }) => id)
       const own = ids.indexOf(this.#brokerId)

@@ -2,8 +2,9 @@
 
 import type { Access } from '../../src/lib/access/authorizer.ts'
 import { fault, throwIf, weirError, type Fault } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import type { Principal } from '../../src/lib/base/principal.ts'
-import { checkFeatureLevel, RECORDS_SERVICE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { Readiness } from '../cluster/broker-readiness.ts'
 import type { MetadataBarrier } from '../cluster/metadata-barrier.ts'
@@ -48,7 +49,7 @@ export async function requireMetadata(
 }
 
 function checkLevel(image: MetadataImage): Fault | undefined {
-  const tooLow = checkFeatureLevel(image, RECORDS_SERVICE_LEVEL, 'the Records service')
+  const tooLow = checkFeatureLevel(image, FEATURE_LEVELS.recordsService, 'the Records service')
   return tooLow && fault('POLICY_VIOLATION', tooLow.message, tooLow.hint)
 }
 

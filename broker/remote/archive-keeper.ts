@@ -7,16 +7,11 @@ import { ARCHIVE_IDENTITY, identityKey, readIdentity, type ArchiveIdentity } fro
 import { archiveIdOf } from '../../src/lib/archive/keys.ts'
 import { BackgroundTask } from '../../src/lib/base/background-task.ts'
 import { byNumber } from '../../src/lib/base/compare.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { backoffMs } from '../../src/lib/base/retry.ts'
 import type { BrokerConfig } from '../../src/lib/config/keys.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
-import {
-  archiveGeneration,
-  currentArchive,
-  needsArchive,
-  REMOTE_LEVEL,
-  type Archive
-} from '../../src/lib/metadata/remote.ts'
+import { archiveGeneration, currentArchive, needsArchive, type Archive } from '../../src/lib/metadata/remote.ts'
 import { ObjectStoreError, type Ports } from '../../src/lib/ports.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import type { BrokerIdentity } from '../cluster/admin-calls.ts'
@@ -105,7 +100,7 @@ export class ArchiveKeeper {
   /** The position among `brokersWithBucket`, or -1 if this broker cannot use its bucket yet. */
   get #rank(): number {
     const image = this.#deps.image()
-    return image.featureLevel < REMOTE_LEVEL ? -1 : brokersWithBucket(image).indexOf(this.#deps.brokerId)
+    return !supports(image, 'remoteStorage') ? -1 : brokersWithBucket(image).indexOf(this.#deps.brokerId)
   }
 
   async #check(): Promise<void> {

@@ -2,13 +2,13 @@
 // relies on such a head, so it can be replaced by an empty one at any time. The backup then uses packs instead.
 
 import { archiveIdOf } from '../../src/lib/archive/keys.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { getOrCreate } from '../../src/lib/base/maps.ts'
 import { clusterLayers, mayBeCompacted, topicLayers } from '../../src/lib/config/resolver.ts'
 import { isInternalTopic } from '../../src/lib/metadata/coordinator-topic.ts'
 import { isFiltered } from '../../src/lib/metadata/filtered-topics.ts'
 import { NO_CONFIGS, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import {
-  BACKUP_HEAD_LEVEL,
   changedHeads,
   currentArchive,
   finalHead,
@@ -27,7 +27,7 @@ export function backsUpSegments(image: MetadataImage, topicId: string): boolean 
   const known = getOrCreate(verdicts, image, () => new Map<string, boolean>())
   return getOrCreate(known, topicId, () => {
     const topic = image.topics.get(topicId)
-    if (topic === undefined || image.featureLevel < BACKUP_HEAD_LEVEL || isRestoring(image)) return false
+    if (topic === undefined || !supports(image, 'backupHeads') || isRestoring(image)) return false
     if (isInternalTopic(image, topic.name) || isExcluded(image, topic) || isFiltered(image, topic)) return false
     return !mayBeCompacted(topicLayers(false, image.configs.topics.get(topicId) ?? NO_CONFIGS, clusterLayers(image)))
   })

@@ -3,7 +3,7 @@
 import { parseMarkerKey } from '../../src/lib/archive/backup/keys.ts'
 import { originalKey, otherKey } from '../../src/lib/archive/copies.ts'
 import type { CopyCheck, DamagedCopy } from '../../src/lib/archive/object-checks.ts'
-import { UPKEEP_LEVEL } from '../../src/lib/metadata/backup.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { WritableArchive } from './archives.ts'
 import { unlessDamaged } from './tier/object-rebuild.ts'
@@ -13,7 +13,7 @@ type Dependencies = Pick<TierContext, 'archives' | 'image' | 'logger'>
 
 /** Release 0.4 would not delete the copy of a marker, which would then publish an expired point. */
 export function copiesMarkers({ featureLevel }: MetadataImage): boolean {
-  return featureLevel >= UPKEEP_LEVEL
+  return featureLevel >= FEATURE_LEVELS.backupUpkeep
 }
 
 export function copyRepair(deps: Dependencies, archive: WritableArchive): CopyCheck {

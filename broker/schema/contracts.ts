@@ -1,6 +1,7 @@
 // Decides which metadata and rules a request stands for: those that it gives, inherits, or gets from the configuration.
 
-import { checkFeatureLevel, SCHEMA_CONTRACT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import type { SchemaDefinition } from '../../src/lib/rpc/messages.ts'
 import type { RuleSet, SchemaContract, SchemaMetadata } from '../../src/lib/schema/contract-types.ts'
 import { findWriteRule, isBlank, readMetadata, readRuleSet, RULE_PHASES } from '../../src/lib/schema/contract.ts'
@@ -18,11 +19,11 @@ const PART_BYTES_MAX = 128 * 1024
 const VERSION_PROPERTY = 'confluent:version'
 
 export function hasContracts({ image }: RequestScope): boolean {
-  return image().featureLevel >= SCHEMA_CONTRACT_LEVEL
+  return supports(image(), 'schemaContracts')
 }
 
 export function checkContractLevel({ image }: RequestScope, reason: RejectionReason, feature: string): void {
-  const fault = checkFeatureLevel(image(), SCHEMA_CONTRACT_LEVEL, feature)
+  const fault = checkFeatureLevel(image(), FEATURE_LEVELS.schemaContracts, feature)
   if (fault !== undefined) throw new Rejection(reason, `${fault.message}; ${fault.hint}`)
 }
 

@@ -3,8 +3,9 @@
 
 import { deferred, withTimeout } from '../../src/lib/base/async.ts'
 import { err, errFrom, ok, valueOf, weirError } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
 import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
-import { checkFeatureLevel, SCHEMA_REGISTRY_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import { SCHEMAS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { Method, Random } from '../../src/lib/ports.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
@@ -117,7 +118,7 @@ export class RegistryRouter {
   /** Returns -1 if the partition has no leader, and undefined if there is no registry. */
   #leader(): number | undefined {
     const image = this.#deps.image()
-    return image.featureLevel < SCHEMA_REGISTRY_LEVEL
+    return !supports(image, 'schemaRegistry')
       ? undefined
       : coordinatorTopic(image, SCHEMAS_TOPIC)?.partitions[0]?.leader
   }
@@ -150,7 +151,7 @@ export class RegistryRouter {
         `the schema registry is not enabled on broker ${brokerId}; set schema.registry.listen`
       )
     }
-    const tooOld = checkFeatureLevel(image(), SCHEMA_REGISTRY_LEVEL, 'the schema registry')
+    const tooOld = checkFeatureLevel(image(), FEATURE_LEVELS.schemaRegistry, 'the schema registry')
     if (tooOld !== undefined) throw new Rejection('notPermitted', `${tooOld.message}; ${tooOld.hint}`)
   }
 

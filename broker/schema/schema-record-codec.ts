@@ -13,7 +13,7 @@ import { BODY_HEADER_BYTES, SchemaBody } from './schema-body.ts'
 import type { RegistryConfig, RegistryRecord, SchemaRecord } from './schema-records.ts'
 
 const FORMAT = 0
-/** Inserts the fields of `SCHEMA_CONTRACT_LEVEL` before the others. Only the records that have any use it. */
+/** Inserts the fields of `FEATURE_LEVELS.schemaContracts` before the others. Only the records that have any use it. */
 const CONTRACT_FORMAT = 1
 const KEY = { schema: 1, version: 2, removeVersion: 2, config: 3, mode: 4, gaps: 5, receipt: 6 } as const
 

@@ -2,13 +2,12 @@
 
 import type { Access } from '../../src/lib/access/authorizer.ts'
 import { DELAY_MS_MAX, maxDelayMs, type DelayLimits } from '../../src/lib/base/due-time.ts'
+import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
 import type { Principal } from '../../src/lib/base/principal.ts'
 import { TOPIC_KEYS } from '../../src/lib/config/keys.ts'
 import { mayBeCompacted, publishedLayers, resolve, topicLayers, topicSetting } from '../../src/lib/config/resolver.ts'
 import { isInternalTopic } from '../../src/lib/metadata/coordinator-topic.ts'
-import { QUEUE_HOLD_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import { NO_CONFIGS, type MetadataImage, type TopicImage } from '../../src/lib/metadata/image.ts'
-import { JOB_QUEUE_LEVEL } from '../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../group/share/share-settings.ts'
 import type { Partition } from '../replica/partition.ts'
 
@@ -19,7 +18,7 @@ export function topicMaxDelayMs(
   principal: Principal,
   { id, name }: TopicImage
 ): number | undefined {
-  if (image.featureLevel < JOB_QUEUE_LEVEL) return undefined
+  if (!supports(image, 'jobQueues')) return undefined
   // The exact limit reveals the topic's settings. The leader enforces it in any case.
   if (!access.isAuthorized(principal, 'describeTopicConfigs', name)) return DELAY_MS_MAX
   const layers = topicLayers(
@@ -46,5 +45,5 @@ export function delayLimitsOf(
 
 /** Below the level, a broker of an older release could become the leader, and delete the job. */
 function isHeld({ featureLevel }: MetadataImage, isEnabled: boolean): boolean {
-  return isEnabled && featureLevel >= QUEUE_HOLD_LEVEL
+  return isEnabled && featureLevel >= FEATURE_LEVELS.queueHolds
 }

@@ -3,11 +3,11 @@
 
 import { SerialQueue } from '../../src/lib/base/async.ts'
 import { errFrom, errorName, fault, ok, throwIf, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
 import { backoffMs } from '../../src/lib/base/retry.ts'
 import { ErrorBoundary, INTERNAL_ERROR } from '../../src/lib/error-boundary.ts'
 import type { LogFields, Logger, Ports, Timer } from '../../src/lib/ports.ts'
-import { UNSCANNED_RANGE_LEVEL } from '../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../group/share/share-settings.ts'
 import { readPartition, type FetchOutcome, type ReadDependencies } from '../replica/fetch/partition-read.ts'
 import type { Partition } from '../replica/partition.ts'
@@ -167,7 +167,7 @@ export class SharePartition {
       delayLimits: () => delayLimitsOf(deps.image(), partition, this.#settings),
       isRevived: (offset) => this.#dead.jobs.redriven.has(offset),
       hasRedriven: () => this.#dead.jobs.redriven.size > 0,
-      canStoreUnscanned: () => deps.image().featureLevel >= UNSCANNED_RANGE_LEVEL,
+      canStoreUnscanned: () => supports(deps.image(), 'unscannedRanges'),
       exclusively: (task) => this.#acquisitions.run(task),
       onChanged: (mustStore) => this.#afterChange(mustStore),
       onDeleted: (records) => this.#reportDeleted(records),

@@ -3,13 +3,14 @@
 // The state in memory is never rolled back. A failed update is repeated until it succeeds or the coordinator reports that
 // another copy has been opened. One update is in progress at a time.
 
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import { backoffMs } from '../../src/lib/base/retry.ts'
 import { splitBySize } from '../../src/lib/base/split-by-size.ts'
 import { deferred, sleep, type Deferred } from '../../src/lib/base/async.ts'
 import { ErrorCode, fault, type Fault } from '../../src/lib/base/error-code.ts'
 import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
 import type { Random, Timer } from '../../src/lib/ports.ts'
-import { encodeDeliveryState, JOB_QUEUE_LEVEL, type DeliveryState } from '../group/share/delivery-state.ts'
+import { encodeDeliveryState, type DeliveryState } from '../group/share/delivery-state.ts'
 import { recordBytesOf, SHARE_BATCH_BYTES } from '../group/share/share-records.ts'
 import { NO_STATE, type OpenedState, type SharePage, type ShareStateUpdate } from '../group/share/share-requests.ts'
 import type { PartitionId } from './share-types.ts'
@@ -50,7 +51,7 @@ const FINAL_ERRORS: ReadonlySet<number> = new Set([
 
 export class StateWriter {
   readonly pages = new StatePages(
-    () => this.#deps.featureLevel() >= JOB_QUEUE_LEVEL,
+    () => this.#deps.featureLevel() >= FEATURE_LEVELS.jobQueues,
     () => this.markChanged()
   )
   /** True if the state was meant for workers or unclaimed when it was opened, and no Kafka consumer has used it since. */

@@ -1,9 +1,9 @@
 // A partition's joined epoch is its leader epoch at the time when it was added to a transaction. No batch of the
 // transaction has an earlier one, which distinguishes it from earlier transactions with the same producer epoch.
 
+import { supports } from '../../src/lib/base/features.ts'
 import { getOrCreate } from '../../src/lib/base/maps.ts'
 import type { TopicPartition } from '../../src/lib/base/topic-partition.ts'
-import { LINEAGE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import type { JoinedEpochs, TransactionState } from './transaction-records.ts'
@@ -30,7 +30,7 @@ export function newJoinedEpochs(
   partitions: readonly TopicPartition[]
 ): (TopicPartition & { readonly epoch: number })[] {
   // The leaders of earlier releases do not report their epoch. Nor do group coordinators, whose topic is never deleted.
-  if (image.featureLevel < LINEAGE_LEVEL) return []
+  if (!supports(image, 'lineage')) return []
   return partitions.flatMap((one) => {
     const epoch = topicByName(image, one.topic)?.partitions[one.partition]?.leaderEpoch ?? 0
     return epoch <= 0 || one.topic === OFFSETS_TOPIC || hasPartition(state, one) ? [] : { epoch, ...one }

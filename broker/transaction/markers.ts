@@ -2,10 +2,10 @@
 
 import { sleep } from '../../src/lib/base/async.ts'
 import { ErrorCode, WeirError } from '../../src/lib/base/error-code.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { groupByKey } from '../../src/lib/base/maps.ts'
 import { NODE } from '../../src/lib/base/principal.ts'
 import { backoffMs } from '../../src/lib/base/retry.ts'
-import { UNDELETE_LEVEL } from '../../src/lib/metadata/deleted-topics.ts'
 import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import { isMirrored } from '../../src/lib/metadata/mirror.ts'
 import type { Random, Timers } from '../../src/lib/ports.ts'
@@ -71,7 +71,7 @@ export function createMarkerWriter(deps: MarkerWriterDependencies, random: Rando
     // A marker is retried until the local metadata shows the deletion, so that its outcome is stored.
     const unknown = markers.filter(({ topicId }, index) => topicId === undefined && MAYBE_DELETED.has(codes[index]!))
     const deleted = new Set(unknown.length === 0 ? [] : await findDeletedPartitions(unknown, calls))
-    if (deleted.size > 0 && image().featureLevel >= UNDELETE_LEVEL) {
+    if (deleted.size > 0 && supports(image(), 'undelete')) {
       const isCurrent = await hasCurrentMetadata(deps)
       for (const one of deleted) if (!isCurrent || topicIdIn(image(), one) !== undefined) deleted.delete(one)
     }
@@ -146,7 +146,7 @@ async function hasCurrentMetadata({ calls, image }: MarkerWriterDependencies): P
 function topicIdIn(image: MetadataImage, { partition, topic: name }: TopicPartition): string | undefined {
   const topic = topicByName(image, name)
   const isWritable = topic?.partitions[partition] !== undefined && !isMirrored(topic)
-  return isWritable && image.featureLevel >= UNDELETE_LEVEL ? topic.id : undefined
+  return isWritable && supports(image, 'undelete') ? topic.id : undefined
 }
 
 /**

@@ -1,6 +1,7 @@
 // Connects the cluster's feature level to the broker's data directory and metrics.
 
-import { DISK_FAULT_LEVEL, LINEAGE_LEVEL, OLDEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
+import { OLDEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type { Metrics } from '../../src/lib/ports.ts'
 import type { MetadataLoader } from '../cluster/metadata-loader.ts'
 import type { LogManager } from '../log/log-manager.ts'
@@ -13,8 +14,8 @@ export function followFeatureLevel(metadata: MetadataLoader, logs: LogManager, m
     if (previous.offset < 0 && featureLevel === OLDEST_FEATURE_LEVEL) logs.distrustPurgedOffsets()
     // Release 0.2 would not replay the journal.
     if (featureLevel > OLDEST_FEATURE_LEVEL) logs.enableJournal()
-    if (featureLevel >= DISK_FAULT_LEVEL) logs.enableReplicaState()
-    if (featureLevel >= LINEAGE_LEVEL) logs.enableSegmentLists()
+    if (featureLevel >= FEATURE_LEVELS.diskFaults) logs.enableReplicaState()
+    if (featureLevel >= FEATURE_LEVELS.lineage) logs.enableSegmentLists()
     return Promise.resolve()
   })
 }

@@ -1,7 +1,7 @@
 // Determines which settings of its configuration file a broker still has to send to the controller.
 
+import { supports } from '../../src/lib/base/features.ts'
 import { levelTwoNames, isPublished, publishedSettings } from '../../src/lib/config/broker-files.ts'
-import { LIVE_CONFIG_LEVEL } from '../../src/lib/config/resolver.ts'
 import type { Logger } from '../../src/lib/ports.ts'
 import type { BrokerLifecycleHooks } from '../cluster/broker-lifecycle.ts'
 import type { ClusterMembership } from './membership.ts'
@@ -15,7 +15,7 @@ export function createFilePublication(
   let needsWarning = levelTwoNames(published).length > 0
   return () => {
     const current = image()
-    if (current.featureLevel >= LIVE_CONFIG_LEVEL) return isPublished(current, brokerId, published) ? undefined : file
+    if (supports(current, 'liveConfig')) return isPublished(current, brokerId, published) ? undefined : file
     if (needsWarning && current.brokers.has(brokerId)) {
       needsWarning = false
       logger.warn('settings do not apply as written until `weir cluster upgrade finalize` has been run', {

@@ -2,8 +2,9 @@
 
 import type { LoadNode } from '../../src/lib/archive/manifest-node.ts'
 import type { Damage } from '../../src/lib/archive/walk.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import type { MemoryBudget } from '../../src/lib/base/memory/memory-budget.ts'
-import { currentArchive, isTieringEnabled, REMOTE_LEVEL } from '../../src/lib/metadata/remote.ts'
+import { currentArchive, isTieringEnabled } from '../../src/lib/metadata/remote.ts'
 import type { Ports } from '../../src/lib/ports.ts'
 import { currentImage } from '../cluster/metadata-barrier.ts'
 import type { LogManager } from '../log/log-manager.ts'
@@ -97,7 +98,7 @@ export function createTiering(
       ]
     },
     warnings: () =>
-      hasBucket && image().featureLevel < REMOTE_LEVEL
+      hasBucket && !supports(image(), 'remoteStorage')
         ? ['the bucket is not used until `weir cluster upgrade finalize` has been run']
         : (keeper?.warnings ?? []),
     close: () => {

@@ -2,13 +2,14 @@
 // controller. Its state is not replicated, so every delay starts again after a failover.
 
 import { WeirError } from '../../src/lib/base/error-code.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import type { ControllerConfig } from '../../src/lib/config/keys.ts'
 import type { ErrorBoundary } from '../../src/lib/error-boundary.ts'
 import { isActive, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import { isReassigning } from '../../src/lib/metadata/reassignment.ts'
 import type { Clock, Logger, Metrics, Timer } from '../../src/lib/ports.ts'
 import { needsSpreadingIn } from '../planner/cluster-model.ts'
-import { BALANCE_LEVEL, type Balancer, type ClusterPlan } from './balancer.ts'
+import type { Balancer, ClusterPlan } from './balancer.ts'
 import { needsMovesOff } from '../state/decommission.ts'
 
 const TICK_MS = 1_000
@@ -95,7 +96,7 @@ export class AutoBalancer {
       this.#observeBrokers(seen)
       const pauseMs = Math.max(settings['balance.interval.ms'], PAUSE_FACTOR * balancer.planningMs)
       if (seen.isChecking || clock.monotonicMs() - seen.lastCheckMs < pauseMs) return
-      if (this.#deps.image().featureLevel >= BALANCE_LEVEL) boundary.spawn(this.#check(seen))
+      if (supports(this.#deps.image(), 'balancing')) boundary.spawn(this.#check(seen))
     })
   }
 

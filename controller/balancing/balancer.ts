@@ -3,6 +3,7 @@
 
 import { SerialQueue, yieldToEventLoop } from '../../src/lib/base/async.ts'
 import { throwIf, WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
 import type { HistoryCause } from '../../src/lib/base/history-kinds.ts'
 import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import type { Clock, Metrics, Timers } from '../../src/lib/ports.ts'
@@ -19,8 +20,6 @@ import type { BrokerLimits } from '../state/replica-capacity.ts'
 
 export type { ClusterPlan, Goal }
 
-/** The feature level at which brokers report their load. */
-export const BALANCE_LEVEL = 2
 /** The time for which the planner runs before it yields to the event loop. */
 const SLICE_MS = 5
 const WAITING_PLANS_MAX = 16
@@ -78,7 +77,7 @@ export class Balancer {
   ): Promise<ClusterPlan> {
     const { image } = this.#deps.controller()
     const feature = goal.kind === 'replicationFactor' ? 'changing the replication factor of a topic' : 'balancing'
-    throwIf(checkFeatureLevel(image, BALANCE_LEVEL, feature) ?? goalFault(image, goal))
+    throwIf(checkFeatureLevel(image, FEATURE_LEVELS.balancing, feature) ?? goalFault(image, goal))
     return this.#withPlan(goal, async (plan) => {
       if (goal.kind === 'balance') this.#setImbalance(plan.imbalance)
       if (shouldExecute(plan)) await this.#enqueue(plan, { ...requester, cause: CAUSES[goal.kind] })
@@ -115,7 +114,7 @@ export class Balancer {
     return this.#withPlan({ kind: 'decommission', brokerIds }, async (plan) => {
       const reply = await submit(plan.moves)
       this.forgetImbalance()
-      if (controller.image.featureLevel >= BALANCE_LEVEL) await this.#enqueue(plan, origin, PLANNED_MOVES_MAX)
+      if (supports(controller.image, 'balancing')) await this.#enqueue(plan, origin, PLANNED_MOVES_MAX)
       return reply
     })
   }
@@ -127,8 +126,9 @@ export class Balancer {
     }
     this.#waiting++
     try {
-      // Below BALANCE_LEVEL, only decommissioning is possible. It then places replicas by their number alone.
-      const hasReports = deps.controller().image.featureLevel >= BALANCE_LEVEL
+      // Below FEATURE_LEVELS.balancing, only decommissioning is possible. It then places replicas by their number
+      // alone.
+      const hasReports = supports(deps.controller().image, 'balancing')
       const loads = hasReports ? await this.#reports.collect() : new Map<number, BrokerLoad>()
       return await this.#plans.run(async () => {
         const image = await deps.controller().read()

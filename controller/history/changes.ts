@@ -4,9 +4,9 @@
 // the maps of an image, whose order depends on whether the controller started from a snapshot. It must not throw
 // for any entry that can be applied, because every controller would stop at that entry.
 
+import { supports } from '../../src/lib/base/features.ts'
 import { getOrCreate } from '../../src/lib/base/maps.ts'
 import { isLossRecord } from '../../src/lib/metadata/data-loss.ts'
-import { DISK_FAULT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type { ConfigEntries, MetadataImage, TopicImage } from '../../src/lib/metadata/image.ts'
 import { isConflictRecord } from '../../src/lib/metadata/log-conflict.ts'
 import { replicationFactorRange } from '../../src/lib/metadata/reassignment.ts'
@@ -107,7 +107,7 @@ class ChangeList {
       }
       case 'config':
         // Release 0.3 lists a conflict as a setting, and both releases must assign the same ids.
-        if (isConflictRecord(record) && after.featureLevel >= DISK_FAULT_LEVEL) return
+        if (isConflictRecord(record) && supports(after, 'diskFaults')) return
         return isLossRecord(record) ? this.#addLoss(record) : this.#addSetting(record)
       case 'brokerFile':
       case 'groupConfig':

@@ -5,9 +5,6 @@ import type { HistoryCause, HistoryType } from '../../src/lib/base/history-kinds
 import type { Acl } from '../../src/lib/metadata/acl.ts'
 import type { DataLoss } from '../../src/lib/metadata/data-loss.ts'
 
-/** The lowest feature level at which changes are recorded. */
-export const HISTORY_LEVEL = 2
-
 /** Why a command was submitted, and for whom. */
 export interface Origin {
   readonly cause: HistoryCause

@@ -2,18 +2,19 @@
 //
 // Release 0.3 records a loss as a change to the settings of `DATA_LOSS_OWNER`, and cannot load an entry of an unknown
 // type. Losses are therefore stored in that form and decoded when they are read, so both releases assign the same ids
-// and read each other's snapshots. From `DISK_FAULT_LEVEL` on, the stored type is the real one, which has its own queue.
+// and read each other's snapshots. From `FEATURE_LEVELS.diskFaults` on, the stored type is the real one, which has its
+// own queue.
 
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import type { HistoryType } from '../../src/lib/base/history-kinds.ts'
 import { DATA_LOSS_OWNER, decodeLoss } from '../../src/lib/metadata/data-loss.ts'
-import { DISK_FAULT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type { ConfigRecord } from '../../src/lib/metadata/records.ts'
 import type { Change, HistoryEvent } from './events.ts'
 
 /** Returns the change that collects the loss records of a Raft entry, given the first of them. */
 export function lossChange({ key, value }: ConfigRecord, featureLevel: number): Pick<Change, 'type' | 'broker'> {
   const type = value !== null && decodeLoss(key, value).acknowledged ? 'data-loss-acknowledged' : 'data-loss'
-  return { type: featureLevel >= DISK_FAULT_LEVEL ? type : 'config-changed', broker: DATA_LOSS_OWNER }
+  return { type: featureLevel >= FEATURE_LEVELS.diskFaults ? type : 'config-changed', broker: DATA_LOSS_OWNER }
 }
 
 /** Returns the types under which entries of `types` may be stored. */

@@ -1,7 +1,7 @@
 // Determines the cause that the history records for a command.
 
+import { supports } from '../../src/lib/base/features.ts'
 import type { HistoryCause } from '../../src/lib/base/history-kinds.ts'
-import { DISK_FAULT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import {
   isCurrentDirectory,
@@ -56,7 +56,7 @@ export function originOf(
 function detailsOf(image: MetadataImage, command: Command, observed: Observations): Partial<Origin> {
   if (command.kind === 'registerBroker') return { cause: registrationCause(image, command), broker: command.brokerId }
   if (command.kind === 'electLeaders') return command.unclean ? { cause: 'unclean-election' } : {}
-  if (command.kind === 'reportMissingRecords' && image.featureLevel >= DISK_FAULT_LEVEL) {
+  if (command.kind === 'reportMissingRecords' && supports(image, 'diskFaults')) {
     return { cause: 'log-conflict', broker: command.brokerId }
   }
   if (command.kind === 'beginRestore' || command.kind === 'importRestored' || command.kind === 'restoreTopic') return {}
@@ -84,7 +84,7 @@ function handicapOrigin(
   }
   if (cause !== 'disk-hung') return { cause }
   // Release 0.3 cannot list an event whose cause it does not know.
-  if (image.featureLevel < DISK_FAULT_LEVEL) return { cause: 'log-failed', broker: hung[0]! }
+  if (!supports(image, 'diskFaults')) return { cause: 'log-failed', broker: hung[0]! }
   return { cause, detail: hung.join(' or ') }
 }
 

@@ -5,6 +5,7 @@
 // on the next active controller.
 
 import { throwIf, WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import type { Clock, Network } from '../../src/lib/ports.ts'
 import type {
@@ -16,7 +17,6 @@ import type {
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
 import type { Origin } from '../history/events.ts'
 import { checkEndpoint, checkNewcomer } from './newcomer-check.ts'
-import { MEMBERSHIP_FEATURE_LEVEL } from './quorum-members.ts'
 import type { RaftDriver } from './raft-driver.ts'
 import type { RaftTransport } from './raft-transport.ts'
 import { majorityOf } from '../raft/quorum.ts'
@@ -128,7 +128,7 @@ export class MembershipChanges {
   }
 
   #checkLevel(feature: string): void {
-    throwIf(checkFeatureLevel(this.#deps.controller.image, MEMBERSHIP_FEATURE_LEVEL, feature))
+    throwIf(checkFeatureLevel(this.#deps.controller.image, FEATURE_LEVELS.quorumMembership, feature))
   }
 
   /** Starts or resumes an operation. Throws if a different one is in progress. */

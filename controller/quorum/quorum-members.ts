@@ -11,9 +11,6 @@ import { identityPathIn } from '../store/directory-identity.ts'
 import { storedMembership } from '../store/load-store.ts'
 import { RaftStore } from '../store/raft-store.ts'
 
-/** The feature level from which the Raft log and its snapshots may record a membership. */
-export const MEMBERSHIP_FEATURE_LEVEL = 2
-
 /**
  * Opens the Raft store of a controller. Rejects like `RaftStore.open`, and with INVALID_CONFIG if the controller is not
  * an initial voter, is not joining, and has not been added before.

@@ -12,6 +12,7 @@
 
 import { isWildcard } from '../../src/lib/base/address.ts'
 import { weirError } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
 import { decodeRecord, splitRecords } from '../../src/lib/metadata/codec.ts'
 import { MetadataDelta } from '../../src/lib/metadata/delta.ts'
 import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
@@ -20,9 +21,7 @@ import { RECOVERY_GAP } from '../../src/lib/metadata/recovered-partition.ts'
 import { epochCeiling } from '../../src/lib/metadata/restore.ts'
 import { decodeSnapshotWithHistory, encodeSnapshot } from '../../src/lib/metadata/snapshot.ts'
 import type { NodeEndpoint } from '../../src/lib/rpc/messages.ts'
-import { HISTORY_LEVEL } from '../history/events.ts'
 import { MetadataHistory } from '../history/metadata-history.ts'
-import { MEMBERSHIP_FEATURE_LEVEL } from './quorum-members.ts'
 import { recoveredImage } from '../state/recovered-metadata.ts'
 import { identityPathIn } from '../store/directory-identity.ts'
 import { storedMembership, type LoadedStore } from '../store/load-store.ts'
@@ -87,7 +86,7 @@ export async function recoverQuorum(
     const soleVoter = soleVoterOf(options, store.loaded, image)
     const plan = { lastIndex: index, lastTerm: term, recoveryEpoch: epoch, image, soleVoter }
     const recovered = await confirm(plan)
-    if (image.featureLevel >= HISTORY_LEVEL) {
+    if (supports(image, 'history')) {
       history.add(wallMs, { cause: 'quorum-recovery' }, [{ type: 'quorum-recovered', controller: options.nodeId }])
     }
     if (recovered)
@@ -107,7 +106,7 @@ export function soleVoterOf(
   const { nodeId: id, join } = options
   const membership = loaded && storedMembership(loaded)
   if (membership === undefined && join !== true) return undefined
-  const tooOld = checkFeatureLevel(image, MEMBERSHIP_FEATURE_LEVEL, 'recovering with quorum.join')
+  const tooOld = checkFeatureLevel(image, FEATURE_LEVELS.quorumMembership, 'recovering with quorum.join')
   if (membership === undefined && tooOld !== undefined) {
     throw weirError('INVALID_CONFIG', tooOld.message, 'remove quorum.join from the configuration of every controller')
   }

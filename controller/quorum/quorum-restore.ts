@@ -2,6 +2,7 @@
 // surviving controller in a quorum recovery (see quorum-recovery.ts), and seeds an empty Raft store.
 
 import { valueOf, weirError } from '../../src/lib/base/error-code.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { decodeRecord, MetadataCodecError, splitRecords } from '../../src/lib/metadata/codec.ts'
 import { MetadataDelta } from '../../src/lib/metadata/delta.ts'
 import { NEWEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
@@ -10,7 +11,6 @@ import type { HistoryRecord } from '../../src/lib/metadata/records.ts'
 import { epochCeiling } from '../../src/lib/metadata/restore.ts'
 import { encodeSnapshot } from '../../src/lib/metadata/snapshot.ts'
 import { decodeBackupFile } from '../../src/lib/storage/quorum-backup.ts'
-import { HISTORY_LEVEL } from '../history/events.ts'
 import { MetadataHistory } from '../history/metadata-history.ts'
 import { nextEpoch, soleVoterOf, type RecoveryOptions } from './quorum-recovery.ts'
 import { withRestoredCopies } from '../state/mirror/restored-copies.ts'
@@ -73,7 +73,7 @@ export function planRestore(backup: Backup, survey: BrokerSurvey | undefined, wa
   }
   const recoveryEpoch = nextEpoch(highest, wallMs)
   const history = new MetadataHistory(backup.history)
-  if (restored.image.featureLevel >= HISTORY_LEVEL) {
+  if (supports(restored.image, 'history')) {
     const detail = `${Math.round(Math.max(wallMs - createdMs, 0) / 60_000)} min`
     history.add(wallMs, { cause: 'backup-restore', detail }, [{ type: 'quorum-recovered' }])
   }

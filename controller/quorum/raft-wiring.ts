@@ -1,7 +1,7 @@
 // Creates the Raft components of a controller and connects them to each other.
 
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import type { ControllerConfig, NodeAddress } from '../../src/lib/config/keys.ts'
-import { DISK_FAULT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type { Ports } from '../../src/lib/ports.ts'
 import { initialVoters, membersOf } from './quorum-members.ts'
 import { RaftDriver, type StateMachine } from './raft-driver.ts'
@@ -46,7 +46,7 @@ export function connectRaft(
     addressOf: (id) => members().find((member) => member.id === id)?.address ?? '',
     isNearlyFull,
     receive: (messages) => {
-      const isOlderRelease = (transport.releaseOf(messages[0]!.from)?.featureLevel ?? 0) < DISK_FAULT_LEVEL
+      const isOlderRelease = (transport.releaseOf(messages[0]!.from)?.featureLevel ?? 0) < FEATURE_LEVELS.diskFaults
       if (isOlderRelease) driver.skipSurvey()
       driver.step(messages)
     },

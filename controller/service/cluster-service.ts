@@ -3,6 +3,7 @@
 import type { Access } from '../../src/lib/access/authorizer.ts'
 import { isLoopback } from '../../src/lib/base/address.ts'
 import { WeirError, weirError } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import type { Principal } from '../../src/lib/base/principal.ts'
 import type { NodeRelease } from '../../src/lib/base/release.ts'
 import { safestValues } from '../../src/lib/config/deletion-settings.ts'
@@ -47,8 +48,6 @@ import { resolveTopics } from './resolve-topics.ts'
 const POLL_MS = 10
 /** The number of losses, and of conflicts, that the health of the cluster lists. */
 const HEALTH_LISTED_MAX = 5
-/** A broker that supports this feature level applies the safest retention, even before the level is finalized. */
-const SAFEST_VALUE_LEVEL = 3
 const HIDDEN_MISMATCH =
   'the brokers disagree about a setting that deletes data: for details, use an account with describe-configs on the cluster'
 
@@ -211,7 +210,7 @@ function retentionHealth(
 ): Pick<ClusterHealth, 'cleanupPaused' | 'retentionMismatches'> {
   const paused = safestValues(image).get('log.cleanup.paused') ?? image.configs.cluster.get('log.cleanup.paused')
   const hasOlderBroker = [...image.brokers.values()].some(
-    ({ id, epoch }) => (sessions.releaseOf(id, epoch) ?? image).featureLevel < SAFEST_VALUE_LEVEL
+    ({ id, epoch }) => (sessions.releaseOf(id, epoch) ?? image).featureLevel < FEATURE_LEVELS.safestRetention
   )
   const found = retentionMismatches(image, hasOlderBroker)
   const messages = access.isAuthorized(principal, 'describeClusterConfigs') ? found : [HIDDEN_MISMATCH]

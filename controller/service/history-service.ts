@@ -3,6 +3,7 @@
 import type { Access } from '../../src/lib/access/authorizer.ts'
 import { SerialQueue, yieldToEventLoop } from '../../src/lib/base/async.ts'
 import { throwIf, weirError } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import {
   HISTORY_PAGE_DEFAULT,
   HISTORY_PAGE_MAX,
@@ -22,7 +23,7 @@ import type {
 } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
-import { HISTORY_LEVEL, type HistoryEvent, type Transition } from '../history/events.ts'
+import type { HistoryEvent, Transition } from '../history/events.ts'
 import { storedTypes } from '../history/loss-events.ts'
 import { eventOf } from '../history/metadata-history.ts'
 import { select, type Viewer } from '../history/selection.ts'
@@ -65,7 +66,7 @@ export class HistorySearches {
     const { topic } = request
     if (topic !== undefined) throwIf(access.authorize(caller.principal, 'describeTopic', topic))
     checkRequest(request)
-    throwIf(checkFeatureLevel(await controller.read(), HISTORY_LEVEL, 'the metadata history'))
+    throwIf(checkFeatureLevel(await controller.read(), FEATURE_LEVELS.history, 'the metadata history'))
     if (this.#running >= SEARCHES_MAX) {
       throw weirError('THROTTLING_QUOTA_EXCEEDED', `${SEARCHES_MAX} history queries are already running`, 'retry later')
     }

@@ -1,11 +1,11 @@
 // The commands that create and delete ACLs.
 
 import { err, fault, type Fault } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
 import { StringMap } from '../../src/lib/base/string-map.ts'
 import { aclKey, isKafkaAcl, matchesAcl, type Acl, type AclFilter } from '../../src/lib/metadata/acl.ts'
-import { checkFeatureLevel, SUBJECT_ACL_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
-import { ALL_ACLS_LEVEL } from '../../src/lib/metadata/mirror.ts'
 import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
@@ -33,11 +33,11 @@ export function createAcls(
   const added = new Map<string, Acl>()
   /** The record is repeated for an ACL that a mirror has copied, so that it stays when the source revokes it. */
   const claimed = new Map<string, Acl>()
-  const unsupported = checkFeatureLevel(image, SUBJECT_ACL_LEVEL, 'an ACL on a subject')
+  const unsupported = checkFeatureLevel(image, FEATURE_LEVELS.subjectAcls, 'an ACL on a subject')
   const reply = acls.map((acl) => {
     if (acl.resourceType === 'SUBJECT' && unsupported !== undefined) return unsupported
     const key = aclKey(acl)
-    if (isForMirror !== true && image.featureLevel >= ALL_ACLS_LEVEL && isCopied(image, key)) claimed.set(key, acl)
+    if (isForMirror !== true && supports(image, 'allAcls') && isCopied(image, key)) claimed.set(key, acl)
     if (image.acls.has(key) || added.has(key)) return null
     if (image.acls.size + added.size >= ACLS_MAX) {
       return fault(

@@ -2,11 +2,11 @@
 // one, so two brokers that both coordinate cannot fork the backup.
 
 import { err, errFrom } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import {
   backupRecord,
   currentBackup,
   DAMAGED_KEYS_MAX,
-  UPKEEP_LEVEL,
   upkeepOf,
   type BackupState,
   type RoundRef
@@ -70,7 +70,7 @@ export function commitBackup(image: MetadataImage, command: CommitBackup): Comma
 
 function saveUpkeep(image: MetadataImage, command: CommitBackup): CommandResult<undefined> {
   const { keys = [], role, sequence, timeMs } = command
-  const unsupported = checkFeatureLevel(image, UPKEEP_LEVEL, 'recording the upkeep of the backup')
+  const unsupported = checkFeatureLevel(image, FEATURE_LEVELS.backupUpkeep, 'recording the upkeep of the backup')
   if (unsupported !== undefined) return errFrom(unsupported)
   const state = currentBackup(image)
   if (state === undefined) return err('INVALID_UPDATE_VERSION', 'the archive has no backup round')

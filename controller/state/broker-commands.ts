@@ -7,11 +7,11 @@
 // and the broker's next heartbeat unfences it.
 
 import { err, errFrom, type Err } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import type { NodeRelease } from '../../src/lib/base/release.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/lib/base/size-limits.ts'
 import { HOST_ID_LENGTH_MAX } from '../../src/lib/base/unknown-node.ts'
 import { retainFileOf, retainValuesOf } from '../../src/lib/config/deletion-settings.ts'
-import { HOST_ID_LEVEL } from '../../src/lib/metadata/broker-host.ts'
 import { isPurged } from '../../src/lib/metadata/deleted-topics.ts'
 import { brokerFileDifference } from '../../src/lib/metadata/delta.ts'
 import { nextDirectoryEpoch } from '../../src/lib/metadata/directory-epoch.ts'
@@ -161,7 +161,7 @@ export function publishHostId(image: MetadataImage, command: PublishHostId): Com
 }
 
 export function canStoreHostId({ featureLevel }: MetadataImage, hostId = ''): boolean {
-  return featureLevel >= HOST_ID_LEVEL && hostId !== '' && hostId.length <= HOST_ID_LENGTH_MAX
+  return featureLevel >= FEATURE_LEVELS.hostIds && hostId !== '' && hostId.length <= HOST_ID_LENGTH_MAX
 }
 
 function hostRecords(

@@ -2,10 +2,11 @@
 // selects the cluster.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
 import { ADMIN_KEYS, checkTopicConfig, normalizeValue } from '../../src/lib/config/admin-keys.ts'
 import { BROKER_KEYS, CONTROLLER_KEYS, lookup, parseValue, unknownKey } from '../../src/lib/config/keys.ts'
 import { LEVEL_ONE_BROKER_SETTINGS } from '../../src/lib/config/level-one-settings.ts'
-import { clusterLayers, LIVE_CONFIG_LEVEL, resolve, topicConfig, type Layer } from '../../src/lib/config/resolver.ts'
+import { clusterLayers, resolve, topicConfig, type Layer } from '../../src/lib/config/resolver.ts'
 import { configDifference } from '../../src/lib/metadata/delta.ts'
 import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../src/lib/metadata/image.ts'
@@ -59,7 +60,7 @@ export function storedBrokerValues(
     if (!parsed.ok) return parsed
     // An older broker would ignore the value. What release 0.2 accepts has no effect, and remains allowed.
     const isLevelOne = LEVEL_ONE_BROKER_SETTINGS.has(name) && parsed.value === key.default
-    const tooNew = checkFeatureLevel(image, key.featureLevel ?? LIVE_CONFIG_LEVEL, `changing ${name}`)
+    const tooNew = checkFeatureLevel(image, key.featureLevel ?? FEATURE_LEVELS.liveConfig, `changing ${name}`)
     if (tooNew !== undefined && !isLevelOne) return errFrom(tooNew)
     if (brokerId === undefined || key.clusterWide !== true) stored.push({ key: name, value })
     // Setting the cluster's value for one broker succeeds without any effect, so that existing scripts keep working.
@@ -154,7 +155,7 @@ function storedNumber(layers: readonly Layer[], name: string): number | undefine
  * the pause that a quorum recovery has set.
  */
 export function dropIneffectiveSettings(image: MetadataImage, level: number): readonly ConfigRecord[] {
-  if (image.featureLevel >= LIVE_CONFIG_LEVEL || level < LIVE_CONFIG_LEVEL) return []
+  if (supports(image, 'liveConfig') || level < FEATURE_LEVELS.liveConfig) return []
   const { brokers, cluster } = image.configs
   return [['', cluster] as const, ...brokers]
     .flatMap(([id, entries]) => [...configDifference('broker', String(id), entries, undefined)])

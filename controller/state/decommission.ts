@@ -1,15 +1,16 @@
 // Permanently removes a broker from the cluster by reassigning all its replicas and then unregistering it.
 
 import { err } from '../../src/lib/base/error-code.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { plural } from '../../src/lib/base/quantities.ts'
 import { OLDEST_FEATURE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
-import { MOVE_QUEUE_LEVEL, moveKey, queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
+import { moveKey, queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
 import { isReassigning, targetReplicas } from '../../src/lib/metadata/reassignment.ts'
 import { unregistrationRecords } from './broker-commands.ts'
 import { notRegistered } from './broker-epoch.ts'
 import { selectBrokers, type BrokerSelection } from './broker-selection.ts'
-import { drainRecords, INTENT_LEVEL } from './drain.ts'
+import { drainRecords } from './drain.ts'
 import { completeReplicas } from './eligibility.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { pendingTarget, PLANNED_MOVES_MAX, plannedMoveRecords, type ConditionalMove } from './planned-moves.ts'
@@ -81,7 +82,7 @@ export function decommissionBroker(
     )
   }
   const resumed = selected.value.find(({ draining }) => !draining)
-  if (onlyIfStarted && resumed !== undefined && image.featureLevel >= INTENT_LEVEL) {
+  if (onlyIfStarted && resumed !== undefined && supports(image, 'drainIntents')) {
     return err(
       'POLICY_VIOLATION',
       `broker ${resumed.id} was resumed, so it is no longer being decommissioned`,
@@ -92,10 +93,9 @@ export function decommissionBroker(
   if (unknown !== undefined) return notRegistered(unknown)
   const forgotten = held.length === 0 && selected.value.every(({ fenced }) => fenced)
   // Without the queue of moves, every move starts at once, so the number of running moves is limited here.
-  const running =
-    image.featureLevel < MOVE_QUEUE_LEVEL
-      ? held.filter(({ state }) => isReassigning(state) && !targetReplicas(state).some(isSelected)).length
-      : 0
+  const running = !supports(image, 'moveQueue')
+    ? held.filter(({ state }) => isReassigning(state) && !targetReplicas(state).some(isSelected)).length
+    : 0
   const planned = new Map(
     moves
       .slice(0, Math.max(PLANNED_MOVES_MAX - running, 0))

@@ -1,6 +1,6 @@
 // Follows the data directories that hold the replicas of deleted topics, so that an undelete trusts only the right ones.
 
-import { LINEAGE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import { eligibleOf, type DeletedTopic, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { awaitsLogEnds } from '../../src/lib/metadata/recovered-partition.ts'
@@ -12,7 +12,7 @@ import type { Elector } from './leaders/elector.ts'
 /** Applies a registration to the partitions of deleted topics, which count as leaderless. */
 export function displaceDeleted(elector: Elector, brokerId: number, removal: RemovalOptions): MetadataRecord[] {
   const { deletedTopics, featureLevel } = elector.image
-  if (featureLevel < LINEAGE_LEVEL) return []
+  if (featureLevel < FEATURE_LEVELS.lineage) return []
   const intent = { kind: 'remove', brokerId, ...removal } as const
   return [...deletedTopics].flatMap(([topicId, { topic }]) =>
     topic.partitions.flatMap((state, partition): MetadataRecord[] => {
@@ -29,6 +29,7 @@ export function displaceDeleted(elector: Elector, brokerId: number, removal: Rem
 
 /** Gives up a replaced directory's replicas of the deleted topics that cannot wait for it to return. */
 export function discardReplaced({ deletedTopics, featureLevel }: MetadataImage, brokerId: number): MetadataRecord[] {
-  const cannotWait = ({ topic }: DeletedTopic) => featureLevel < LINEAGE_LEVEL || topic.partitions.some(awaitsLogEnds)
+  const cannotWait = ({ topic }: DeletedTopic) =>
+    featureLevel < FEATURE_LEVELS.lineage || topic.partitions.some(awaitsLogEnds)
   return discardRecords([...deletedTopics.values()].filter(cannotWait), [brokerId])
 }

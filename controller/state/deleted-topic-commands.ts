@@ -1,6 +1,7 @@
 // Commands that delete topics, maintain them during their grace period, and purge them.
 
 import { err, errFrom, fault, ok, type Result } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
 import { timeText } from '../../src/lib/base/time-text.ts'
 import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
 import {
@@ -8,10 +9,9 @@ import {
   inDeletionOrder,
   lastLeaderEpoch,
   needsMarker,
-  NEVER_EXPIRES_MS,
-  UNDELETE_LEVEL
+  NEVER_EXPIRES_MS
 } from '../../src/lib/metadata/deleted-topics.ts'
-import { checkFeatureLevel, LINEAGE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import {
   displacedBrokers,
   retainRecord,
@@ -61,7 +61,7 @@ export function deleteTopics(
   })
   if (topics.size === 0) return accept(reply, [])
   const records =
-    grace === undefined || grace.graceMs === 0 || image.featureLevel < UNDELETE_LEVEL
+    grace === undefined || grace.graceMs === 0 || !supports(image, 'undelete')
       ? Array.from(topics.keys(), (topicId): MetadataRecord => ({ kind: 'removeTopic', topicId }))
       : retentionRecords(image, [...topics.values()], grace)
   return accept(reply, [...records, ...deletedTopicLossRecords(image, new Set(topics.keys()))])
@@ -99,7 +99,7 @@ export function selectDeletedTopic(
   image: MetadataImage,
   { name, topicId }: DeletedTopicSelection
 ): Result<DeletedTopic> {
-  const tooOld = checkFeatureLevel(image, UNDELETE_LEVEL, 'keeping deleted topics')
+  const tooOld = checkFeatureLevel(image, FEATURE_LEVELS.undelete, 'keeping deleted topics')
   if (tooOld !== undefined) return errFrom(tooOld)
   const found = deletedTopicsNamed(image, name).filter(({ topic }) => topicId === '' || topic.id === topicId)
   if (found.length === 1) return ok(found[0]!)
@@ -188,6 +188,6 @@ export function storeMissedMarker(
     return err('UNKNOWN_TOPIC_ID', `topic id ${topicId.slice(0, 40)} has been undeleted or purged`, 'retry')
   }
   const { joinedEpochs = [], ...outcome } = marker
-  const stored = joinedEpochs.length > 0 && image.featureLevel >= LINEAGE_LEVEL ? marker : outcome
+  const stored = joinedEpochs.length > 0 && supports(image, 'lineage') ? marker : outcome
   return accept(undefined, needsMarker(deleted, marker) ? [{ kind: 'missedMarker', topicId, ...stored }] : [])
 }

@@ -1,9 +1,9 @@
 // Decides which copy of a broker's data directory is the current one, and which of two processes gets a broker id.
 
 import { err, type Err } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
 import { plural } from '../../src/lib/base/quantities.ts'
 import { nextDirectoryEpoch } from '../../src/lib/metadata/directory-epoch.ts'
-import { LINEAGE_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { BrokerLineageRecord } from '../../src/lib/metadata/records.ts'
 import type { DirectoryChange } from './leaders/displaced-replicas.ts'
@@ -113,7 +113,7 @@ function duplicateError(before: BrokerImage, claimant: Claimant, waitingPartitio
 /** Returns the record that follows a registration in `brokerEpoch`. */
 export function initialLineage(image: MetadataImage, claimant: Claimant, brokerEpoch: number): BrokerLineageRecord[] {
   const { brokerId, directoryEpoch } = claimant
-  if (image.featureLevel < LINEAGE_LEVEL || directoryEpoch === undefined) return []
+  if (!supports(image, 'lineage') || directoryEpoch === undefined) return []
   return [
     {
       kind: 'brokerLineage',
@@ -132,7 +132,7 @@ export function advancedLineage(
   broker: BrokerImage,
   directoryEpoch: number | undefined
 ): BrokerLineageRecord[] {
-  if (featureLevel < LINEAGE_LEVEL || directoryEpoch !== nextDirectoryEpoch(broker)) return []
+  if (featureLevel < FEATURE_LEVELS.lineage || directoryEpoch !== nextDirectoryEpoch(broker)) return []
   const own = { brokerId: broker.id, brokerEpoch: broker.epoch }
   return [{ kind: 'brokerLineage', ...own, directoryEpoch, isCleanStart: broker.isCleanStart === true }]
 }

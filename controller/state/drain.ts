@@ -1,6 +1,7 @@
 // The commands that drain and resume brokers, and the operator's intent, which keeps a broker drained across restarts.
 
 import { err, type Err } from '../../src/lib/base/error-code.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { brokerStopReasons } from '../../src/lib/base/stop-check.ts'
 import { canJoinIsr, type BrokerImage, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { BrokerChangeRecord, BrokerIntent } from '../../src/lib/metadata/records.ts'
@@ -10,11 +11,6 @@ import type { Elector } from './leaders/elector.ts'
 import { unfencedIn } from './election.ts'
 import { electWhereLeaderless, transferLeaderships, type DrainReply } from './leadership.ts'
 import { partitionsOn } from './stop-partitions.ts'
-
-/** The feature level from which an intent is stored. Below it, a restart resumes the broker. */
-export const INTENT_LEVEL = 3
-/** The feature level from which a restart turns a drained broker into a standby. */
-const STANDBY_LEVEL = 4
 
 /** Moves leadership away from a broker. The command can be repeated to move partitions that could not move before. */
 export interface DrainBroker extends BrokerSelection {
@@ -71,7 +67,7 @@ export function drainRecords(
 ): BrokerChangeRecord[] {
   const change = {
     ...(!broker.draining && { draining: true }),
-    ...(image.featureLevel >= INTENT_LEVEL && intent !== undefined && intent !== broker.intent && { intent })
+    ...(supports(image, 'drainIntents') && intent !== undefined && intent !== broker.intent && { intent })
   }
   return Object.keys(change).length === 0
     ? []
@@ -82,7 +78,7 @@ export function drainRecords(
 export function keptIntent(image: MetadataImage, before: BrokerImage | undefined): Pick<BrokerImage, 'intent'> {
   if (before?.intent === undefined) return {}
   if (before.intent !== 'drain' && before.intent !== 'standby') return { intent: 'decommission' }
-  return { intent: image.featureLevel < STANDBY_LEVEL ? 'drain' : 'standby' }
+  return { intent: !supports(image, 'standbyBrokers') ? 'drain' : 'standby' }
 }
 
 export interface ResumeBroker extends BrokerSelection {

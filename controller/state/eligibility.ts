@@ -3,11 +3,11 @@
 // A leader commits nothing while its partition has eligible replicas. Any replica that leaves the ISR may therefore
 // become eligible, whatever the leader's min.insync.replicas is.
 
-import { DISK_FAULT_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { eligibleOf, type MetadataImage, type PartitionImage } from '../../src/lib/metadata/image.ts'
 
 export function tracksEligibility(image: MetadataImage): boolean {
-  return image.featureLevel >= DISK_FAULT_LEVEL
+  return supports(image, 'diskFaults')
 }
 
 /** Returns the replicas that have every committed record, unless their disk is faulty. */

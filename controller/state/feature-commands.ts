@@ -1,13 +1,13 @@
 // The commands that form a new cluster and raise its feature level, and the checks that depend on the level.
 
 import { err, type Err, type Fault } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
 import { RELEASE_VERSION, versionText, type NodeRelease } from '../../src/lib/base/release.ts'
 import { topicSettingLevel } from '../../src/lib/config/admin-keys.ts'
 import { coordinatorTopic, internalFlag } from '../../src/lib/metadata/coordinator-topic.ts'
 import {
   checkFeatureLevel,
   firstReleaseOf,
-  JOB_TOPIC_LEVEL,
   NEWEST_FEATURE_LEVEL,
   OLDEST_FEATURE_LEVEL
 } from '../../src/lib/metadata/feature-level.ts'
@@ -59,7 +59,7 @@ export function finalizeUpgrade(image: MetadataImage, command: FinalizeUpgrade):
   if (level === image.featureLevel) return accept(reply, [])
   const error = checkLevelRange(image, level) ?? checkRestore(image) ?? checkNodes(image, command)
   const records: MetadataRecord[] = [...dropIneffectiveSettings(image, level), { kind: 'featureLevel', level }]
-  if (image.featureLevel < JOB_TOPIC_LEVEL && level >= JOB_TOPIC_LEVEL) {
+  if (!supports(image, 'jobTopics') && level >= FEATURE_LEVELS.jobTopics) {
     for (const { id: topicId, partitions } of image.topics.values())
       records.push({ kind: 'checkedEpochs', topicId, epochs: partitions.map(({ leaderEpoch }) => leaderEpoch + 1) })
   }

@@ -1,14 +1,14 @@
 // Preserves what the backup needs to filter dead letters, which outlast the settings and the topics that caused them.
 
+import { supports } from '../../src/lib/base/features.ts'
 import { DEAD_LETTER_TOPIC_KEY } from '../../src/lib/config/keys.ts'
-import { FILTER_MARK_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import { isBackupDisabled, isLetterTopic } from '../../src/lib/metadata/filtered-topics.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../src/lib/metadata/image.ts'
 import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 
 /** The marks precede `records`, because a deleted topic cannot be changed. */
 export function withFilterMarks(image: MetadataImage, records: readonly MetadataRecord[]): readonly MetadataRecord[] {
-  if (image.featureLevel < FILTER_MARK_LEVEL) return records
+  if (!supports(image, 'filterMarks')) return records
   const marks = records.flatMap((record): MetadataRecord[] => {
     if (record.kind === 'removeTopic' || record.kind === 'purgeTopic')
       return isBackupDisabled(image, record.topicId) === true

@@ -1,6 +1,7 @@
 // The rules for the settings that are stored for a group.
 
 import { fault, type Fault } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import {
   GROUP_KEYS,
   GROUP_RANGES,
@@ -9,7 +10,6 @@ import {
   unknownKey,
   type GroupLimits
 } from '../../src/lib/config/keys.ts'
-import { LIVE_CONFIG_LEVEL } from '../../src/lib/config/resolver.ts'
 import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 
@@ -21,7 +21,8 @@ const GROUP_ID_CHARS_MAX = 1_000
 export function checkGroup(image: MetadataImage, group: string): Fault | undefined {
   if (group === '')
     return fault('INVALID_REQUEST', 'the group id is empty', 'set defaults for all groups on the brokers')
-  if (group.length <= GROUP_ID_CHARS_MAX) return checkFeatureLevel(image, LIVE_CONFIG_LEVEL, 'changing group settings')
+  if (group.length <= GROUP_ID_CHARS_MAX)
+    return checkFeatureLevel(image, FEATURE_LEVELS.liveConfig, 'changing group settings')
   return fault(
     'INVALID_REQUEST',
     `the group id is too long to have settings: ${group.length} characters, limit ${GROUP_ID_CHARS_MAX}`
@@ -52,7 +53,7 @@ export function checkGroupValue(
   if (key === undefined) return checkGroupKey(name)
   const parsed = parseValue(name, key, text)
   if (!parsed.ok) return parsed.fault
-  const tooNew = checkFeatureLevel(image, key.featureLevel ?? LIVE_CONFIG_LEVEL, `setting ${name}`)
+  const tooNew = checkFeatureLevel(image, key.featureLevel ?? FEATURE_LEVELS.liveConfig, `setting ${name}`)
   if (tooNew !== undefined) return tooNew
   const range = GROUP_RANGES.get(name)
   if (range === undefined || limits === undefined) return undefined

@@ -1,8 +1,9 @@
 // The commands with which brokers record which topics may have jobs.
 
 import { errFrom } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import { coordinatorTopic } from '../../src/lib/metadata/coordinator-topic.ts'
-import { checkFeatureLevel, JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../src/lib/metadata/feature-level.ts'
+import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../src/lib/metadata/topic-name.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
@@ -20,7 +21,8 @@ export function markJobTopic(
   { brokerEpoch, brokerId, topicId }: MarkJobTopic
 ): CommandResult<undefined> {
   const error =
-    checkBrokerEpoch(image, brokerId, brokerEpoch) ?? checkFeatureLevel(image, JOB_TOPIC_LEVEL, 'a delayed job')
+    checkBrokerEpoch(image, brokerId, brokerEpoch) ??
+    checkFeatureLevel(image, FEATURE_LEVELS.jobTopics, 'a delayed job')
   if (error !== undefined) return errFrom(error)
   const topic = image.topics.get(topicId)
   return accept(undefined, topic === undefined || topic.hasJobs ? [] : [{ kind: 'jobTopic', topicId }])
@@ -39,7 +41,8 @@ export function confirmJobMarks(
   { brokerEpoch, brokerId, partitions }: ConfirmJobMarks
 ): CommandResult<undefined> {
   const error =
-    checkBrokerEpoch(image, brokerId, brokerEpoch) ?? checkFeatureLevel(image, QUEUE_HOLD_LEVEL, 'confirming job marks')
+    checkBrokerEpoch(image, brokerId, brokerEpoch) ??
+    checkFeatureLevel(image, FEATURE_LEVELS.queueHolds, 'confirming job marks')
   if (error !== undefined) return errFrom(error)
   const { firstCheckedEpochs = [], id: topicId = '' } = coordinatorTopic(image, OFFSETS_TOPIC) ?? {}
   const confirmed = new Set(partitions)

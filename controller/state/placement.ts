@@ -4,9 +4,10 @@
 // same random seed and metadata image always produce the same placement.
 
 import { assert } from '../../src/lib/base/assert.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { countHosts, declaredHost, hostOfBroker } from '../../src/lib/metadata/broker-host.ts'
 import type { BrokerImage, MetadataImage } from '../../src/lib/metadata/image.ts'
-import { INTENT_LEVEL, keptIntent } from './drain.ts'
+import { keptIntent } from './drain.ts'
 import { countsOf, countsOfCluster, type ReplicaCounts } from './replica-counts.ts'
 
 /** The maximum number of replicas that an error message lists. */
@@ -209,8 +210,7 @@ function loadOf(
     host,
     declaredHost: declaredHost(image, broker.id),
     active,
-    isLeaving:
-      image.featureLevel < INTENT_LEVEL ? broker.draining : keptIntent(image, broker).intent === 'decommission',
+    isLeaving: !supports(image, 'drainIntents') ? broker.draining : keptIntent(image, broker).intent === 'decommission',
     penalty: !active ? 2 : full.includes(broker.id) ? 1 : 0,
     topicLeaders: 0,
     topicReplicas: 0,

@@ -4,6 +4,7 @@
 // A reassignment may also wait in the queue of moves, from which `startQueuedMoves` starts it.
 
 import { err, ok, type Fault, type Result } from '../../src/lib/base/error-code.ts'
+import { supports } from '../../src/lib/base/features.ts'
 import { StringSet } from '../../src/lib/base/string-map.ts'
 import {
   isActive,
@@ -12,7 +13,7 @@ import {
   type PartitionImage,
   type TopicImage
 } from '../../src/lib/metadata/image.ts'
-import { MOVE_QUEUE_LEVEL, queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
+import { queuedMoveOf } from '../../src/lib/metadata/move-queue.ts'
 import {
   isReassigning,
   reassignedLists,
@@ -74,7 +75,7 @@ export function movePartitions(
 
 /**
  * Returns the records that queue a move of an existing partition. A move that copies no data starts immediately, as
- * does every move below `MOVE_QUEUE_LEVEL`. Repeating a move has no effect, and a conflicting move is rejected.
+ * does every move below `FEATURE_LEVELS.moveQueue`. Repeating a move has no effect, and a conflicting move is rejected.
  */
 export function enqueueMove(
   image: MetadataImage,
@@ -104,7 +105,7 @@ export function enqueueMove(
       `${inactive.fenced ? 'start' : 'resume'} that broker, or choose another one`
     )
   }
-  if (added.length === 0 || image.featureLevel < MOVE_QUEUE_LEVEL) return started
+  if (added.length === 0 || !supports(image, 'moveQueue')) return started
   return ok([{ kind: 'queueMove', topicId: topic.id, partition, replicas: target }])
 }
 

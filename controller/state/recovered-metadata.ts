@@ -1,8 +1,8 @@
 // Builds the initial metadata of a recovered quorum. See recovery-elections.ts for the elections that follow.
 
+import { supports } from '../../src/lib/base/features.ts'
 import { ANY_NAME, withDeletedNames } from '../../src/lib/metadata/deleted-topic-names.ts'
 import { NEVER_EXPIRES_MS } from '../../src/lib/metadata/deleted-topics.ts'
-import { JOB_TOPIC_LEVEL } from '../../src/lib/metadata/feature-level.ts'
 import type {
   BrokerImage,
   ConfigEntries,
@@ -12,7 +12,6 @@ import type {
   TopicImage
 } from '../../src/lib/metadata/image.ts'
 import { awaitsLogEnds } from '../../src/lib/metadata/recovered-partition.ts'
-import { REMOTE_LEVEL } from '../../src/lib/metadata/remote.ts'
 import { PRODUCER_ID_BLOCK } from './broker-commands.ts'
 import { rolledBackRemote } from './remote/archive-commands.ts'
 import { withPausedMirrors, withStoppedCopy } from './mirror/recovered-mirrors.ts'
@@ -39,7 +38,7 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
   })
   // Tiering may have been turned on after this image, so an operator must confirm again that a tier is to be discarded.
   const unconfirmed = (settings: ConfigEntries): ConfigEntries =>
-    image.featureLevel < REMOTE_LEVEL
+    !supports(image, 'remoteStorage')
       ? settings
       : new Map([...settings].filter(([key]) => key !== 'remote.log.delete.on.disable'))
   const topicSettings = [...image.configs.topics].map(([id, settings]) => [id, unconfirmed(settings)] as const)
@@ -55,7 +54,7 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     ...topic,
     partitions: topic.partitions.map(recovered),
     // The topic may have got its first delayed job after this image.
-    ...(image.featureLevel >= JOB_TOPIC_LEVEL && { firstCheckedEpochs: topic.partitions.map(() => epoch) })
+    ...(supports(image, 'jobTopics') && { firstCheckedEpochs: topic.partitions.map(() => epoch) })
   })
   return withPausedMirrors({
     ...image,
@@ -70,7 +69,7 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     ...(image.restore && { restore: { ...image.restore, epochBase: 0 } }),
     nextProducerId: epoch * PRODUCER_ID_BLOCK,
     // The lost metadata may have included a skip, or the registry's topic.
-    ...(image.featureLevel >= REMOTE_LEVEL && { schemaIdSkips: (image.schemaIdSkips ?? 0) + 1 }),
+    ...(supports(image, 'remoteStorage') && { schemaIdSkips: (image.schemaIdSkips ?? 0) + 1 }),
     // Treat every topic name as previously used, because the surviving controller may have missed topic creations.
     deletedTopicNames: withDeletedNames(image.deletedTopicNames, [ANY_NAME]),
     deletedTopics: new Map([...image.deletedTopics].map(([id, deleted]) => [id, recoveredDeletion(deleted)])),

@@ -3,16 +3,15 @@
 
 import { bucketUrlFault } from '../../src/lib/base/bucket-url.ts'
 import { err, errFrom, fault, valueOf, type Fault } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../src/lib/base/features.ts'
 import { isUserTopic } from '../../src/lib/metadata/coordinator-topic.ts'
 import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import { topicByName, type MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { MetadataRecord, RecordKind } from '../../src/lib/metadata/records.ts'
-import { REMOTE_LEVEL } from '../../src/lib/metadata/remote.ts'
 import {
   epochCeiling,
   isRestoring,
   isSameSource,
-  TOPIC_RESTORE_LEVEL,
   type RestoreOptions,
   type RestoreSource
 } from '../../src/lib/metadata/restore.ts'
@@ -67,7 +66,7 @@ export interface BeginRestore extends RestoreCommand {
 export function beginRestore(image: MetadataImage, command: BeginRestore): CommandResult<undefined> {
   const { archives, brokerEpoch, brokerId, epochBase, isTiered, options, source, validateOnly } = command
   const unsupported =
-    options || isTiered ? checkFeatureLevel(image, TOPIC_RESTORE_LEVEL, 'this option of a restore') : undefined
+    options || isTiered ? checkFeatureLevel(image, FEATURE_LEVELS.topicRestore, 'this option of a restore') : undefined
   if (unsupported !== undefined) return errFrom(unsupported)
   const { restore } = image
   if (restore !== undefined && isSameSource(restore, source)) {
@@ -78,7 +77,7 @@ export function beginRestore(image: MetadataImage, command: BeginRestore): Comma
   }
   const error =
     checkBrokerEpoch(image, brokerId, brokerEpoch) ??
-    checkFeatureLevel(image, REMOTE_LEVEL, 'a restore') ??
+    checkFeatureLevel(image, FEATURE_LEVELS.remoteStorage, 'a restore') ??
     [source, ...archives].map(({ url }) => bucketUrlFault(url)).find(Boolean) ??
     checkEmpty(image, command) ??
     checkCapacity(image, command)

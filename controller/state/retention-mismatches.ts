@@ -1,5 +1,6 @@
 // Describes the settings that delete data and on which the brokers disagree, with the remedy.
 
+import { supports } from '../../src/lib/base/features.ts'
 import { groupByKey } from '../../src/lib/base/maps.ts'
 import { encodeMismatch } from '../../src/lib/base/mismatch-message.ts'
 import { plural } from '../../src/lib/base/quantities.ts'
@@ -13,14 +14,11 @@ import {
 import { BROKER_KEYS, brokerAliases, lookup } from '../../src/lib/config/keys.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 
-/** A broker of release 0.4 does not publish the remote.backup.retention.ms of its file, so it only seems to disagree. */
-const BACKUP_RETENTION_LEVEL = 4
-
 /** A broker of release 0.3 publishes only its topic defaults, so with `hasOlderBroker` only those are compared. */
 export function retentionMismatches(image: MetadataImage, hasOlderBroker: boolean): string[] {
   const caveat = hasOlderBroker ? ', except on brokers of release 0.3' : ''
   return [...DELETION_SETTINGS.keys()]
-    .filter((name) => name !== 'remote.backup.retention.ms' || image.featureLevel >= BACKUP_RETENTION_LEVEL)
+    .filter((name) => name !== 'remote.backup.retention.ms' || supports(image, 'backupRetention'))
     .filter(
       (name) => (!hasOlderBroker || lookup(BROKER_KEYS, name)!.defaultFor !== undefined) && isMismatched(image, name)
     )

@@ -2,19 +2,14 @@
 // command can be repeated.
 
 import { errFrom, fault, valueOf, type Fault } from '../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../src/lib/base/features.ts'
 import { BACKUP_DAMAGE } from '../../src/lib/base/loss-text.ts'
 import { currentBackup, upkeepOf } from '../../src/lib/metadata/backup.ts'
 import { checkFeatureLevel } from '../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import type { MetadataRecord } from '../../src/lib/metadata/records.ts'
 import { NO_TIER, tierHeadOf } from '../../src/lib/metadata/remote.ts'
-import {
-  epochCeiling,
-  isRestoring,
-  TOPIC_RESTORE_LEVEL,
-  type RestoreGap,
-  type TopicSource
-} from '../../src/lib/metadata/restore.ts'
+import { epochCeiling, isRestoring, type RestoreGap, type TopicSource } from '../../src/lib/metadata/restore.ts'
 import { createAcls } from './acl-commands.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { accept, type CommandResult } from './command-result.ts'
@@ -72,7 +67,7 @@ function checkSource(image: MetadataImage, { archiveId, pointSequence }: Restore
     return fault('RESOURCE_NOT_FOUND', `restore point ${pointSequence} has expired`, 'choose a later time')
   if ([...image.topics.values()].filter(({ source }) => source?.isDone === false).length >= RUNNING_MAX)
     return fault('POLICY_VIOLATION', `${RUNNING_MAX} topics are already being restored`, 'wait for one, or delete it')
-  return checkFeatureLevel(image, TOPIC_RESTORE_LEVEL, 'restoring a topic')
+  return checkFeatureLevel(image, FEATURE_LEVELS.topicRestore, 'restoring a topic')
 }
 
 export function finishTopicRestore(
@@ -134,7 +129,7 @@ export function recordRestoreLoss(image: MetadataImage, command: RecordRestoreLo
   const leaderEpoch = Math.min(gaps.length, PARTITION_LOSSES_MAX - 1)
   const loss = { topicId, partition, leaderEpoch, fromOffset: firstLostOffset, toOffset, brokerId }
   const records: MetadataRecord[] = lossRecords(image, { ...loss, cause: 'disk-fault', detail: BACKUP_DAMAGE })
-  if (toOffset > fromOffset && image.featureLevel >= TOPIC_RESTORE_LEVEL) {
+  if (toOffset > fromOffset && supports(image, 'topicRestore')) {
     records.push({ kind: 'restoreGap', topicId, partition, fromOffset, toOffset })
     // An earlier leader may have the real batches. It removes them when it takes its role in the new epoch.
     if (command.leaderEpoch > topic.restored!.leaderEpoch) records.push(renewLeaderEpoch(topic, partition))

@@ -5,7 +5,7 @@ import { encodeDeliveryState, startOffsetOf, stateStartingAt } from './delivery-
 import type { ShareRecord } from './share-records.ts'
 import { stateOf, UNOPENED, type StoredStates } from './stored-states.ts'
 
-/** The group id of these states, which no client can use. It needs `QUEUE_HOLD_LEVEL`. */
+/** The group id of these states, which no client can use. It needs `FEATURE_LEVELS.queueHolds`. */
 export const DELETED_QUEUES = ''
 
 /** Yields `tombstones`, each after the record that copies its position from `states` to `deleted`. */

@@ -31,7 +31,7 @@ export interface UnfinishedRange {
   readonly wasAbandoned?: boolean | undefined
   /** True if the records have been deferred, or have waited for a due time. */
   readonly isScheduled?: boolean | undefined
-  /** True if the due times of the records have not been read. It needs `UNSCANNED_RANGE_LEVEL`. */
+  /** True if the due times of the records have not been read. It needs `FEATURE_LEVELS.unscannedRanges`. */
   readonly isUnscanned?: boolean | undefined
   /** The hash of each record's key, or one hash for all of them. Undefined if the keys have not been read. */
   readonly keyHashes?: readonly number[] | undefined
@@ -70,10 +70,6 @@ export interface DeliveryState {
   readonly pages?: readonly PageTotals[]
   readonly losses?: readonly PendingLoss[] | undefined
 }
-
-/** The feature level that adds format 1 and pages. */
-export const JOB_QUEUE_LEVEL = 3
-export const UNSCANNED_RANGE_LEVEL = 4
 
 /** The optional fields of a range. A stored bit mask says which are present, so new ones go at the end. */
 const OPTIONAL_FIELDS = [

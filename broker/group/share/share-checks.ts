@@ -1,19 +1,19 @@
 // The checks of share group requests that do not depend on the group's state, with Kafka's error codes.
 
 import { ErrorCode, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { MEMBER_ID_LENGTH_MAX } from '../../../src/lib/kafka/share-protocol.ts'
 import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import { checkStoredStrings, JOIN_EPOCH, LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
 import type { GroupClient } from '../requests.ts'
 import type { ShareHeartbeat } from './share-requests.ts'
 
-const SHARE_FEATURE_LEVEL = 2
 /** A worker's host is relayed in a request from another broker, so it needs a limit before it is stored. */
 const HOST_LENGTH_MAX = 255
 
 /** Returns UNSUPPORTED_VERSION while the cluster may contain nodes of a release without share groups. */
 export function checkShareGroupsEnabled(image: { readonly featureLevel: number }): Fault | undefined {
-  const error = checkFeatureLevel(image, SHARE_FEATURE_LEVEL, 'a queue (share group)')
+  const error = checkFeatureLevel(image, FEATURE_LEVELS.shareGroups, 'a queue (share group)')
   return error && { ...error, code: ErrorCode.UNSUPPORTED_VERSION }
 }
 

@@ -2,10 +2,10 @@
 // expires, and is never converted to or from another kind of group.
 
 import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import { isPurged } from '../../../src/lib/metadata/deleted-topics.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
 import { BATCH_HEADER_BYTES } from '../../../src/lib/records/batch.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
@@ -443,7 +443,7 @@ export class ShareGroups {
   }
 
   #keepPositions({ id, states }: ShareGroup, tombstones: Iterable<ShareRecord>): Iterable<ShareRecord> {
-    if (this.#context.image().featureLevel < QUEUE_HOLD_LEVEL) return tombstones
+    if (!supports(this.#context.image(), 'queueHolds')) return tombstones
     return keepPositions(tombstones, states, this.#deleted, this.#settings.shareSettingsOf(id).isDelayEnabled)
   }
 

@@ -6,11 +6,12 @@ import { auditChange, hasAuditedResource } from '../../../src/lib/access/operati
 import { operationNameOf } from '../../../src/lib/access/operations.ts'
 import { assert } from '../../../src/lib/base/assert.ts'
 import { fault, isRetriable, throwIf, valueOf, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
 import { WILDCARD } from '../../../src/lib/metadata/acl.ts'
 import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import { topicByName } from '../../../src/lib/metadata/image.ts'
-import { MIRROR_LEVEL, mirroredTopics } from '../../../src/lib/metadata/mirror.ts'
+import { mirroredTopics } from '../../../src/lib/metadata/mirror.ts'
 import type { Handler, Method } from '../../../src/lib/ports.ts'
 import type {
   CreateMirrorRequest,
@@ -74,7 +75,7 @@ export function mirrorService(deps: MirrorServiceDependencies): readonly Handler
     assert(hasAuditedResource(operation), () => `${operation} declares no audit`)
     return async (request, caller) => {
       await barrier.catchUp(NODE)
-      throwIf(checkFeatureLevel(image(), MIRROR_LEVEL, 'a mirror'))
+      throwIf(checkFeatureLevel(image(), FEATURE_LEVELS.mirrors, 'a mirror'))
       const result = await resultOf(handle(request, caller))
       const { dryRun, name, registry, secrets: _secrets, source, ...rest } = request
       if (dryRun === true) return valueOf(result)

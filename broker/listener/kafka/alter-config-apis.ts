@@ -3,12 +3,12 @@
 
 import { auditChange } from '../../../src/lib/access/operation-audit.ts'
 import { errFrom, ErrorCode, fault, ok, weirError, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import { ADMIN_KEYS } from '../../../src/lib/config/admin-keys.ts'
 import { storedEntries, wireResource } from '../../../src/lib/config/admin-resources.ts'
 import { formatValue, lookup, type Key } from '../../../src/lib/config/keys.ts'
-import { LIVE_CONFIG_LEVEL } from '../../../src/lib/config/resolver.ts'
 import { alterConfigs, incrementalAlterConfigs } from '../../../src/lib/kafka/messages/config-messages.ts'
 import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
@@ -151,7 +151,8 @@ function checkListOperations(resource: AlterableResource): Fault | undefined {
 
 function checkResource(image: MetadataImage, { resourceType, resourceName }: KafkaConfigResource): Fault | undefined {
   // The controller checks this too, but one of release 0.2 cannot decode the request.
-  if (resourceType === ResourceType.group) return checkFeatureLevel(image, LIVE_CONFIG_LEVEL, 'changing group settings')
+  if (resourceType === ResourceType.group)
+    return checkFeatureLevel(image, FEATURE_LEVELS.liveConfig, 'changing group settings')
   if (resourceType !== ResourceType.topic) return undefined
   return resourceName === ''
     ? fault('INVALID_REQUEST', 'the topic name is empty', 'set defaults for all topics on the default broker resource')

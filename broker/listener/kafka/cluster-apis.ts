@@ -1,5 +1,6 @@
 // Handlers for Metadata, DescribeCluster and DescribeTopicPartitions, which are served from the local metadata image.
 
+import { supports } from '../../../src/lib/base/features.ts'
 import { sortedNames } from '../../../src/lib/base/pacer.ts'
 import type { Access } from '../../../src/lib/access/authorizer.ts'
 import { findTopic, visibleTopics } from '../../../src/lib/access/visible-topics.ts'
@@ -8,7 +9,6 @@ import { describeCluster, describeTopicPartitions, metadata } from '../../../src
 import { NO_UUID, type Received, type Sent } from '../../../src/lib/kafka/schema.ts'
 import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
-import { TUNNEL_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
 import { INTERNAL_TOPICS, topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
 import type { AutoCreation } from './auto-creation.ts'
@@ -55,7 +55,7 @@ export function clusterHandlers(deps: ClusterDependencies): readonly ApiHandler[
         // known to be reachable and forwards admin requests to the real controller.
         controllerId: deps.brokerId,
         topics,
-        ...(request.withTunnel === true && image.featureLevel >= TUNNEL_LEVEL && { hasTunnel: true }),
+        ...(request.withTunnel === true && supports(image, 'tunnel') && { hasTunnel: true }),
         clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
           ? deps.access.authorizedOperations(client.principal, 'CLUSTER')
           : OPERATIONS_OMITTED

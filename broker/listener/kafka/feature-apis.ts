@@ -3,13 +3,10 @@
 
 import { actionOf } from '../../../src/lib/access/operations.ts'
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../../src/lib/base/features.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import { updateFeatures } from '../../../src/lib/kafka/messages/cluster-messages.ts'
-import {
-  DISK_FAULT_LEVEL,
-  NEWEST_FEATURE_LEVEL,
-  OLDEST_FEATURE_LEVEL
-} from '../../../src/lib/metadata/feature-level.ts'
+import { NEWEST_FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { checkShareGroupsEnabled } from '../../group/share/share-checks.ts'
@@ -55,7 +52,7 @@ const SUPPORTED = [
 
 function finalizedLevels(image: MetadataImage): ReadonlyMap<string, number> {
   return new Map([
-    [ELR_FEATURE, image.featureLevel >= DISK_FAULT_LEVEL ? ELR_VERSION : 0],
+    [ELR_FEATURE, supports(image, 'diskFaults') ? ELR_VERSION : 0],
     [GROUP_FEATURE, GROUP_VERSION],
     [METADATA_FEATURE, METADATA_VERSION],
     [SHARE_FEATURE, checkShareGroupsEnabled(image) === undefined ? SHARE_VERSION : 0],
@@ -125,7 +122,7 @@ function checkUpdate(image: MetadataImage, update: FeatureUpdate): Fault | undef
   if (feature === SHARE_FEATURE && level !== current)
     return invalid(`it is ${SHARE_VERSION} from ${LEVEL_FEATURE}=2 on, and 0 before`)
   if (feature === ELR_FEATURE && level !== current)
-    return invalid(`it is ${ELR_VERSION} from ${LEVEL_FEATURE}=${DISK_FAULT_LEVEL} on, and 0 before`)
+    return invalid(`it is ${ELR_VERSION} from ${LEVEL_FEATURE}=${FEATURE_LEVELS.diskFaults} on, and 0 before`)
   return feature !== LEVEL_FEATURE && level !== current
     ? invalid(`its level is always ${current}`, FINALIZE_HINT)
     : undefined

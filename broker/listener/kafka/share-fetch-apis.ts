@@ -3,6 +3,7 @@
 
 import { actionOf } from '../../../src/lib/access/operations.ts'
 import { err, errFrom, ErrorCode, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { BrokerConfig } from '../../../src/lib/config/keys.ts'
 import { shareAcknowledge, shareFetch } from '../../../src/lib/kafka/messages/share-fetch-messages.ts'
@@ -123,7 +124,7 @@ function findMember(
   { groupId, memberId }: AcknowledgeRequest,
   { principal }: ConnectionContext
 ): Result<ShareMember> {
-  const disabled = checkFeatureLevel(deps.image(), 2, 'a share group')
+  const disabled = checkFeatureLevel(deps.image(), FEATURE_LEVELS.shareGroups, 'a share group')
   if (disabled !== undefined) return errFrom({ ...disabled, code: ErrorCode.UNSUPPORTED_VERSION })
   if (groupId === null) return err('INVALID_REQUEST', 'the group id must not be null')
   const denied = deps.access.authorize(principal, actionOf('Queues/Work'), groupId)

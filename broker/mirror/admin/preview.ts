@@ -1,10 +1,11 @@
 // Reports what a new mirror would copy, using the rules that its manager applies.
 
 import { weirError } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { readListeners } from '../../../src/lib/base/listeners.ts'
 import type { KafkaSource, SourceMetadata, SourceTopic } from '../../../src/lib/kafka-client/kafka-source.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
-import { ALL_ACLS_LEVEL, type MirrorImage } from '../../../src/lib/metadata/mirror.ts'
+import type { MirrorImage } from '../../../src/lib/metadata/mirror.ts'
 import type { CreateMirrorResponse } from '../../../src/lib/rpc/messages.ts'
 import { resultOf } from '../../cluster/admin-calls.ts'
 import { compare, listDifferences } from '../compare/comparison.ts'
@@ -38,7 +39,7 @@ export async function preview(
     name,
     settings,
     registry,
-    mayCopyAllAcls: image.featureLevel >= ALL_ACLS_LEVEL,
+    mayCopyAllAcls: supports(image, 'allAcls'),
     state: 'active',
     promotedNames: new Set<string>()
   } as const

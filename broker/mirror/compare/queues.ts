@@ -3,10 +3,10 @@
 
 import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { ErrorCode, throwIf, valueOf, weirError, type Result } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../../src/lib/base/features.ts'
 import { groupByKey } from '../../../src/lib/base/maps.ts'
 import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
 import { coordinatorTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { matchesFilter } from '../../../src/lib/metadata/mirror-filter.ts'
 import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
@@ -52,8 +52,8 @@ export async function compareQueues(sides: Sides): Promise<readonly Difference[]
     sides.topics.flatMap(({ copy, name, original }) => (original && (isPlanned || copy) ? name : []))
   )
   const atSource = sides.groups.filter(({ isQueue }) => isQueue).map(({ group }) => group)
-  if (!isPlanned && deps.image().featureLevel < QUEUE_HOLD_LEVEL)
-    return atSource.map((group) => unknown(group, `this cluster needs feature level ${QUEUE_HOLD_LEVEL}`))
+  if (!isPlanned && !supports(deps.image(), 'queueHolds'))
+    return atSource.map((group) => unknown(group, `this cluster needs feature level ${FEATURE_LEVELS.queueHolds}`))
   const here = isPlanned ? new StringMap<readonly string[]>() : await listLocal(sides, names)
   const queues = [...new Set([...atSource, ...here.keys()])]
   if (queues.length === 0) return []

@@ -2,6 +2,7 @@
 // and asks the controller to stop a topic whose problem is confirmed.
 
 import { BackgroundTask } from '../../../src/lib/base/background-task.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { LogThrottle } from '../../../src/lib/base/log-throttle.ts'
 import type { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
 import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
@@ -9,7 +10,7 @@ import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
 import { NO_UUID } from '../../../src/lib/kafka/schema.ts'
 import type { TopicImage } from '../../../src/lib/metadata/image.ts'
 import type { TopicStop } from '../../../src/lib/metadata/mirror-changes.ts'
-import { PURGE_MARK_LEVEL, type MirrorImage } from '../../../src/lib/metadata/mirror.ts'
+import type { MirrorImage } from '../../../src/lib/metadata/mirror.ts'
 import type { Ports } from '../../../src/lib/ports.ts'
 import type { MirrorCalls } from '../../cluster/mirror-calls.ts'
 import type { PartitionLeader } from '../../replica/partition-leader.ts'
@@ -69,7 +70,7 @@ export class MirrorFetcher {
       memory: deps.memory,
       checkPurges: (link) => this.#boundary.spawn(purges.add(link)),
       checkCopied: (link, endOffset, onPassed) => this.#boundary.spawn(purges.addCopied(link, endOffset, onPassed)),
-      canMark: () => this.featureLevel >= PURGE_MARK_LEVEL,
+      canMark: () => supports(this, 'purgeMarks'),
       storeMark: (change) => deps.calls.markPartition(mirror.name, change, { timeoutMs: CONTROLLER_TIMEOUT_MS }),
       spawn: (task) => this.#boundary.spawn(task),
       onCopied: (bytes) => {

@@ -2,10 +2,10 @@
 
 import { SerialQueue } from '../../../src/lib/base/async.ts'
 import { errFrom, ErrorCode, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { groupByKey } from '../../../src/lib/base/maps.ts'
 import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
 import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import type { TopicImage } from '../../../src/lib/metadata/image.ts'
 import { matchesFilter } from '../../../src/lib/metadata/mirror-filter.ts'
 import { mirroredTopics, type NameFilter } from '../../../src/lib/metadata/mirror.ts'
@@ -180,7 +180,7 @@ export class GroupCopier {
     )
     if (round.isCanceled()) return []
     // A coordinator of an earlier release rejects a queue without a position.
-    const needsOffsets = this.#deps.image().featureLevel < QUEUE_HOLD_LEVEL
+    const needsOffsets = !supports(this.#deps.image(), 'queueHolds')
     const plans = advanced.flatMap((one, at) => {
       const read = needsOffsets || isKafkaGroup(settings[at]) ? one.read.filter(mayHaveOffset) : one.read
       if (read.length === 0) return []

@@ -1,6 +1,7 @@
 // Copies the settings of queues. Without them, a queue would lose its ordering, isolation level or dead-letter topic.
 
 import { errFrom, fault, ok, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
 import { command } from '../../../src/lib/base/shell-word.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
@@ -8,7 +9,6 @@ import { wireResource } from '../../../src/lib/config/admin-resources.ts'
 import { COPIED_SETTINGS_KEY, GROUP_KEYS, lookup, REPLACED_SETTINGS_KEY } from '../../../src/lib/config/keys.ts'
 import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
 import { describeConfigs } from '../../../src/lib/kafka/messages/config-messages.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { Logger } from '../../../src/lib/ports.ts'
 import type { MirrorProblem } from '../../../src/lib/rpc/messages.ts'
@@ -170,7 +170,7 @@ export async function previewQueueSettings(
 function copiedSettings(described: readonly SourceSetting[], featureLevel: number): ConfigEntries {
   // A worker queue holds its jobs by default, even if the first member of its copy is a Kafka consumer.
   const isHold = (name: string, value: string) =>
-    name === 'share.hold.enable' && value === 'true' && featureLevel >= QUEUE_HOLD_LEVEL
+    name === 'share.hold.enable' && value === 'true' && featureLevel >= FEATURE_LEVELS.queueHolds
   const isCopied = (name: string) => !MIRROR_RECORDS.includes(name) && lookup(GROUP_KEYS, name) !== undefined
   return new Map(
     described.flatMap(({ configSource, name, value }) =>

@@ -4,11 +4,11 @@
 
 import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { ErrorCode, valueOf, weirError, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { getOrCreate, groupByKey } from '../../../src/lib/base/maps.ts'
 import { StringMap, StringSet } from '../../../src/lib/base/string-map.ts'
 import type { TopicPartition } from '../../../src/lib/base/topic-partition.ts'
 import type { KafkaSource } from '../../../src/lib/kafka-client/kafka-source.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
 import type { Random, Timers } from '../../../src/lib/ports.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
@@ -70,7 +70,7 @@ const PARTITIONS_PER_TURN = 100
 
 /** Rejects with a WeirError if the source is unreachable. */
 export async function canCopyJobs(image: MetadataImage, source: KafkaSource): Promise<boolean> {
-  return image.featureLevel >= QUEUE_HOLD_LEVEL && (await source.isWeir())
+  return supports(image, 'queueHolds') && (await source.isWeir())
 }
 
 /** Removes the estimates from which a position is corrected and warnings are made, because the states are exact. */

@@ -2,8 +2,8 @@
 
 import { withTimeout } from '../../../src/lib/base/async.ts'
 import { weirError } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { printable } from '../../../src/lib/base/printable.ts'
-import { TUNNEL_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import type { KafkaSource, SourceConfig } from '../../../src/lib/kafka-client/kafka-source.ts'
 import {
   isFollowing,
@@ -73,8 +73,7 @@ export async function planSchemas(
   settings: MirrorDefinition['settings'],
   waitMs: number
 ): Promise<SchemaPlan> {
-  if (!selectsAllTopics(settings) || deps.image().featureLevel < TUNNEL_LEVEL || !(await source.isWeir()))
-    return NOT_FOLLOWED
+  if (!selectsAllTopics(settings) || !supports(deps.image(), 'tunnel') || !(await source.isWeir())) return NOT_FOLLOWED
   const planned = await resultOf(inTime(deps, planStandby(deps, source), waitMs))
   return planned.ok ? planned.value : AWAITED
 }

@@ -13,9 +13,10 @@ import { PART_BYTES_MAX } from '../../../src/lib/archive/segment-writer.ts'
 import { walkRound, walkTier, type Needed, type Walk } from '../../../src/lib/archive/walk.ts'
 import { sleep } from '../../../src/lib/base/async.ts'
 import { byText } from '../../../src/lib/base/compare.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { backoffMs, retry } from '../../../src/lib/base/retry.ts'
-import { currentBackup, UPKEEP_LEVEL, upkeepOf } from '../../../src/lib/metadata/backup.ts'
+import { currentBackup, upkeepOf } from '../../../src/lib/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { changedHeads, currentArchive, NO_REMOTE, tierHeadOf } from '../../../src/lib/metadata/remote.ts'
 import { ObjectStoreError } from '../../../src/lib/ports.ts'
@@ -184,7 +185,7 @@ export class ContentScan {
     const state = currentBackup(image())
     this.#verifier.checkOpen()
     this.#storedMs = clock.monotonicMs()
-    if (state !== undefined && image().featureLevel >= UPKEEP_LEVEL)
+    if (state !== undefined && supports(image(), 'backupUpkeep'))
       await commit({ ...state.latest, archiveId: state.archiveId, role: 'scan', timeMs: startMs }, [
         cursor && this.#bucketTag + cursor
       ])

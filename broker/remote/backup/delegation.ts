@@ -2,6 +2,7 @@
 // accepts only a round that continues the latest one, so a late delegate cannot fork the backup.
 
 import { ErrorCode, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
 import { currentArchive } from '../../../src/lib/metadata/remote.ts'
 import { ObjectStoreError, type Timer } from '../../../src/lib/ports.ts'
@@ -16,7 +17,6 @@ import { openArchive, uploadTimeoutMs, type BackupDependencies } from './depende
 import { BackupMaintenance } from './maintenance.ts'
 import { problemOf } from './problems.ts'
 import { Rounds } from './rounds.ts'
-import { PARTIAL_POINT_LEVEL } from './selection.ts'
 
 /** The coordinator's side. */
 export class Delegation {
@@ -40,7 +40,7 @@ export class Delegation {
       return await this.#rounds.run(await openArchive(this.#deps, archiveId), mayBePartial)
     } catch (error) {
       const lacksBucket = error instanceof ObjectStoreError || archives.url === ''
-      if (!lacksBucket || !mayBePartial || image().featureLevel < PARTIAL_POINT_LEVEL) throw error
+      if (!lacksBucket || !mayBePartial || !supports(image(), 'partialPoints')) throw error
       const others = [...image().brokers.values()].filter(({ fenced, id }) => !fenced && id !== brokerId)
       if (others.length === 0) throw error
       return [problemOf(error), ...(await this.#delegate(others[this.#turn % others.length]!.id, archiveId))]

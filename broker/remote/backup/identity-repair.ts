@@ -5,7 +5,8 @@ import type { Bucket } from '../../../src/lib/archive/bucket.ts'
 import { encodeObject } from '../../../src/lib/archive/envelope.ts'
 import { ARCHIVE_IDENTITY, identityKey, readIdentity, type ArchiveIdentity } from '../../../src/lib/archive/identity.ts'
 import { damageCodeOf } from '../../../src/lib/archive/object-checks.ts'
-import { currentBackup, UPKEEP_LEVEL, upkeepOf } from '../../../src/lib/metadata/backup.ts'
+import { supports } from '../../../src/lib/base/features.ts'
+import { currentBackup, upkeepOf } from '../../../src/lib/metadata/backup.ts'
 import type { BackupDependencies } from './dependencies.ts'
 
 /** Returns a function that repairs the identity if necessary. It rejects with WeirError or ObjectStoreError. */
@@ -31,7 +32,7 @@ export function identityRepair(deps: BackupDependencies, archiveId: string): () 
     if (archives.own === undefined) return
     if (original === undefined || archives.isReadable(archiveId) === false) await readOrRepair(archives.own)
     const state = currentBackup(image())
-    if (original && state && upkeepOf(state).createdMs !== original.createdMs && image().featureLevel >= UPKEEP_LEVEL)
+    if (original && state && upkeepOf(state).createdMs !== original.createdMs && supports(image(), 'backupUpkeep'))
       await commit({ ...state.latest, archiveId, role: 'identity', timeMs: original.createdMs })
   }
 }

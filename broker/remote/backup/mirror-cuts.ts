@@ -3,6 +3,7 @@
 import { partitionKey, type PartitionBackup } from '../../../src/lib/archive/backup/partition-index.ts'
 import { sleep } from '../../../src/lib/base/async.ts'
 import { ErrorCode, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { groupByKey } from '../../../src/lib/base/maps.ts'
 import { currentBackup } from '../../../src/lib/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
@@ -13,7 +14,7 @@ import { CommitBoundary } from './commit-boundary.ts'
 import type { BackupDependencies, SourceSamples } from './dependencies.ts'
 import { UNKNOWN_CHANGE } from './log-changes.ts'
 import { emptyEntry, inspectAtLeaders } from './partial-point.ts'
-import { PARTIAL_POINT_LEVEL, selectPartitions, sourceOf, type SelectedPartition } from './selection.ts'
+import { selectPartitions, sourceOf, type SelectedPartition } from './selection.ts'
 
 /** After this long without a boundary, the copies are saved as they are, because they may be all that is left. */
 const STALE_MS_MAX = 15 * 60_000
@@ -69,7 +70,7 @@ export class MirrorCuts {
     const { image } = round
     const cuts = new Map<string, CopyCut>()
     const bounded = new Set<string>()
-    if (image.featureLevel < PARTIAL_POINT_LEVEL) return { bounded, cuts }
+    if (!supports(image, 'partialPoints')) return { bounded, cuts }
     this.#follow(image)
     // The first point of a later archive cannot be partial, so waiting would leave all topics without a backup.
     const mayBeStale = currentBackup(image)?.newest !== undefined || image.remote.archives.size <= 1

@@ -24,6 +24,7 @@ import { putWithCopy } from '../../../src/lib/archive/copies.ts'
 import { encodeObject } from '../../../src/lib/archive/envelope.ts'
 import { putObject, type ObjectRef } from '../../../src/lib/archive/object-ref.ts'
 import type { Damage } from '../../../src/lib/archive/walk.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { currentBackup, type RoundRef } from '../../../src/lib/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { isRestoring } from '../../../src/lib/metadata/restore.ts'
@@ -37,7 +38,7 @@ import { unlessLost, type BackupDependencies } from './dependencies.ts'
 import { MirrorCuts } from './mirror-cuts.ts'
 import { planPartialPoint, type IncompleteRound, type PartialPoint } from './partial-point.ts'
 import { CATCHING_UP, PROBLEMS_MAX, STALE_TOPICS_MAX } from './problems.ts'
-import { leadersOf, PARTIAL_POINT_LEVEL, selectPartitions } from './selection.ts'
+import { leadersOf, selectPartitions } from './selection.ts'
 
 export const RESTORING: BackupProblem = { code: 'restoring', topic: '', message: 'the cluster is being restored' }
 
@@ -102,7 +103,7 @@ export class Rounds {
    */
   async run(archive: WritableArchive, mayBePartial = false): Promise<readonly BackupProblem[]> {
     try {
-      return await this.#run(archive, mayBePartial && this.#deps.image().featureLevel >= PARTIAL_POINT_LEVEL)
+      return await this.#run(archive, mayBePartial && supports(this.#deps.image(), 'partialPoints'))
     } catch (error) {
       this.#hasBucketFailed ||= error instanceof ObjectStoreError
       throw error
@@ -174,7 +175,7 @@ export class Rounds {
     // rounds, during which the newest point still has the damage.
     const isLost = ({ key }: Damage) =>
       (sequenceOfBackupKey(key) ?? -1) >= this.#restartSequence && /\.(pack|index)$/.test(key)
-    if (image.featureLevel < PARTIAL_POINT_LEVEL && damage.some(isLost)) return ''
+    if (!supports(image, 'partialPoints') && damage.some(isLost)) return ''
     return currentBackup(image)?.latest.key ?? ''
   }
 

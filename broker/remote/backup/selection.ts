@@ -1,6 +1,7 @@
 // Decides from the metadata what is backed up, and by which broker.
 
 import { partitionKey } from '../../../src/lib/archive/backup/partition-index.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import type { MetadataImage, TopicImage } from '../../../src/lib/metadata/image.ts'
 import { NO_TIER, tierHeadOf } from '../../../src/lib/metadata/remote.ts'
@@ -9,9 +10,6 @@ import type { BackupProblem, CopyCut, TopicToBackUp } from '../../../src/lib/rpc
 import { isObsolete } from '../backup-segments.ts'
 import { isExcluded } from '../excluded-topics.ts'
 import { partitionProblem, PROBLEMS_MAX } from './problems.ts'
-
-/** The feature level from which points may have stale partitions, and brokers replace single damaged objects. */
-export const PARTIAL_POINT_LEVEL = 4
 
 export interface SelectedPartition {
   /** See `partitionKey`. */
@@ -68,7 +66,7 @@ export function assignTopic(
   byLeader: Map<number, TopicToBackUp[]>,
   copyCut: CopyCut | null
 ): void {
-  if (topic.name === TRANSACTIONS_TOPIC && image.featureLevel < PARTIAL_POINT_LEVEL) return
+  if (topic.name === TRANSACTIONS_TOPIC && !supports(image, 'partialPoints')) return
   // A point has only the offsets of the transaction log, from which a partial point reads the later commits.
   const excluded = topic.name === TRANSACTIONS_TOPIC || isExcluded(image, topic)
   const led = new Map<number, number[]>()

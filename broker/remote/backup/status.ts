@@ -2,11 +2,12 @@
 
 import { withTimeout } from '../../../src/lib/base/async.ts'
 import { weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { currentBackup, type RoundRef } from '../../../src/lib/metadata/backup.ts'
 import { staysOutOfBucket, tieredLetterTopics } from '../../../src/lib/metadata/filtered-topics.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
-import { currentArchive, REMOTE_LEVEL } from '../../../src/lib/metadata/remote.ts'
+import { currentArchive } from '../../../src/lib/metadata/remote.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/lib/ports.ts'
 import type { BackupProblem, DescribeBackupResponse } from '../../../src/lib/rpc/messages.ts'
@@ -90,9 +91,14 @@ export class BackupStatus {
   #whyNotStarted({ featureLevel }: MetadataImage): BackupProblem[] {
     const { faults, url } = this.#deps.archives
     if (url === '') return []
-    if (featureLevel >= REMOTE_LEVEL) return faults.map(({ message }) => ({ code: 'bucket', topic: '', message }))
+    if (featureLevel >= FEATURE_LEVELS.remoteStorage)
+      return faults.map(({ message }) => ({ code: 'bucket', topic: '', message }))
     return [
-      { code: 'feature-level', topic: '', message: `backups need feature level ${REMOTE_LEVEL}; finalize the upgrade` }
+      {
+        code: 'feature-level',
+        topic: '',
+        message: `backups need feature level ${FEATURE_LEVELS.remoteStorage}; finalize the upgrade`
+      }
     ]
   }
 }

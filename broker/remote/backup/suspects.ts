@@ -4,8 +4,9 @@
 import { parseMarkerKey, sequenceOfBackupKey } from '../../../src/lib/archive/backup/keys.ts'
 import { archiveIdOf, parseTierKey } from '../../../src/lib/archive/keys.ts'
 import { WeirError } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
-import { currentBackup, DAMAGED_KEYS_MAX, UPKEEP_LEVEL, upkeepOf } from '../../../src/lib/metadata/backup.ts'
+import { currentBackup, DAMAGED_KEYS_MAX, upkeepOf } from '../../../src/lib/metadata/backup.ts'
 import type { Timer } from '../../../src/lib/ports.ts'
 import type { BackupDependencies, Suspects } from './dependencies.ts'
 import { FINDINGS_MAX } from './verification-pass.ts'
@@ -62,7 +63,7 @@ export class SuspectQueue implements Suspects {
     for (const key of suspectKeys) this.keys.delete(key)
     const keys = [...this.keys].slice(0, DAMAGED_KEYS_MAX - suspectKeys.length)
     try {
-      if (state === undefined || image.featureLevel < UPKEEP_LEVEL || keys.length === 0) return
+      if (state === undefined || !supports(image, 'backupUpkeep') || keys.length === 0) return
       await this.#deps.commit({ ...state.latest, archiveId: state.archiveId, role: 'suspect' }, keys)
       for (const key of keys) this.keys.delete(key)
     } catch (error) {

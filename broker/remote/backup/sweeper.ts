@@ -7,14 +7,9 @@ import { backupPrefix, sequenceOfBackupKey } from '../../../src/lib/archive/back
 import { listPoints } from '../../../src/lib/archive/backup/point.ts'
 import { originalKey, otherKey } from '../../../src/lib/archive/copies.ts'
 import { walkRound, type Walk } from '../../../src/lib/archive/walk.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
-import {
-  currentBackup,
-  UPKEEP_LEVEL,
-  upkeepOf,
-  type BackupState,
-  type RoundRef
-} from '../../../src/lib/metadata/backup.ts'
+import { currentBackup, upkeepOf, type BackupState, type RoundRef } from '../../../src/lib/metadata/backup.ts'
 import { pinnedSequence } from '../../../src/lib/metadata/restore.ts'
 import type { WritableArchive } from '../archives.ts'
 import { deleteExpired } from '../garbage.ts'
@@ -81,7 +76,7 @@ export class BackupSweeper {
     const expired = listed.flatMap((point) => (point.sequence < sequence ? [point.key, otherKey(point.key)!] : []))
     const floor = { archiveId: archive.id, key, sequence, timeMs }
     // The controller rejects either this or a topic restore that would lose its marker.
-    if (sequence > old.sequence && image.featureLevel >= UPKEEP_LEVEL) await commit({ ...floor, role: 'next-floor' })
+    if (sequence > old.sequence && supports(image, 'backupUpkeep')) await commit({ ...floor, role: 'next-floor' })
     // The markers go first, so that every listed point can be restored.
     await deleteExpired(archive, sequence - 1, expired)
     if (sequence > old.sequence) await commit({ ...floor, role: 'floor' })

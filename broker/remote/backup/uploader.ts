@@ -7,6 +7,7 @@ import { encodeSliced, readSliced } from '../../../src/lib/archive/backup/slices
 import { putObject, type ObjectRef } from '../../../src/lib/archive/object-ref.ts'
 import { forEachYielding } from '../../../src/lib/base/async.ts'
 import { weirError } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { currentBackup } from '../../../src/lib/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
@@ -28,7 +29,6 @@ import { extendCut, type LocalCut, type PartitionCut } from './local-cut.ts'
 import { PackWriter } from './pack-writer.ts'
 import { PartitionUpload } from './partition-upload.ts'
 import { CATCHING_UP, partitionProblem, PROBLEMS_MAX } from './problems.ts'
-import { PARTIAL_POINT_LEVEL } from './selection.ts'
 
 /** Small extents are merged at a random count from this to twice this, so that partitions do it in different rounds. */
 const SMALL_EXTENTS = 8
@@ -71,7 +71,7 @@ export class Uploader {
     const uploads: PartitionUpload[] = []
     const erasures = new Map<string, ErasureState>()
     const round = this.#erasureRound(request)
-    const hasBoundaries = beforeCut.featureLevel >= PARTIAL_POINT_LEVEL
+    const hasBoundaries = supports(beforeCut, 'partialPoints')
     const wallMs = Math.floor(this.#deps.clock.wallMs())
     // Another broker may have written letters to a topic before this one has learned that a group names it.
     const images = [beforeCut, await this.#deps.currentImage()]

@@ -6,13 +6,8 @@
 import { archiveIdOf } from '../../../src/lib/archive/keys.ts'
 import type { Damage, Walk } from '../../../src/lib/archive/walk.ts'
 import { weirError } from '../../../src/lib/base/error-code.ts'
-import {
-  currentBackup,
-  DAMAGED_KEYS_MAX,
-  UPKEEP_LEVEL,
-  upkeepOf,
-  type BackupState
-} from '../../../src/lib/metadata/backup.ts'
+import { supports } from '../../../src/lib/base/features.ts'
+import { currentBackup, DAMAGED_KEYS_MAX, upkeepOf, type BackupState } from '../../../src/lib/metadata/backup.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { isRestoring } from '../../../src/lib/metadata/restore.ts'
 import type { WritableArchive } from '../archives.ts'
@@ -218,7 +213,7 @@ export class BackupVerifier {
   ): Promise<void> {
     const { archives, commit } = this.#deps
     const state = currentBackup(image)
-    if (state === undefined || image.featureLevel < UPKEEP_LEVEL) return
+    if (state === undefined || !supports(image, 'backupUpkeep')) return
     const save = (role: string, keys: readonly string[], sequence = state.latest.sequence) =>
       commit({ ...state.latest, archiveId: state.archiveId, role, sequence }, keys)
     const { olderOmittedSequence, omittedSequence } = upkeepOf(state)

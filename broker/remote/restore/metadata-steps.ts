@@ -2,18 +2,18 @@
 // the selected topics, so any broker can continue where another one has stopped.
 
 import type { RestorePoint } from '../../../src/lib/archive/backup/point.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { valuesFromBrokers } from '../../../src/lib/config/deletion-settings.ts'
 import { BROKER_KEYS, lookup } from '../../../src/lib/config/keys.ts'
 import { encodeJoined } from '../../../src/lib/metadata/codec.ts'
 import { internalFlag, isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
 import { configDifference, groupConfigDifference } from '../../../src/lib/metadata/delta.ts'
-import { FILTER_MARK_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { isFiltered } from '../../../src/lib/metadata/filtered-topics.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { mirrorRecords } from '../../../src/lib/metadata/mirror-records.ts'
 import type { MirrorImage, MirrorStop } from '../../../src/lib/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/lib/metadata/records.ts'
-import { TOPIC_RESTORE_LEVEL, UNKNOWN_END } from '../../../src/lib/metadata/restore.ts'
+import { UNKNOWN_END } from '../../../src/lib/metadata/restore.ts'
 import { skipSchemaIds } from '../../../src/lib/metadata/schema-registry.ts'
 import type { RestoreStep, RestoreStepTopic } from '../../../src/lib/rpc/messages.ts'
 import { borrowedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
@@ -125,7 +125,7 @@ function topicUnit(point: RestorePoint, topic: SelectedTopic, featureLevel: numb
   const records: MetadataRecord[] = settingRecords('topic', topicId, point.image.configs.topics.get(topicId))
   if (isInternalTopic(point.image, name)) records.push(...internalFlag(featureLevel, topicId))
   records.push(...jobRecords(topic, topicId))
-  if (topic.hadLetters && featureLevel >= FILTER_MARK_LEVEL) records.push({ kind: 'letterTopic', topicId })
+  if (topic.hadLetters && featureLevel >= FEATURE_LEVELS.filterMarks) records.push({ kind: 'letterTopic', topicId })
   if (mirror) {
     const stopped = mirror.state === 'copying' && ({ state: 'stopped', stop: RESTORED } as const)
     records.push({ kind: 'topicMirror', topicId, ...mirror, ...stopped })
@@ -135,7 +135,7 @@ function topicUnit(point: RestorePoint, topic: SelectedTopic, featureLevel: numb
     return head === undefined || isDownloaded ? [] : [{ kind: 'tierHead', topicId, partition, head }]
   })
   // The steps must stay the same if a lost index returns. Release 0.4 counts the heads.
-  const uncounted = featureLevel >= TOPIC_RESTORE_LEVEL ? heads.length : 0
+  const uncounted = featureLevel >= FEATURE_LEVELS.topicRestore ? heads.length : 0
   return { topic: stepTopic(topic), records: [...records, ...heads], uncounted }
 }
 

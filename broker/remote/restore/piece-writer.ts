@@ -3,7 +3,8 @@
 // before it is written, and every later leader writes it too.
 
 import { throwIf, valueOf, weirError } from '../../../src/lib/base/error-code.ts'
-import { TOPIC_RESTORE_LEVEL, type RestoreGap } from '../../../src/lib/metadata/restore.ts'
+import { supports } from '../../../src/lib/base/features.ts'
+import type { RestoreGap } from '../../../src/lib/metadata/restore.ts'
 import { ObjectStoreError } from '../../../src/lib/ports.ts'
 import { batchBytes, lastOffset } from '../../../src/lib/records/batch.ts'
 import { PADDING_OFFSETS_MAX, paddingBatch } from '../../../src/lib/records/padding.ts'
@@ -100,7 +101,7 @@ export class PieceWriter {
   async #giveUp(): Promise<void> {
     const fromOffset = this.#log.logEndOffset
     if (this.#lostUntil <= fromOffset || this.#run.signal.aborted) return
-    const canStoreGap = this.#deps.image().featureLevel >= TOPIC_RESTORE_LEVEL
+    const canStoreGap = supports(this.#deps.image(), 'topicRestore')
     const toOffset = canStoreGap && this.#gaps().length < GAPS_MAX ? this.#lostUntil : this.#endOffset
     const openOffsets = this.#openTransactions().map(({ currentTxnStartOffset }) => currentTxnStartOffset)
     const firstLostOffset = this.#plan.firstLostOffset(openOffsets, fromOffset, canStoreGap ? toOffset - fromOffset : 0)

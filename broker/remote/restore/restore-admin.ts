@@ -7,6 +7,7 @@ import { archiveIdOf } from '../../../src/lib/archive/keys.ts'
 import { yieldToEventLoop } from '../../../src/lib/base/async.ts'
 import { bucketUrlFault } from '../../../src/lib/base/bucket-url.ts'
 import { fault, throwIf, weirError, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { principalText, type Principal } from '../../../src/lib/base/principal.ts'
 import { exactTimeText } from '../../../src/lib/base/time-text.ts'
 import { encodeJoined } from '../../../src/lib/metadata/codec.ts'
@@ -14,8 +15,7 @@ import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
 import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { checkItemCount } from '../../../src/lib/metadata/item-limit.ts'
-import { REMOTE_LEVEL } from '../../../src/lib/metadata/remote.ts'
-import { epochCeiling, isRestoring, TOPIC_RESTORE_LEVEL, type TopicSource } from '../../../src/lib/metadata/restore.ts'
+import { epochCeiling, isRestoring, type TopicSource } from '../../../src/lib/metadata/restore.ts'
 import { isReservedName, topicNameFault } from '../../../src/lib/metadata/topic-name.ts'
 import { ObjectStoreError } from '../../../src/lib/ports.ts'
 import type {
@@ -69,7 +69,7 @@ export class RestoreAdmin {
     throwIf(
       bucketUrlFault(request.url) ??
         [...request.topics, ...request.downloadedTopics].map(topicNameFault).find(Boolean) ??
-        checkFeatureLevel(deps.image(), REMOTE_LEVEL, 'a restore') ??
+        checkFeatureLevel(deps.image(), FEATURE_LEVELS.remoteStorage, 'a restore') ??
         (request.tiered === true ? this.#checkTiering() : undefined)
     )
     const url = request.url.replace(/\/$/, '')
@@ -78,7 +78,7 @@ export class RestoreAdmin {
     const { damage, omittedDamage, point } = checked
     requireTopics(point, topics)
     const unskippable = request.acceptLoss
-      ? checkFeatureLevel(deps.image(), TOPIC_RESTORE_LEVEL, 'skipping damaged objects')
+      ? checkFeatureLevel(deps.image(), FEATURE_LEVELS.topicRestore, 'skipping damaged objects')
       : undefined
     // Release 0.4 cannot store gaps. A partition can wait for a higher level only if it lacks nothing but downloads.
     if (!lacksOnlyDownloads(checked) || request.downloadedTopics.length > 0) throwIf(unskippable)
@@ -123,7 +123,7 @@ export class RestoreAdmin {
     throwIf(
       topicNameFault(request.topic) ??
         topicNameFault(newName) ??
-        checkFeatureLevel(deps.image(), TOPIC_RESTORE_LEVEL, 'restoring a topic')
+        checkFeatureLevel(deps.image(), FEATURE_LEVELS.topicRestore, 'restoring a topic')
     )
     const internal = [request.topic, newName].find(
       (name) => isReservedName(name) || isInternalTopic(deps.image(), name)
@@ -223,7 +223,7 @@ export class RestoreAdmin {
         'repeat it without that option, or restore into a new cluster'
       )
     if (this.#deps.archives.url !== '')
-      return checkFeatureLevel(this.#deps.image(), TOPIC_RESTORE_LEVEL, 'a tiered restore')
+      return checkFeatureLevel(this.#deps.image(), FEATURE_LEVELS.topicRestore, 'a tiered restore')
     return fault(
       'INVALID_CONFIG',
       'a tiered restore needs a bucket for this cluster',
@@ -234,7 +234,8 @@ export class RestoreAdmin {
   /** A manifest cannot have gaps, and a cluster without a bucket could never copy the tiers that it borrows. */
   #chooseDownloads({ damagedTiers, point }: CheckedPoint, request: RestoreClusterRequest): readonly string[] {
     const { featureLevel, restore } = this.#deps.image()
-    if (restore !== undefined || featureLevel < TOPIC_RESTORE_LEVEL) return restore?.options?.downloadedTopics ?? []
+    if (restore !== undefined || featureLevel < FEATURE_LEVELS.topicRestore)
+      return restore?.options?.downloadedTopics ?? []
     const planWith = (downloaded: readonly string[]) => this.#plan(point, request.topics, downloaded)
     const tiered = planWith([]).topics.flatMap(({ name, tieredBytes }) => (tieredBytes > 0 ? name : []))
     if (this.#deps.archives.url === '' && this.#checkSpace(planWith(tiered)) === undefined) return tiered

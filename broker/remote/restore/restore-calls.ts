@@ -1,10 +1,11 @@
 // The calls that a restore makes to the active controller and to the other brokers.
 
 import { weirError } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
 import { topicSetting } from '../../../src/lib/config/resolver.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../../src/lib/metadata/image.ts'
-import { isRestoring, TOPIC_RESTORE_LEVEL } from '../../../src/lib/metadata/restore.ts'
+import { isRestoring } from '../../../src/lib/metadata/restore.ts'
 import { NetworkError, type Ports } from '../../../src/lib/ports.ts'
 import type { AlterRestoreRequest, BackupProblem, DescribeRestoreResponse } from '../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
@@ -97,7 +98,7 @@ export function firstProblems(problems: readonly BackupProblem[]): BackupProblem
 
 /** Returns the remedy for damaged records. */
 export function damageRemedy({ featureLevel }: MetadataImage): string {
-  if (featureLevel >= TOPIC_RESTORE_LEVEL) return DAMAGE_REMEDY
+  if (featureLevel >= FEATURE_LEVELS.topicRestore) return DAMAGE_REMEDY
   return (
     'put the object back, or run `weir cluster upgrade finalize` and repeat the restore with --accept-loss, ' +
     'or give up the rest of the partition by setting remote.backup.enable=false on the topic'

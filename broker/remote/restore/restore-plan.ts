@@ -3,6 +3,7 @@
 import { batchBytesOf } from '../../../src/lib/archive/backup/extent.ts'
 import type { RestorePoint } from '../../../src/lib/archive/backup/point.ts'
 import { weirError } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { bytesText } from '../../../src/lib/base/quantities.ts'
 import { timeText } from '../../../src/lib/base/time-text.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
@@ -11,7 +12,6 @@ import { currentArchive } from '../../../src/lib/metadata/remote.ts'
 import { schemaMirrorOf } from '../../../src/lib/metadata/schema-registry.ts'
 import type { BackupProblem, RestoreClusterResponse } from '../../../src/lib/rpc/messages.ts'
 import { staleProblem } from '../backup/problems.ts'
-import { PARTIAL_POINT_LEVEL } from '../backup/selection.ts'
 import { isExcluded } from '../excluded-topics.ts'
 import { selectMirrors } from './metadata-steps.ts'
 import { borrowedHead, inheritedHead, selectTopics, type SelectedTopic } from './restored-topics.ts'
@@ -134,7 +134,7 @@ function* topicWarnings(
   if (topics.some(isMirrored)) {
     yield warning(
       'mirrored',
-      point.image.featureLevel < PARTIAL_POINT_LEVEL
+      !supports(point.image, 'partialPoints')
         ? 'mirrored topics can have only part of a transaction until their mirror resumes; a forced promotion makes that final'
         : 'mirrored topics have only what their mirror had copied'
     )

@@ -12,6 +12,7 @@ import { readSegmentIndex } from '../../../src/lib/archive/segment-index.ts'
 import { copySegment, hasRecordsBeforeStart, trimSegment } from '../../../src/lib/archive/segment-parts.ts'
 import { PART_BYTES_MAX } from '../../../src/lib/archive/segment-writer.ts'
 import { weirError } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../../src/lib/base/features.ts'
 import { backoffMs } from '../../../src/lib/base/retry.ts'
 import type { TierHead } from '../../../src/lib/metadata/remote.ts'
 import { ObjectStoreError } from '../../../src/lib/ports.ts'
@@ -23,8 +24,6 @@ import { persistentSink } from './segment-upload.ts'
 import type { TierContext } from './tier-context.ts'
 import { isFullCommit, type DueSegment } from './upload-plan.ts'
 
-/** Release 0.4 assumes that archives follow each other in offset order, and would report a needed one as unused. */
-const MIXED_ARCHIVES_LEVEL = 4
 /** Segments that could not be copied are tried again after a pause that doubles up to this many upload intervals. */
 const PAUSE_INTERVALS_MAX = 16
 /** Uploads wait for a pass, so it pauses after this many damaged entries. */
@@ -85,7 +84,7 @@ export class TierReplacements {
 
   get #mayReplace(): boolean {
     const { featureLevel, remote } = this.#context.image()
-    return featureLevel >= MIXED_ARCHIVES_LEVEL || remote.archives.size === 1
+    return featureLevel >= FEATURE_LEVELS.mixedArchives || remote.archives.size === 1
   }
 
   /** Must be called when a head is recovered, because it may reach other objects. */
@@ -107,7 +106,7 @@ export class TierReplacements {
   get #isCopyDue(): boolean {
     const { archives, clock } = this.#context
     const pass = this.#pass
-    if (this.#context.image().featureLevel < MIXED_ARCHIVES_LEVEL) return false
+    if (!supports(this.#context.image(), 'mixedArchives')) return false
     // A backup-only head never reaches an earlier archive.
     if (this.#log.tier.endOffset < 0) return false
     if (pass === undefined || pass.archiveId !== archives.writable?.id) return true

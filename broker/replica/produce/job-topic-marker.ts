@@ -2,9 +2,9 @@
 // remove records, so the first delayed job of a topic is not appended until the mark is committed.
 
 import { fault, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../../src/lib/base/features.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
 import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
-import { JOB_TOPIC_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { NetworkError, type Timer } from '../../../src/lib/ports.ts'
 
@@ -58,7 +58,7 @@ export class JobTopicMarker {
     const { featureLevel, topics } = this.#deps.image()
     const topic = topics.get(topicId)
     return (
-      featureLevel >= JOB_TOPIC_LEVEL &&
+      featureLevel >= FEATURE_LEVELS.jobTopics &&
       topic !== undefined &&
       !topic.hasJobs &&
       !isInternalTopic(this.#deps.image(), topic.name)
@@ -86,7 +86,7 @@ export class JobTopicMarker {
 
   /** Call this when the metadata has changed. */
   markOverdue(): void {
-    if (this.#isClosed || this.#deps.image().featureLevel < JOB_TOPIC_LEVEL) return
+    if (this.#isClosed || !supports(this.#deps.image(), 'jobTopics')) return
     for (const topicId of this.#overdue) {
       if (this.needsMark(topicId)) this.mark(topicId)
       else this.#forget(topicId)

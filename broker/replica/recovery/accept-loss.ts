@@ -8,9 +8,10 @@ import { auditChange } from '../../../src/lib/access/operation-audit.ts'
 import { actionOf } from '../../../src/lib/access/operations.ts'
 import { sleep } from '../../../src/lib/base/async.ts'
 import { errFrom, fault, ok, WeirError, weirError, type Fault, type Result } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import type { Principal } from '../../../src/lib/base/principal.ts'
 import { isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
-import { checkFeatureLevel, LINEAGE_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import { DiskError, type Logger } from '../../../src/lib/ports.ts'
 import type { AcceptLossResponse } from '../../../src/lib/rpc/messages.ts'
 import type { ReportMissingRecords } from '../../cluster/missing-records-reporter.ts'
@@ -67,7 +68,7 @@ export async function acceptLoss(
 
 /** A follower of an earlier release would keep producer state that contradicts the substitutes. */
 function checkLevel(deps: LookupDependencies, topic: string): Fault | undefined {
-  const tooOld = checkFeatureLevel(deps.image(), LINEAGE_LEVEL, 'accepting a loss')
+  const tooOld = checkFeatureLevel(deps.image(), FEATURE_LEVELS.lineage, 'accepting a loss')
   if (tooOld === undefined || isInternalTopic(deps.image(), topic)) return tooOld
   const alternative = 'alternatively, `weir topic trim` deletes the corrupt and all earlier records at any level'
   return { ...tooOld, hint: `${tooOld.hint}; ${alternative}` }

@@ -3,7 +3,7 @@
 
 import { sleep } from '../../../src/lib/base/async.ts'
 import { WeirError, weirError } from '../../../src/lib/base/error-code.ts'
-import { UNDELETE_LEVEL } from '../../../src/lib/metadata/deleted-topics.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { partitionOf, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { DiskError, NetworkError, type Ports } from '../../../src/lib/ports.ts'
 import type { ReadMissedMarkersRequest, ReadMissedMarkersResponse } from '../../../src/lib/rpc/messages.ts'
@@ -36,7 +36,7 @@ export function outcomePreparation(deps: LostOutcomeDependencies): LeaderPrepara
 /** True if a transaction has been open since before a recovery. */
 function mayLackOutcome(deps: LostOutcomeDependencies, { index, log, topicId }: Partition): boolean {
   const { firstOffset } = log.producers.transactions
-  if (firstOffset === Infinity || deps.image().featureLevel < UNDELETE_LEVEL) return false
+  if (firstOffset === Infinity || !supports(deps.image(), 'undelete')) return false
   return epochBeforeRecovery(log, partitionOf(deps.image(), topicId, index)?.leaderEpoch ?? 0, firstOffset) < Infinity
 }
 

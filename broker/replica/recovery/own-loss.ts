@@ -2,7 +2,7 @@
 // replica, and below feature level 3 to the last member of an ISR.
 
 import { sleep } from '../../../src/lib/base/async.ts'
-import { DISK_FAULT_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import type { MetadataImage, PartitionImage } from '../../../src/lib/metadata/image.ts'
 import type { Ports } from '../../../src/lib/ports.ts'
 import { REPORT_RETRY_MS, type ReportMissingRecords } from '../../cluster/missing-records-reporter.ts'
@@ -17,7 +17,7 @@ export function isReportingLoss({ leader }: Partition): boolean {
 
 /** True if the replica must decline its election, because another replica may have the records that it lost. */
 export function mustDecline({ log }: Partition, elected: PartitionImage, { featureLevel }: MetadataImage): boolean {
-  const wasCompared = featureLevel >= DISK_FAULT_LEVEL || elected.leaderRecovering
+  const wasCompared = featureLevel >= FEATURE_LEVELS.diskFaults || elected.leaderRecovering
   return log.integrity.condition === 'incomplete' && elected.replicas.length > 1 && !wasCompared
 }
 

@@ -2,8 +2,8 @@
 // once the controller has recorded their loss, and are then kept in the quarantine.
 
 import { assert } from '../../../src/lib/base/assert.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { partitionLosses } from '../../../src/lib/metadata/data-loss.ts'
-import { DISK_FAULT_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { partitionOf, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { LocalChange } from '../../../src/lib/metadata/local-changes.ts'
 import type { Logger, Metrics } from '../../../src/lib/ports.ts'
@@ -83,7 +83,8 @@ export function truncateDiverged(
   // Below feature level 3, no election compares the logs. A replica that was absent therefore cannot tell uncommitted
   // records from those that the leader has lost. The former follow most crashes, so this is not recorded as a loss.
   const wasAbsent = !partition.hasBeenInSync || !image.isr.includes(brokerId)
-  const isUnverified = featureLevel() < DISK_FAULT_LEVEL && wasAbsent && !isLossRecorded && offset < logEndOffset
+  const isUnverified =
+    featureLevel() < FEATURE_LEVELS.diskFaults && wasAbsent && !isLossRecorded && offset < logEndOffset
   if (isUnverified) {
     metrics.count('weir_unverified_truncations_total')
     logger.warn('truncating records that may have been committed', fields)

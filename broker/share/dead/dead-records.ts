@@ -3,9 +3,9 @@
 
 import { sleep } from '../../../src/lib/base/async.ts'
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { backoffMs } from '../../../src/lib/base/retry.ts'
 import type { Ports } from '../../../src/lib/ports.ts'
-import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import type { ShareGroupSettings } from '../../group/share/share-settings.ts'
 import { RECORD_DELETED, sizeOf, totalSize, type Run } from '../record-runs.ts'
 import type { RecordStates } from '../record-states.ts'
@@ -190,8 +190,9 @@ export class DeadRecords {
 function notUpgraded({ maxRecordLocks }: ShareGroupSettings): Fault {
   return fault(
     'INVALID_CONFIG',
-    `keeping dead jobs without a dead-letter topic needs feature level ${JOB_QUEUE_LEVEL}; until then, the partition ` +
-      `can stop once it has more ranges of them than share.partition.max.record.locks=${maxRecordLocks}`,
+    `keeping dead jobs without a dead-letter topic needs feature level ${FEATURE_LEVELS.jobQueues}; ` +
+      'until then, the partition can stop once it has more ranges of them than ' +
+      `share.partition.max.record.locks=${maxRecordLocks}`,
     'run `weir cluster upgrade finalize`, or set errors.deadletterqueue.topic.name'
   )
 }

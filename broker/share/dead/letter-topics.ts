@@ -4,6 +4,7 @@
 import type { Access } from '../../../src/lib/access/authorizer.ts'
 import { concat } from '../../../src/lib/base/bytes.ts'
 import { ErrorCode, fault, throwIf, weirError, WeirError } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
 import { DEAD_LETTER_ALLOWANCE_BYTES } from '../../../src/lib/base/size-limits.ts'
 import { mayBeCompacted, publishedLayers, topicConfig, topicLayers } from '../../../src/lib/config/resolver.ts'
@@ -14,7 +15,6 @@ import {
   isInternalTopic
 } from '../../../src/lib/metadata/coordinator-topic.ts'
 import { isPurged } from '../../../src/lib/metadata/deleted-topics.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { NO_CONFIGS, topicByName, type MetadataImage, type TopicImage } from '../../../src/lib/metadata/image.ts'
 import { partitionOfId } from '../../../src/lib/metadata/partition-of-id.ts'
 import { DEAD_JOBS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
@@ -217,7 +217,7 @@ export class LetterTopics {
     const send = (id: number) =>
       brokerCalls.call(id, methods.replica.announceJobs, request, LEASE_CALLER).catch((error: unknown) => {
         // A broker of an earlier release holds no letters.
-        if (!(error instanceof WeirError) || this.#deps.image().featureLevel >= QUEUE_HOLD_LEVEL) throw error
+        if (!(error instanceof WeirError) || supports(this.#deps.image(), 'queueHolds')) throw error
       })
     await Promise.all(this.#locate({ topicId, partition }).isr.map(send))
     this.cache.deletePartition({ topicId, partition })

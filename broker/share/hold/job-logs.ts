@@ -1,8 +1,8 @@
 // Decides which logs may have jobs. The cleanup of all other logs depends on neither their leader nor a coordinator.
 
+import { supports } from '../../../src/lib/base/features.ts'
 import { topicSetting } from '../../../src/lib/config/resolver.ts'
 import { coordinatorTopic, isInternalTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
-import { JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { isLetterTopic } from '../../../src/lib/metadata/filtered-topics.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import { firstLocalEpoch } from '../../../src/lib/metadata/mirror.ts'
@@ -40,9 +40,9 @@ export function jobsEnd(deps: JobLogDependencies, hosted: HostedLog): number {
 
 /** True below the level of marks, and after a recovery of the metadata until every coordinator has confirmed its marks. */
 function awaitsMarks(image: MetadataImage): boolean {
-  if (image.featureLevel < JOB_TOPIC_LEVEL) return true
+  if (!supports(image, 'jobTopics')) return true
   const { firstCheckedEpochs = [], partitions = [] } = coordinatorTopic(image, OFFSETS_TOPIC) ?? {}
-  if (image.featureLevel >= QUEUE_HOLD_LEVEL) return firstCheckedEpochs.some((epoch) => epoch > 0)
+  if (supports(image, 'queueHolds')) return firstCheckedEpochs.some((epoch) => epoch > 0)
   // Release 0.4 confirms nothing, so an election has to count instead.
   return partitions.some(({ leader, leaderEpoch }, at) => leader < 0 && leaderEpoch <= (firstCheckedEpochs[at] ?? -1))
 }

@@ -2,9 +2,9 @@
 // loaded, which an idle queue may never be.
 
 import { BackgroundTask } from '../../../src/lib/base/background-task.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/lib/error-boundary.ts'
 import { coordinatorTopic } from '../../../src/lib/metadata/coordinator-topic.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { OFFSETS_TOPIC } from '../../../src/lib/metadata/topic-name.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import type { StoredTopic } from '../../group/share/stored-states.ts'
@@ -74,7 +74,7 @@ export class QueueMarks {
   #unconfirmedPartitions(): readonly number[] {
     const image = this.#deps.image()
     const topic = coordinatorTopic(image, OFFSETS_TOPIC)
-    if (topic === undefined || image.featureLevel < QUEUE_HOLD_LEVEL) return []
+    if (topic === undefined || !supports(image, 'queueHolds')) return []
     return (topic.firstCheckedEpochs ?? []).flatMap((epoch, index) =>
       epoch > 0 && topic.partitions[index]?.leader === this.#deps.brokerId ? index : []
     )

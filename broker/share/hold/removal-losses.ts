@@ -4,9 +4,9 @@
 // loss later, even if no controller is available now.
 
 import { sleep } from '../../../src/lib/base/async.ts'
+import { FEATURE_LEVELS, supports } from '../../../src/lib/base/features.ts'
 import { pacer } from '../../../src/lib/base/pacer.ts'
 import { topicSetting } from '../../../src/lib/config/resolver.ts'
-import { JOB_TOPIC_LEVEL, QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import type { JobLossReport } from '../../../src/lib/metadata/job-loss.ts'
 import { isMirrored } from '../../../src/lib/metadata/mirror.ts'
 import type { Ports } from '../../../src/lib/ports.ts'
@@ -54,7 +54,7 @@ export class RemovalLosses {
   constructor(deps: RemovalDependencies, hosted: HostedLog, replica: Partition, removal: Removal) {
     const image = deps.image()
     // One feature level has queues but no marks, so any trimmed topic may have jobs.
-    const lacksMarks = removal.by === 'trim' && image.featureLevel === JOB_TOPIC_LEVEL - 1
+    const lacksMarks = removal.by === 'trim' && image.featureLevel === FEATURE_LEVELS.jobTopics - 1
     const jobsEnd = lacksMarks ? Infinity : markedEnd(deps, hosted)
     this.#deps = deps
     this.#replica = replica
@@ -63,7 +63,7 @@ export class RemovalLosses {
     this.#first = Math.max(removal.ranges[0]!.first, hosted.log.logStartOffset)
     this.#end = Math.min(removal.ranges.at(-1)!.last + 1, jobsEnd)
     this.#isMarked = lacksMarks ? deps.replicas.jobTopics!.hasSeenJobs(hosted.topicId) : jobsEnd === Infinity
-    this.#mustKnow = this.#isMarked && image.featureLevel >= QUEUE_HOLD_LEVEL
+    this.#mustKnow = this.#isMarked && supports(image, 'queueHolds')
     this.#isMirrored = isMirrored(image.topics.get(hosted.topicId))
     this.#respectsHolds = removal.by !== 'trim' && topicSetting(image, hosted.topicId, 'queue.hold.enable')
     this.#deadlineMs = deps.clock.monotonicMs() + Math.min(removal.waitMs ?? Infinity, WAIT_MS)
@@ -80,7 +80,7 @@ export class RemovalLosses {
       const loss = { ...found, topicId, partition, toOffset: this.#end }
       if (await this.#commit(loss)) continue
       this.#deps.logger.warn('failed to record a loss of jobs', { topic, ...loss })
-      if (this.#deps.image().featureLevel >= QUEUE_HOLD_LEVEL) return false
+      if (supports(this.#deps.image(), 'queueHolds')) return false
     }
     return this.#isLeader
   }

@@ -3,12 +3,13 @@
 // durable, so an interrupted step may be repeated, but no letter is passed over.
 
 import { throwIf, valueOf, WeirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import type { RedriveRange, RequeuedShare, SkippedDeadLetter } from '../../../src/lib/rpc/messages.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import { faultOf, statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
 import { offsetLister } from '../../cluster/offset-lister.ts'
-import { JOB_QUEUE_LEVEL, PageKind, totalsOf } from '../../group/share/delivery-state.ts'
+import { PageKind, totalsOf } from '../../group/share/delivery-state.ts'
 import { advancePosition, type RedrivePosition } from '../../group/share/redrive-position.ts'
 import type { SharePartitionState } from '../../group/share/share-requests.ts'
 import { readDeadLetters, type DeadLetter, type DeadLetterTopic } from './dead-letter-reader.ts'
@@ -38,7 +39,7 @@ export class LetterScan {
   }
 
   get #hasIndex(): boolean {
-    return this.#deps.image().featureLevel >= JOB_QUEUE_LEVEL
+    return supports(this.#deps.image(), 'jobQueues')
   }
 
   /** Anyone who may write to the topic can add letters, so it is read only if it may have some that the index lacks. */

@@ -12,6 +12,7 @@ import {
   weirError,
   type Fault
 } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import {
   countJobs,
   countUnfinished,
@@ -36,7 +37,6 @@ import type {
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import { faultOf, statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
-import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import { inspectQueues, type QueueDescriptionDependencies as Dependencies } from './queue-description.ts'
 import { copiedJobsFault, readQueue, type StoredQueue } from './stored-queue.ts'
 
@@ -48,7 +48,7 @@ const HIDDEN = statusOf(
 )
 
 export function checkJobsEnabled(image: { readonly featureLevel: number }): Fault | undefined {
-  const error = checkFeatureLevel(image, JOB_QUEUE_LEVEL, 'access to single jobs')
+  const error = checkFeatureLevel(image, FEATURE_LEVELS.jobQueues, 'access to single jobs')
   return error && { ...error, code: ErrorCode.UNSUPPORTED_VERSION }
 }
 

@@ -4,6 +4,7 @@
 import { auditChange } from '../../../src/lib/access/operation-audit.ts'
 import { actionOf } from '../../../src/lib/access/operations.ts'
 import { fault, throwIf, valueOf, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { NODE, type Principal } from '../../../src/lib/base/principal.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
 import { topicByName } from '../../../src/lib/metadata/image.ts'
@@ -11,7 +12,6 @@ import { mirroredTopicFault } from '../../../src/lib/metadata/mirror.ts'
 import type { RedriveQueueRequest, RedriveQueueResponse } from '../../../src/lib/rpc/messages.ts'
 import { statusOf } from '../../../src/lib/rpc/status-codec.ts'
 import type { BrokerCaller } from '../../cluster/broker-calls.ts'
-import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import type { DeadLetterTopic } from './dead-letter-reader.ts'
 import { advanceIndexRanges, indexRanges, isIndexRange } from './index-redrive.ts'
 import { LetterScan } from './letter-scan.ts'
@@ -65,7 +65,7 @@ export class Redrives {
   }
 
   get #hasIndex(): boolean {
-    return this.#deps.image().featureLevel >= JOB_QUEUE_LEVEL
+    return supports(this.#deps.image(), 'jobQueues')
   }
 
   async #run(

@@ -1,8 +1,8 @@
 // Records the losses that only a queue's stored states show, before a reset or a deletion discards those states.
 
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { pacer } from '../../../src/lib/base/pacer.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import type { Logger } from '../../../src/lib/ports.ts'
 import type { BrokerCalls } from '../../cluster/broker-calls.ts'
 import { offsetLister } from '../../cluster/offset-lister.ts'
@@ -55,7 +55,7 @@ export async function recordStoredLosses(
     if (failed === undefined) continue
     deps.logger.warn('failed to record a loss of jobs', failed)
     // A controller of an earlier release would never record it.
-    return deps.image().featureLevel >= QUEUE_HOLD_LEVEL ? UNRECORDED : undefined
+    return supports(deps.image(), 'queueHolds') ? UNRECORDED : undefined
   }
   return undefined
 }

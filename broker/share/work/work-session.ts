@@ -8,10 +8,10 @@ import type { Quotas } from '../../../src/lib/access/quotas.ts'
 import { noop } from '../../../src/lib/base/async.ts'
 import { every } from '../../../src/lib/base/background-task.ts'
 import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { AUTHENTICATION_ENDED, hostOf } from '../../../src/lib/base/principal.ts'
 import { DEAD_LETTER_TOPIC_KEY } from '../../../src/lib/config/keys.ts'
 import type { ErrorBoundary } from '../../../src/lib/error-boundary.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { topicByName, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { Caller, MessageStream, Timer } from '../../../src/lib/ports.ts'
 import type {
@@ -279,11 +279,7 @@ export class WorkSession implements LinkOwner {
     if (this.#state !== 'joining') return
     this.#state = 'working'
     this.open = { ...this.open, settingsOffset }
-    this.responses.join(
-      this.open.memberId,
-      settingsOffset !== undefined,
-      this.#deps.image().featureLevel >= QUEUE_HOLD_LEVEL
-    )
+    this.responses.join(this.open.memberId, settingsOffset !== undefined, supports(this.#deps.image(), 'queueHolds'))
     if (replaced) this.responses.warn(replaced)
     this.metadataChanged()
     this.changed()

@@ -4,6 +4,7 @@
 import type { Access } from '../../../src/lib/access/authorizer.ts'
 import { SerialQueue } from '../../../src/lib/base/async.ts'
 import { ErrorCode, fault, throwIf, valueOf, weirError, type Fault } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../src/lib/base/maps.ts'
 import { NODE } from '../../../src/lib/base/principal.ts'
 import { StringMap } from '../../../src/lib/base/string-map.ts'
@@ -33,7 +34,6 @@ import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { MetadataBarrier } from '../../cluster/metadata-barrier.ts'
 import { LEAVE_EPOCH } from '../../group/consumer/consumer-checks.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
-import { JOB_QUEUE_LEVEL } from '../../group/share/delivery-state.ts'
 import { principalOf } from './job-source.ts'
 import { planOptions } from './option-plan.ts'
 
@@ -77,7 +77,7 @@ export function checkWorkerSettings(
     const parsed = parseValue(key, lookup(GROUP_KEYS, key)!, value)
     if (!parsed.ok) return parsed.fault
   }
-  return checkFeatureLevel(image, JOB_QUEUE_LEVEL, 'a worker option that configures the queue')
+  return checkFeatureLevel(image, FEATURE_LEVELS.jobQueues, 'a worker option that configures the queue')
 }
 
 export class WorkerSettings {

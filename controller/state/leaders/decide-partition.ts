@@ -1,7 +1,7 @@
 // Decides a partition's leader, ISR and eligible replicas. Commands state an intent, which determines the candidates, and
 // ranking.ts chooses among them. See "Recovery decisions" in docs/internals/fault-model.md.
 
-import { LINEAGE_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import { eligibleOf, type PartitionImage } from '../../../src/lib/metadata/image.ts'
 import { activeIn, unfencedIn } from '../election.ts'
 import { completeReplicas, tracksEligibility } from '../eligibility.ts'
@@ -30,7 +30,7 @@ export interface RemovalOptions {
   readonly diskLost: boolean
   /** True if a new incarnation of the broker has registered. */
   readonly restarted?: boolean
-  /** Set by a registration. It has no effect below `LINEAGE_LEVEL`. */
+  /** Set by a registration. It has no effect below `FEATURE_LEVELS.lineage`. */
   readonly directory?: DirectoryChange | undefined
   /**
    * The unfenced brokers with a working connection to the controller. If none remains in an ISR, the removed broker
@@ -132,7 +132,7 @@ function removeBroker(old: PartitionImage, facts: PartitionFacts, removal: Remov
   const hasResponsivePeer = old.isr.some((id) => id !== brokerId && responsive?.includes(id) !== false)
   if (!tracksEligibility(facts.image)) return isAffected ? legacyRemoval(old, facts, removal, hasResponsivePeer) : {}
   const change = isAffected ? removeReplica(old, facts, removal, hasResponsivePeer) : undefined
-  if (directory === undefined || facts.image.featureLevel < LINEAGE_LEVEL) return { change }
+  if (directory === undefined || !supports(facts.image, 'lineage')) return { change }
   return { change: withDirectoryChange(old, brokerId, directory, change) }
 }
 

@@ -1,6 +1,7 @@
 // Fences and dispatches the changes to a mirror, and handles those that concern the mirror as a whole.
 
 import { err, errFrom, fault, valueOf, type Fault } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../../src/lib/base/features.ts'
 import { aclKey, aclOf } from '../../../src/lib/metadata/acl.ts'
 import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
@@ -13,13 +14,7 @@ import {
 } from '../../../src/lib/metadata/mirror-checks.ts'
 import { applyPatch } from '../../../src/lib/metadata/mirror-patch.ts'
 import { mirrorRecord } from '../../../src/lib/metadata/mirror-records.ts'
-import {
-  ALL_ACLS_LEVEL,
-  isFollowing,
-  MIRROR_LEVEL,
-  mirroredTopics,
-  unknownMirror
-} from '../../../src/lib/metadata/mirror.ts'
+import { isFollowing, mirroredTopics, unknownMirror } from '../../../src/lib/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/lib/metadata/records.ts'
 import { createAcls } from '../acl-commands.ts'
 import { checkBrokerEpoch } from '../broker-epoch.ts'
@@ -43,7 +38,8 @@ const CLUSTER_ID_CHARS_MAX = 255
 
 export function alterMirror(image: MetadataImage, command: AlterMirror): MirrorResult {
   const invalid =
-    checkBrokerEpoch(image, command.brokerId, command.brokerEpoch) ?? checkFeatureLevel(image, MIRROR_LEVEL, 'a mirror')
+    checkBrokerEpoch(image, command.brokerId, command.brokerEpoch) ??
+    checkFeatureLevel(image, FEATURE_LEVELS.mirrors, 'a mirror')
   if (invalid !== undefined) return errFrom(invalid)
   const result = dispatch(image, command)
   return result.ok && command.validateOnly ? accept(result.value.reply, []) : result
@@ -127,7 +123,7 @@ function create(image: MetadataImage, name: string, change: MirrorChanges['creat
         ...change,
         awaitsSchemas,
         checksRegistry,
-        mayCopyAllAcls: image.featureLevel >= ALL_ACLS_LEVEL,
+        mayCopyAllAcls: supports(image, 'allAcls'),
         registry,
         name,
         id: image.offset + 1,
@@ -176,7 +172,7 @@ function remove(context: MirrorContext, change: MirrorChanges['remove']): Mirror
     )
   }
   const { records } = valueOf(deleteTopics(image, { kind: 'deleteTopics', names, grace }))
-  const orphansAcls = context.mirror.copiedAcls.size > 0 && image.featureLevel >= ALL_ACLS_LEVEL
+  const orphansAcls = context.mirror.copiedAcls.size > 0 && supports(image, 'allAcls')
   const removal: MetadataRecord = { kind: 'removeMirror', name, ...(orphansAcls && { orphansAcls }) }
   return accept([], [...records, ...stopFollowing(context), removal])
 }

@@ -1,7 +1,8 @@
 // The rules for starting and ceasing to follow a source's schema registry.
 
 import { err, errFrom, fault, type Fault } from '../../../src/lib/base/error-code.ts'
-import { checkFeatureLevel, TUNNEL_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { FEATURE_LEVELS, supports } from '../../../src/lib/base/features.ts'
+import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { MirrorChanges } from '../../../src/lib/metadata/mirror-changes.ts'
 import { checkMirrorRegistry } from '../../../src/lib/metadata/mirror-checks.ts'
@@ -29,7 +30,7 @@ export function checkCanFollow(image: MetadataImage, name: string, registry: Mir
     return (
       checkMirrorRegistry(registry) ??
       (isBuiltIn
-        ? checkFeatureLevel(image, TUNNEL_LEVEL, "following the source's built-in schema registry")
+        ? checkFeatureLevel(image, FEATURE_LEVELS.tunnel, "following the source's built-in schema registry")
         : undefined)
     )
   }
@@ -58,14 +59,14 @@ export function namedFollowing(
   return {
     ...NOT_FOLLOWING,
     registry,
-    checksRegistry: registry !== undefined && !continues && image.featureLevel >= TUNNEL_LEVEL
+    checksRegistry: registry !== undefined && !continues && supports(image, 'tunnel')
   }
 }
 
 /** Following by default never makes a creation fail, even if another mirror has just started to follow. */
 export function initialFollowing(image: MetadataImage, { awaitsSchemas, registry }: Following): Following {
   if (awaitsSchemas !== true) return namedFollowing(image, registry)
-  return schemaMirrorOf(image) === undefined && image.featureLevel >= TUNNEL_LEVEL ? { registry, awaitsSchemas } : {}
+  return schemaMirrorOf(image) === undefined && supports(image, 'tunnel') ? { registry, awaitsSchemas } : {}
 }
 
 /** Each step can be repeated. */
@@ -110,7 +111,7 @@ export function succeedSource({ image, mirror }: MirrorContext, isForced: boolea
   const wasWaiting = mirror.awaitsSchemas === true || mirror.checksRegistry === true
   const wasReady = isForced && wasWaiting && findWritableTopic(image) === undefined
   const isStandby = isFollowing(mirror) || wasReady
-  return isStandby && image.featureLevel >= TUNNEL_LEVEL
+  return isStandby && supports(image, 'tunnel')
     ? [{ kind: 'schemaPredecessor', clusterId: mirror.sourceClusterId }]
     : []
 }

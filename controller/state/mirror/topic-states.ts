@@ -1,17 +1,13 @@
 // Stops, resumes and promotes the topics of a mirror.
 
 import { err, errFrom, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS, supports } from '../../../src/lib/base/features.ts'
 import { printable } from '../../../src/lib/base/printable.ts'
 import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import type { TopicImage } from '../../../src/lib/metadata/image.ts'
 import type { MirrorChanges, TopicStop } from '../../../src/lib/metadata/mirror-changes.ts'
 import { mirrorRecord } from '../../../src/lib/metadata/mirror-records.ts'
-import {
-  mirroredTopics,
-  PROMOTED_ENDS_LEVEL,
-  PURGE_MARK_LEVEL,
-  type TopicMirror
-} from '../../../src/lib/metadata/mirror.ts'
+import { mirroredTopics, type TopicMirror } from '../../../src/lib/metadata/mirror.ts'
 import type { MetadataRecord } from '../../../src/lib/metadata/records.ts'
 import { accept } from '../command-result.ts'
 import { renewLeaderEpoch } from '../leaders/elector.ts'
@@ -69,7 +65,7 @@ export function markPartition(context: MirrorContext, change: MirrorChanges['mar
   const topic = copyOf(context, topicId)
   if (topic === undefined) return errFrom(unknownCopy(context, topicId))
   const invalid =
-    checkFeatureLevel(context.image, PURGE_MARK_LEVEL, 'a deferred check for tombstones') ??
+    checkFeatureLevel(context.image, FEATURE_LEVELS.purgeMarks, 'a deferred check for tombstones') ??
     checkLeader(topic, context.command.brokerId, change)
   if (invalid !== undefined) return errFrom(invalid)
   const marks = topic.partitions.map((_, index) => topic.mirror.purgeMarks?.[index] ?? 0)
@@ -143,7 +139,7 @@ export function promote(
         state: 'promoted',
         promotedEpochs,
         ...(promotedEnd >= 0 && { promotedEnd }),
-        ...(hasEnds && image.featureLevel >= PROMOTED_ENDS_LEVEL && { promotedEnds }),
+        ...(hasEnds && supports(image, 'promotedEnds') && { promotedEnds }),
         ...(force && { wasForced: true })
       }),
       { kind: 'promotedName', name: mirror.name, topic: topic.name },

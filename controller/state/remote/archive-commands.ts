@@ -2,13 +2,13 @@
 
 import { bucketUrlFault } from '../../../src/lib/base/bucket-url.ts'
 import { errFrom } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../src/lib/metadata/image.ts'
 import {
   archiveGeneration,
   needsArchive,
   recoveredSequence,
-  REMOTE_LEVEL,
   type Archive,
   type RemoteImage
 } from '../../../src/lib/metadata/remote.ts'
@@ -30,7 +30,7 @@ export function startArchive(
 ): CommandResult<undefined> {
   const error =
     checkBrokerEpoch(image, brokerId, brokerEpoch) ??
-    checkFeatureLevel(image, REMOTE_LEVEL, 'a bucket') ??
+    checkFeatureLevel(image, FEATURE_LEVELS.remoteStorage, 'a bucket') ??
     bucketUrlFault(url)
   if (error !== undefined) return errFrom(error)
   if (!needsArchive(image) || image.remote.archives.has(id)) return accept(undefined, [])

@@ -1,13 +1,13 @@
 // Commits the heads of remote tiers, and tracks the tiers of purged topics until their objects have been swept.
 
 import { err, errFrom, fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { isOrphanedTier } from '../../../src/lib/metadata/deleted-topics.ts'
 import { checkFeatureLevel } from '../../../src/lib/metadata/feature-level.ts'
 import { partitionOf, type MetadataImage } from '../../../src/lib/metadata/image.ts'
 import type { MetadataRecord } from '../../../src/lib/metadata/records.ts'
 import { headRecord } from '../../../src/lib/metadata/remote-records.ts'
 import {
-  BACKUP_HEAD_LEVEL,
   currentArchive,
   finalHead,
   isTieringEnabled,
@@ -86,7 +86,7 @@ function checkHead(
   const { endOffset, root } = finalHead(old)
   if (head.isBackupOnly) {
     return root === undefined || (isRecovered && head.root === undefined)
-      ? checkFeatureLevel(image, BACKUP_HEAD_LEVEL, 'a backup-only head')
+      ? checkFeatureLevel(image, FEATURE_LEVELS.backupHeads, 'a backup-only head')
       : fault('INVALID_REQUEST', 'a backup-only head cannot replace a tier that has records')
   }
   if (isRecovered || head.root === undefined) return undefined

@@ -3,13 +3,13 @@
 import type { Command } from 'commander'
 
 import { WeirError, weirError } from '../../lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../lib/base/features.ts'
 import { countText } from '../../lib/base/quantities.ts'
 import type { TopicPartition } from '../../lib/base/topic-partition.ts'
 import { cancelMoves } from '../../client/admin/move-cancellation.ts'
 import { summarizeMoves } from '../../client/admin/move-summary.ts'
 import type { Admin, PartitionMove } from '../../client/types.ts'
 import { checkFeatureLevel, OLDEST_FEATURE_LEVEL } from '../../lib/metadata/feature-level.ts'
-import { MOVE_QUEUE_LEVEL } from '../../lib/metadata/move-queue.ts'
 import { targetIds, type HostOption } from '../broker-target.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { moveProgressText, movesSummaryText, movesText, stallLines } from '../output/move-text.ts'
@@ -63,7 +63,7 @@ async function move(run: CommandRun, target: TopicPartition, { to, queue, cancel
   const { admin } = await run.connect()
   if (queue === true) {
     const { featureLevel = OLDEST_FEATURE_LEVEL } = await admin.describeCluster()
-    const tooLow = checkFeatureLevel({ featureLevel }, MOVE_QUEUE_LEVEL, 'queuing a move')
+    const tooLow = checkFeatureLevel({ featureLevel }, FEATURE_LEVELS.moveQueue, 'queuing a move')
     if (tooLow !== undefined)
       throw new WeirError({ ...tooLow, hint: `omit --queue to start it now, or ${tooLow.hint}` })
   }

@@ -1,9 +1,9 @@
 // Collects the input of `mirror-assessment.ts`.
 
+import { FEATURE_LEVELS } from '../../lib/base/features.ts'
 import type { Admin, ClusterDescription, MirrorStatus, TopicDescription } from '../types.ts'
 import type { OptionalChecks } from './optional-checks.ts'
 
-const MIRROR_LEVEL = 3
 /** The broker needs time to find that the source does not respond. */
 const STATUS_TIMEOUT_MS = 20_000
 
@@ -29,7 +29,10 @@ export async function observeMirrors(
   admin: Admin,
   cluster: ClusterDescription | undefined
 ): Promise<MirrorStatus[]> {
-  if ((cluster?.featureLevel ?? 0) < MIRROR_LEVEL || !cluster?.brokers.some(({ state }) => state === 'active'))
+  if (
+    (cluster?.featureLevel ?? 0) < FEATURE_LEVELS.mirrors ||
+    !cluster?.brokers.some(({ state }) => state === 'active')
+  )
     return []
   const mirrors = (await checks.run('the mirrors', () => admin.listMirrors())) ?? []
   const unpromoted = mirrors.filter(({ state }) => state !== 'promoted')

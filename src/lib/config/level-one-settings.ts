@@ -3,9 +3,8 @@
 // A broker of that release uses the default in place of any other value, and a controller of that release rejects every
 // later change to the topic's settings. These tables describe a past release, so new settings are not added to them.
 
-import { QUEUE_HOLD_LEVEL } from '../metadata/feature-level.ts'
+import { FEATURE_LEVELS } from '../base/features.ts'
 import type { ConfigEntries } from '../metadata/image.ts'
-import { REMOTE_LEVEL } from '../metadata/remote.ts'
 
 type Accepts = (value: string) => boolean
 
@@ -113,7 +112,8 @@ export function levelOneFile(file: ConfigEntries): ConfigEntries {
 
 /** Returns the lowest feature level at which a topic may have the setting. `value` must be valid and normalized. */
 export function topicSettingLevel(name: string, value: string): number {
-  if (name === 'remote.backup.enable' || (name === 'remote.storage.enable' && value === 'true')) return REMOTE_LEVEL
-  if (name === 'queue.hold.enable') return QUEUE_HOLD_LEVEL
+  if (name === 'remote.backup.enable' || (name === 'remote.storage.enable' && value === 'true'))
+    return FEATURE_LEVELS.remoteStorage
+  if (name === 'queue.hold.enable') return FEATURE_LEVELS.queueHolds
   return SETTINGS.get(name)?.(value) === true ? 1 : 2
 }

@@ -2,6 +2,7 @@
 // the cluster, the configuration file and the built-in default. For the settings that delete data, a safer value of
 // another broker precedes the broker's own layers; see deletion-settings.ts.
 
+import { supports } from '../base/features.ts'
 import { getOrCreate } from '../base/maps.ts'
 import { isInternalTopic } from '../metadata/coordinator-topic.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../metadata/image.ts'
@@ -36,9 +37,6 @@ export interface BrokerFile {
   readonly file: ConfigEntries
 }
 
-/** The feature level from which all nodes apply the broker and cluster settings in the metadata. */
-export const LIVE_CONFIG_LEVEL = 2
-
 /**
  * The only default that internal topics inherit. Defaults for retention, compaction, flushing, elections and size
  * limits are meant for application data, and could make a coordinator lose its state or fail to write it.
@@ -53,7 +51,7 @@ export function brokerLayers(image: MetadataImage, { id, file }: BrokerFile): re
   const { brokers, cluster } = image.configs
   const own = withFile(image, file, ['broker', brokers.get(id) ?? NO_CONFIGS], ['cluster', cluster])
   // Below this level, the files of the other brokers are unknown.
-  if (image.featureLevel < LIVE_CONFIG_LEVEL) return own
+  if (!supports(image, 'liveConfig')) return own
   const safer = saferThan(
     image,
     own.map(([, entries]) => entries)
@@ -73,12 +71,12 @@ export function publishedLayers(image: MetadataImage, id: number): readonly Laye
 }
 
 /**
- * Below LIVE_CONFIG_LEVEL, the stored layers contain only built-in defaults, which older releases accepted without any
- * effect. They must not override the file.
+ * Below FEATURE_LEVELS.liveConfig, the stored layers contain only built-in defaults, which older releases accepted
+ * without any effect. They must not override the file.
  */
 function withFile(image: MetadataImage, file: ConfigEntries, ...stored: readonly Layer[]): readonly Layer[] {
   const entries = withAgreedValues(image, file)
-  if (image.featureLevel >= LIVE_CONFIG_LEVEL) return [...stored, ['static', entries]]
+  if (supports(image, 'liveConfig')) return [...stored, ['static', entries]]
   return [['static', levelOneFile(entries)], ...stored]
 }
 

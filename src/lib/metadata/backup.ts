@@ -9,7 +9,6 @@ export interface RoundRef {
   readonly timeMs: number
 }
 
-export const UPKEEP_LEVEL = 4
 /** Every round's record repeats the lists of keys, so each has this limit. */
 export const DAMAGED_KEYS_MAX = 100
 
@@ -58,7 +57,7 @@ export interface BackupState {
   readonly upkeep?: BackupUpkeep
 }
 
-/** Replaces the state. Needs feature level 3, or `UPKEEP_LEVEL` with `upkeep`. */
+/** Replaces the state. Needs feature level 3, or `FEATURE_LEVELS.backupUpkeep` with `upkeep`. */
 export interface BackupRecord {
   readonly kind: 'backup'
   readonly state: Omit<BackupState, 'upkeep'> | undefined

@@ -3,9 +3,6 @@
 import { hostOf } from '../base/address.ts'
 import { isActive, type BrokerImage, type MetadataImage } from './image.ts'
 
-/** The feature level from which the metadata stores broker.host.id. */
-export const HOST_ID_LEVEL = 3
-
 /** Avoids parsing an address for each partition of a failover. */
 const inferredHosts = new WeakMap<BrokerImage, string>()
 

@@ -1,6 +1,6 @@
 // Recognizes the internal topics, in which brokers store their own state.
 
-import { INTERNAL_FLAG_LEVEL, JOB_TOPIC_LEVEL } from './feature-level.ts'
+import { FEATURE_LEVELS, supports } from '../base/features.ts'
 import { topicByName, type MetadataImage, type TopicImage } from './image.ts'
 import type { InternalTopicRecord } from './records.ts'
 import {
@@ -23,7 +23,7 @@ export function internalPolicy(name: string): { readonly key: string; readonly v
 export function isInternalTopic(image: MetadataImage, name: string): boolean {
   if (isReservedName(name)) return true
   const topic = topicByName(image, name)
-  if (image.featureLevel !== JOB_TOPIC_LEVEL) return topic?.isInternal === true
+  if (image.featureLevel !== FEATURE_LEVELS.jobTopics) return topic?.isInternal === true
   // Release 0.4 has no flag. It uses any topic that has this name and sets the policy.
   return name === DEAD_JOBS_TOPIC && (topic === undefined || hasInternalPolicy(image, topic))
 }
@@ -52,7 +52,7 @@ export function isDeadJobsTopic(image: MetadataImage, name: string): boolean {
 
 /** Returns the name that the topic of dead jobs has or will get. It never takes a name that a user's topic needs. */
 export function deadJobsTopicName(image: MetadataImage): string {
-  if (image.featureLevel < INTERNAL_FLAG_LEVEL) return DEAD_JOBS_TOPIC
+  if (!supports(image, 'internalFlag')) return DEAD_JOBS_TOPIC
   const existing = DEAD_JOBS_NAMES.find((name) => coordinatorTopic(image, name) !== undefined)
   if (existing !== undefined) return existing
   const names = [...image.topicIdByName.keys(), ...Array.from(image.deletedTopics.values(), ({ topic }) => topic.name)]
@@ -62,5 +62,5 @@ export function deadJobsTopicName(image: MetadataImage): string {
 
 /** Returns the record that flags an internal topic, if the feature level has the flag. */
 export function internalFlag(featureLevel: number, topicId: string): InternalTopicRecord[] {
-  return featureLevel < INTERNAL_FLAG_LEVEL ? [] : [{ kind: 'internalTopic', topicId }]
+  return featureLevel < FEATURE_LEVELS.internalFlag ? [] : [{ kind: 'internalTopic', topicId }]
 }

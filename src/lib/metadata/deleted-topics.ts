@@ -4,7 +4,6 @@ import { groupByKey } from '../base/maps.ts'
 import type { DeletedTopic, MetadataImage, TopicImage } from './image.ts'
 import type { MissedMarker } from './records.ts'
 
-export const UNDELETE_LEVEL = 3
 /** The expiry of a topic that only an operator may purge. It is the greatest valid date. */
 export const NEVER_EXPIRES_MS = 8.64e15
 /** The maximum length of `TopicImage.missedMarkers`. */

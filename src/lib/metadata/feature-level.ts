@@ -15,42 +15,6 @@ export const OLDEST_FEATURE_LEVEL = UNREPORTED_RELEASE.featureLevel
 /** The highest level that this release supports. It also supports every lower level. */
 export const NEWEST_FEATURE_LEVEL = FIRST_RELEASES.length
 
-/** The level that adds eligible leader replicas and the checksums that recovery depends on. */
-export const DISK_FAULT_LEVEL = 3
-
-/** The level that adds `TopicImage.hasJobs`. */
-export const JOB_TOPIC_LEVEL = 3
-
-/** The level at which every broker keeps unfinished jobs in the log. */
-export const QUEUE_HOLD_LEVEL = 4
-
-/** The level that adds ACLs on schema registry subjects. */
-export const SUBJECT_ACL_LEVEL = 3
-
-/** The level at which every broker can coordinate the schema registry and protects its topic. */
-export const SCHEMA_REGISTRY_LEVEL = 3
-
-/** The level at which the schema registry stores metadata, rules and imported GUIDs. */
-export const SCHEMA_CONTRACT_LEVEL = 4
-
-/** The level at which every broker serves the gRPC `Records` service: `Publish` and `Subscribe`. */
-export const RECORDS_SERVICE_LEVEL = 4
-
-/** The level at which every broker serves gRPC calls through its Kafka listener. */
-export const TUNNEL_LEVEL = 4
-
-/** The level that adds `MirrorSecrets.extensions`. */
-export const SASL_EXTENSIONS_LEVEL = 4
-
-/** The level that adds directory epochs, displaced replicas and complete segment layouts. */
-export const LINEAGE_LEVEL = 4
-
-/** The level that adds `TopicImage.isInternal`. */
-export const INTERNAL_FLAG_LEVEL = 4
-
-/** The level that adds `TopicImage.hadLetters` and `MetadataImage.purgedExcludedIds`. */
-export const FILTER_MARK_LEVEL = 4
-
 /** The release that this node reports. */
 export const OWN_RELEASE: NodeRelease = { version: RELEASE_VERSION, featureLevel: NEWEST_FEATURE_LEVEL }
 

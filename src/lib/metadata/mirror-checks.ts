@@ -2,7 +2,8 @@
 
 import { parseAddress } from '../base/address.ts'
 import { fault, type Fault } from '../base/error-code.ts'
-import { checkFeatureLevel, SASL_EXTENSIONS_LEVEL } from './feature-level.ts'
+import { FEATURE_LEVELS } from '../base/features.ts'
+import { checkFeatureLevel } from './feature-level.ts'
 import type { MirrorConnection } from './mirror-changes.ts'
 import {
   SOURCE_MECHANISMS,
@@ -93,7 +94,7 @@ function checkExtensions(
   if (!secrets.extensions) return undefined
   if (source.mechanism !== 'OAUTHBEARER') return invalid('SASL extensions require the mechanism OAUTHBEARER')
   const index = secrets.extensions.split('\n').findIndex((line) => !EXTENSION.test(line))
-  if (index === -1) return checkFeatureLevel(image, SASL_EXTENSIONS_LEVEL, 'sending SASL extensions')
+  if (index === -1) return checkFeatureLevel(image, FEATURE_LEVELS.saslExtensions, 'sending SASL extensions')
   return invalid(
     `SASL extension ${index + 1} is invalid: expected a name of letters other than "auth", and a value in printable ASCII`
   )

@@ -2,15 +2,6 @@
 
 import { fault, type Fault } from '../base/error-code.ts'
 
-/** The feature level that adds mirrors. */
-export const MIRROR_LEVEL = 3
-/** The feature level that adds `TopicMirror.purgeMarks`. */
-export const PURGE_MARK_LEVEL = 4
-/** The feature level that adds `TopicMirror.promotedEnds`. */
-export const PROMOTED_ENDS_LEVEL = 4
-/** The feature level that adds `MirrorDefinition.mayCopyAllAcls` and `MetadataImage.orphanedAcls`. */
-export const ALL_ACLS_LEVEL = 4
-
 export const SOURCE_MECHANISMS = ['', 'PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const
 
 /** How to connect to the source cluster. Nothing here is secret. An empty string means that a field is not set. */
@@ -112,8 +103,8 @@ export interface MirrorDefinition {
    */
   readonly awaitsSchemas?: boolean | undefined
   /**
-   * Set if the mirror was created at `ALL_ACLS_LEVEL` or later. An older mirror copies no ACLs on the cluster or on
-   * subjects, so that an upgrade gives nobody access.
+   * Set if the mirror was created at `FEATURE_LEVELS.allAcls` or later. An older mirror copies no ACLs on the cluster
+   * or on subjects, so that an upgrade gives nobody access.
    */
   readonly mayCopyAllAcls?: boolean | undefined
   /** Set beside `registry` if the operator has not asked for it. The first promotion then ends following. */
@@ -169,7 +160,7 @@ export interface TopicMirror {
   readonly promotedEpochs: readonly number[]
   /** The sum of the partitions' committed end offsets just before the promotion, if it is known. */
   readonly promotedEnd?: number
-  /** The terms of `promotedEnd`, by partition. Needs `PROMOTED_ENDS_LEVEL`. */
+  /** The terms of `promotedEnd`, by partition. Needs `FEATURE_LEVELS.promotedEnds`. */
   readonly promotedEnds?: readonly number[]
   /** True if the promotion was forced, so that the last commits of groups may be missing. */
   readonly wasForced?: boolean

@@ -6,9 +6,6 @@
 
 import type { MetadataRecord, QueuedMove } from './records.ts'
 
-/** The feature level at which moves can be queued. At lower levels, they start immediately. */
-export const MOVE_QUEUE_LEVEL = 2
-
 /** The queued moves in order of arrival, keyed by `moveKey`. */
 export type MoveQueue = ReadonlyMap<string, QueuedMove>
 

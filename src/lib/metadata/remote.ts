@@ -1,11 +1,6 @@
 // The metadata that describes the bucket: the archives, and the head of each partition's remote tier.
 // See docs/internals/remote-storage.md.
 
-/** The feature level that adds tiered storage and backups. */
-export const REMOTE_LEVEL = 3
-/** The feature level that adds `TierHead.isBackupOnly`. */
-export const BACKUP_HEAD_LEVEL = 4
-
 /**
  * A cluster writes and deletes only in its `current` archive. A `retired` one was current before the operator started
  * another. A `rolled-back` one may hold newer heads than the metadata, which was recovered from an older copy. A

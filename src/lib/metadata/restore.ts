@@ -2,9 +2,6 @@
 
 import { currentArchive, type RemoteImage } from './remote.ts'
 
-/** The level that adds `TopicSource`, `RestoreGap` and the options of a restore. */
-export const TOPIC_RESTORE_LEVEL = 4
-
 /** What a cluster is restored from. Every broker derives the same steps from it. */
 export interface RestoreSource {
   readonly url: string

@@ -16,7 +16,7 @@ export const CONFIG_PARTS = {
 export const SCHEMA_PARTS = { metadata: readMetadata, ruleSet: readRuleSet }
 
 export const BASIC_CONFIG_FIELDS = ['compatibility', 'normalize', 'compatibilityPolicy'] as const
-/** These need `SCHEMA_CONTRACT_LEVEL`. */
+/** These need `FEATURE_LEVELS.schemaContracts`. */
 export const CONTRACT_CONFIG_FIELDS = [
   'validateNewSchemas',
   'compatibilityGroup',

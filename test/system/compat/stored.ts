@@ -1,11 +1,10 @@
 // Lists the data of a cluster as lines of text. Two clusters store the same data if their listings are equal.
 
-import { JOB_QUEUE_LEVEL } from '../../../broker/group/share/delivery-state.ts'
 import { ErrorCode } from '../../../src/lib/base/error-code.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import { JOB_STATES } from '../../../src/lib/base/job-state.ts'
 import type { Weir } from '../../../src/client/types.ts'
 import { formatRecordLine } from '../../../src/cli/records/record-json.ts'
-import { SCHEMA_REGISTRY_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
 import { systemClock } from '../../../src/lib/os/system.ts'
 import {
   baseOffset,
@@ -49,8 +48,8 @@ export async function storedLines(weir: Weir): Promise<string[]> {
     queueLines(weir),
     accessLines(weir),
     lossLines(weir),
-    ...(featureLevel >= JOB_QUEUE_LEVEL ? [jobLines(weir)] : []),
-    ...(featureLevel >= SCHEMA_REGISTRY_LEVEL ? [schemaLines(weir)] : []),
+    ...(featureLevel >= FEATURE_LEVELS.jobQueues ? [jobLines(weir)] : []),
+    ...(featureLevel >= FEATURE_LEVELS.schemaRegistry ? [schemaLines(weir)] : []),
     ...topics.map(({ name }) => topicLines(weir, name))
   ])
   return [`cluster ${clusterId}`, ...parts.flat()].sort()

@@ -120,7 +120,7 @@ export const MIRROR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/mirror/queues/job-copier.ts',
-        find: 'return image.featureLevel >= QUEUE_HOLD_LEVEL && (await source.isWeir())',
+        find: "return supports(image, 'queueHolds') && (await source.isWeir())",
         replace: 'return false'
       }
     ]

@@ -147,9 +147,9 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     budget: 200,
     edits: [
       {
-        file: 'src/lib/metadata/move-queue.ts',
-        find: 'MOVE_QUEUE_LEVEL = 2',
-        replace: 'MOVE_QUEUE_LEVEL = 1'
+        file: 'src/lib/base/features.ts',
+        find: 'moveQueue: 2',
+        replace: 'moveQueue: 1'
       },
       {
         file: 'src/lib/metadata/codec.ts',

@@ -4,7 +4,7 @@
 import type { Partition } from '../../../broker/replica/partition.ts'
 import { WeirError } from '../../../src/lib/base/error-code.ts'
 import type { Admin } from '../../../src/client/types.ts'
-import { LINEAGE_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { supports } from '../../../src/lib/base/features.ts'
 import type { BrokerDiskFaults } from './broker-disk-faults.ts'
 import type { DataLosses } from './checkers/data-losses.ts'
 import { canLead } from './checkers/verdicts.ts'
@@ -45,7 +45,7 @@ export class DiskRecovery {
     if (await this.#heals(findProblem, (admin) => this.#elect(admin))) return true
     const isExcused = this.#findBeyondRepair().length > 0
     await expectTrueVerdicts(cluster, this.#losses)
-    if (isExcused && cluster.image!.featureLevel < LINEAGE_LEVEL) return false
+    if (isExcused && !supports(cluster.image!, 'lineage')) return false
     if (isExcused && (await this.#heals(findProblem, (admin) => this.#giveUp(admin)))) return true
     cluster.world.fail('liveness', `D4: a damaged disk does not heal: ${findProblem()} (${cluster.detail})`)
     return false

@@ -1,6 +1,6 @@
 // Derives the plan of a run from its seed: cluster configuration, topics, clients, and the kinds and rates of faults.
 
-import { DISK_FAULT_LEVEL } from '../../../src/lib/metadata/feature-level.ts'
+import { FEATURE_LEVELS } from '../../../src/lib/base/features.ts'
 import type { Random } from '../../../src/lib/ports.ts'
 import { power, unit } from './links.ts'
 import type { Steps } from './script.ts'
@@ -137,7 +137,7 @@ export function drawPlan(seed: number, script: Steps, totalMs: number): Plan {
   const recovery = script.randomFor('recovery')
   const level = INITIAL_LEVELS[recovery.below(INITIAL_LEVELS.length)]!
   // Other damage would exempt the run at these levels, and a reassignment could remove the intact copies.
-  const rots = level !== 0 && level < DISK_FAULT_LEVEL && !damagesDisks && !movesPartitions
+  const rots = level !== 0 && level < FEATURE_LEVELS.diskFaults && !damagesDisks && !movesPartitions
   if (rots) weights.push(['bitRot', 3 + 12 * unit(disks)])
   const groups = script.randomFor('groups')
   const compaction = script.randomFor('compaction')

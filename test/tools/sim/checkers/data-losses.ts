@@ -2,9 +2,9 @@
 // losses the cluster may and must report. All exemptions from the durability invariants are in this file.
 
 import type { ObjectSpan } from '../../../../src/lib/archive/walk.ts'
+import { FEATURE_LEVELS, supports } from '../../../../src/lib/base/features.ts'
 import { topicSetting } from '../../../../src/lib/config/resolver.ts'
 import { partitionLosses, type DataLoss } from '../../../../src/lib/metadata/data-loss.ts'
-import { DISK_FAULT_LEVEL, LINEAGE_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
 import { eligibleOf, partitionOf, type PartitionImage } from '../../../../src/lib/metadata/image.ts'
 import { RECOVERY_GAP } from '../../../../src/lib/metadata/recovered-partition.ts'
 import type { Exemption } from '../coverage.ts'
@@ -55,7 +55,7 @@ export class DataLosses {
   observe(node: BrokerNode): void {
     if (node.disk.damagedPaths.size === 0) return
     const image = this.#cluster.image!
-    if (image.featureLevel >= DISK_FAULT_LEVEL && !this.isUnprotected) return
+    if (supports(image, 'diskFaults') && !this.isUnprotected) return
     for (const { id: topicId, name: topic, partitions } of image.topics.values()) {
       for (const index of partitions.keys()) {
         const partition = { topicId, topic, index }
@@ -98,7 +98,7 @@ export class DataLosses {
     if (node === undefined || node.disk.wasFaulty === true || leaderEpoch >= RECOVERY_GAP) return false
     if (before?.leaderEpoch !== leaderEpoch - 1 || !eligibleOf(before).includes(leader)) return false
     const since = inSyncStarts.get(leader) ?? -1
-    const wasCleanStop = this.#initialLevel! >= LINEAGE_LEVEL && node.lastCleanStop === since
+    const wasCleanStop = this.#initialLevel! >= FEATURE_LEVELS.lineage && node.lastCleanStop === since
     return node.startCount === since + Number(wasCleanStop)
   }
 

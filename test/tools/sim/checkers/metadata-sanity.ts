@@ -1,6 +1,6 @@
 // Checks the brokers, topics and partitions in the committed metadata, and their changes between images.
 
-import { DISK_FAULT_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
+import { FEATURE_LEVELS, supports } from '../../../../src/lib/base/features.ts'
 import { eligibleOf, type MetadataImage, type PartitionImage } from '../../../../src/lib/metadata/image.ts'
 import { awaitsLogEnds } from '../../../../src/lib/metadata/recovered-partition.ts'
 import type { RareState } from '../coverage.ts'
@@ -104,7 +104,7 @@ export class MetadataSanity {
   }
 
   get #comparesLogs(): boolean {
-    return this.#image!.featureLevel >= DISK_FAULT_LEVEL
+    return supports(this.#image!, 'diskFaults')
   }
 
   #checkEligible(name: string, now: PartitionImage): void {
@@ -114,7 +114,7 @@ export class MetadataSanity {
     if (now.isr.length + eligible.length === 0 && !mayHaveLostDisk && !awaitsLogEnds(now))
       this.#fail(`${name} has an empty ISR and no eligible replica`)
     if (!this.#comparesLogs && (eligible.length > 0 || 'unclean' in now || 'unverified' in now)) {
-      this.#fail(`M11: ${name} has fields of feature level ${DISK_FAULT_LEVEL}: ${JSON.stringify(now)}`)
+      this.#fail(`M11: ${name} has fields of feature level ${FEATURE_LEVELS.diskFaults}: ${JSON.stringify(now)}`)
     }
     if (eligible.some((id) => now.isr.includes(id) || !now.replicas.includes(id))) {
       this.#fail(`${name}: eligible replicas ${eligible.join()} are not all replicas outside ISR ${now.isr.join()}`)

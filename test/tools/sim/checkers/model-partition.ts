@@ -2,8 +2,8 @@
 // testing the replication and metadata checkers. Its methods preserve all invariants, and tests violate them by
 // modifying fields directly.
 
+import { FEATURE_LEVELS } from '../../../../src/lib/base/features.ts'
 import type { TopicConfig } from '../../../../src/lib/config/keys.ts'
-import { LINEAGE_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
 import { EMPTY_IMAGE, type MetadataImage, type PartitionImage } from '../../../../src/lib/metadata/image.ts'
 import { buildBatch } from '../../../../src/lib/records/builder.ts'
 import type { Random } from '../../../../src/lib/ports.ts'
@@ -252,7 +252,7 @@ function imageOf(offset: number, partition: PartitionImage): MetadataImage {
   return {
     ...EMPTY_IMAGE,
     offset,
-    featureLevel: LINEAGE_LEVEL,
+    featureLevel: FEATURE_LEVELS.lineage,
     topics: new Map([[TOPIC.id, { ...TOPIC, partitions: [partition] }]])
   }
 }

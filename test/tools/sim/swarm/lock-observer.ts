@@ -4,8 +4,8 @@
 import { coordinatorPartition } from '../../../../broker/coordinator/coordinator-location.ts'
 import type { OffsetRange, PartitionId, ShareConsumer } from '../../../../broker/share/share-types.ts'
 import { ErrorCode } from '../../../../src/lib/base/error-code.ts'
+import { supports } from '../../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../../src/lib/base/maps.ts'
-import { LINEAGE_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
 import { topicByName } from '../../../../src/lib/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import { isControl } from '../../../../src/lib/records/batch.ts'
@@ -143,7 +143,7 @@ export class LockObserver implements ShareConsumer {
 
   #overtakingIn(id: PartitionId): Overtaking | undefined {
     const { broker, queue, swarm } = this.#on
-    if (broker.metadata.image.featureLevel < LINEAGE_LEVEL || !queue.hasJobFeatures()) return undefined
+    if (!supports(broker.metadata.image, 'lineage') || !queue.hasJobFeatures()) return undefined
     const leader = broker.replicas.partition(id.topicId, id.partition)?.leader
     return leader && queue.checkers.overtakingOn(swarm.recorder.logOf(id)!, leader)
   }

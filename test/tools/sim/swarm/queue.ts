@@ -2,10 +2,9 @@
 // what an operator does with it.
 
 import { coordinatorPartition } from '../../../../broker/coordinator/coordinator-location.ts'
-import { JOB_QUEUE_LEVEL } from '../../../../broker/group/share/delivery-state.ts'
+import { supports } from '../../../../src/lib/base/features.ts'
 import { JOB_STATES } from '../../../../src/lib/base/job-state.ts'
 import { dataLosses } from '../../../../src/lib/metadata/data-loss.ts'
-import { LINEAGE_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
 import type { MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import { DEAD_JOBS_NAMES, OFFSETS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import type { Random } from '../../../../src/lib/ports.ts'
@@ -127,7 +126,7 @@ export class Queue {
   #isAbandoned(): boolean {
     const { cluster, isExempt, plan } = this.#swarm
     const isLast = plan.role === 'source' && !plan.features.has('bucket restore')
-    if (!isLast || isExempt || cluster.image!.featureLevel < LINEAGE_LEVEL) return false
+    if (!isLast || isExempt || !supports(cluster.image!, 'lineage')) return false
     return plan.forced['abandoned queue'] ?? plan.script.randomFor('abandonment').below(4) === 0
   }
 
@@ -287,7 +286,7 @@ export class Queue {
   async #useJobFeatures(operator: Operator): Promise<void> {
     const swarm = this.#swarm
     const random = swarm.plan.script.randomFor('job features')
-    await swarm.world.until(() => swarm.cluster.image!.featureLevel >= JOB_QUEUE_LEVEL, Infinity, 100)
+    await swarm.world.until(() => supports(swarm.cluster.image!, 'jobQueues'), Infinity, 100)
     if (this.#plan.hasOnlyWorkers) await this.#untilBrokersHave(swarm.cluster.image!.offset)
     else await this.#apply(operator, { 'share.delay.enable': 'true' })
     this.#hasJobFeatures = true

@@ -1,11 +1,11 @@
 // Registers, reads and deletes schemas during a swarm simulation. Each request goes to a broker of the workload's choice,
 // so that a deposed coordinator keeps getting requests.
 
+import { supports } from '../../../../src/lib/base/features.ts'
 import { getOrCreate } from '../../../../src/lib/base/maps.ts'
 import { builtinRegistry } from '../../../../src/client/schema/builtin-registry.ts'
 import { SchemaRegistryError } from '../../../../src/client/schema/registry-error.ts'
 import type { SchemaDefinition, SchemaRegistry, SchemaVersion } from '../../../../src/client/schema/registry-types.ts'
-import { SCHEMA_REGISTRY_LEVEL } from '../../../../src/lib/metadata/feature-level.ts'
 import { SCHEMAS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
 import type { Random } from '../../../../src/lib/ports.ts'
 import { SchemaHistory } from '../checkers/schema-history.ts'
@@ -46,11 +46,7 @@ export class SchemaWorkload {
 
   async run(operator: Operator): Promise<void> {
     const swarm = this.#swarm
-    await swarm.world.until(
-      () => swarm.cluster.image!.featureLevel >= SCHEMA_REGISTRY_LEVEL || !swarm.isRunning,
-      Infinity,
-      250
-    )
+    await swarm.world.until(() => supports(swarm.cluster.image!, 'schemaRegistry') || !swarm.isRunning, Infinity, 250)
     if (!swarm.isRunning) return
     // The ACLs precede the topic in the metadata log, so every coordinator has them.
     if (swarm.has('ACLs')) await addAcls(operator)

@@ -1,6 +1,7 @@
 // Deletes topics of a swarm simulation while clients use them, and undeletes them. The recorded histories continue, so
 // the checkers of readers, groups, transactions and queues detect anything that did not come back (U1).
 
+import { supports } from '../../../../src/lib/base/features.ts'
 import type { DeletedTopic } from '../../../../src/lib/metadata/image.ts'
 import type { TopicPlan } from '../plan.ts'
 import {
@@ -12,7 +13,6 @@ import {
   type Operator
 } from './operator.ts'
 import { pick } from './swarm-plan.ts'
-import { UNDELETE_LEVEL } from '../../../../src/lib/metadata/deleted-topics.ts'
 
 export class UndeleteOperations implements OperationGroup {
   readonly operations: readonly Operation[] = [['undelete', 5_000, (step) => this.#deleteBriefly(step)]]
@@ -31,7 +31,7 @@ export class UndeleteOperations implements OperationGroup {
     const { admin, swarm } = this.#operator
     const { cluster, note, world } = swarm
     const topicId = cluster.image!.topicIdByName.get(topic.name)
-    if (topicId === undefined || cluster.image!.featureLevel < UNDELETE_LEVEL) return
+    if (topicId === undefined || !supports(cluster.image!, 'undelete')) return
     const hasSuccessor = random.below(4) === 0
     trace(`${topic.name}${hasSuccessor ? ' with a successor' : ''}`)
     await this.#operator.retryUntilSuccess(() => admin.deleteTopic(topic.name).catch(ignoreUnknownTopic))

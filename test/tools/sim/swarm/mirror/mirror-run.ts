@@ -2,7 +2,7 @@
 // checkers and clients. Its producers start long before the promotion, and are rejected until then.
 
 import type { Admin } from '../../../../../src/client/types.ts'
-import { QUEUE_HOLD_LEVEL } from '../../../../../src/lib/metadata/feature-level.ts'
+import { supports } from '../../../../../src/lib/base/features.ts'
 import type { Random } from '../../../../../src/lib/ports.ts'
 import type { CopiedLog } from '../../checkers/copied-log.ts'
 import { DiskRecovery } from '../../disk-recovery.ts'
@@ -125,7 +125,7 @@ export class MirrorRun {
   async #moveQueue(current: readonly CopiedLog[]): Promise<void> {
     const { queue } = this.#checked
     if (queue === undefined || !this.#source.has('queues')) return
-    const hasStates = this.#source.cluster.image!.featureLevel >= QUEUE_HOLD_LEVEL
+    const hasStates = supports(this.#source.cluster.image!, 'queueHolds')
     for (const pair of this.#observer.pairs) {
       const promotedMs = this.#observer.promotedMs.get(pair.copy.identity.topicId)!
       queue.inheritMirrored(pair, { promotedMs, hasStates, isCurrent: current.includes(pair) })
