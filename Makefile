@@ -60,7 +60,7 @@ TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow test-sample release-check e2e lint verify fix proto proto-check proto-breaking demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
-	interop-mirrors bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
+	interop-mirrors bad-network pack pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
 	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas bench-grpc schema-verdicts schema-contracts
 
 # Installs when node_modules is missing or older than the lock file.
@@ -314,6 +314,11 @@ kafka-responses: build
 # Requires Java 17 or newer and Maven.
 differential: build
 	@node --enable-source-maps dist/test/tools/differential/main.js
+
+# Writes the tarballs of the packages `weir` and `weir-client`. TO=dir selects the directory.
+pack: build
+	@node dist/src/tools/client/main.js
+	@npm pack --loglevel error --pack-destination "$(or $(TO),.)" . ./dist/client
 
 # Installs the package as a user would, and runs a sample program against it.
 pack-test: build

@@ -5,9 +5,8 @@
 
 import { isUtf8 } from 'node:buffer'
 
-import { CsvError, parse, type Options } from 'csv-parse/sync'
-
 import { quoted, UsageError } from '../parse.ts'
+import { CsvError, parse, type Options } from './csv-package.ts'
 import { skipByteOrderMarks, UTF8_BOM } from './text-encoding.ts'
 
 const LF = 0x0a

@@ -1,11 +1,12 @@
 // A private certificate authority (CA), stored in a directory, that issues certificates for nodes and clients.
-// `reflect-metadata` must be loaded before this module, because @peculiar/x509 requires it.
 
 import { KeyObject, X509Certificate as NodeCertificate, createPrivateKey, randomBytes, webcrypto } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 
+import { weirError } from '../../lib/base/error-code.ts'
+import { writeOutputFile } from '../../lib/os/output-file.ts'
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
@@ -18,10 +19,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
   type JsonGeneralName
-} from '@peculiar/x509'
-
-import { weirError } from '../../lib/base/error-code.ts'
-import { writeOutputFile } from '../../lib/os/output-file.ts'
+} from './x509-package.ts'
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 const DAY_MS = 24 * 3600 * 1000

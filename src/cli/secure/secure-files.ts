@@ -91,7 +91,6 @@ export async function secureClient(
 }
 
 async function openCa(dir: string, { create }: { readonly create: boolean }): Promise<CertificateAuthority> {
-  await import('reflect-metadata')
   const library = await import('./certificate-authority.ts')
   if (create) await library.CertificateAuthority.createIfAbsent(dir)
   return library.CertificateAuthority.open(dir)

@@ -1,7 +1,5 @@
 // Implements the Metrics port with prom-client. Exposes the metrics of both tables and Node.js process metrics.
 
-import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client'
-
 import { assert } from '../base/assert.ts'
 import { printableLines } from '../base/printable.ts'
 import type { Metrics, MetricSamples } from '../ports.ts'
@@ -9,6 +7,7 @@ import { Histogram } from './histogram.ts'
 import { METRICS, type MetricRow } from './metrics-table.ts'
 import { SAMPLED_METRICS } from './sampled-metrics-table.ts'
 import { Scrape } from './scrape.ts'
+import { collectDefaultMetrics, Counter, Gauge, Registry } from './prometheus-package.ts'
 
 /** The sampling interval for event loop delay. It is short enough to detect stalls, but cheap on an idle node. */
 const LOOP_SAMPLING_MS = 20

@@ -25,10 +25,10 @@ export const PROTO_FILES = [
 ]
 
 /**
- * The proto/ directory is in the package root. The root is three levels above the source files, and four or five levels
+ * The proto/ directory is in the package root. The root is three levels above the source files, and four levels
  * above the compiled files.
  */
-const found = ['../../../proto', '../../../../proto', '../../../../../proto']
+const found = ['../../../proto', '../../../../proto']
   .map((path) => fileURLToPath(new URL(path, import.meta.url)))
   .find((path) => existsSync(join(path, 'data.proto')))
 assert(found !== undefined, 'the proto/ directory is missing from the installed package')

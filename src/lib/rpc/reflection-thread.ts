@@ -62,8 +62,7 @@ async function handleRequest({ bytes, path, services }: ReflectionRequest): Prom
 }
 
 async function load(services: readonly string[]): Promise<ReadonlyMap<string, ReflectionVersion>> {
-  const { ReflectionService } = await import('@grpc/reflection')
-  const { protoPath: healthProto } = await import('grpc-health-check')
+  const { healthProto, ReflectionService } = await import('./reflection-package.ts')
   const { packageDefinition } = await import('./package-definition.ts')
   descriptors ??= withMapEntries(packageDefinition([healthProto]))
   const versions = new Map<string, ReflectionVersion>()

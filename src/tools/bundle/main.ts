@@ -1,31 +1,23 @@
 // Writes dist/bundle, which has one script for the broker and one for the controller, each including its dependencies.
 // Resolving, reading and linking hundreds of modules would dominate startup time. src/lib/os/bundle.ts runs the scripts.
 
-import { build, type Plugin } from 'esbuild'
-import { mkdirSync, readFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { build } from 'esbuild'
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
 
 import { builtPath, repoPath } from '../paths.ts'
 import { embedFiles } from './embedded-files.ts'
+import { embedPackages } from './embedded-packages.ts'
 import { licences } from './licences.ts'
+import { preserveModuleUrls } from './module-urls.ts'
 import { lazyRegistryClient, writeRegistryClient } from './registry-client.ts'
 import { replaceFile } from './replace-file.ts'
 
 const TO = repoPath('dist/bundle')
-/** These packages read files next to their own code, so they cannot be bundled. */
-const EXTERNAL = ['level', '@grpc/proto-loader', '@grpc/reflection', 'grpc-health-check']
+/** These packages read files next to their own code, so they cannot be bundled. Only a thread loads the last. */
+const EXTERNAL = ['level', '@grpc/proto-loader', '*/reflection-package.js']
 
-/** Preserves each module's `import.meta.url`, which is used to locate worker threads and lazily loaded packages. */
-const ownModules: Plugin = {
-  name: 'own modules',
-  setup: (bundler) => {
-    bundler.onLoad({ filter: /\/dist\/(src|broker|controller)\// }, ({ path }) => {
-      if (!path.startsWith(repoPath('dist'))) return undefined
-      const url = `new URL(${JSON.stringify(relative(TO, path))}, bundleUrl).href`
-      return { contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', url) }
-    })
-  }
-}
+const ownModules = preserveModuleUrls(TO, 'bundleUrl')
 
 /** V8 stores a whole script with two bytes per character if a single one needs that. esbuild does not escape comments. */
 function toAscii(script: string): string {
@@ -61,6 +53,6 @@ async function writeBundle(kind: string): Promise<readonly string[]> {
 }
 
 mkdirSync(TO, { recursive: true })
-const embedded = await embedFiles()
+const embedded = (await Promise.all([embedFiles(), embedPackages()])).flat()
 const inputs = await Promise.all([...['broker', 'controller'].map(writeBundle), writeRegistryClient(TO, ownModules)])
 replaceFile(join(TO, 'licences.txt'), licences([...embedded, ...inputs.flat()]))

@@ -1,7 +1,6 @@
 // Tests the console's middleware and the functions that routes are built from, with sample routes and no cluster.
 
 import { expect } from 'chai'
-import { Hono } from 'hono'
 
 import { noop } from '../../../src/lib/base/async.ts'
 import { weirError, type ErrorName } from '../../../src/lib/base/error-code.ts'
@@ -20,6 +19,7 @@ import { STREAM_MS_MAX, streamDownload } from '../../../src/web/console/server/s
 import { ClusterConnections } from '../../../src/web/http/server/cluster-connections.ts'
 import { boolean, integer, listOf, object, optional, text } from '../../../src/web/http/server/fields.ts'
 import { systemRandom } from '../../../src/lib/os/system.ts'
+import { Hono } from '../../../src/web/http/server/hono-package.ts'
 import { failureOf } from '../../support/failures.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 

@@ -1,7 +1,6 @@
 // Tests the routes that search, download and produce records, and the limits on the work that they do.
 
 import { expect } from 'chai'
-import { Hono } from 'hono'
 
 import { addProduce } from '../../../src/cli/commands/produce.ts'
 import { formatRecordLine } from '../../../src/cli/records/record-json.ts'
@@ -12,6 +11,7 @@ import { exportRecords } from '../../../src/web/console/server/records/record-ex
 import { SEARCHES_MAX, SearchPacer } from '../../../src/web/console/server/records/search-throttle.ts'
 import { recordRoutes } from '../../../src/web/console/server/routes/records.ts'
 import type { ApiError } from '../../../src/web/http/server/api-error.ts'
+import { Hono } from '../../../src/web/http/server/hono-package.ts'
 import { until } from '../../support/ledger.ts'
 import { FakeWeir, run } from '../../unit/src/cli/fake-process.ts'
 import type { ConsoleClient } from './console-client.ts'

@@ -1,7 +1,6 @@
 // Tests the console's routes for schemas and decoded records: results, permissions, caches and an external registry.
 
 import { expect } from 'chai'
-import { Hono } from 'hono'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -17,6 +16,7 @@ import type { ConsoleEnv } from '../../../src/web/console/server/context.ts'
 import { scanPage } from '../../../src/web/console/server/paging.ts'
 import { BUILTIN_AGE_MS, Decoders, DECODERS_MAX } from '../../../src/web/console/server/records/decoders.ts'
 import { schemaRoutes } from '../../../src/web/console/server/routes/schemas.ts'
+import { Hono } from '../../../src/web/http/server/hono-package.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 import { range, TestQueue } from '../queue/test-queue.ts'
 import type { ConsoleClient } from './console-client.ts'

@@ -44,7 +44,7 @@ export function plant(mutant: Mutant): string {
   const tree = `.cache/mutants/${mutant.id}`
   rmSync(tree, { recursive: true, force: true })
   mkdirSync(tree, { recursive: true })
-  execFileSync('cp', ['-al', '--parents', 'dist', 'package.json', 'proto', 'src/proto', tree])
+  execFileSync('cp', ['-al', '--parents', 'dist', 'package.json', 'proto', 'src', tree])
   for (const shared of ['node_modules', 'test']) symlinkSync(resolve(shared), join(tree, shared))
   for (const [file, source] of patchSources(mutant.edits)) {
     const target = join(tree, 'dist', file.replace(/[.]ts$/, '.js'))

@@ -1,14 +1,5 @@
 // Stores objects in S3 or a compatible server. It uses no conditional or multipart requests, which some servers ignore.
 
-import {
-  DeleteObjectsCommand,
-  GetObjectCommand,
-  ListObjectsV2Command,
-  PutObjectCommand,
-  S3Client,
-  type S3ClientConfig,
-  type ServerSideEncryption
-} from '@aws-sdk/client-s3'
 import { createHash } from 'node:crypto'
 import { addAbortSignal, Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
@@ -22,6 +13,15 @@ import {
   type StoredObject
 } from '../../ports.ts'
 import { asStoreError } from './s3-errors.ts'
+import {
+  DeleteObjectsCommand,
+  GetObjectCommand,
+  ListObjectsV2Command,
+  PutObjectCommand,
+  S3Client,
+  type S3ClientConfig,
+  type ServerSideEncryption
+} from './s3-package.ts'
 import { checkedKey, checkedSize, chunksOf, type GetRequest, type PutRequest, type StoreCalls } from './store-calls.ts'
 
 const DEFAULT_REGION = 'us-east-1'

@@ -1,8 +1,7 @@
 // The console's Hono app. The order of its middleware is the order in which a request is checked.
 
-import { Hono } from 'hono'
-
 import { notFound } from '../../http/server/api-error.ts'
+import { Hono } from '../../http/server/hono-package.ts'
 import { assetRoutes } from './assets.ts'
 import { checkHost, checkOrigin, securityHeaders } from './browser-guards.ts'
 import type { ConsoleEnv } from './context.ts'

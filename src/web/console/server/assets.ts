@@ -2,11 +2,9 @@
 
 import { readdir, readFile } from 'node:fs/promises'
 
-import { Hono } from 'hono'
-import { getMimeType } from 'hono/utils/mime'
-
 import { ApiError, notFound } from '../../http/server/api-error.ts'
 import { errnoOf } from '../../../lib/os/disk-error.ts'
+import { Hono, getMimeType } from '../../http/server/hono-package.ts'
 import type { ConsoleContext, ConsoleEnv } from './context.ts'
 
 const DIRECTORY = new URL('../../../../console/', import.meta.url)

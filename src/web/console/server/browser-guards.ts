@@ -1,9 +1,7 @@
 // Keeps other web sites from using the console through a visitor's browser.
 
-import type { MiddlewareHandler } from 'hono'
-import { secureHeaders } from 'hono/secure-headers'
-
 import { rejectOtherSites, rejectUnknownHost } from '../../http/server/browser-checks.ts'
+import { type MiddlewareHandler, secureHeaders } from '../../http/server/hono-package.ts'
 import type { ConsoleEnv } from './context.ts'
 
 export const securityHeaders: MiddlewareHandler<ConsoleEnv> = secureHeaders({

@@ -1,11 +1,10 @@
 // The composition root of the console process. It turns the broker's messages into calls of the Hono app, and sends the
 // responses back one chunk at a time, so that a slow browser slows the handler instead of filling the broker's memory.
 
-import type { Hono } from 'hono'
-
 import { deferred, noop, type Deferred } from '../../../lib/base/async.ts'
 import type { Principal } from '../../../lib/base/principal.ts'
 import { ClusterConnections } from '../../http/server/cluster-connections.ts'
+import type { Hono } from '../../http/server/hono-package.ts'
 import { internalErrorMessage } from '../../http/server/run-host.ts'
 import { userConnector } from '../../http/server/user-connector.ts'
 import { systemClock, systemRandom, systemTimers } from '../../../lib/os/system.ts'

@@ -1,11 +1,10 @@
 // The types through which a route's handler gets its dependencies. An area's routes are a `new Hono<ConsoleEnv>()`.
 
-import type { Context } from 'hono'
-
 import type { Principal } from '../../../lib/base/principal.ts'
 import type { Weir } from '../../../client/types.ts'
 import type { ClusterConnections } from '../../http/server/cluster-connections.ts'
 import type { Clock, Timers } from '../../../lib/ports.ts'
+import type { Context } from '../../http/server/hono-package.ts'
 import type { Permissions } from '../api/permissions.ts'
 import type { ConsoleSettings } from '../messages.ts'
 import type { Decoders } from './records/decoders.ts'

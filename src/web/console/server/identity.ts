@@ -1,11 +1,9 @@
 // Determines the user of a request from its client certificate or session cookie, and runs handlers as that user.
 
-import type { MiddlewareHandler } from 'hono'
-import { deleteCookie, getCookie, setCookie } from 'hono/cookie'
-
 import { deferred } from '../../../lib/base/async.ts'
 import { canonicalHost } from '../../../lib/base/principal.ts'
 import { ApiError } from '../../http/server/api-error.ts'
+import { type MiddlewareHandler, deleteCookie, getCookie, setCookie } from '../../http/server/hono-package.ts'
 import type { LoginMethod } from '../api/session.ts'
 import type { ConsoleContext, ConsoleEnv } from './context.ts'
 

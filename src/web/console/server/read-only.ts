@@ -1,9 +1,7 @@
 // Enforces read-only mode for all routes. Every method but GET and HEAD counts as a change, unless its route is marked.
 
-import type { MiddlewareHandler } from 'hono'
-import { matchedRoutes } from 'hono/route'
-
 import { ApiError } from '../../http/server/api-error.ts'
+import { type MiddlewareHandler, matchedRoutes } from '../../http/server/hono-package.ts'
 import type { ConsoleEnv } from './context.ts'
 
 /**

@@ -43,8 +43,7 @@ export class HostProcess<Out extends object, In> {
     this.#deps = deps
     this.#application = application
     this.#boundary = new ErrorBoundary(deps, { task: application.name })
-    // The CommonJS copy of `weir/testing` runs the same program as the ES modules.
-    const dist = new URL('../../../../', import.meta.url).href.replace(/commonjs\/$/, '')
+    const dist = new URL('../../../../', import.meta.url)
     this.#child = startChildProgram<Out | LoginEvent, HostMessage>(new URL(application.program, dist), FLAGS, {
       message: this.#boundary.guard((message) => {
         if (!this.#isStopped) this.#receive(message)

@@ -1,9 +1,8 @@
 // The error with which a handler rejects a request, and the HTTP status for each error of the SDK.
 
-import type { ContentfulStatusCode } from 'hono/utils/http-status'
-
 import { errorName, WeirError, type ErrorName } from '../../../lib/base/error-code.ts'
 import { INTERNAL_ERROR } from '../../../lib/error-boundary.ts'
+import type { ContentfulStatusCode } from './hono-package.ts'
 
 export class ApiError extends Error {
   readonly status: ContentfulStatusCode

@@ -1,11 +1,10 @@
 // The routes for users, ACLs and quotas.
 
-import { Hono } from 'hono'
-
 import { canonicalHost, userPrincipal } from '../../../../lib/base/principal.ts'
 import type { Acl, QuotaEntity } from '../../../../client/types.ts'
 import { ApiError, badRequest, notFound } from '../../../http/server/api-error.ts'
 import { dictionaryOf, listOf, nullable, number, object, oneOf, optional, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'
 import { bodyOf, queryOf } from '../parameters.ts'

@@ -1,7 +1,6 @@
 // Lists the routes of every area. They are mounted at /console/api, after the checks of the login and of read-only mode.
 
-import type { Hono } from 'hono'
-
+import type { Hono } from '../../../http/server/hono-package.ts'
 import type { ConsoleEnv } from '../context.ts'
 import { accessRoutes } from './access.ts'
 import { backupRoutes } from './backup.ts'

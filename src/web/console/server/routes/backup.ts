@@ -1,8 +1,7 @@
 // The routes that describe the backup, and list, undelete and purge deleted topics.
 
-import { Hono } from 'hono'
-
 import { text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { BackupView } from '../../api/backup.ts'
 import type { ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'

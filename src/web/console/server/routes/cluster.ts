@@ -1,10 +1,9 @@
 // The routes that describe the cluster and its brokers.
 
-import { Hono } from 'hono'
-
 import { WeirError } from '../../../../lib/base/error-code.ts'
 import type { ClusterObservation, NodeProbe, PartitionListing } from '../../../../client/types.ts'
 import { integer } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type {
   BrokerReplica,
   BrokerReplicas,

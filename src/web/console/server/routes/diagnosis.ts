@@ -1,9 +1,8 @@
 // The routes that explain a topic, partition, group, queue or broker, and that check the cluster.
 
-import { Hono } from 'hono'
-
 import { badRequest } from '../../../http/server/api-error.ts'
 import { integer, optional, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { ExplainSubject } from '../../api/diagnosis.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { queryOf } from '../parameters.ts'

@@ -1,11 +1,10 @@
 // The routes for consumer groups: the list, one group with its partitions and members, offset resets and deletion.
 
-import { Hono } from 'hono'
-
 import type { GroupListing, GroupReset, GroupSummary, ResetTarget } from '../../../../client/types.ts'
 import { ApiError, badRequest } from '../../../http/server/api-error.ts'
 import { integer, oneOf, optional, text } from '../../../http/server/fields.ts'
 import { crc32c } from '../../../../lib/records/crc32c.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { GroupFilter, GroupList, GroupRow, ResetRequest, ResetResult, ResetRow } from '../../api/groups.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'

@@ -1,9 +1,8 @@
 // The route that lists the metadata history.
 
-import { Hono } from 'hono'
-
 import { HISTORY_PAGE_MAX, HISTORY_TYPES } from '../../../../lib/base/history-kinds.ts'
 import { integer, listOf, oneOf, optional, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { ConsoleEnv } from '../context.ts'
 import { queryOf } from '../parameters.ts'
 

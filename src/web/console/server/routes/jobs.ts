@@ -1,13 +1,12 @@
 // The routes for single jobs of a queue.
 
-import { Hono } from 'hono'
-
 import { yieldToEventLoop } from '../../../../lib/base/async.ts'
 import { JOB_STATES } from '../../../../lib/base/job-state.ts'
 import { decodeJob } from '../../../../client/admin/job-decoding.ts'
 import { foundParts } from '../../../../client/search/decoded-forms.ts'
 import type { QueueJob } from '../../../../client/types.ts'
 import { integer, oneOf, optional, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { JobRow, JobRows } from '../../api/queues.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { bodyOf, queryOf } from '../parameters.ts'

@@ -1,9 +1,8 @@
 // The routes that list and acknowledge losses of committed records.
 
-import { Hono } from 'hono'
-
 import { partitionName } from '../../../../lib/base/topic-partition.ts'
 import { integer, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { AcknowledgeRequest } from '../../api/losses.ts'
 import type { ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'

@@ -1,9 +1,8 @@
 // The routes that list, describe, pause and resume mirrors.
 
-import { Hono } from 'hono'
-
 import type { MirrorStatus } from '../../../../client/types.ts'
 import { boolean, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { MirrorOverview, MirrorRow } from '../../api/mirrors.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'

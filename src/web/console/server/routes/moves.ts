@@ -1,13 +1,12 @@
 // The routes that list and cancel partition moves, and that plan and start balancing.
 
-import { Hono } from 'hono'
-
 import { partitionName } from '../../../../lib/base/topic-partition.ts'
 import { cancelMoves } from '../../../../client/admin/move-cancellation.ts'
 import { summarizeMoves } from '../../../../client/admin/move-summary.ts'
 import type { MovePlan, PartitionMove, StalledMoves } from '../../../../client/types.ts'
 import { badRequest } from '../../../http/server/api-error.ts'
 import { boolean, integer, optional, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { BalancePlan, CancelResult, MoveList } from '../../api/moves.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'

@@ -1,9 +1,8 @@
 // The routes for queues: the list, one queue with its partitions and workers, pause, redrive and deletion.
 
-import { Hono } from 'hono'
-
 import type { QueueCounts, QueueSummary } from '../../../../client/types.ts'
 import { boolean, integer, optional, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { QueueOverview, QueuePartitionRow, QueueRow, QueueWorkerRow, RedriveOutcome } from '../../api/queues.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'

@@ -3,8 +3,6 @@
 // The server keeps no state for a search. Each request does a bounded part of it and returns a cursor, so a search ends
 // when the browser stops asking. Live tail is a series of such requests too.
 
-import { Hono } from 'hono'
-
 import type { FoundRecord, SearchOptions, SearchResult } from '../../../../client/types.ts'
 import { ApiError, badRequest, notFound } from '../../../http/server/api-error.ts'
 import {
@@ -19,6 +17,7 @@ import {
   type Field,
   type ValuesOf
 } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { ListedRecord, ProduceResponse, SearchResponse } from '../../api/records.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { bodyOf, queryOf } from '../parameters.ts'

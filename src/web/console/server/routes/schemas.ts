@@ -1,11 +1,10 @@
 // The routes that browse the built-in schema registry. An external one is not offered, because the console would read it
 // with the broker's credentials instead of the user's.
 
-import { Hono } from 'hono'
-
 import type { BuiltinRegistry, VersionSelection } from '../../../../client/schema/builtin-registry.ts'
 import { collect } from '../../../../client/schema/listings.ts'
 import { boolean, integer, optional, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { RegistryStatus, SubjectSettings, VersionDetail, VersionList, VersionRow } from '../../api/schemas.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { pageOf, scanPage } from '../paging.ts'

@@ -1,11 +1,10 @@
 // The routes that describe, create and end a session. They need no login and also work in read-only mode.
 
-import { Hono } from 'hono'
-
 import { WeirError } from '../../../../lib/base/error-code.ts'
 import { RELEASE_VERSION } from '../../../../lib/base/release.ts'
 import { ApiError, badRequest } from '../../../http/server/api-error.ts'
 import { optional, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { Credentials, Session } from '../../api/session.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { deleteSessionCookie, identityOf, sessionCookie, setSessionCookie, type Identity } from '../identity.ts'

@@ -1,10 +1,9 @@
 // The routes that read, preview and change the settings of a topic, broker or group.
 
-import { Hono } from 'hono'
-
 import { affectsRetention } from '../../../../client/admin/retention-preview.ts'
 import type { ConfigChange, ConfigResource } from '../../../../client/types.ts'
 import { nullable, oneOf, optional, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { Setting, SettingPreview, SettingResult } from '../../api/settings.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'

@@ -1,11 +1,10 @@
 // The routes that list, describe, create, extend and delete topics.
 
-import { Hono } from 'hono'
-
 import { groupByKey } from '../../../../lib/base/maps.ts'
 import type { PartitionDescription, TopicDescription } from '../../../../client/types.ts'
 import { ApiError } from '../../../http/server/api-error.ts'
 import { dictionaryOf, integer, oneOf, optional, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { Page } from '../../api/responses.ts'
 import type { PartitionRow, TopicCondition, TopicList, TopicRow, TopicSummary } from '../../api/topics.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'

@@ -1,10 +1,9 @@
 // The routes that list, describe and abort transactions.
 
-import { Hono } from 'hono'
-
 import type { TransactionListing } from '../../../../client/types.ts'
 import { ApiError } from '../../../http/server/api-error.ts'
 import { boolean, integer, optional, text } from '../../../http/server/fields.ts'
+import { Hono } from '../../../http/server/hono-package.ts'
 import type { TransactionDetail, TransactionList } from '../../api/transactions.ts'
 import type { ConsoleContext, ConsoleEnv } from '../context.ts'
 import { pageOf } from '../paging.ts'

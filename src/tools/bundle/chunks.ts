@@ -1,0 +1,61 @@
+// Bundles entry points into a few files, because loading hundreds of modules takes most of an import's time. What a
+// module loads on demand stays in a separate chunk.
+
+import { transformSync, type Options } from '@swc/core'
+import { build, type BuildOptions, type Plugin } from 'esbuild'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+
+import { builtPath } from '../paths.ts'
+import { EMBEDDING } from './embedded-packages.ts'
+
+export interface Chunks {
+  /** The ES modules, by file name. */
+  readonly files: ReadonlyMap<string, string>
+  readonly inputs: readonly string[]
+}
+
+/** The SDK's entry points, by the names of their chunks. */
+export const SDK_ENTRIES = { index: 'src/client/index', schemas: 'src/client/schema/index' }
+
+const TO_COMMONJS: Options = {
+  configFile: false,
+  swcrc: false,
+  jsc: { target: 'es2022', parser: { syntax: 'ecmascript' } },
+  // Import CommonJS packages with the same semantics as Node.js.
+  module: { type: 'commonjs', importInterop: 'node' }
+}
+
+/** Replaces the modules that `filter` matches with empty ones. */
+export function omitting(filter: RegExp): Plugin {
+  return { name: 'omitted modules', setup: (bundler) => bundler.onLoad({ filter }, () => ({ contents: 'export {}' })) }
+}
+
+export async function bundleChunks(
+  entries: Readonly<Record<string, string>>,
+  options: Pick<BuildOptions, 'alias' | 'packages' | 'plugins'>
+): Promise<Chunks> {
+  // This module must run before any chunk imports gRPC. If it were bundled, it would mistake this bundle for an
+  // application's.
+  const first = await build({ entryPoints: [builtPath('src/lib/os/bundle-require.ts')], outdir: '.', write: false })
+  const { metafile, outputFiles } = await build({
+    ...EMBEDDING,
+    ...options,
+    entryPoints: Object.entries(entries).map(([out, module]) => ({ in: builtPath(`${module}.ts`), out })),
+    outdir: '.',
+    splitting: true,
+    banner: { js: "import './bundle-require.js';" },
+    plugins: [omitting(/\/bundle-require\.js$/), ...EMBEDDING.plugins, ...(options.plugins ?? [])]
+  })
+  const files = new Map([...first.outputFiles, ...outputFiles].map(({ path, text }) => [basename(path), text]))
+  return { files, inputs: Object.keys(metafile.inputs) }
+}
+
+/** esbuild cannot split CommonJS, so the chunks are converted afterward. */
+export function writeChunks({ files }: Chunks, directory: string, type: 'commonjs' | 'module'): void {
+  mkdirSync(directory, { recursive: true })
+  writeFileSync(join(directory, 'package.json'), `{ "type": "${type}" }\n`)
+  for (const [name, text] of files) {
+    writeFileSync(join(directory, name), type === 'module' ? text : transformSync(text, TO_COMMONJS).code)
+  }
+}
