@@ -2,6 +2,7 @@
 // top-level await would prevent CommonJS programs from loading this package.
 
 import { bufferOf } from '../base/bytes.ts'
+import { lazy } from '../base/lazy.ts'
 import { loadNativePackage } from './native-package.ts'
 import { loadNativeZstd, type ZstdCompress } from './native-zstd.ts'
 import { compressLz4, decompressLz4 } from './portable/lz4.ts'
@@ -19,21 +20,21 @@ interface SnappyLibrary {
   uncompressSync(block: Uint8Array): Uint8Array
 }
 
-export const lz4Library = once(
+export const lz4Library = lazy(
   (): Lz4Library =>
     (loadNativePackage('lz4-napi') as Lz4Library | undefined) ?? {
       compressFrameSync: compressLz4,
       decompressFrameSync: decompressLz4
     }
 )
-export const snappyLibrary = once(
+export const snappyLibrary = lazy(
   (): SnappyLibrary =>
     (loadNativePackage('snappy') as SnappyLibrary | undefined) ?? {
       compressSync: compressSnappy,
       uncompressSync: decompressSnappy
     }
 )
-export const zstdLibrary = once(loadZstd)
+export const zstdLibrary = lazy(loadZstd)
 
 const portableZstd: ZstdCompress = (bytes, level) => zstdLibrary().compress(bufferOf(bytes), level)
 let zstdCompress: ZstdCompress | undefined
@@ -45,11 +46,6 @@ export function zstdCompressor(): ZstdCompress {
 /** Makes this thread compress zstd in WebAssembly, whose output is the same on every host. */
 export function disableNativeZstd(): void {
   zstdCompress = portableZstd
-}
-
-function once<T>(load: () => T): () => T {
-  let loaded: T | undefined
-  return () => (loaded ??= load())
 }
 
 /** The subset of the WebAssembly global used here. The Node.js type definitions do not declare it. */

@@ -108,17 +108,14 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
   }
 }
 
-/** Extends the generated encoders of the types in `namespace` that can carry encoded records. Call it only once. */
-export function enableEncodedRecords(namespace: protobuf.Namespace): void {
-  for (const type of namespace.nestedArray) {
-    if (!(type instanceof protobuf.Type)) continue
-    if (!type.fieldsArray.some((field) => field.id === RECORDS_FIELD && isRecordList(field))) continue
-    const encodeFields = type.setup().encode.bind(type)
-    type.encode = (message, ...rest) => {
-      const writer = encodeFields(message, ...rest)
-      const { encodedRecords } = message as WithEncodedRecords
-      return encodedRecords === undefined ? writer : writer.raw(encodedRecords)
-    }
+/** Extends the generated encoder if the type can carry encoded records. Call it only once for each type. */
+export function enableEncodedRecords(type: protobuf.Type): void {
+  if (!type.fieldsArray.some((field) => field.id === RECORDS_FIELD && isRecordList(field))) return
+  const encodeFields = type.setup().encode.bind(type)
+  type.encode = (message, ...rest) => {
+    const writer = encodeFields(message, ...rest)
+    const { encodedRecords } = message as WithEncodedRecords
+    return encodedRecords === undefined ? writer : writer.raw(encodedRecords)
   }
 }
 

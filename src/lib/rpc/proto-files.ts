@@ -41,3 +41,8 @@ export function parseProtos(): protobuf.Root {
   root.loadSync(PROTO_FILES).resolveAll()
   return root
 }
+
+/** Returns the contents of the package in the JSON form of protobufjs. */
+export function parseDefinitions(): Readonly<Record<string, protobuf.AnyNestedObject>> {
+  return (parseProtos().lookup('weir.v1')!.toJSON() as protobuf.INamespace).nested!
+}

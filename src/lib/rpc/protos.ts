@@ -4,8 +4,10 @@ import type protobuf from 'protobufjs'
 import type { MethodDefinition } from '@grpc/proto-loader'
 
 import { assert } from '../base/assert.ts'
+import { lazy } from '../base/lazy.ts'
+import { getOrCreate } from '../base/maps.ts'
 import type { Method, Steps } from '../ports.ts'
-import { codecOf, enableEncodedRecords, type Codec } from './codec.ts'
+import { codecOf, type Codec } from './codec.ts'
 import { bulkCodecOf, partsEncoder } from './message-parts.ts'
 import type { AdminDefinition } from './generated/weir/v1/Admin.ts'
 import type { BackupsDefinition } from './generated/weir/v1/Backups.ts'
@@ -20,17 +22,14 @@ import type { RecordsDefinition } from './generated/weir/v1/Records.ts'
 import type { ReplicaDefinition } from './generated/weir/v1/Replica.ts'
 import type { SchemasDefinition } from './generated/weir/v1/Schemas.ts'
 import type { TransactionsDefinition } from './generated/weir/v1/Transactions.ts'
+import { messageType, PACKAGE } from './message-types.ts'
 import type { Message } from './message.ts'
 import type { FetchStreamResponse } from './messages.ts'
-import { protoRoot as root } from './proto-root.ts'
+import { DEFINITIONS } from './proto-definitions.ts'
 import type { Indexed } from './record-index.ts'
 import { replicaResponseEncoder } from './replica-response-parts.ts'
 import { runSteps } from './steps.ts'
 import { NO_LIMITS, REQUEST_LIMITS } from './stepwise-decoder.ts'
-
-const PACKAGE = 'weir.v1'
-
-enableEncodedRecords(root.lookup(PACKAGE) as protobuf.Namespace)
 
 /**
  * The location of the record data in each message type that contains records. For example, the data of a ProduceRequest
@@ -62,17 +61,21 @@ const CLAMPED: ReadonlySet<string> = new Set([
 /** The services whose requests a node may forward to a coordinator or to the active controller. */
 const FORWARDED: ReadonlySet<string> = new Set(['Admin', 'Backups', 'Groups', 'Mirrors', 'Schemas', 'Transactions'])
 
-const codecs = new Map<protobuf.Type, Codec>()
+const codecs = new Map<string, () => Codec>()
 
-function codec(type: protobuf.Type | null, isForwarded: boolean): Codec {
-  assert(type !== null, 'the message type must be resolved')
-  const known = codecs.get(type)
-  if (known !== undefined) return known
-  const bulk = BULK[type.name]
-  const simple = codecOf(type, { clamps: CLAMPED.has(type.name), isForwarded })
-  const created = bulk === undefined ? simple : bulkCodecOf(simple, type, ...bulk)
-  codecs.set(type, created)
-  return created
+function lazyCodec(name: string, isForwarded: boolean): () => Codec {
+  return getOrCreate(codecs, name, () =>
+    lazy(() => {
+      const type = messageType(name)
+      const bulk = BULK[name]
+      const simple = codecOf(type, { clamps: CLAMPED.has(name), isForwarded })
+      return bulk === undefined ? simple : bulkCodecOf(simple, type, ...bulk)
+    })
+  )
+}
+
+function rpcsOf(service: string): protobuf.IService['methods'] {
+  return (DEFINITIONS[service] as protobuf.IService).methods
 }
 
 /** Maps each camelCase method name to a `Method` with the request and response types of the generated definition. */
@@ -89,39 +92,39 @@ type MethodsOf<Definition> = {
     : never
 }
 
-function methodsOf<Definition>(name: string): MethodsOf<Definition> {
-  const service = root.lookupService(`${PACKAGE}.${name}`)
+function methodsOf<Definition>(service: string): MethodsOf<Definition> {
   return Object.freeze(
     Object.fromEntries(
-      service.methodsArray.map((rpc) => [
-        rpc.name[0]!.toLowerCase() + rpc.name.slice(1),
-        methodOf(rpc.resolve() as protobuf.Method)
+      Object.entries(rpcsOf(service)).map(([name, rpc]) => [
+        name[0]!.toLowerCase() + name.slice(1),
+        methodOf(service, name, rpc)
       ])
     )
   ) as MethodsOf<Definition>
 }
 
-function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
-  const isForwarded = FORWARDED.has(rpc.parent!.name)
-  const request = codec(rpc.resolvedRequestType, isForwarded)
-  const response = codec(rpc.resolvedResponseType, isForwarded)
+function methodOf(service: string, name: string, rpc: protobuf.IMethod): Method<unknown, unknown> {
+  const isForwarded = FORWARDED.has(service)
+  const request = lazyCodec(rpc.requestType, isForwarded)
+  const response = lazyCodec(rpc.responseType, isForwarded)
+  const path = `/${PACKAGE}.${service}/${name}`
   const streams = rpc.requestStream === true
-  assert(streams === (rpc.responseStream === true), `${rpc.fullName} must be unary or bidirectional`)
+  assert(streams === (rpc.responseStream === true), `${path} must be unary or bidirectional`)
   return Object.freeze({
-    path: `/${PACKAGE}.${rpc.parent!.name}/${rpc.name}`,
+    path,
     kind: streams ? 'stream' : 'unary',
-    encodeRequest: request.encode,
+    encodeRequest: (message: unknown) => request().encode(message),
     decodeRequest: (bytes: Uint8Array) => {
-      const steps = request.decodeInSteps(bytes, REQUEST_LIMITS)
-      return steps === undefined ? request.decode(bytes) : runSteps(steps)
+      const steps = request().decodeInSteps(bytes, REQUEST_LIMITS)
+      return steps === undefined ? request().decode(bytes) : runSteps(steps)
     },
-    encodeResponse: response.encode,
-    decodeResponse: response.decode,
+    encodeResponse: (message: unknown) => response().encode(message),
+    decodeResponse: (bytes: Uint8Array) => response().decode(bytes),
     inSteps: {
-      decodeRequest: (bytes: Uint8Array) => request.decodeInSteps(bytes, REQUEST_LIMITS),
-      encodeResponse: response.encodeInSteps,
+      decodeRequest: (bytes: Uint8Array) => request().decodeInSteps(bytes, REQUEST_LIMITS),
+      encodeResponse: (message: unknown, hasLargeItems: boolean) => response().encodeInSteps(message, hasLargeItems),
       decodeResponse: (bytes: Uint8Array, isUntrusted = false) =>
-        response.decodeInSteps(bytes, isUntrusted ? REQUEST_LIMITS : NO_LIMITS)
+        response().decodeInSteps(bytes, isUntrusted ? REQUEST_LIMITS : NO_LIMITS)
     }
   })
 }
@@ -144,8 +147,8 @@ export const methods = Object.freeze({
 
 /** Returns the variant of `method` for a handler that receives each list of records as a `RecordIndex`. */
 export function withIndexedRecords<Req, Res>(method: Method<Req, Res>): Method<Indexed<Req>, Res> {
-  const rpc = root.lookup(method.path.replaceAll('/', '.')) as protobuf.Method
-  const { decodeIndexed } = codecs.get(rpc.resolvedRequestType!)!
+  const [service, name] = method.path.slice(`/${PACKAGE}.`.length).split('/')
+  const { decodeIndexed } = codecs.get(rpcsOf(service!)[name!]!.requestType)!()
   const decodeRequest = (bytes: Uint8Array) => decodeIndexed(bytes, REQUEST_LIMITS) as Steps<Indexed<Req>>
   return {
     ...method,
@@ -157,7 +160,10 @@ export function withIndexedRecords<Req, Res>(method: Method<Req, Res>): Method<I
   }
 }
 
-const partsOf = (name: string) => partsEncoder(root.lookupType(`${PACKAGE}.${name}`), ...BULK[name]!)
+function partsOf(name: string): ReturnType<typeof partsEncoder> {
+  const encoder = lazy(() => partsEncoder(messageType(name), ...BULK[name]!))
+  return (message) => encoder()(message)
+}
 
 /** These encoders return a response as a list of buffers, without copying its record data. */
 export const replicaResponseParts = replicaResponseEncoder(partsOf('ReplicaResponse'))

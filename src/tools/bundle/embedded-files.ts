@@ -7,7 +7,7 @@ import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 
-import { parseProtos } from '../../lib/rpc/proto-files.ts'
+import { parseDefinitions } from '../../lib/rpc/proto-files.ts'
 import { builtPath, repoPath } from '../paths.ts'
 import { replaceFile } from './replace-file.ts'
 
@@ -18,14 +18,8 @@ export async function embedFiles(): Promise<readonly string[]> {
 }
 
 function embedProtos(): void {
-  replaceFile(
-    builtPath('src/lib/rpc/proto-root.ts'),
-    [
-      "import protobuf from 'protobufjs'",
-      `export const protoRoot = protobuf.Root.fromJSON(JSON.parse(${JSON.stringify(JSON.stringify(parseProtos()))}))`,
-      'protoRoot.resolveAll()\n'
-    ].join('\n')
-  )
+  const json = JSON.stringify(JSON.stringify(parseDefinitions()))
+  replaceFile(builtPath('src/lib/rpc/proto-definitions.ts'), `export const DEFINITIONS = JSON.parse(${json})\n`)
 }
 
 async function embedZstd(): Promise<readonly string[]> {

@@ -6,7 +6,7 @@ import { dirname, join as joinPath } from 'node:path'
 import protobuf from 'protobufjs'
 
 import { ByteWriter } from '../../../../src/lib/base/bytes.ts'
-import { protoRoot } from '../../../../src/lib/rpc/proto-root.ts'
+import { parseProtos } from '../../../../src/lib/rpc/proto-files.ts'
 import { bytesOf, WrongLength, type FuzzField, type Sample, type FuzzStruct, type Value } from '../message.ts'
 import type { FuzzReply } from '../protocol.ts'
 import { hasError } from './connection.ts'
@@ -67,7 +67,7 @@ export function rpcsOf(kind: 'broker' | 'controller'): Rpc[] {
   const standard = protobuf.loadSync(
     STANDARD_PROTOS.map(([name, file]) => joinPath(dirname(require.resolve(`${name}/package.json`)), file))
   )
-  return [protoRoot, standard]
+  return [parseProtos(), standard]
     .flatMap((root) => servicesIn(root.resolveAll() as protobuf.Root))
     .filter(({ name }) => (SERVED_BY[name] ?? kind) === kind)
     .flatMap(({ methodsArray }) => methodsArray.map(rpcOf))

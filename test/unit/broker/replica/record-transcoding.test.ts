@@ -15,7 +15,7 @@ import { BATCH_HEADER_BYTES } from '../../../../src/lib/records/batch.ts'
 import { buildBatch, type NewRecord } from '../../../../src/lib/records/builder.ts'
 import { codecByName } from '../../../../src/lib/records/compression.ts'
 import type { WireRecord } from '../../../../src/lib/rpc/messages.ts'
-import { protoRoot } from '../../../../src/lib/rpc/proto-root.ts'
+import { messageType } from '../../../../src/lib/rpc/message-types.ts'
 import { methods, withIndexedRecords } from '../../../../src/lib/rpc/protos.ts'
 import { ELEMENTS_MAX } from '../../../../src/lib/rpc/stepwise-decoder.ts'
 import { indexRecords } from '../../../support/wire-messages.ts'
@@ -70,8 +70,7 @@ const field = (id: number, ...parts: readonly Uint8Array[]) =>
 const requestOf = (...fields: readonly Uint8Array[]) => field(3, field(4, ...fields))
 
 describe('transcoding batches to protobuf', () => {
-  const encode = (records: readonly WireRecord[]) =>
-    protoRoot.lookupType('weir.v1.FetchResult').encode({ records }).finish()
+  const encode = (records: readonly WireRecord[]) => messageType('FetchResult').encode({ records }).finish()
   const decode = (batches: readonly Uint8Array[], range: DecodeRange) =>
     new RecordDecoder(range.maxBytes, recompressInline).decode(batches, range).next().value as DecodedRecords
 

@@ -9,7 +9,7 @@ import { stream, unary, type Method } from '../../../../../src/lib/ports.ts'
 import { codecOf } from '../../../../../src/lib/rpc/codec.ts'
 import { DecodeQueue } from '../../../../../src/lib/rpc/decode-queue.ts'
 import { grpcNetwork } from '../../../../../src/lib/rpc/grpc-network.ts'
-import { protoRoot } from '../../../../../src/lib/rpc/proto-root.ts'
+import { parseProtos } from '../../../../../src/lib/rpc/proto-files.ts'
 import { methods } from '../../../../../src/lib/rpc/protos.ts'
 import { runSteps } from '../../../../../src/lib/rpc/steps.ts'
 import { decodeStepwise, NO_LIMITS } from '../../../../../src/lib/rpc/stepwise-decoder.ts'
@@ -51,7 +51,7 @@ function outcomeOf(decode: () => unknown): unknown {
 describe('large gRPC messages', () => {
   it('are decoded as protobufjs decodes them, for every type, even when truncated', () => {
     const random = seededRandom(1)
-    const types = (protoRoot.lookup('weir.v1') as protobuf.Namespace).nestedArray.filter(
+    const types = (parseProtos().lookup('weir.v1') as protobuf.Namespace).nestedArray.filter(
       (type) => type instanceof protobuf.Type
     )
     expect(types).to.have.length.above(100)
