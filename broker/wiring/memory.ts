@@ -46,9 +46,9 @@ export function createMemoryBudget(
       samples.add('weir_memory_used_bytes', usedBytes, { pool })
       samples.add('weir_memory_waiting', waitingCount, { pool })
     }
-    for (const [pool, cache] of budget.caches.sizes) {
-      samples.add('weir_memory_limit_bytes', cache.bytesMax, { pool })
-      samples.add('weir_memory_used_bytes', cache.bytes, { pool })
+    for (const [cache, { bytes, bytesMax }] of budget.caches.sizes) {
+      samples.add('weir_cache_limit_bytes', bytesMax, { cache })
+      samples.add('weir_cache_used_bytes', bytes, { cache })
     }
   })
   return budget

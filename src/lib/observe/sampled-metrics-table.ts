@@ -97,10 +97,10 @@ export const BROKER_METRICS: readonly MetricRow[] = [
   gauge('weir_backup_age_ms', 'Time since the backup last had all records in milliseconds, on its coordinator.', []),
   gauge('weir_backup_interval_ms', 'The value of remote.upload.interval.ms, on the backup coordinator.', []),
   gauge('weir_remote_cache_bytes', 'Size of the cache for reads from the bucket.', []),
-  gauge('weir_memory_limit_bytes', 'Size of a pool of the memory budget, or current limit of a cache.', ['pool']),
-  gauge('weir_memory_used_bytes', 'Bytes that clients hold in a pool of the memory budget, or size of a cache.', [
-    'pool'
-  ]),
+  gauge('weir_cache_limit_bytes', 'Current limit of a cache within the memory budget.', ['cache']),
+  gauge('weir_cache_used_bytes', 'Size of a cache.', ['cache']),
+  gauge('weir_memory_limit_bytes', 'Size of a pool of the memory budget.', ['pool']),
+  gauge('weir_memory_used_bytes', 'Bytes that clients hold in a pool of the memory budget.', ['pool']),
   gauge('weir_memory_waiting', 'Number of requests and reads that wait for a pool of the memory budget.', ['pool']),
   gauge(
     'weir_partitions_stalled',

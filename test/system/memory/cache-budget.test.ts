@@ -10,16 +10,17 @@ import { recompressInline } from '../../../broker/wiring/compression-thread.ts'
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect } from '../../../src/client/index.ts'
 import { deferred, noop } from '../../../src/lib/base/async.ts'
-import { BORROWING_CACHES } from '../../../src/lib/base/memory/cache-budget.ts'
+import { BORROWING_CACHES, RESERVED_CACHES } from '../../../src/lib/base/memory/cache-budget.ts'
 import { MemoryBudget } from '../../../src/lib/base/memory/memory-budget.ts'
 import { buildBatch } from '../../../src/lib/records/builder.ts'
 import { FakeTime } from '../../support/fake-time.ts'
 import { until } from '../../support/ledger.ts'
 import { repoPath, sourceFiles } from '../../support/paths.ts'
 import { numbered, record, ThinClient } from '../records/thin-client.ts'
-import { CACHE_NAMES, scrape } from './overload.ts'
+import { scrape } from './overload.ts'
 
 const MIB = 1024 * 1024
+const CACHE_NAMES = [...RESERVED_CACHES, ...Object.keys(BORROWING_CACHES)]
 const LOG = { topicId: 'letters', partition: 0, leaderEpoch: 0 }
 const SOURCE: BatchSource = {
   isolation: () => 'committed',
@@ -148,10 +149,10 @@ describe('caches of a broker with the smallest budget @slow', () => {
     await until(() => (started.size === 20 ? undefined : 'some queues have no job'), 20_000)
     const metric = await scrape(broker)
     resumed.resolve()
-    const usedMib = (pool: string) => metric(`weir_memory_used_bytes{pool="${pool}"}`) / MIB
-    const limitMib = (pool: string) => metric(`weir_memory_limit_bytes{pool="${pool}"}`) / MIB
+    const usedMib = (cache: string) => metric(`weir_cache_used_bytes{cache="${cache}"}`) / MIB
+    const limitMib = (cache: string) => metric(`weir_cache_limit_bytes{cache="${cache}"}`) / MIB
     expect(CACHE_NAMES.map(limitMib)).to.deep.equal([4, 2, 0, (13 * 24) / 32, (13 * 7) / 32, 13 / 32])
-    for (const pool of CACHE_NAMES) expect(usedMib(pool), pool).to.be.at.most(limitMib(pool))
+    for (const cache of CACHE_NAMES) expect(usedMib(cache), cache).to.be.at.most(limitMib(cache))
     expect(usedMib('queueBatchCache')).to.be.above(8)
     await until(() => (jobs >= 20 * 40 ? undefined : `only ${jobs} jobs have run`), 30_000)
   }).timeout(60_000)

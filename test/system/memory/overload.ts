@@ -7,7 +7,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { LocalCluster, type LocalNode } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../../src/client/index.ts'
-import { BORROWING_CACHES, RESERVED_CACHES } from '../../../src/lib/base/memory/cache-budget.ts'
 import { readResponse, writeRequest } from '../../../src/lib/kafka/api.ts'
 import { apiVersions } from '../../../src/lib/kafka/messages/cluster-messages.ts'
 import { fetch as fetchApi, produce } from '../../../src/lib/kafka/messages/record-messages.ts'
@@ -16,8 +15,6 @@ import { methods } from '../../../src/lib/rpc/protos.ts'
 import { batch } from '../../unit/broker/log/samples.ts'
 import { KafkaClient } from '../../support/kafka-client.ts'
 import { framed, nextFrame, RawClients } from './raw-clients.ts'
-
-export const CACHE_NAMES = [...RESERVED_CACHES, ...Object.keys(BORROWING_CACHES)]
 
 export interface Overload {
   readonly budgetMib: number
@@ -95,9 +92,9 @@ async function measure(size: Overload, broker: LocalNode, weir: Weir, clients: R
   kafka.close()
   clients.close()
   let after = await scrape(broker)
-  for (let tries = 0; tries < 100 && leasedBytes(after) > 0; tries++)
+  for (let tries = 0; tries < 100 && after('weir_memory_used_bytes') > 0; tries++)
     after = await sleep(100).then(() => scrape(broker))
-  const [held, leaked] = [leasedBytes(during), leasedBytes(after)]
+  const [held, leaked] = [during('weir_memory_used_bytes'), after('weir_memory_used_bytes')]
   const changes = (await leaderEpoch()) - epoch
   return [
     [`${open} idle connections stayed open`, open === size.connections],
@@ -125,12 +122,6 @@ export function peakRssMib({ pid }: LocalNode): number {
 export async function scrape({ http }: LocalNode): Promise<(name: string) => number> {
   const lines = (await (await fetch(`http://${http}/metrics`)).text()).split('\n')
   return (name) => lines.reduce((sum, line) => sum + (line.startsWith(name) ? Number(line.split(' ').at(-1)) : 0), 0)
-}
-
-/** Returns the bytes that connections hold. Caches keep their entries after the clients have gone. */
-export function leasedBytes(metric: (name: string) => number): number {
-  const cached = CACHE_NAMES.reduce((sum, pool) => sum + metric(`weir_memory_used_bytes{pool="${pool}"}`), 0)
-  return metric('weir_memory_used_bytes') - cached
 }
 
 async function openIdle(clients: RawClients, { kafka }: LocalNode, count: number): Promise<Socket[]> {

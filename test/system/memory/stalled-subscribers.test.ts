@@ -7,7 +7,7 @@ import { connect } from '../../../src/client/index.ts'
 import { methods } from '../../../src/lib/rpc/protos.ts'
 import { until } from '../../support/ledger.ts'
 import { numbered, record, ThinClient } from '../records/thin-client.ts'
-import { leasedBytes, peakRssMib, scrape } from './overload.ts'
+import { peakRssMib, scrape } from './overload.ts'
 import { framed, RawClients } from './raw-clients.ts'
 
 const MIB = 1024 * 1024
@@ -85,10 +85,10 @@ describe('stalled subscribers @slow', () => {
       expect(slow.values.map((value) => value.trim())).to.deep.equal(values)
       const metric = await scrape(entry)
       if (isGroup) expect(metric('weir_memory_evictions_total')).to.equal(0)
-      expect(leasedBytes(metric)).to.be.below((BUDGET_MIB / 2) * MIB)
+      expect(metric('weir_memory_used_bytes')).to.be.below((BUDGET_MIB / 2) * MIB)
       expect(peakRssMib(entry)).to.be.below(RSS_MIB_MAX)
       clients.close()
-      await until(async () => (leasedBytes(await scrape(entry)) === 0 ? undefined : 'memory is leased'))
+      await until(async () => ((await scrape(entry))('weir_memory_used_bytes') === 0 ? undefined : 'memory is leased'))
     })
   }
 })

@@ -35,7 +35,7 @@ export class CacheBudget {
     this.#spareBytes = spareBytes
   }
 
-  /** The names are values of the `pool` label in the memory metrics. */
+  /** The names are values of the `cache` label in the metrics. */
   get sizes(): ReadonlyMap<BorrowingName | ReservedName, CacheSize> {
     return this.#all
   }
