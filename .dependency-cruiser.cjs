@@ -32,7 +32,7 @@ const restrict = (name, target, ...importers) => ({
 })
 
 // Only these folders may import every `node:` module. Other code is limited to PURE_BUILTINS and BUILTIN_IMPORTERS.
-const PLATFORM = ['src/lib/os/', 'src/cli/', 'src/testing/']
+const PLATFORM = ['src/lib/os/', 'src/cli/(?!bench/)', 'src/testing/']
 const PURE_BUILTINS = ['path', 'url', 'util', 'buffer', 'events']
 const BUILTIN_IMPORTERS = {
   'fs|fs/promises': [
@@ -76,14 +76,14 @@ const PACKAGE_IMPORTERS = {
   'level|classic-level|abstract-level|memory-level': ['src/lib/os/'],
   hono: ['src/web/http/server/hono-package[.]ts$'],
   'preact|preact-iso|uplot|diff': ['src/web/console/ui/'],
-  pino: ['src/lib/observe/'],
+  pino: ['src/lib/observe/pino-package[.]ts$'],
   'prom-client': ['src/lib/observe/prometheus-package[.]ts$'],
   yaml: ['src/lib/config/'],
   re2js: ['broker/wiring/topic-pattern[.]ts$', 'src/lib/schema/json/'],
   commander: ['src/cli/'],
   'csv-parse': ['src/cli/records/csv-package[.]ts$'],
   'lossless-json': ['src/cli/records/key-field[.]ts$'],
-  'node-forge': ['src/cli/mirror/pkcs12[.]ts$'],
+  'node-forge': ['src/cli/mirror/forge-package[.]ts$'],
   'cli-progress': ['src/cli/'],
   'string-width': ['src/cli/output/table[.]ts$'],
   '@peculiar/x509|reflect-metadata': ['src/cli/secure/x509-package[.]ts$'],

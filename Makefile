@@ -320,13 +320,13 @@ pack: build
 	@node dist/src/tools/client/main.js
 	@npm pack --loglevel error --pack-destination "$(or $(TO),.)" . ./dist/client
 
-# Installs the package as a user would, and runs a sample program against it.
+# Installs both packages as a user would, and runs the README's examples and a sample program against them.
 pack-test: build
 	@.ci/pack-test
 
-# Like pack-test, but from a tarball and from git, with four test runners, both module formats and TypeScript >= 5.7.
-pack-test-all: build
-	@.ci/pack-test all
+# Like pack-test, but also from git and on Node 24, with four test runners, both module formats and TypeScript >= 5.7.
+pack-test-all: build $(firstword $(NODE_BINARIES))
+	@OTHER_NODE=$(abspath $(firstword $(NODE_BINARIES))) .ci/pack-test all
 
 # Records the compatibility sample of a release. CHECKOUT is a built checkout of it. See test/system/compat/README.md.
 compat-sample: build

@@ -1,10 +1,8 @@
 // Reads PKCS #12 key stores with node-forge. Node.js cannot export their contents, and lacks the RC2 cipher with which
 // Java 8 and OpenSSL 1 encrypt them.
 
-import { createRequire } from 'node:module'
-import type Forge from 'node-forge'
-
 import { UsageError } from '../parse.ts'
+import { asn1, pkcs12, pki } from './forge-package.ts'
 
 /** The unencrypted PKCS #8 keys and the X.509 certificates of a key store, in DER format. */
 export interface DerEntries {
@@ -12,15 +10,10 @@ export interface DerEntries {
   readonly certificates: Buffer[]
 }
 
-function loadForge(): typeof Forge {
-  return createRequire(import.meta.url)('node-forge') as typeof Forge
-}
-
 export function readPkcs12(bytes: Buffer, password: string | undefined): DerEntries {
-  const { asn1, pki } = loadForge()
-  const toDer = (value: Forge.asn1.Asn1) => Buffer.from(asn1.toDer(value).getBytes(), 'latin1')
+  const toDer = (value: asn1.Asn1) => Buffer.from(asn1.toDer(value).getBytes(), 'latin1')
   const bags = decrypt(bytes, password).safeContents.flatMap(({ safeBags }) => safeBags)
-  const isCertificate = ({ type }: Forge.pkcs12.Bag) => type === pki.oids['certBag']
+  const isCertificate = ({ type }: pkcs12.Bag) => type === pki.oids['certBag']
   // The library decodes RSA keys and certificates, and leaves all others as ASN.1.
   return {
     keys: bags
@@ -30,8 +23,7 @@ export function readPkcs12(bytes: Buffer, password: string | undefined): DerEntr
   }
 }
 
-function decrypt(bytes: Buffer, password: string | undefined): Forge.pkcs12.Pkcs12Pfx {
-  const { asn1, pkcs12 } = loadForge()
+function decrypt(bytes: Buffer, password: string | undefined): pkcs12.Pkcs12Pfx {
   try {
     return pkcs12.pkcs12FromAsn1(asn1.fromDer(bytes.toString('latin1')), password ?? '')
   } catch (error) {
@@ -47,9 +39,8 @@ function decrypt(bytes: Buffer, password: string | undefined): Forge.pkcs12.Pkcs
 
 /** Returns the ciphertext in a PKCS #8 EncryptedPrivateKeyInfo. */
 export function encryptedDataOf(der: Buffer): Buffer {
-  const { asn1 } = loadForge()
   try {
-    const [, data] = asn1.fromDer(der.toString('latin1')).value as Forge.asn1.Asn1[]
+    const [, data] = asn1.fromDer(der.toString('latin1')).value as asn1.Asn1[]
     return Buffer.from(data!.value as string, 'latin1')
   } catch (error) {
     if (!(error instanceof Error)) throw error

@@ -1,8 +1,7 @@
 // Implements the Logger port with pino. Writes one JSON object per line, without buffering.
 
-import { pino, stdTimeFunctions, type Logger as Pino } from 'pino'
-
 import type { LogFields, Logger } from '../ports.ts'
+import { pino, stdTimeFunctions, type Pino } from './pino-package.ts'
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]

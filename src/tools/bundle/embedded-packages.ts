@@ -9,8 +9,10 @@ import { builtPath, repoPath, repoRoot } from '../paths.ts'
 import { replaceFile } from './replace-file.ts'
 
 const MODULES = [
+  'src/cli/mirror/forge-package.ts',
   'src/cli/records/csv-package.ts',
   'src/cli/secure/x509-package.ts',
+  'src/lib/observe/pino-package.ts',
   'src/lib/observe/prometheus-package.ts',
   'src/lib/os/object-store/s3-package.ts',
   'src/web/http/server/hono-package.ts'
@@ -67,7 +69,13 @@ async function embed(
   module: string,
   options: Pick<BuildOptions, 'define' | 'external'> = {}
 ): Promise<readonly string[]> {
-  const { metafile, outputFiles } = await build({ ...EMBEDDING, ...options, entryPoints: [module] })
+  const { metafile, outputFiles } = await build({
+    ...EMBEDDING,
+    ...options,
+    // Unused exports can be dropped only from a package's ES modules.
+    mainFields: ['module', 'main'],
+    entryPoints: [module]
+  })
   replaceFile(builtPath(module), outputFiles[0]!.text)
   return Object.keys(metafile.inputs)
 }
