@@ -1,9 +1,18 @@
 // The Admin RPCs for ACLs and quotas.
 
+import { LIST_ITEMS_MAX } from '../../src/lib/access/audit.ts'
 import type { Authorizer, AclDecision } from '../../src/lib/access/authorizer.ts'
 import { valueOf, weirError } from '../../src/lib/base/error-code.ts'
 import { canonicalHost } from '../../src/lib/base/principal.ts'
-import { aclFilterOf, aclOf, matchesAcl, type Operation, type ResourceType } from '../../src/lib/metadata/acl.ts'
+import {
+  aclFilterOf,
+  aclKey,
+  aclOf,
+  matchesAcl,
+  type Operation,
+  type ResourceType
+} from '../../src/lib/metadata/acl.ts'
+import type { MetadataImage } from '../../src/lib/metadata/image.ts'
 import { checkItemCount } from '../../src/lib/metadata/item-limit.ts'
 import { quotaEntity, quotaEntityOf, quotaParts } from '../../src/lib/metadata/quota.ts'
 import type { Handler } from '../../src/lib/ports.ts'
@@ -11,6 +20,7 @@ import type { Acl as WireAcl } from '../../src/lib/rpc/messages.ts'
 import { statusOf } from '../../src/lib/rpc/status-codec.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
+import { withAudit, type ResourceChange } from './admin-audit.ts'
 import type { Forwarder } from './forwarder.ts'
 
 const MATCH_ALL: WireAcl = {
@@ -30,10 +40,35 @@ export interface AccessServiceDependencies {
   readonly authorizer: Authorizer | undefined
 }
 
+export const CREATE_ACLS = withAudit(methods.admin.createAcls, ({ acls }, response, { image }) =>
+  acls.flatMap((acl, index) => (exists(acl, image) ? [] : [aclChange(acl, response?.acls[index], { acls: [acl] })]))
+)
+
+export const DELETE_ACLS = withAudit(methods.admin.deleteAcls, ({ filters }, response) =>
+  filters.flatMap((filter, index) => {
+    const result = response?.filters[index]
+    return result?.status?.code === 0
+      ? result.acls.map((acl) => aclChange(acl, result.status, { filters: [filter] }))
+      : [aclChange(filter, result?.status, { filters: [filter] })]
+  })
+)
+
+export const ALTER_QUOTAS = withAudit(methods.admin.alterQuotas, ({ quotas }, response) =>
+  quotas.map(({ entity, ...request }, index) => ({
+    original: { quotas: [quotas[index]] },
+    resource: `QUOTA:${entity
+      .slice(0, LIST_ITEMS_MAX)
+      .map(({ name, type }) => `${type}=${name ?? '*'}`)
+      .join()}`,
+    request,
+    status: response?.quotas[index]
+  }))
+)
+
 export function accessService(deps: AccessServiceDependencies): readonly Handler[] {
   const { controller, forwarder } = deps
   return [
-    forwarder.idempotent(methods.admin.createAcls, async ({ acls, requestId }, _caller, origin) => {
+    forwarder.idempotent(CREATE_ACLS, async ({ acls, requestId }, _caller, origin) => {
       requireAuthorizer(deps, acls)
       const read = acls.map(aclOf)
       const created = await controller.submit(
@@ -47,7 +82,7 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
       let next = 0
       return { acls: read.map((acl) => statusOf(acl.ok ? (created[next++] ?? undefined) : acl.fault)) }
     }),
-    forwarder.idempotent(methods.admin.deleteAcls, async ({ filters, kafkaOnly, requestId }, _caller, origin) => {
+    forwarder.idempotent(DELETE_ACLS, async ({ filters, kafkaOnly, requestId }, _caller, origin) => {
       requireAuthorizer(deps, filters)
       const read = filters.map(aclFilterOf)
       const deleted = await controller.submit(
@@ -101,7 +136,7 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
       )
       return { allowed: isAllowed, reason: reasonOf(by), acl: typeof by === 'string' ? null : by }
     }),
-    forwarder.idempotent(methods.admin.alterQuotas, async ({ quotas, requestId, validateOnly }, _caller, origin) => {
+    forwarder.idempotent(ALTER_QUOTAS, async ({ quotas, requestId, validateOnly }, _caller, origin) => {
       checkItemCount(quotas)
       const read = quotas.map(({ entity, set, unset }) => {
         const found = quotaEntityOf(entity)
@@ -147,4 +182,17 @@ function requireAuthorizer({ authorizer }: AccessServiceDependencies, items: rea
 
 function reasonOf(by: AclDecision['by']): string {
   return typeof by === 'string' ? by : 'an ACL'
+}
+
+function aclChange(
+  { resourceName, resourceType, ...request }: WireAcl,
+  status: ResourceChange['status'],
+  original: object
+): ResourceChange {
+  return { resource: `${resourceType}:${resourceName}`, request, original, status }
+}
+
+function exists(acl: WireAcl, { acls }: MetadataImage): boolean {
+  const parsed = aclOf(acl)
+  return parsed.ok && acls.has(aclKey(parsed.value))
 }

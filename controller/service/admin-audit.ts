@@ -2,16 +2,17 @@
 // retried.
 
 import type { Access } from '../../src/lib/access/authorizer.ts'
-import { loggedMethodOf } from '../../src/lib/access/operation-audit.ts'
+import { hasAuditedResource, loggedMethodOf, loggedResourceOf } from '../../src/lib/access/operation-audit.ts'
 import { operationNameOf } from '../../src/lib/access/operations.ts'
+import { assert } from '../../src/lib/base/assert.ts'
 import { yieldToEventLoop } from '../../src/lib/base/async.ts'
 import { ErrorCode, WeirError, type Fault } from '../../src/lib/base/error-code.ts'
 import { StringSet } from '../../src/lib/base/string-map.ts'
-import { EMPTY_IMAGE } from '../../src/lib/metadata/image.ts'
-import type { Caller, Timers } from '../../src/lib/ports.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../src/lib/metadata/image.ts'
+import type { Caller, Method, Timers } from '../../src/lib/ports.ts'
+import type { Status } from '../../src/lib/rpc/messages.ts'
 import { faultOf } from '../../src/lib/rpc/status-codec.ts'
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
-import { splitterOf, type ResourceChange } from './admin-changes.ts'
 
 const REQUEST_IDS_MAX = 10_000
 const CHANGES_PER_TICK = 200
@@ -21,6 +22,48 @@ export type AdminHandler<Req, Res> = (request: Req, caller: Caller) => Promise<R
 interface ChangeOptions {
   readonly requestId?: string
   readonly validateOnly?: boolean
+}
+
+export interface ResourceChange {
+  readonly resource: string
+  readonly request?: object | undefined
+  /** The request in its own structure, reduced to this resource. Release 0.2 logged only these fields. */
+  readonly original?: object
+  /** Absent if the response has no per-resource status. */
+  readonly status?: Status | null | undefined
+}
+
+interface ChangeContext {
+  /** The metadata at the time the request arrived. */
+  readonly image: MetadataImage
+  readonly activeControllerId: number
+}
+
+/** Returns the changes that a request makes. `response` is undefined if the entire request failed. */
+type SplitChanges<Req, Res> = (
+  request: Req,
+  response: Res | undefined,
+  before: ChangeContext
+) => readonly ResourceChange[]
+
+export type AdminMethod<Req, Res> = Method<Req, Res> & { readonly split?: SplitChanges<Req, Res> }
+
+/** Declares what the audit log records for a method whose row has `audit: 'split'`. Pass the result to the forwarder. */
+export function withAudit<Req, Res>(
+  method: Method<Req, Res>,
+  split: NoInfer<SplitChanges<Req, Res>>
+): AdminMethod<Req, Res> {
+  return { ...method, split }
+}
+
+export function brokerChanges({
+  host,
+  id
+}: {
+  readonly host?: string | undefined
+  readonly id: number
+}): ResourceChange[] {
+  return [host === undefined ? { resource: `BROKER:${id}`, original: { id } } : { resource: `HOST:${host}` }]
 }
 
 export class AdminAudit {
@@ -36,10 +79,9 @@ export class AdminAudit {
     this.#timers = timers
   }
 
-  audited<Req, Res>(path: string, handle: AdminHandler<Req, Res>): AdminHandler<Req, Res> {
-    const operation = operationNameOf(path)
-    const split = splitterOf(operation)
-    const method = loggedMethodOf(operation)
+  audited<Req, Res>(declared: AdminMethod<Req, Res>, handle: AdminHandler<Req, Res>): AdminHandler<Req, Res> {
+    const split = declared.split ?? singleChangeOf(declared.path)
+    const method = loggedMethodOf(operationNameOf(declared.path))
     const controller = this.#controller
     return async (request, caller) => {
       const { requestId = '', validateOnly = false } = request as ChangeOptions
@@ -76,7 +118,7 @@ export class AdminAudit {
       const response = await handled.catch(async (error: unknown) => {
         if (error instanceof WeirError && !isRedirect(error, hasNoEffect)) {
           await log(
-            splitLazily(request as object, (part) => split(part, undefined, before)),
+            splitLazily(request as object, (part) => split(part as Req, undefined, before)),
             error.fault()
           )
         }
@@ -93,6 +135,16 @@ export class AdminAudit {
     if (requestId === '') return
     this.#loggedIds.add(requestId)
     if (this.#loggedIds.size > REQUEST_IDS_MAX) this.#loggedIds.delete(this.#loggedIds.values().next().value!)
+  }
+}
+
+/** A method that declares a resource type makes one change: to the resource `name`, with the request's other fields. */
+function singleChangeOf(path: string): SplitChanges<unknown, unknown> {
+  const operation = operationNameOf(path)
+  assert(hasAuditedResource(operation), () => `${operation} needs withAudit, or a resource type as its audit`)
+  return (whole) => {
+    const { name, requestId: _requestId, ...request } = whole as { name?: string; requestId?: string }
+    return [{ resource: loggedResourceOf(operation, name), request }]
   }
 }
 

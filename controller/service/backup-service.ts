@@ -13,6 +13,7 @@ import type { BackupQuorumRequest, BackupQuorumResponse } from '../../src/lib/rp
 import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import { encodeBackupFile } from '../quorum/quorum-restore.ts'
+import { withAudit } from './admin-audit.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
 import type { Forwarder } from './forwarder.ts'
 
@@ -34,9 +35,14 @@ interface BuiltBackup extends Pick<BackupQuorumResponse, 'backupId' | 'clusterId
   readonly file: Uint8Array
 }
 
+// A backup changes nothing, but it discloses credentials. Only its first page is logged.
+const BACKUP_QUORUM = withAudit(methods.admin.backupQuorum, ({ backupId }) =>
+  backupId === '' ? [{ resource: 'CLUSTER' }] : []
+)
+
 export function backupService(deps: BackupDependencies, forwarder: Forwarder): readonly Handler[] {
   const backups = new QuorumBackups(deps)
-  return [forwarder.active(methods.admin.backupQuorum, (request) => backups.page(request))]
+  return [forwarder.active(BACKUP_QUORUM, (request) => backups.page(request))]
 }
 
 export class QuorumBackups {

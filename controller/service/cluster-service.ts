@@ -38,6 +38,7 @@ import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../failover/broker-sessions.ts'
 import { releaseFields } from '../node-releases.ts'
 import { retentionMismatches } from '../state/commands.ts'
+import { brokerChanges, withAudit } from './admin-audit.ts'
 import { canDescribeJobLoss } from './data-loss-service.ts'
 import type { Forwarder } from './forwarder.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
@@ -90,6 +91,31 @@ export interface ClusterServiceDependencies {
   releaseOf(nodeId: number): NodeRelease | undefined
 }
 
+export const ELECT_LEADERS = withAudit(methods.admin.electLeaders, ({ partitions, unclean }, response) =>
+  partitions.map(({ partition, topic }, index) => ({
+    original: { partitions: [partitions[index]] },
+    resource: `TOPIC:${topic}`,
+    request: { partition, unclean },
+    status: response?.partitions[index]?.status
+  }))
+)
+
+const ELECT_UNCLEAN_LEADER = withAudit(methods.admin.electUncleanLeader, ({ broker, partition, topic }, response) => [
+  { resource: `TOPIC:${topic}`, request: { partition, broker: response?.leader ?? broker } }
+])
+
+export const DRAIN_BROKER = withAudit(methods.admin.drainBroker, brokerChanges)
+
+export const RESUME_BROKER = withAudit(methods.admin.resumeBroker, brokerChanges)
+
+const UNREGISTER_BROKER = withAudit(methods.admin.unregisterBroker, brokerChanges)
+
+export const TRANSFER_LEADERSHIP = withAudit(
+  methods.admin.transferLeadership,
+  ({ to }, _response, { activeControllerId }) =>
+    to === activeControllerId ? [] : [{ resource: `CONTROLLER:${to}`, original: { to } }]
+)
+
 export function clusterService(deps: ClusterServiceDependencies): readonly Handler[] {
   const { controller, forwarder } = deps
   return [
@@ -102,25 +128,21 @@ export function clusterService(deps: ClusterServiceDependencies): readonly Handl
         partitions: listPartitions(deps, image, resolveTopics(deps.access, principal, image, topics), onlyUnhealthy)
       }
     }),
-    forwarder.idempotent(methods.admin.electUncleanLeader, (request, _caller, origin) =>
-      electUncleanLeader(deps, request, origin)
+    forwarder.idempotent(ELECT_UNCLEAN_LEADER, (request, _caller, origin) => electUncleanLeader(deps, request, origin)),
+    forwarder.idempotent(ELECT_LEADERS, (request, _caller, origin) => electLeaders(deps, request, origin)),
+    forwarder.idempotent(DRAIN_BROKER, ({ host, id, onlyIfSafe, persistent, requestId }, _caller, origin) =>
+      controller.submit({ kind: 'drainBroker', brokerId: id, host, onlyIfSafe, persistent }, requestId, origin)
     ),
-    forwarder.idempotent(methods.admin.electLeaders, (request, _caller, origin) => electLeaders(deps, request, origin)),
-    forwarder.idempotent(
-      methods.admin.drainBroker,
-      ({ host, id, onlyIfSafe, persistent, requestId }, _caller, origin) =>
-        controller.submit({ kind: 'drainBroker', brokerId: id, host, onlyIfSafe, persistent }, requestId, origin)
-    ),
-    forwarder.idempotent(methods.admin.resumeBroker, async ({ host, id, requestId }, _caller, origin) => {
+    forwarder.idempotent(RESUME_BROKER, async ({ host, id, requestId }, _caller, origin) => {
       await controller.submit({ kind: 'resumeBroker', brokerId: id, host }, requestId, origin)
       return {}
     }),
-    forwarder.idempotent(methods.admin.unregisterBroker, async ({ id, requestId }, _caller, origin) => {
+    forwarder.idempotent(UNREGISTER_BROKER, async ({ id, requestId }, _caller, origin) => {
       await controller.submit({ kind: 'unregisterBroker', brokerId: id }, requestId, origin)
       return {}
     }),
     forwarder.active(methods.admin.describeQuorum, () => Promise.resolve(describeQuorum(deps))),
-    forwarder.active(methods.admin.transferLeadership, ({ to }, caller) => transfer(deps, to, caller.timeoutMs))
+    forwarder.active(TRANSFER_LEADERSHIP, ({ to }, caller) => transfer(deps, to, caller.timeoutMs))
   ]
 }
 

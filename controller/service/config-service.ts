@@ -17,6 +17,7 @@ import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../failover/broker-sessions.ts'
 import { explainIneffective } from '../state/commands.ts'
+import { withAudit } from './admin-audit.ts'
 import { describeConfigs, type ConfigDependencies } from './describe-configs.ts'
 import type { Origin } from '../history/events.ts'
 import type { Forwarder } from './forwarder.ts'
@@ -29,6 +30,15 @@ export interface ConfigServiceDependencies extends ConfigDependencies {
   readonly forwarder: Forwarder
   readonly sessions: BrokerSessions
 }
+
+export const ALTER_CONFIGS = withAudit(methods.admin.alterConfigs, ({ resources }, response) =>
+  resources.map(({ resource, ...request }, index) => ({
+    original: { resources: [resources[index]] },
+    resource: `${adminResource(resource).scope.toUpperCase()}:${resource?.name || '*'}`,
+    request,
+    status: response?.resources[index]?.status
+  }))
+)
 
 export function configService(deps: ConfigServiceDependencies): readonly Handler[] {
   const { access, controller, forwarder } = deps
@@ -50,7 +60,7 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
     forwarder.active(methods.admin.listConfigResources, async ({ scope }) => ({
       names: resourceNames(await controller.read(), ADMIN_SCOPES[scope])
     })),
-    forwarder.idempotent(methods.admin.alterConfigs, async (request, caller, origin) => {
+    forwarder.idempotent(ALTER_CONFIGS, async (request, caller, origin) => {
       const { principal } = caller
       checkItemCount(request.resources)
       const unsafe = await checkOrderingChanges(deps, principal, request.resources)

@@ -8,6 +8,7 @@ import { isJobLossSelected, jobLosses, type JobLoss } from '../../src/lib/metada
 import type { Handler } from '../../src/lib/ports.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
+import { withAudit } from './admin-audit.ts'
 import type { Forwarder } from './forwarder.ts'
 
 const LISTED_MAX = 10_000
@@ -17,6 +18,27 @@ export interface DataLossServiceDependencies {
   readonly controller: ActiveController
   readonly forwarder: Forwarder
 }
+
+const ACKNOWLEDGE_DATA_LOSSES = withAudit(
+  methods.admin.acknowledgeDataLosses,
+  ({ topic, partition, leaderEpoch }, response) =>
+    response?.acknowledged === 0
+      ? []
+      : [
+          {
+            resource: topic === undefined ? 'CLUSTER' : `TOPIC:${topic}`,
+            request: { partition, leaderEpoch, losses: response?.acknowledged }
+          }
+        ]
+)
+
+const ACKNOWLEDGE_JOB_LOSSES = withAudit(
+  methods.admin.acknowledgeJobLosses,
+  ({ topic, partition, group }, response) => {
+    const request = { partition, group, losses: response?.acknowledged }
+    return request.losses === 0 ? [] : [{ resource: topic === undefined ? 'CLUSTER' : `TOPIC:${topic}`, request }]
+  }
+)
 
 export function dataLossService({ access, controller, forwarder }: DataLossServiceDependencies): readonly Handler[] {
   return [
@@ -32,7 +54,7 @@ export function dataLossService({ access, controller, forwarder }: DataLossServi
       )
       return { losses: losses.slice(0, LISTED_MAX), total: losses.length }
     }),
-    forwarder.idempotent(methods.admin.acknowledgeDataLosses, async (request, _caller, origin) => {
+    forwarder.idempotent(ACKNOWLEDGE_DATA_LOSSES, async (request, _caller, origin) => {
       const { all, topic, partition, leaderEpoch, requestId } = request
       if (all === (topic !== undefined))
         throw weirError('INVALID_REQUEST', 'select either all losses or those of one topic')
@@ -52,7 +74,7 @@ export function dataLossService({ access, controller, forwarder }: DataLossServi
       )
       return { losses, total: losses.length }
     }),
-    forwarder.idempotent(methods.admin.acknowledgeJobLosses, async (request, _caller, origin) => {
+    forwarder.idempotent(ACKNOWLEDGE_JOB_LOSSES, async (request, _caller, origin) => {
       const { all, topic, partition, group, requestId } = request
       if (all === (topic !== undefined || group !== undefined))
         throw weirError('INVALID_REQUEST', 'select either all losses or those of a topic or a group')

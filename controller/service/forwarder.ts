@@ -15,14 +15,13 @@ import {
   type Caller,
   type Clock,
   type Handler,
-  type Method,
   type Network,
   type Peer,
   type Timers
 } from '../../src/lib/ports.ts'
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
 import type { Origin } from '../history/events.ts'
-import { AdminAudit, type AdminHandler } from './admin-audit.ts'
+import { AdminAudit, type AdminHandler, type AdminMethod } from './admin-audit.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
 import { checkNestedItems } from './nested-items.ts'
 import { requestedBy, viaOf } from './request-origin.ts'
@@ -73,7 +72,7 @@ export class Forwarder {
    * Returns a handler that runs `handle` on the active controller, regardless of which controller receives the request.
    * The request is retried after a failover, so `handle` must be safe to repeat.
    */
-  active<Req, Res>(method: Method<Req, Res>, handle: OperationHandler<Req, Res>): Handler {
+  active<Req, Res>(method: AdminMethod<Req, Res>, handle: OperationHandler<Req, Res>): Handler {
     return unary(
       method,
       this.#routed(method, handle, () => true)
@@ -82,7 +81,7 @@ export class Forwarder {
 
   /** Like `active`, but makes one call on this node's own behalf. */
   callAsNode<Req, Res>(
-    method: Method<Req, Res>,
+    method: AdminMethod<Req, Res>,
     handle: OperationHandler<Req, Res>,
     request: Req,
     timeoutMs: number
@@ -95,7 +94,10 @@ export class Forwarder {
    * Like `active`, but for mutating requests. A request is retried only if it has a request id, and `handle` must
    * execute each id only once.
    */
-  idempotent<Req extends WithRequestId, Res>(method: Method<Req, Res>, handle: OperationHandler<Req, Res>): Handler {
+  idempotent<Req extends WithRequestId, Res>(
+    method: AdminMethod<Req, Res>,
+    handle: OperationHandler<Req, Res>
+  ): Handler {
     const checked: OperationHandler<Req, Res> = async (request, caller, origin) => {
       checkNestedItems(request)
       return handle(request, caller, origin)
@@ -107,11 +109,11 @@ export class Forwarder {
   }
 
   #routed<Req, Res>(
-    method: Method<Req, Res>,
+    method: AdminMethod<Req, Res>,
     handle: OperationHandler<Req, Res>,
     repeatable: (request: Req) => boolean
   ): AdminHandler<Req, Res> {
-    const run = this.#guarded(method.path, handle)
+    const run = this.#guarded(method, handle)
     return async (request, caller) => {
       const mayRepeat = repeatable(request)
       const { clock, delays } = this.#deps
@@ -148,15 +150,15 @@ export class Forwarder {
    * Wraps `handle` with authorization of cluster-level actions and with audit logging of changes. Methods that act on
    * topics authorize each topic themselves.
    */
-  #guarded<Req, Res>(path: string, handle: OperationHandler<Req, Res>): AdminHandler<Req, Res> {
+  #guarded<Req, Res>(method: AdminMethod<Req, Res>, handle: OperationHandler<Req, Res>): AdminHandler<Req, Res> {
     const { access } = this.#deps
-    const { actions, audit, cause } = operationOf(operationNameOf(path))
+    const { actions, audit, cause } = operationOf(operationNameOf(method.path))
     const withOrigin: AdminHandler<Req, Res> = (request, caller) =>
       handle(request, caller, { ...(cause !== undefined && { cause }), ...requestedBy(caller) })
-    const whole = clusterActionOf(path)
+    const whole = clusterActionOf(method.path)
     // `audited` fails at startup for a change that declares no audit.
     const isAudited = audit !== undefined || actions.some((action) => !isDescription(action))
-    const run = isAudited ? this.#audit.audited(path, withOrigin) : withOrigin
+    const run = isAudited ? this.#audit.audited(method, withOrigin) : withOrigin
     return async (request, caller) => {
       if (whole !== undefined) throwIf(access.authorize(caller.principal, whole))
       return run(this.#withScopedId(request, caller.principal), caller)
@@ -180,7 +182,7 @@ export class Forwarder {
 
   /** Makes one attempt. Returns undefined if the request was definitely not executed and can be retried. */
   async #attempt<Req, Res>(
-    method: Method<Req, Res>,
+    method: AdminMethod<Req, Res>,
     request: Req,
     caller: Caller,
     handle: AdminHandler<Req, Res>,

@@ -8,6 +8,7 @@ import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { Balancer } from '../balancing/balancer.ts'
 import type { MoveTracker } from '../balancing/move-progress.ts'
+import { brokerChanges, withAudit } from './admin-audit.ts'
 import type { Forwarder } from './forwarder.ts'
 import { resolveTopics } from './resolve-topics.ts'
 
@@ -26,6 +27,19 @@ export interface ReassignmentServiceDependencies {
   readonly balancer: Balancer
 }
 
+export const MOVE_PARTITIONS = withAudit(methods.admin.movePartitions, ({ partitions }, response) =>
+  partitions.map(({ topic, ...request }, index) => ({
+    original: { partitions: [partitions[index]] },
+    resource: `TOPIC:${topic}`,
+    request,
+    status: response?.partitions[index]?.status
+  }))
+)
+
+export const DECOMMISSION_BROKER = withAudit(methods.admin.decommissionBroker, ({ host, id, togetherWith }, response) =>
+  [{ host, id }, ...((response && togetherWith?.ids) ?? []).map((one) => ({ id: one }))].flatMap(brokerChanges)
+)
+
 export function reassignmentService({
   controller,
   forwarder,
@@ -33,36 +47,33 @@ export function reassignmentService({
   balancer
 }: ReassignmentServiceDependencies): readonly Handler[] {
   return [
-    forwarder.idempotent(
-      methods.admin.movePartitions,
-      async ({ partitions: moves, requestId, queue }, _caller, origin) => {
-        if (moves.length > MOVES_MAX) {
-          throw weirError(
-            'INVALID_REQUEST',
-            `the request has ${moves.length} partitions, the limit is ${MOVES_MAX}`,
-            'split it into smaller requests'
-          )
-        }
-        const results = await controller.submit(
-          { kind: 'movePartitions', moves, queue: queue === true },
-          requestId,
-          origin
+    forwarder.idempotent(MOVE_PARTITIONS, async ({ partitions: moves, requestId, queue }, _caller, origin) => {
+      if (moves.length > MOVES_MAX) {
+        throw weirError(
+          'INVALID_REQUEST',
+          `the request has ${moves.length} partitions, the limit is ${MOVES_MAX}`,
+          'split it into smaller requests'
         )
-        return {
-          partitions: results.map(({ topic, partition, fault: error }) => ({
-            topic,
-            partition,
-            status: statusOf(error)
-          }))
-        }
       }
-    ),
+      const results = await controller.submit(
+        { kind: 'movePartitions', moves, queue: queue === true },
+        requestId,
+        origin
+      )
+      return {
+        partitions: results.map(({ topic, partition, fault: error }) => ({
+          topic,
+          partition,
+          status: statusOf(error)
+        }))
+      }
+    }),
     forwarder.active(methods.admin.listMoves, async (request, { principal }) => {
       const image = await controller.read()
       // Permission to describe the cluster covers all reassignments, so topics are not authorized individually.
       return tracker.list(image, resolveTopics(OPEN_ACCESS, principal, image, request.topics), request)
     }),
-    forwarder.idempotent(methods.admin.decommissionBroker, async (request, _caller, origin) => {
+    forwarder.idempotent(DECOMMISSION_BROKER, async (request, _caller, origin) => {
       const { host, id, onlyIfStarted, requestId, togetherWith } = request
       const others = togetherWith?.ids ?? []
       if (others.length > DECOMMISSIONED_MAX) {

@@ -22,6 +22,7 @@ import type { Handler } from '../../src/lib/ports.ts'
 import type { CheckStopRequest } from '../../src/lib/rpc/messages.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import { partitionsOn, selectBrokers } from '../state/commands.ts'
+import { withAudit } from './admin-audit.ts'
 import { describeQuorum, type ClusterServiceDependencies } from './cluster-service.ts'
 
 const RESERVATION_MS = 60_000
@@ -34,6 +35,12 @@ interface StopReservation {
   readonly incarnations: readonly number[]
   untilMs: number
 }
+
+const RESERVE_STOP = withAudit(methods.admin.reserveStop, ({ controller, host, id }, response) =>
+  response?.safe === false
+    ? []
+    : [{ resource: host === undefined ? `${controller ? 'CONTROLLER' : 'BROKER'}:${id}` : `HOST:${host}` }]
+)
 
 export class StopService {
   readonly #deps: ClusterServiceDependencies
@@ -49,7 +56,7 @@ export class StopService {
     const { forwarder } = this.#deps
     return [
       forwarder.active(methods.admin.checkStop, (node, { principal }) => this.#check(node, principal, false)),
-      forwarder.active(methods.admin.reserveStop, (node, { principal }) => this.#check(node, principal, true))
+      forwarder.active(RESERVE_STOP, (node, { principal }) => this.#check(node, principal, true))
     ]
   }
 

@@ -29,6 +29,7 @@ import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../failover/broker-sessions.ts'
 import type { Origin } from '../history/events.ts'
 import type { CommandOf } from '../state/commands.ts'
+import { withAudit } from './admin-audit.ts'
 import { AutoCreationPause } from './auto-creation-pause.ts'
 import type { Forwarder } from './forwarder.ts'
 import { checkAddedPartitions } from './ordering-guards.ts'
@@ -50,6 +51,33 @@ export interface TopicServiceDependencies {
   readonly quotas: Quotas
 }
 
+export const CREATE_TOPICS = withAudit(methods.admin.createTopics, ({ topics }, response) =>
+  topics.map(({ name, ...request }, index) => ({
+    original: { topics: [topics[index]] },
+    resource: `TOPIC:${name}`,
+    request,
+    status: response?.topics[index]?.status
+  }))
+)
+
+export const DELETE_TOPICS = withAudit(methods.admin.deleteTopics, ({ names, purge }, response) =>
+  names.map((name, index) => ({
+    original: { names: [names[index]] },
+    ...(purge === true && { request: { purge } }),
+    resource: `TOPIC:${name}`,
+    status: response?.topics[index]?.status
+  }))
+)
+
+export const ADD_PARTITIONS = withAudit(methods.admin.addPartitions, ({ topics }, response) =>
+  topics.map(({ name, ...request }, index) => ({
+    original: { topics: [topics[index]] },
+    resource: `TOPIC:${name}`,
+    request,
+    status: response?.topics[index]?.status
+  }))
+)
+
 export function topicService(deps: TopicServiceDependencies): readonly Handler[] {
   const { access, controller, forwarder, quotas } = deps
   const changeFault = (principal: Principal, action: ActionName, name: string) =>
@@ -65,7 +93,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
     }
   }
   return [
-    forwarder.idempotent(methods.admin.createTopics, async (request, caller, origin) => {
+    forwarder.idempotent(CREATE_TOPICS, async (request, caller, origin) => {
       const { principal } = caller
       checkItemCount(request.topics)
       const topics = await runAuthorized(request.topics, {
@@ -96,7 +124,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       )
       return { topics }
     }),
-    forwarder.idempotent(methods.admin.deleteTopics, async ({ names, purge, requestId }, caller, origin) => {
+    forwarder.idempotent(DELETE_TOPICS, async ({ names, purge, requestId }, caller, origin) => {
       const { principal } = caller
       checkItemCount(names)
       const grace = purge === true ? undefined : gracePeriod(deps)
@@ -110,7 +138,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       await awaitBrokers()
       return { topics: results.map(topicStatus) }
     }),
-    forwarder.idempotent(methods.admin.addPartitions, async (request, caller, origin) => {
+    forwarder.idempotent(ADD_PARTITIONS, async (request, caller, origin) => {
       const { principal } = caller
       checkItemCount(request.topics)
       const unsafe = await checkAddedPartitions(deps, principal, request)

@@ -6,6 +6,7 @@ import type { Handler } from '../../src/lib/ports.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../failover/broker-sessions.ts'
+import { withAudit } from './admin-audit.ts'
 import type { Forwarder } from './forwarder.ts'
 import { waitForBrokers } from './topic-service.ts'
 
@@ -18,10 +19,14 @@ export interface UpgradeServiceDependencies {
   readonly releaseOf: (nodeId: number) => NodeRelease | undefined
 }
 
+const FINALIZE_UPGRADE = withAudit(methods.admin.finalizeUpgrade, ({ level }, response) => [
+  { resource: 'FEATURE:weir.version', request: { level: response?.level ?? level } }
+])
+
 export function upgradeService(deps: UpgradeServiceDependencies): readonly Handler[] {
   const { controller, controllers, forwarder, releaseOf, sessions } = deps
   return [
-    forwarder.idempotent(methods.admin.finalizeUpgrade, async (request, _caller, origin) => {
+    forwarder.idempotent(FINALIZE_UPGRADE, async (request, _caller, origin) => {
       const { level = NEWEST_FEATURE_LEVEL, requestId, validateOnly } = request
       const reply = await controller.submit(
         {

@@ -5,6 +5,7 @@ import type { Handler } from '../../src/lib/ports.ts'
 import { methods } from '../../src/lib/rpc/protos.ts'
 import { statusOf } from '../../src/lib/rpc/status-codec.ts'
 import type { ActiveController } from '../active-controller.ts'
+import { withAudit } from './admin-audit.ts'
 import type { Forwarder } from './forwarder.ts'
 
 /** The maximum number of users in one request. */
@@ -17,6 +18,15 @@ const CREDENTIALS_READ = 3
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
 
+export const ALTER_USERS = withAudit(methods.admin.alterUsers, ({ users }, response) =>
+  users.map(({ user, ...request }, index) => ({
+    original: { users: [users[index]] },
+    resource: `USER:${user}`,
+    request,
+    status: response?.users[index]?.status
+  }))
+)
+
 export function userService({
   controller,
   forwarder
@@ -25,7 +35,7 @@ export function userService({
   readonly forwarder: Forwarder
 }): readonly Handler[] {
   return [
-    forwarder.idempotent(methods.admin.alterUsers, async ({ requestId, users }, _caller, origin) => {
+    forwarder.idempotent(ALTER_USERS, async ({ requestId, users }, _caller, origin) => {
       if (users.length > USERS_MAX) {
         throw weirError(
           'INVALID_REQUEST',

@@ -9,7 +9,7 @@ export interface ApiOperation {
   /** At most one action per resource type. Which of several apply depends on the resources in the request. */
   readonly actions: readonly [ActionName, ...ActionName[]]
   /**
-   * The type of the resource that the audit log names, or 'split' if controller/service/admin-changes.ts computes the
+   * The type of the resource that the audit log names, or 'split' if `withAudit` beside the handler computes the
    * resources. Absent if only denials are logged.
    */
   readonly audit?: ProtectedResource | 'MIRROR' | 'BROKER_LOGGER' | 'split'

@@ -24,7 +24,7 @@ type MessageShape<Generated> = keyof Generated extends never
     }
 
 /** A message without fields. The type `{}` cannot be used, because it accepts anything. */
-interface EmptyMessage {
+export interface EmptyMessage {
   readonly [field: string]: never
 }
 

@@ -90,7 +90,7 @@ describe('the principal of an admin request', () => {
     return network.node(name).listen(
       `${name}:1`,
       Object.values(methods.admin).map((method) =>
-        forwarder.active(method as AnyMethod, (_request, { principal }, origin) => {
+        forwarder.active({ ...(method as AnyMethod), split: () => [] }, (_request, { principal }, origin) => {
           lastOrigin = origin
           arrived.push({ path: method.path, principal })
           return Promise.reject(weirError('INVALID_REQUEST', 'rejected by the test'))

@@ -4,6 +4,8 @@ import { expect } from 'chai'
 
 import { OutcomeUnknown, type ActiveController } from '../../../../../controller/active-controller.ts'
 import { AdminAudit } from '../../../../../controller/service/admin-audit.ts'
+import { DRAIN_BROKER } from '../../../../../controller/service/cluster-service.ts'
+import { DELETE_TOPICS } from '../../../../../controller/service/topic-service.ts'
 import { createOpenAccess } from '../../../../../src/lib/access/access.ts'
 import { AuditLog } from '../../../../../src/lib/access/audit.ts'
 import { noop } from '../../../../../src/lib/base/async.ts'
@@ -11,7 +13,7 @@ import { fault, WeirError } from '../../../../../src/lib/base/error-code.ts'
 import { NODE, userPrincipal } from '../../../../../src/lib/base/principal.ts'
 import { EMPTY_IMAGE } from '../../../../../src/lib/metadata/image.ts'
 import { createLogger, type LogLevel } from '../../../../../src/lib/observe/logger.ts'
-import type { Caller } from '../../../../../src/lib/ports.ts'
+import type { Caller, Method } from '../../../../../src/lib/ports.ts'
 import { methods } from '../../../../../src/lib/rpc/protos.ts'
 import { FakeLogger } from '../../../../support/fake-ports.ts'
 import { FakeTime } from '../../../../support/fake-time.ts'
@@ -103,7 +105,7 @@ describe('the audit log', () => {
       }
     }
     const handle = new AdminAudit(controller as unknown as ActiveController, access, time).audited(
-      methods.admin.deleteTopics.path,
+      DELETE_TOPICS as Method<unknown, unknown>,
       () => Promise.reject(new WeirError(fault('INVALID_REQUEST', 'too many')))
     )
     const handled = handle({ names: new Array<string>(20_000).fill('a') }, { principal: alice } as Caller).catch(noop)
@@ -113,13 +115,19 @@ describe('the audit log', () => {
     expect(recorded).to.equal(20_000)
   })
 
+  it('rejects a handler whose changes are not declared', () => {
+    const adminAudit = new AdminAudit({} as ActiveController, createOpenAccess(audit), time)
+    const register = () => adminAudit.audited(methods.admin.alterUsers, () => Promise.resolve({ users: [] }))
+    expect(register).to.throw('Admin/AlterUsers needs withAudit')
+  })
+
   it('records one change for a request that is retried across a controller failover', async () => {
     const lost = fault('NOT_CONTROLLER', 'another controller is active')
     const drainOn = (hasRequest: boolean, error?: WeirError) => {
       const latestImage = { ...EMPTY_IMAGE, requests: new Map(hasRequest ? [['r', {}]] : []) }
       const controller = { latestImage, leadership: { leaderId: 1 }, commandsWithoutEffect: 0 }
       const handle = new AdminAudit(controller as unknown as ActiveController, createOpenAccess(audit), time).audited(
-        methods.admin.drainBroker.path,
+        DRAIN_BROKER as Method<unknown, unknown>,
         () => (error === undefined ? Promise.resolve({}) : Promise.reject(error))
       )
       return () => handle({ id: 1, requestId: 'r' }, { principal: alice } as Caller).catch(noop)
