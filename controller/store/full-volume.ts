@@ -2,6 +2,7 @@
 // acknowledged in the meantime. Before waiting, the controller deletes a reserve file, which frees enough space to
 // continue for a while.
 
+import { retry } from '../../src/lib/base/retry.ts'
 import { DiskError, type Disk, type DiskSpace, type Logger, type Timer, type Timers } from '../../src/lib/ports.ts'
 
 const RETRY_MS = 500
@@ -46,18 +47,17 @@ export class FullVolume {
    * Runs `operation`, and retries it for as long as it fails because the disk is full. `renew` runs before each retry
    * and may fail for the same reason. After `close`, failures are no longer retried.
    */
-  async retry<T>(operation: () => Promise<T>, renew: () => Promise<void> = () => Promise.resolve()): Promise<T> {
-    for (let mustRenew = false; ; mustRenew = true) {
-      try {
-        if (mustRenew) await renew()
+  retry<T>(operation: () => Promise<T>, renew: () => Promise<void> = () => Promise.resolve()): Promise<T> {
+    return retry({
+      run: async (attempt) => {
+        if (attempt > 0) await renew()
         const result = await operation()
-        if (mustRenew) this.#recovered()
+        if (attempt > 0) this.#recovered()
         return result
-      } catch (error) {
-        if (!isDiskFullError(error) || this.#closed) throw error
-        await this.#freeOrAwaitSpace(error)
-      }
-    }
+      },
+      isRetriable: (error) => isDiskFullError(error) && !this.#closed,
+      pause: (_attempt, error) => this.#freeOrAwaitSpace(error as DiskError)
+    })
   }
 
   /** Creates the reserve file if it is missing and there is enough free space. Must be called about once per second. */

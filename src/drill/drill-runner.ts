@@ -1,6 +1,7 @@
 // Runs a drill on a cluster of real processes. It produces records at a fixed rate, injects one fault per trial, and
 // finally compares the acknowledged records with the contents of the topic.
 
+import { retry } from '../lib/base/retry.ts'
 import { seededRandom } from '../lib/base/seeded-random.ts'
 import { sleep } from '../lib/base/async.ts'
 import { WeirError, weirError } from '../lib/base/error-code.ts'
@@ -441,17 +442,15 @@ async function restart(node: DrillNode): Promise<void> {
 
 /** Waits until a metadata change can be committed. Resolves with the time since the fault, in milliseconds. */
 async function nextCommit({ weir, clock, timers }: DrillOptions, faultMs: number): Promise<number> {
-  for (;;) {
-    try {
+  await retry({
+    run: () => {
       const value = String(100_000 + Math.floor(clock.monotonicMs()))
-      await weir.admin.alterConfigs({ scope: 'topic', name: TOPIC }, { set: { 'file.delete.delay.ms': value } })
-      return clock.monotonicMs() - faultMs
-    } catch (error) {
-      if (!(error instanceof WeirError)) throw error
-      if (clock.monotonicMs() - faultMs > RECOVERY_MAX_MS) throw error
-      await sleep(timers, POLL_MS)
-    }
-  }
+      return weir.admin.alterConfigs({ scope: 'topic', name: TOPIC }, { set: { 'file.delete.delay.ms': value } })
+    },
+    isRetriable: (error) => error instanceof WeirError && clock.monotonicMs() - faultMs <= RECOVERY_MAX_MS,
+    pause: () => sleep(timers, POLL_MS)
+  })
+  return clock.monotonicMs() - faultMs
 }
 
 /** Resolves when every partition has all its replicas in sync. */

@@ -3,6 +3,7 @@
 
 import { ErrorCode, WeirError, weirError } from '../../lib/base/error-code.ts'
 import { getOrCreate } from '../../lib/base/maps.ts'
+import { retry } from '../../lib/base/retry.ts'
 import { OFFSETS_TOPIC } from '../../lib/metadata/topic-name.ts'
 import { NetworkError, type Method } from '../../lib/ports.ts'
 import type { DescribeNodeResponse, NodeEndpoint } from '../../lib/rpc/messages.ts'
@@ -72,19 +73,19 @@ export class HealthObserver {
   async #firstReply(): Promise<NodeReply & { readonly address: string }> {
     const client = this.#client
     const deadlineMs = client.nowMs + client.timeoutMs
-    for (let attempt = 0; ; attempt++) {
-      try {
-        return await Promise.any(
+    return retry({
+      run: () =>
+        Promise.any(
           client.knownAddresses.map(async (address) => {
             const reply = await this.#describeNode(address, Math.min(this.#stepTimeoutMs, deadlineMs - client.nowMs))
             if (!reply.responded) throw new Error(`${address}: ${reply.error}`)
             return { ...reply, address }
           })
-        )
-      } catch (error) {
-        if (!(error instanceof AggregateError)) throw error
+        ),
+      isRetriable: (error) => error instanceof AggregateError,
+      pause: async (attempt, error) => {
         this.#replies.clear()
-        const reasons = (error.errors as Error[]).map(({ message }) => message).join('; ')
+        const reasons = ((error as AggregateError).errors as Error[]).map(({ message }) => message).join('; ')
         await client.backOff(attempt, deadlineMs, undefined).catch(() => {
           client.lifetime.throwIfEnded()
           throw weirError(
@@ -94,7 +95,7 @@ export class HealthObserver {
           )
         })
       }
-    }
+    })
   }
 
   /**

@@ -16,7 +16,8 @@ export function backoffMs({ firstMs, maxMs }: Backoff, attempt: number, random?:
 }
 
 interface RetryOptions<T> {
-  run(): Promise<T>
+  /** The first attempt is 0. */
+  run(attempt: number): Promise<T>
   /** Default: every error is retriable. */
   isRetriable?(error: unknown): boolean
   /** Includes the first attempt. Default: no limit. */
@@ -29,7 +30,7 @@ interface RetryOptions<T> {
 export async function retry<T>(options: RetryOptions<T>): Promise<T> {
   for (let attempt = 0; ; attempt++) {
     try {
-      return await options.run()
+      return await options.run(attempt)
     } catch (error) {
       if (options.isRetriable?.(error) === false || attempt + 1 === options.attemptsMax) throw error
       await options.pause?.(attempt, error)

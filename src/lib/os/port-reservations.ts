@@ -8,6 +8,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 
 import { weirError } from '../base/error-code.ts'
+import { retry } from '../base/retry.ts'
 
 const HOST = '127.0.0.1'
 /**
@@ -28,26 +29,27 @@ export class PortReservations {
   }
 
   /** Reserves a port and returns its number. Rejects with WeirError if no free port is found. */
-  async reserve(): Promise<number> {
-    let lastError: unknown
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const port = this.#pick()
-      // Without `exclusive`, node:cluster workers would share the socket.
-      const socket = createSocket('udp4').unref().bind({ address: HOST, port, exclusive: true })
-      try {
-        await once(socket, 'listening')
-        await probe(port)
-        this.#sockets.push(socket)
-        return port
-      } catch (error) {
-        socket.close()
-        lastError = error
-      }
+  reserve(): Promise<number> {
+    return retry({ run: () => this.#reservePort(this.#pick()), attemptsMax: ATTEMPTS_MAX }).catch((error: unknown) => {
+      throw weirError(
+        'NETWORK_EXCEPTION',
+        `found no free port from ${PORT_MIN} to ${PORT_MAX} in ${ATTEMPTS_MAX} attempts: ${String(error)}`
+      )
+    })
+  }
+
+  async #reservePort(port: number): Promise<number> {
+    // Without `exclusive`, node:cluster workers would share the socket.
+    const socket = createSocket('udp4').unref().bind({ address: HOST, port, exclusive: true })
+    try {
+      await once(socket, 'listening')
+      await probe(port)
+      this.#sockets.push(socket)
+      return port
+    } catch (error) {
+      socket.close()
+      throw error
     }
-    throw weirError(
-      'NETWORK_EXCEPTION',
-      `found no free port from ${PORT_MIN} to ${PORT_MAX} in ${ATTEMPTS_MAX} attempts: ${String(lastError)}`
-    )
   }
 
   async release(): Promise<void> {

@@ -2,10 +2,11 @@
 // HTTP/2 splits messages into small frames and copies them several times. That overhead would be the largest cost of
 // replication.
 
+import { every } from '../base/background-task.ts'
 import { writeSmall } from '../os/socket-writes.ts'
 import type { Socket } from '../os/sockets.ts'
 import { frameHead, frameKind, wholeFrame, DirectFrameReader } from './direct-frames.ts'
-import { after, every } from './time.ts'
+import { after, TIMERS } from './time.ts'
 import type { MemoryBudget } from '../base/memory/memory-budget.ts'
 import { TransferMemory } from '../base/memory/transfer-memory.ts'
 
@@ -63,7 +64,7 @@ export class DirectConnection {
     this.#reader = new DirectFrameReader(lengthMax, (kind, payload) => {
       this.#frame(kind, payload)
     })
-    this.#stopHeartbeat = every(KEEPALIVE_MS, () => {
+    this.#stopHeartbeat = every(TIMERS, KEEPALIVE_MS, () => {
       this.#heartbeat()
     })
     // An 'error' event is always followed by a 'close' event, so the 'close' listener reports the failure.

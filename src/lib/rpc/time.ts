@@ -32,14 +32,6 @@ export function afterInBackground(delayMs: number, fire: () => void): () => void
   }
 }
 
-/** Calls `fire` every `periodMs`. Returns a function that stops the timer. */
-export function every(periodMs: number, fire: () => void): () => void {
-  const timer = setInterval(fire, periodMs)
-  return () => {
-    clearInterval(timer)
-  }
-}
-
 /** The system timers, with the function `after` of this module. */
 export const TIMERS: Timers = {
   ...systemTimers(),

@@ -11,7 +11,7 @@ const READ_ATTEMPTS = 3
 /** Resolves with the error if `read` keeps failing with a media error. Rejects with any other error. */
 export async function tryRead<T>(read: () => Promise<T>): Promise<T | DiskError> {
   try {
-    return await retry({ run: read, isRetriable: isMediaError, attemptsMax: READ_ATTEMPTS })
+    return await retry({ run: () => read(), isRetriable: isMediaError, attemptsMax: READ_ATTEMPTS })
   } catch (error) {
     if (isMediaError(error)) return error
     throw error
