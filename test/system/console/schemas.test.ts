@@ -128,7 +128,7 @@ describe("the console's schemas and decoded records @slow", () => {
   })
 
   it('downloads the lines that `weir consume --decode` prints', async () => {
-    const decoder = createDecoder(fixture.weir.schemas)
+    const decoder = createDecoder(fixture.weir.schemas, { checkIntegers: true })
     const { records } = await fixture.weir.search({ topic: 'orders' })
     const lines = await Promise.all(
       records.map(async (one) => `${formatDecodedLine(one, await decoder.decode(one))}\n`)

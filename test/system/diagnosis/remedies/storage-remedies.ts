@@ -166,6 +166,7 @@ export const STORAGE_REMEDIES: readonly SimulatedRemedy[] = [
     },
     ask: 'cluster health',
     code: 'bucket-failing',
+    says: /topic trim/,
     fix: ['trim-advice: topic trim'],
     // The warning would also expire by itself.
     finish: async ({ weir }) => expect(await contents(weir, 't')).to.have.length(8),
