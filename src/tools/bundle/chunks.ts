@@ -4,9 +4,9 @@
 import { transformSync, type Options } from '@swc/core'
 import { build, type BuildOptions, type Plugin } from 'esbuild'
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, join, relative } from 'node:path'
 
-import { builtPath } from '../paths.ts'
+import { builtPath, repoRoot } from '../paths.ts'
 import { EMBEDDING } from './embedded-packages.ts'
 
 export interface Chunks {
@@ -24,6 +24,25 @@ const TO_COMMONJS: Options = {
   jsc: { target: 'es2022', parser: { syntax: 'ecmascript' } },
   // Import CommonJS packages with the same semantics as Node.js.
   module: { type: 'commonjs', importInterop: 'node' }
+}
+
+/** Bundling renames classes, which shows in snapshots. esbuild's `keepNames` would slow down the creation of every closure. */
+const keepExportedNames: Plugin = {
+  name: 'exported names',
+  setup: (bundler) => {
+    bundler.onResolve({ filter: /\/(index|cluster)\.js$/ }, ({ kind, path }) =>
+      kind === 'entry-point' ? { namespace: 'entry', path: relative(repoRoot, path) } : undefined
+    )
+    bundler.onLoad({ filter: /./, namespace: 'entry' }, ({ path }) => ({
+      resolveDir: repoRoot,
+      contents: `
+      import * as exported from './${path}'
+      export * from './${path}'
+      for (const [name, value] of Object.entries(exported)) {
+        if (typeof value === 'function') Object.defineProperty(value, 'name', { value: name })
+      }`
+    }))
+  }
 }
 
 /** Replaces the modules that `filter` matches with empty ones. */
@@ -45,7 +64,7 @@ export async function bundleChunks(
     outdir: '.',
     splitting: true,
     banner: { js: "import './bundle-require.js';" },
-    plugins: [omitting(/\/bundle-require\.js$/), ...EMBEDDING.plugins, ...(options.plugins ?? [])]
+    plugins: [keepExportedNames, omitting(/\/bundle-require\.js$/), ...EMBEDDING.plugins, ...(options.plugins ?? [])]
   })
   const files = new Map([...first.outputFiles, ...outputFiles].map(({ path, text }) => [basename(path), text]))
   return { files, inputs: Object.keys(metafile.inputs) }

@@ -6,7 +6,8 @@ import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import type { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
-import { connect } from '../../../src/client/index.ts'
+import * as sdkExports from '../../../src/client/index.ts'
+import * as schemaExports from '../../../src/client/schema/index.ts'
 import { until } from '../../support/ledger.ts'
 import { startObjectServer, type ObjectServer } from '../../support/object-servers.ts'
 import { makeTempDir, repoPath } from '../../support/paths.ts'
@@ -18,6 +19,8 @@ const PACKAGE = process.env['PACKAGE']!
 const INSTALLED = join(process.env['PROJECT_DIR']!, 'node_modules', PACKAGE)
 const SERVER_MODULES = join(process.env['SERVER_DIR']!, 'node_modules')
 const README = read('README.md')
+/** These make `require` load the ES modules and the CommonJS copy. */
+const FORMAT_FLAGS = ['', '--no-experimental-require-module']
 
 /** Decodes a record of each format with an external registry, whose schemas the SDK parses in a child process. */
 const SCHEMAS = `
@@ -87,7 +90,7 @@ describe(`the installed ${PACKAGE} on Node.js ${process.version}`, () => {
   })
 
   it('encodes and decodes with schemas, also in its CommonJS copy', async () => {
-    for (const flag of ['', '--no-experimental-require-module']) {
+    for (const flag of FORMAT_FLAGS) {
       const command = `node ${flag} ${save('schemas.cjs', SCHEMAS)} http://${cluster.brokers[0]!.registry}`
       expect(await terminal.run(command)).to.equal('{"n":1}\n'.repeat(3))
     }
@@ -97,6 +100,15 @@ describe(`the installed ${PACKAGE} on Node.js ${process.version}`, () => {
     const esbuild = `${repoPath('node_modules/.bin/esbuild')} --bundle --platform=node --format=esm`
     const commands = `${esbuild} ${save('sdk.mjs', sdk!)} --outfile=bundle.mjs\nnode bundle.mjs`
     expect(await terminal.run(commands)).to.include('OAK {"delay":12}\n')
+  })
+
+  it('has the exports of the sources, with their names', async () => {
+    const expected = Object.keys({ ...sdkExports, ...schemaExports }).sort()
+    const program = `const all = Object.values({ ...require('weir'), ...require('weir/schemas') })
+      console.log(all.map(({ name }) => name).sort().join())`
+    for (const flag of FORMAT_FLAGS) {
+      expect(await terminal.run(`node ${flag} ${save('names.cjs', program)}`)).to.equal(`${expected.join()}\n`)
+    }
   })
 
   it('has no source maps', () => {
@@ -116,7 +128,7 @@ describe(`the installed ${PACKAGE} on Node.js ${process.version}`, () => {
   })
 
   it('backs up to MinIO', async () => {
-    await using weir = await connect({ bootstrap: cluster.bootstrap })
+    await using weir = await sdkExports.connect({ bootstrap: cluster.bootstrap })
     await until(async () => ((await weir.admin.describeBackup()).newest ? undefined : 'no restore point'), 60_000)
   })
 })
