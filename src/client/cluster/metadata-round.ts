@@ -69,8 +69,10 @@ function allFailedError(queried: readonly string[], failures: readonly unknown[]
     fault(
       name,
       `failed to fetch metadata from any node (tried ${queried.join(', ')}): ${reason}`,
-      'check the `bootstrap` addresses and that the nodes are running; ' +
-        'if they require TLS, set `tls` with a valid certificate'
+      name === 'SASL_AUTHENTICATION_FAILED'
+        ? 'check `user` and `password`, `token` or the client certificate'
+        : 'check the `bootstrap` addresses and that the nodes are running; ' +
+            'if they require TLS, set `tls` with a valid certificate'
     ),
     last
   )

@@ -127,6 +127,8 @@ describe('users with passwords', () => {
     expect(read).to.be.greaterThan(0)
     await weir.close()
     expect(await outcomeOf(asUser('alice', 'wrong'))).to.equal('SASL_AUTHENTICATION_FAILED')
+    const rejection = await asUser('alice', 'wrong').catch((error: unknown) => error)
+    expect(rejection).to.have.property('hint').that.includes('`password`')
     expect(await outcomeOf(connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca } }))).to.equal(
       'SASL_AUTHENTICATION_FAILED'
     )
