@@ -19,6 +19,7 @@ const ROOTS = [
   'src/lib/schema/parser/main.ts',
   'src/testing/cluster.ts',
   'src/tools/bundle/main.ts',
+  'src/tools/client/main.ts',
   'src/tools/commonjs/main.ts',
   'src/tools/console/main.ts',
   'src/web/console/ui/main.tsx',

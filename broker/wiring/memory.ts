@@ -46,9 +46,9 @@ export function createMemoryBudget(
       samples.add('weir_memory_used_bytes', usedBytes, { pool })
       samples.add('weir_memory_waiting', waitingCount, { pool })
     }
-    for (const [cache, { bytes, bytesMax }] of budget.caches.sizes) {
-      samples.add('weir_cache_limit_bytes', bytesMax, { cache })
-      samples.add('weir_cache_used_bytes', bytes, { cache })
+    for (const [cache, size] of budget.caches.sizes) {
+      samples.add('weir_cache_limit_bytes', size.bytesMax, { cache })
+      samples.add('weir_cache_used_bytes', size.bytes, { cache })
     }
   })
   return budget

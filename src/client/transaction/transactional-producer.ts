@@ -106,7 +106,7 @@ class OpenTransaction implements Transaction {
       throw weirError(
         'INVALID_REQUEST',
         'commitOffsets requires a group consumer',
-        'create the consumer with the `group` option'
+        'create the consumer with the `group` option, and with the same package as the producer'
       )
     }
     const earlier = this.offsets.get(consumer)

@@ -6,7 +6,7 @@ import { build, type BuildOptions, type Plugin } from 'esbuild'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 
-import { builtPath, repoRoot } from '../paths.ts'
+import { builtPath, repoPath, repoRoot } from '../paths.ts'
 import { EMBEDDING } from './embedded-packages.ts'
 
 export interface Chunks {
@@ -36,8 +36,8 @@ const keepExportedNames: Plugin = {
     bundler.onLoad({ filter: /./, namespace: 'entry' }, ({ path }) => ({
       resolveDir: repoRoot,
       contents: `
-      import * as exported from './${path}'
-      export * from './${path}'
+      import * as exported from ${JSON.stringify(repoPath(path))}
+      export * from ${JSON.stringify(repoPath(path))}
       for (const [name, value] of Object.entries(exported)) {
         if (typeof value === 'function') Object.defineProperty(value, 'name', { value: name })
       }`
