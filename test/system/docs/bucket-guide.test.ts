@@ -69,9 +69,9 @@ describe('the manual: the bucket guide', function () {
     return /newest restore point:? +(\S+)/.exec(await follow('Checking the backup'))![1]!
   }
 
-  function packsWith(value: string): string[] {
+  function objectsWith(value: string): string[] {
     const files = readdirSync(dir.path, { recursive: true, encoding: 'utf8' }).map((name) => join(dir.path, name))
-    return files.filter((file) => file.endsWith('.pack') && readFileSync(file).includes(value))
+    return files.filter((file) => /\.(pack|part)$/.test(file) && readFileSync(file).includes(value))
   }
 
   const codesOf = ({ findings }: Diagnosis) => findings.map(({ code }) => code)
@@ -141,10 +141,13 @@ describe('the manual: the bucket guide', function () {
 
   it('repairs the damage that a verification finds', async () => {
     expect(await follow('Verifying the backup')).to.match(/passed[^]*passed[^]*all checksums/)
-    for (const file of packsWith(VALUES[0]!)) rmSync(file)
+    expect(objectsWith(VALUES[0]!)).not.to.deep.equal([])
+    for (const file of objectsWith(VALUES[0]!)) rmSync(file)
     await until(async () => ((await client.admin.verifyBackup()).intact ? undefined : 'not repaired'), WAIT_MS)
-    expect(packsWith(VALUES[0]!)).not.to.deep.equal([])
+    expect(objectsWith(VALUES[0]!)).not.to.deep.equal([])
     await follow('Checking the backup')
+    await weir('weir topic restore orders --as repaired')
+    expect(await valuesOf('repaired')).to.deep.equal(VALUES)
   })
 
   it('names the records that a flipped bit costs, and restores the others on request', async () => {
@@ -152,7 +155,7 @@ describe('the manual: the bucket guide', function () {
     await backUp('flipped')
     await backUp('after')
     await cluster.close()
-    for (const file of packsWith('flipped'))
+    for (const file of objectsWith('flipped'))
       writeFileSync(file, readFileSync(file, 'latin1').replace('flipped', 'Flipped'), 'latin1')
     await start({})
     expect(await weir(`weir cluster backup verify --from ${dir.path} --content`, 4)).to.match(
