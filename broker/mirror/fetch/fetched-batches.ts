@@ -1,5 +1,6 @@
 // Inspects the batches in a fetch response from the source, and compares them with copied ones.
 
+import { readClampedInt64 } from '../../../src/lib/base/int64.ts'
 import {
   baseOffset,
   baseSequence,
@@ -67,8 +68,9 @@ export function scanBatches(records: Uint8Array, offset: number, verifiesChecksu
     if (format !== BATCH_MAGIC)
       return finish(`message format ${format}`, format < BATCH_MAGIC && size >= MAGIC_END ? 'old-format' : 'invalid')
     if (size < BATCH_HEADER_BYTES) return finish(`batch size ${size} is smaller than a header`)
-    const first = baseOffset(records, at)
-    if (first < previousEnd)
+    // `baseOffset` would throw if corruption has made the offset huge.
+    const first = readClampedInt64(records, at)
+    if (first < previousEnd || first === Number.MAX_SAFE_INTEGER)
       return withoutUnconfirmed(finish(`base offset ${first} is out of order`, 'disorder'), offset)
     if (size > records.length - at) return { ...finish(), unconfirmedAt: -1, followingOffset: first }
     const invalid = verifiesChecksums ? checkBatch(records, at, records.length) : checkNumbers(records, at)
