@@ -26,7 +26,8 @@ describe('console in a browser: login', () => {
     await page.getByRole('alert').waitFor()
     await audit(page, 'login')
 
-    await logIn(page, 'alice', passwordOf('alice'))
+    // A request that is still in progress at the logout would be rejected.
+    await Promise.all([page.waitForResponse('**/api/consoles'), logIn(page, 'alice', passwordOf('alice'))])
     await page.getByRole('heading', { name: 'Page not found' }).waitFor()
     expect(page.url()).to.equal(`${fixture.url}nowhere?q=kept`)
     await audit(page, 'not-found')
