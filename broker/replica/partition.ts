@@ -326,8 +326,20 @@ export class Partition {
     if (image.leader !== brokerId || this.log.integrity.storedDamage === undefined) this.log.integrity.reset()
   }
 
+  /**
+   * True if a move replaces a serving leader with this replica. The same change can add the replica to the ISR, so it may
+   * never have seen itself there as a follower.
+   */
+  #hasCaughtUpInMove(next: PartitionImage): boolean {
+    const { leader, leaderEpoch } = this.#image
+    const isHandedOver = leader !== -1 && !next.replicas.includes(leader) && next.leaderEpoch === leaderEpoch + 1
+    if (!isHandedOver || next.leader !== this.#deps.brokerId || next.leaderRecovering) return false
+    return !this.log.offline && this.log.logEndOffset >= this.log.integrity.lostEnd
+  }
+
   #leaveRole(image: PartitionImage, leadsNextEpoch = false): void {
     this.#trackOutage(image)
+    if (this.#hasCaughtUpInMove(image)) this.log.integrity.reset()
     this.#setImage(image)
     this.retire(ErrorCode.NOT_LEADER_OR_FOLLOWER, leadsNextEpoch)
   }

@@ -106,6 +106,7 @@ export async function start(
   let image: MetadataImage = EMPTY_IMAGE
   let faults = 0
   const proposals: (readonly number[])[] = []
+  const lossReports: unknown[] = []
   const replicas = new ReplicaManager({
     recompress: recompressInline,
     brokerId,
@@ -117,7 +118,10 @@ export async function start(
     proposeIsr: (_partition, isr) => {
       proposals.push(isr)
     },
-    reportMissingRecords: () => Promise.resolve(true),
+    reportMissingRecords: (report) => {
+      lossReports.push(report)
+      return Promise.resolve(true)
+    },
     hasWorseDisk: () => false,
     isDisconnected: () => false,
     lastControllerResponseMs: () => time.monotonicMs(),
@@ -133,6 +137,7 @@ export async function start(
     replicas,
     /** The ISRs proposed to the controller. Tests apply the controller's decisions themselves. */
     proposals,
+    lossReports,
     get faults() {
       return faults
     },
