@@ -140,6 +140,8 @@ export class LogManager {
     )
     this.#files = new FilePool(options.disk, maxOpenSegmentFiles(options.disk.openFilesMax()))
     const { clock, dir, disk, journalBytes: bytesMax, logger, metrics, random, timers } = options
+    this.#files.onZeroCopyObstacle = (reason, path) =>
+      logger.info('zero-copy read (sendfile) is unavailable, copying instead', { reason, path })
     this.#journal = new Journal(
       {
         clock,

@@ -7,6 +7,7 @@ import type { Timer } from '../../src/lib/ports.ts'
 import { codecOf } from '../../src/lib/records/batch.ts'
 import { batchesIn } from '../../src/lib/records/record.ts'
 import { releaseBuffer } from '../log/buffer-pool.ts'
+import { READ_NOW_BYTES } from '../log/segment/segment-reader.ts'
 import { readFault } from './fetch/read-fault.ts'
 import type { BatchRead, Push, PushPolicy, PushSubscription } from './push-policy.ts'
 import type { Watcher } from './watchers.ts'
@@ -394,8 +395,11 @@ export class PushStream<Subscription extends PushSubscription = PushSubscription
           this.#readEnded(entry, memory)
           if (entry.ended || this.#closed) return
           if (partition.log.producers.aborted.generation !== generation) return this.#readSoon(entry)
-          // Another stream may have used the quota during the read.
-          if (this.#throttleIfAboveQuota()) {
+          // Another stream may have used the quota during the read, and another partition the budget. A small read is
+          // cheap to repeat, now that it is cached.
+          const { length } = result.bytes
+          const isOverBudget = length <= READ_NOW_BYTES && this.#policy.budget(subscription) < Math.min(budget, length)
+          if (this.#throttleIfAboveQuota() || isOverBudget) {
             releaseBuffer(result.bytes)
             return this.#readSoon(entry)
           }

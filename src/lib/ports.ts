@@ -59,6 +59,8 @@ export interface Random {
  * handle.
  */
 export interface Disk {
+  /** True if `openNow` and `readNow` may have to wait for a device. */
+  readonly mayBlock?: boolean | undefined
   /**
    * Opens a file for reading and writing. With `create`, a missing file is created. Its directory entry is durable only
    * after `syncDir`.
@@ -144,6 +146,8 @@ export interface DiskFile {
   read(into: Uint8Array, position: number): Promise<number>
   /** The synchronous version of `read`, for small reads from the page cache (a few microseconds). */
   readNow(into: Uint8Array, position: number): number
+  /** Returns false if reading these bytes is known to wait for the device. */
+  isCached?(from: number, to: number): boolean
   /**
    * Synchronously writes `parts` to the page cache, in order, starting at `position`. The data is not durable until
    * `sync` completes. The caller may reuse the buffers on return. Throws DiskError if the write is incomplete.
@@ -155,6 +159,8 @@ export interface DiskFile {
   truncate(size: number, keepsSentBytes?: boolean): Promise<void>
   /** Prepares for zero-copy reads until `close`. Returns undefined if they are impossible or `sizeBytes` is small. */
   watchPages?(sizeBytes: number): FilePages | undefined
+  /** After `watchPages`, returns the reason if zero-copy reads are impossible. */
+  zeroCopyObstacle?(): string | undefined
   close(): Promise<void>
 }
 

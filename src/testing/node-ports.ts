@@ -164,6 +164,7 @@ function guardedDisk(disk: Disk, faults: FaultState): Disk {
       if (faults.crashed) throw crashedError(path)
       return guardedFile(disk.openNow(path), path, faults)
     },
+    mayBlock: disk.mayBlock,
     list: (dir) => guard(disk.list(dir)),
     exists: (path) => guard(disk.exists(path)),
     identityOf: (path) => guard(disk.identityOf(path)),
@@ -217,6 +218,8 @@ function guardedFile(file: DiskFile, path: string, faults: FaultState): DiskFile
     },
     sync: () => faults.guard(file.sync()),
     truncate: (size, keepsSentBytes) => faults.guard(file.truncate(size, keepsSentBytes)),
+    isCached: (from, to) => file.isCached?.(from, to) !== false,
+    zeroCopyObstacle: () => file.zeroCopyObstacle?.(),
     watchPages: (sizeBytes) => file.watchPages?.(sizeBytes),
     close: () => {
       faults.onCrash.delete(close)

@@ -12,6 +12,7 @@ export function watchedDisk(disk: Disk, watch: WatchCall): Disk {
     close: () => file.close()
   })
   return {
+    mayBlock: disk.mayBlock,
     open: async (path, options) => new WatchedFile(await watch('open', path, disk.open(path, options)), path, watch),
     createNow: (path) => new WatchedFile(disk.createNow(path), path, watch),
     openNow: (path) => new WatchedFile(disk.openNow(path), path, watch),
@@ -58,6 +59,9 @@ class WatchedFile implements DiskFile {
   readNow(into: Uint8Array, position: number): number {
     return this.#file.readNow(into, position)
   }
+  isCached(from: number, to: number): boolean {
+    return this.#file.isCached?.(from, to) !== false
+  }
   writeNow(parts: readonly Uint8Array[], position: number): void {
     this.#file.writeNow(parts, position)
   }
@@ -66,6 +70,9 @@ class WatchedFile implements DiskFile {
   }
   watchPages(sizeBytes: number): FilePages | undefined {
     return this.#file.watchPages?.(sizeBytes)
+  }
+  zeroCopyObstacle(): string | undefined {
+    return this.#file.zeroCopyObstacle?.()
   }
   truncate(size: number, keepsSentBytes?: boolean): Promise<void> {
     return this.#watch('truncate', this.#path, this.#file.truncate(size, keepsSentBytes))

@@ -1,7 +1,9 @@
 // Finds batches that can be sent straight from the page cache. Only the headers around both ends are read.
 
+import { noop } from '../../../src/lib/base/async.ts'
 import type { FilePosition, FileRange } from '../../../src/lib/base/file-range.ts'
 import { DiskError, type Metrics, type Timers } from '../../../src/lib/ports.ts'
+import { ifCached, whenCached } from './cold-reads.ts'
 import { CorruptRangeError, type LogExpectations } from './corruption.ts'
 import type { SegmentContent } from './segment-content.ts'
 import { SegmentReader, WALK_BYTES, type SegmentReadRequest } from './segment-reader.ts'
@@ -23,6 +25,9 @@ export interface BatchRange extends FileRange {
   readonly isFull: boolean
 }
 
+/** The segments for which a lookup is waiting for the disk. */
+const loading = new WeakSet<SegmentContent>()
+
 /** Returns undefined if the batches have to be read instead. That read also reports any error. */
 export function findBatchRange(
   deps: RangeDependencies,
@@ -30,13 +35,22 @@ export function findBatchRange(
   log: LogExpectations,
   request: RangeRequest
 ): BatchRange | undefined {
-  const { baseOffset, corruptRanges, isClosed, nextOffset, sizeBytes } = content
+  const { baseOffset, corruptRanges, generation, isClosed, nextOffset, sizeBytes } = content
   if (isClosed || corruptRanges.length > 0 || request.offset >= nextOffset || sizeBytes === 0) return undefined
   const records = Math.min(request.endOffset, nextOffset) - request.offset
   const estimatedBytes = (records * sizeBytes) / (nextOffset - baseOffset)
   if (Math.min(estimatedBytes, request.maxBytes) < request.minBytes) return undefined
   try {
-    return find(deps, content, new SegmentReader(content, log, deps.timers), request)
+    const lookUp = () =>
+      content.generation === generation
+        ? find(deps, content, new SegmentReader(content, log, deps.timers), request)
+        : undefined
+    const range = loading.has(content) ? ifCached(lookUp) : whenCached(lookUp)
+    if (!(range instanceof Promise)) return range
+    // The load benefits the next fetch. A read that the tail cache serves would never load the indexes.
+    loading.add(content)
+    range.finally(() => loading.delete(content)).catch(noop)
+    return undefined
   } catch (error) {
     if (error instanceof DiskError) return undefined
     throw error
@@ -50,8 +64,8 @@ function find(
   { endOffset, maxBytes, minBytes, offset }: RangeRequest
 ): BatchRange | undefined {
   const { file, generation, sharedChanges } = content
-  const trusted = file.trackTrust()
-  if (trusted?.pages.canSend !== true) return undefined
+  const trusted = file.prepareToSend()
+  if (trusted === undefined) return undefined
   const first = reader.find(offset)
   const { position } = first
   const limit = Math.min(position + maxBytes, content.sizeBytes, file.sendableEnd(position))

@@ -8,6 +8,8 @@
 import { noop, Semaphore } from '../../../src/lib/base/async.ts'
 import type { FilePosition } from '../../../src/lib/base/file-range.ts'
 import { DiskError, type Disk, type DiskFile } from '../../../src/lib/ports.ts'
+import { borrowBuffer, releaseBuffer } from '../buffer-pool.ts'
+import { interruptToLoad, isInterruptible } from './cold-reads.ts'
 import { TrustedRanges } from './trusted-ranges.ts'
 import { UnsyncedRanges } from './unsynced-ranges.ts'
 import { WriteBehindBuffers, type BufferedWrite } from './write-behind.ts'
@@ -18,6 +20,10 @@ export const STALE = 'ESTALE'
 const UNPINNED_BYTES_MAX = 1024 * 1024
 /** All trusted ranges expire after this many calls to `closeCold`. */
 const TRUST_ROUNDS = 5
+/** A cache miss loads at least this much, which usually covers the rest of its lookup. `DiskFile.read` may block for less. */
+const LOAD_BYTES = 128 * 1024
+/** The thread pool has four threads by default, and flushes must not queue behind cache misses. */
+const CONCURRENT_LOADS = 2
 
 /** The values of fetch.zero.copy. */
 export type ZeroCopyMode = 'verified' | 'unverified' | 'off'
@@ -29,8 +35,14 @@ export class FilePool {
    * descriptor open.
    */
   readonly calls: Semaphore
+  readonly loads = new Semaphore(CONCURRENT_LOADS)
+  /** Opens have their own queue, so that a closed file whose pages are cached does not wait for slow reads. */
+  readonly opens = new Semaphore(1)
   readonly buffers = new WriteBehindBuffers()
   zeroCopy: ZeroCopyMode = 'off'
+  /** Called once for each reason why a file cannot be sent without a copy. */
+  onZeroCopyObstacle: (reason: string, path: string) => void = noop
+  readonly #reportedObstacles = new Set<string>()
   #openMax: number
   /**
    * The open files that are not pinned, least recently used first. Each value is the round in which the file was last
@@ -70,6 +82,9 @@ export class FilePool {
   }
   /** Opens an existing file. Throws DiskError, whose code is ENOENT if the file does not exist. */
   open(path: string): PooledFile {
+    if (this.disk.mayBlock === true) {
+      interruptToLoad(path, () => this.opens.run(async () => (await this.disk.open(path, { create: false })).close()))
+    }
     return new PooledFile(this, path, this.disk.openNow(path), false)
   }
   /**
@@ -122,6 +137,12 @@ export class FilePool {
     if (this.#pinned.delete(file)) this.#open.set(file, this.#round)
   }
 
+  reportZeroCopyObstacle(reason: string | undefined, path: string): void {
+    if (reason === undefined || this.#reportedObstacles.has(reason)) return
+    this.#reportedObstacles.add(reason)
+    this.onZeroCopyObstacle(reason, path)
+  }
+
   /** Called by `PooledFile` when it closes its descriptor. */
   released(file: PooledFile): void {
     this.#pinned.delete(file)
@@ -149,6 +170,9 @@ export class PooledFile implements DiskFile {
   #bufferPosition = 0
   #bufferedBytes = 0
   #trusted: TrustedRanges | undefined
+  /** True once a reader has asked for a zero-copy read. */
+  #hasSenders = false
+  #reopening: Promise<void> | undefined
 
   /**
    * If the file is open, pass its handle as `file`. If it is closed, pass its size. If it might not exist yet, pass
@@ -188,6 +212,16 @@ export class PooledFile implements DiskFile {
     return this.#trusted
   }
 
+  /** Like `trackTrust`, but for a read. It also returns undefined if the file system is not known to be suitable. */
+  prepareToSend(): TrustedRanges | undefined {
+    this.#hasSenders = true
+    this.#requireCached(0, 0)
+    const trusted = this.trackTrust()
+    if (trusted?.pages.canSend === true) return trusted
+    if (typeof this.#file === 'object') this.#pool.reportZeroCopyObstacle(this.#file.zeroCopyObstacle?.(), this.#path)
+    return undefined
+  }
+
   /** Throws DiskError. In a full pool, only a read starts a watch, which more than doubles the cost of reopening. */
   trustWritten(from: number, to: number): void {
     const trusted = this.#pool.isFull ? this.#trusted : this.trackTrust()
@@ -224,9 +258,41 @@ export class PooledFile implements DiskFile {
       into.set(this.#buffer.subarray(from, from + into.length))
       return into.length
     }
+    this.#requireCached(position, into.length)
     this.writeOutBefore(position + into.length)
     this.#trusted?.beforeRead(position, into.length)
     return this.#ensureOpen().readNow(into, position)
+  }
+
+  /** Interrupts the current lookup, if there is one, unless the file is open and these bytes are cached. */
+  #requireCached(position: number, length: number): void {
+    if (!isInterruptible() || this.#pool.disk.mayBlock !== true) return
+    if (typeof this.#file === 'object' && this.#file.isCached?.(position, position + length) !== false) return
+    interruptToLoad(`${this.#path}:${position}+${length}`, () => this.#load(position, length))
+  }
+
+  async #load(position: number, length: number): Promise<void> {
+    if (typeof this.#file === 'number') {
+      this.#reopening ??= this.#pool.opens.run(() => this.#reopenAsync()).finally(() => (this.#reopening = undefined))
+      await this.#reopening
+    }
+    if (typeof this.#file === 'number' || this.#file.isCached?.(position, position + length) !== false) return
+    await this.#pool.loads.run(async () => {
+      const scratch = borrowBuffer(Math.max(length, LOAD_BYTES))
+      await this.read(scratch, position)
+      releaseBuffer(scratch)
+    })
+  }
+
+  /** Has no effect if the file has been opened, closed or renamed meanwhile. `#reopen` reports an unexpected size. */
+  async #reopenAsync(): Promise<void> {
+    if (this.#isClosed || typeof this.#file !== 'number') return
+    const path = this.#path
+    const file = await this.#pool.disk.open(path, { create: false })
+    if (this.#isClosed || this.#path !== path || this.#file !== file.size()) return file.close()
+    this.#file = file
+    this.#pool.used(this)
+    if (this.#hasSenders) this.trackTrust()
   }
 
   writeNow(parts: readonly Uint8Array[], position: number): void {

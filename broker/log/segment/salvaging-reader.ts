@@ -2,6 +2,7 @@
 // of its batches. A read error thus becomes a corrupt range, exactly like a checksum mismatch.
 
 import { DiskError, type DiskFile } from '../../../src/lib/ports.ts'
+import { uninterrupted } from './cold-reads.ts'
 import type { PooledFile } from './file-pool.ts'
 
 const SECTOR_BYTES = 512
@@ -39,9 +40,12 @@ export class SalvagingReader implements ReadableFile {
       return this.#file.readNow(into, position)
     } catch (error) {
       const half = this.#split(error, into, position)
-      if (half === 0) return isRetry ? this.#fill(into, position) : this.readNow(into, position, true)
-      const got = this.readNow(into.subarray(0, half), position)
-      return got < half ? got : got + this.readNow(into.subarray(half), position + half)
+      // An unreadable page is never cached, and each repetition of the lookup would repeat the failed reads.
+      return uninterrupted(() => {
+        if (half === 0) return isRetry ? this.#fill(into, position) : this.readNow(into, position, true)
+        const got = this.readNow(into.subarray(0, half), position)
+        return got < half ? got : got + this.readNow(into.subarray(half), position + half)
+      })
     }
   }
 

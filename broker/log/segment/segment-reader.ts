@@ -17,6 +17,7 @@ import {
 } from '../../../src/lib/records/batch.ts'
 import { headerFault, offsetFault } from '../../../src/lib/storage/batch-format.ts'
 import { HeaderWindow, scanBatches, type BatchBoundary } from './batch-scan.ts'
+import { CacheMiss, ifCached, uninterrupted, whenCached } from './cold-reads.ts'
 import {
   CorruptRangeError,
   baseOffsetFault,
@@ -42,7 +43,7 @@ export interface SegmentReadRequest {
   readonly borrows?: boolean
   /** If true, the batches are read from the file even if they are in the tail cache. */
   readonly skipsCache?: boolean
-  /** If true, a read that is too large to be served synchronously returns no batches. */
+  /** If true, a read that cannot be served synchronously returns no batches. */
   readonly onlyIfImmediate?: boolean
   /** Called with the size of the read before memory is allocated. If it returns false, no batches are returned. */
   readonly admit?: ((bytes: number) => boolean) | undefined
@@ -72,7 +73,7 @@ interface ValidatedEnd extends BatchBoundary {
 }
 
 const NO_BYTES = new Uint8Array(0)
-const READ_NOW_BYTES = 64 * 1024
+export const READ_NOW_BYTES = 64 * 1024
 /** The number of batches that a large read validates per event loop iteration. */
 const BATCHES_PER_TICK = 1_000
 export const SEARCH_BYTES = 256 * 1024
@@ -223,24 +224,31 @@ export class SegmentReader {
 
   /**
    * Reads complete batches up to the limits `endOffset` and `maxBytes`. The read starts with the batch that contains
-   * `offset`, or with the next batch if `offset` is in a gap. Reads of at most 64 KiB are served synchronously from the
-   * page cache. Never throws synchronously; DiskError and CorruptRangeError are delivered as rejections.
+   * `offset`, or with the next batch if `offset` is in a gap. Reads of at most 64 KiB are served synchronously if
+   * they are cached. Never throws synchronously; DiskError and CorruptRangeError are delivered as rejections.
    */
   read(request: SegmentReadRequest): SegmentRead | Promise<SegmentRead> {
+    const admit = request.admit && admittingOnce(request.admit)
+    const start = () => this.#startRead(request, admit)
+    return request.onlyIfImmediate === true ? (ifCached(start) ?? nothingAt(request)) : whenCached(start)
+  }
+
+  #startRead(request: SegmentReadRequest, admit: SegmentReadRequest['admit']): SegmentRead | Promise<SegmentRead> {
     try {
       const range = this.#rangeOf(request)
       if (
         range === undefined ||
         (range.length > READ_NOW_BYTES && request.onlyIfImmediate === true) ||
-        request.admit?.(range.length) === false
+        admit?.(range.length) === false
       )
-        return { bytes: NO_BYTES, nextOffset: request.offset }
+        return nothingAt(request)
       if (range.length > READ_NOW_BYTES) return this.#readAsync(request, range)
       const bytes = Buffer.allocUnsafe(range.length)
       this.#checkComplete(range, this.#content.readable.readNow(bytes, range.from.position))
       return resultOf(request, range, bytes, this.#validate(request, range.from, bytes, Infinity))
     } catch (error) {
-      return this.#retryRead(request, error)
+      if (error instanceof CacheMiss) throw error
+      return uninterrupted(() => this.#retryRead(request, error))
     }
   }
 
@@ -365,8 +373,12 @@ export class SegmentReader {
     const { baseOffset: segmentBase, generation, isClosed, nextOffset: endOffset, timeIndex } = this.#content
     if (isClosed) return undefined
     // All batches before the indexed batch have smaller timestamps, so they can be skipped.
-    const entry = timeIndex.lookup(timestamp)
-    const indexed = this.agreesWith(entry) && !this.#content.hasUnknownTimestamps ? entry.offset : segmentBase
+    const lookup = whenCached(() => {
+      if (generation !== this.#content.generation) return segmentBase
+      const entry = timeIndex.lookup(timestamp)
+      return this.agreesWith(entry) && !this.#content.hasUnknownTimestamps ? entry.offset : segmentBase
+    })
+    const indexed = lookup instanceof Promise ? await lookup : lookup
     for (let offset = Math.max(indexed, fromOffset); ; ) {
       const { bytes, nextOffset } = await this.read({
         offset,
@@ -379,6 +391,20 @@ export class SegmentReader {
       if (found !== undefined || bytes.length === 0) return found
       offset = nextOffset
     }
+  }
+}
+
+function nothingAt({ offset }: SegmentReadRequest): SegmentRead {
+  return { bytes: NO_BYTES, nextOffset: offset }
+}
+
+/** A read that is repeated after a cache miss must not lease its memory again. */
+function admittingOnce(admit: (bytes: number) => boolean): (bytes: number) => boolean {
+  let admittedBytes = 0
+  return (bytes) => {
+    if (bytes > admittedBytes && !admit(bytes - admittedBytes)) return false
+    admittedBytes = Math.max(admittedBytes, bytes)
+    return true
   }
 }
 

@@ -29,6 +29,7 @@ import {
 import type { SegmentSummary } from '../../../src/lib/storage/log-summaries.ts'
 import type { ListedSegment, SealedSegment } from '../../../src/lib/storage/log-layout.ts'
 import { findBatchRange, type BatchRange, type RangeDependencies, type RangeRequest } from './batch-range.ts'
+import { whenCached } from './cold-reads.ts'
 import { headerAt, type CorruptRange, type LogExpectations } from './corruption.ts'
 import type { PooledFile } from './file-pool.ts'
 import type { TimestampOffset } from './index-file.ts'
@@ -327,7 +328,13 @@ export class Segment {
   /** See `checkIndexes`. `bytes` is the result of a read at `offset`. Must not run concurrently with a truncation. */
   async checkIndexes(offset: number, bytes: Uint8Array): Promise<string | undefined> {
     const content = this.#content
-    const fault = checkIndexes(content, new SegmentReader(content).find(offset), bytes)
+    const { generation } = content
+    const checked = whenCached(() =>
+      content.generation === generation
+        ? checkIndexes(content, new SegmentReader(content).find(offset), bytes)
+        : undefined
+    )
+    const fault = checked instanceof Promise ? await checked : checked
     if (content.gaps.isDirty) await content.gaps.sync()
     return fault
   }

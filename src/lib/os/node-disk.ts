@@ -31,6 +31,7 @@ export function nodeDisk(): Disk {
   reserveWatcherDescriptor()
   const measureVolume = volumeMeter()
   return {
+    mayBlock: true,
     open: (path, options) =>
       attempt(path, options.create ? 'open or create' : 'open', async () => {
         const fd = await open(path, fs.constants.O_RDWR | (options.create ? fs.constants.O_CREAT : 0), 0o644)

@@ -9,6 +9,7 @@ import type { DiskFile, FilePages } from '../ports.ts'
 import { asDiskError, diskError } from './disk-error.ts'
 import { detachPage } from './zero-copy/detach-page.ts'
 import { watchPages, type NodePages } from './zero-copy/node-pages.ts'
+import { PageResidency } from './zero-copy/page-residency.ts'
 
 const read = promisify(fs.read)
 const fdatasync = promisify(fs.fdatasync)
@@ -25,6 +26,7 @@ const WATCHED_BYTES_MIN = 8 * 1024
 export class NodeFile implements DiskFile {
   readonly #fd: number
   readonly #path: string
+  readonly #residency: PageResidency
   #size: number
   /**
    * The number of calls on this file that are running in the thread pool. `close` must wait for them, because the
@@ -33,12 +35,14 @@ export class NodeFile implements DiskFile {
   #running = 0
   #onIdle: (() => void) | undefined
   #closed: Promise<void> | undefined
-  #watch: { readonly pages: NodePages | undefined } | undefined
+  /** A string is the reason why the pages cannot be watched. */
+  #pages: NodePages | string | undefined
 
   /** Takes ownership of `fd`. `size` is the file's current length in bytes. */
   constructor(fd: number, path: string, size: number) {
     this.#fd = fd
     this.#path = path
+    this.#residency = new PageResidency(fd)
     this.#size = size
   }
 
@@ -75,6 +79,11 @@ export class NodeFile implements DiskFile {
     return done
   }
 
+  isCached(from: number, to: number): boolean {
+    const end = Math.min(to, this.#size)
+    return from >= end || this.#closed !== undefined || this.#residency.isCached(from, end) !== false
+  }
+
   writeNow(parts: readonly Uint8Array[], position: number): void {
     this.#checkOpen('write')
     assert(position >= 0, () => `position must not be negative, got ${position}`)
@@ -96,10 +105,15 @@ export class NodeFile implements DiskFile {
   watchPages(sizeBytes: number): FilePages | undefined {
     if (sizeBytes < WATCHED_BYTES_MIN || this.#closed !== undefined) return undefined
     try {
-      return (this.#watch ??= { pages: watchPages(this.#fd, this.#path) }).pages
+      this.#pages ??= watchPages(this.#fd, this.#path, this.#residency)
+      return typeof this.#pages === 'string' ? undefined : this.#pages
     } catch (error) {
       throw asDiskError(error, this.#path, 'look up')
     }
+  }
+
+  zeroCopyObstacle(): string | undefined {
+    return typeof this.#pages === 'object' ? this.#pages.obstacle : this.#pages
   }
 
   async truncate(size: number, keepsSentBytes = false): Promise<void> {
@@ -117,7 +131,8 @@ export class NodeFile implements DiskFile {
   }
 
   async #close(): Promise<void> {
-    this.#watch?.pages?.close()
+    if (typeof this.#pages === 'object') this.#pages.close()
+    this.#residency.unmap()
     if (this.#running > 0)
       await new Promise<void>((resolve) => {
         this.#onIdle = resolve

@@ -27,6 +27,7 @@ import { processesRow } from './processes-rows.ts'
 import { bullMqRow } from './worker-rows.ts'
 import { authenticationRow, securityRow } from './security-rows.ts'
 import { growthRow, largeLogRow } from './size-rows.ts'
+import { slowDiskRow } from './slow-disk-rows.ts'
 import { Harness, type HardwareLimits } from './harness.ts'
 import { idleRow, inProcessRow, startRow } from './start-rows.ts'
 
@@ -46,6 +47,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   latency: latencyRow,
   produce: produceRow,
   fetch: fetchRow,
+  'slow-disk': slowDiskRow,
   partitions: partitionsRow,
   processes: processesRow,
   compaction: compactionRow,
@@ -70,8 +72,8 @@ const ROWS: Readonly<Record<string, Row>> = {
   'large-log': largeLogRow
 }
 /**
- * The benchmarks that run only when BENCH selects them. They take many minutes, `bullmq` needs Redis, and `large-log`
- * needs 41 GB of disk.
+ * The benchmarks that run only when BENCH selects them. Most take many minutes. `bullmq` needs Redis, `slow-disk` a C
+ * compiler, and `large-log` 41 GB of disk.
  */
 const ON_REQUEST = new Set([
   'bullmq',
@@ -81,7 +83,8 @@ const ON_REQUEST = new Set([
   'large-log',
   'processes',
   'queue-delay',
-  'queue-order'
+  'queue-order',
+  'slow-disk'
 ])
 
 async function limitsRow(harness: Harness): Promise<Measurement[]> {

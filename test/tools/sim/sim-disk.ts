@@ -42,6 +42,10 @@ interface InjectedDiskError {
 
 const DISK_BYTES = 2 ** 40
 const THREAD_POOL_SIZE = 4
+/** From this seed on, reads can miss the page cache. Lower seeds keep the schedules for which tests have chosen them. */
+const FIRST_COLD_SEED = 1_000_000_000
+/** A file is evicted this long after an asynchronous read has loaded it. */
+const CACHED_MS = 50
 
 export class SimDisk {
   readonly #world: World
@@ -105,6 +109,7 @@ export class SimDisk {
       return file(this.#create(parent, name, path), path)
     }
     return {
+      mayBlock: this.#world.seed >= FIRST_COLD_SEED,
       open: (path, options) => this.#later(lifetime, 'open', path, () => open(path, options.create)),
       openNow: (path) => {
         if (!lifetime.alive) throw failure('EBADF', path, 'open: the process was killed')
@@ -274,6 +279,7 @@ export class SimDisk {
   #handle(lifetime: ProcessLifetime, file: SimFile, path: string): DiskFile {
     let closed = false
     let isUnsure = false
+    let loadedMs = -Infinity
     let hasUnsyncedWrites = false
     const { writebackErrors } = file
     const enter = (op: DiskOperation) => {
@@ -289,8 +295,10 @@ export class SimDisk {
       read: (into, position) =>
         this.#later(lifetime, 'read', path, () => {
           if (closed) throw failure('EBADF', path, 'read: the handle is closed')
+          loadedMs = this.#world.nowMs
           return read(into, position)
         }),
+      isCached: (from, to) => from >= to || this.#world.nowMs < loadedMs + CACHED_MS,
       readNow: (into, position) => {
         enter('read')
         return read(into, position)

@@ -1,5 +1,4 @@
-// Implements FilePages with mincore, on a mapping that is never accessed. Unlike cachestat, mincore exists on all
-// kernels, sees through overlayfs, and does not count pages that are still being read.
+// Implements FilePages, for the files and volumes that allow zero-copy reads.
 
 import { fstatSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -7,9 +6,10 @@ import { dirname } from 'node:path'
 import type { FilePages } from '../../ports.ts'
 import { canDetachPages } from './detach-page.ts'
 import { OpenWatcher, type OpenWatch } from './open-watcher.ts'
-import { IS_SUPPORTED_PLATFORM, MAP_SHARED, PROT_NONE, systemCalls, type SystemCalls } from './system-calls.ts'
+import type { PageResidency } from './page-residency.ts'
+import { IS_SUPPORTED_PLATFORM, systemCalls, type SystemCalls } from './system-calls.ts'
 
-const MAPPING_STEP_BYTES = 16 * 1024 * 1024
+const UNSUITABLE = 'on this file system, truncating a segment could change bytes that are being sent'
 
 interface Volume {
   /** Undefined until the test has completed. */
@@ -17,18 +17,18 @@ interface Volume {
 }
 
 const volumes = new Map<number, Volume>()
-const residency = new Uint8Array(1024)
 let sharedWatcher: OpenWatcher | undefined
 
-/** Returns undefined if the file cannot be sent without a copy. Close the result before `fd`. */
-export function watchPages(fd: number, path: string): NodePages | undefined {
-  const calls = IS_SUPPORTED_PLATFORM ? systemCalls() : undefined
-  if (calls === undefined) return undefined
+/** Returns the reason if the file cannot be sent without a copy. Close the result before `fd`. */
+export function watchPages(fd: number, path: string, residency: PageResidency): NodePages | string {
+  if (!IS_SUPPORTED_PLATFORM) return 'sendfile is supported only on Linux, on x64 and arm64'
+  const calls = systemCalls()
+  if (calls === undefined) return 'the optional package koffi is not installed, or cannot load glibc'
   const volume = volumeOf(calls, fstatSync(fd).dev, dirname(path))
-  if (volume.isSuitable === false) return undefined
+  if (volume.isSuitable === false) return UNSUITABLE
   const watcher = (sharedWatcher ??= new OpenWatcher(calls))
   const watch = watcher.add(fd)
-  return watch && new NodePages(fd, { calls, volume, watcher, watch })
+  return typeof watch === 'string' ? watch : new NodePages(fd, { residency, volume, watcher, watch })
 }
 
 function volumeOf(calls: SystemCalls, device: number, dir: string): Volume {
@@ -45,7 +45,7 @@ function volumeOf(calls: SystemCalls, device: number, dir: string): Volume {
 }
 
 interface PagesDependencies {
-  readonly calls: SystemCalls
+  readonly residency: PageResidency
   readonly volume: Volume
   readonly watcher: OpenWatcher
   readonly watch: OpenWatch
@@ -54,18 +54,18 @@ interface PagesDependencies {
 export class NodePages implements FilePages {
   readonly handle: number
   readonly #deps: PagesDependencies
-  readonly #pageBytes: number
-  #address = 0
-  #mappedBytes = 0
 
   constructor(fd: number, deps: PagesDependencies) {
     this.handle = fd
     this.#deps = deps
-    this.#pageBytes = deps.calls.pageBytes()
   }
 
   get canSend(): boolean {
     return this.#deps.volume.isSuitable === true
+  }
+
+  get obstacle(): string | undefined {
+    return this.#deps.volume.isSuitable === false ? UNSUITABLE : undefined
   }
 
   outsideAccesses(): number {
@@ -75,31 +75,10 @@ export class NodePages implements FilePages {
   }
 
   isCached(from: number, to: number): boolean {
-    if (to > this.#mappedBytes && !this.#map(to)) return false
-    const step = residency.length * this.#pageBytes
-    for (let at = from - (from % this.#pageBytes); at < to; at += step) {
-      const length = Math.min(step, to - at)
-      if (this.#deps.calls.mincore(this.#address + at, length, residency) !== 0) return false
-      for (let page = 0; page * this.#pageBytes < length; page++) if ((residency[page]! & 1) === 0) return false
-    }
-    return true
+    return this.#deps.residency.isCached(from, to) === true
   }
 
   close(): void {
-    this.#unmap()
     this.#deps.watcher.remove(this.#deps.watch)
-  }
-
-  #map(bytesMin: number): boolean {
-    this.#unmap()
-    const bytes = Math.ceil(bytesMin / MAPPING_STEP_BYTES) * MAPPING_STEP_BYTES
-    this.#address = this.#deps.calls.mmap(0, bytes, PROT_NONE, MAP_SHARED, this.handle, 0)
-    if (this.#address > 0) this.#mappedBytes = bytes
-    return this.#address > 0
-  }
-
-  #unmap(): void {
-    if (this.#mappedBytes > 0) this.#deps.calls.munmap(this.#address, this.#mappedBytes)
-    this.#mappedBytes = 0
   }
 }

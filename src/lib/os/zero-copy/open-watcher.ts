@@ -54,11 +54,13 @@ export class OpenWatcher {
     this.#fd = reservedFd
   }
 
-  /** Returns undefined at a limit, or if the file is already watched. */
-  add(fd: number): OpenWatch | undefined {
-    if (this.#watches.size >= WATCHES_MAX) return undefined
+  /** Returns the reason if the file cannot be watched. */
+  add(fd: number): OpenWatch | string {
+    if (this.#fd < 0) return 'inotify is unavailable; check fs.inotify.max_user_instances'
+    if (this.#watches.size >= WATCHES_MAX) return `more than ${WATCHES_MAX} segments are in use`
     const id = this.#calls.inotifyAdd(this.#fd, pathOfDescriptor(fd), IN_OPEN | IN_CLOSE)
-    if (id < 0 || this.#watches.has(id)) return undefined
+    if (id < 0) return 'inotify cannot watch the file; check fs.inotify.max_user_watches, and that /proc is mounted'
+    if (this.#watches.has(id)) return 'the file is open twice'
     const watch = { id, events: 0, opens: 0 }
     this.#watches.set(id, watch)
     return watch

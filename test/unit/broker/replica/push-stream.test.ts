@@ -88,6 +88,17 @@ describe('a stream with many lagging subscriptions', () => {
     expect(sent.filter(({ code }) => code === ErrorCode.OFFSET_OUT_OF_RANGE).map(({ id }) => id)).to.have.members(IDS)
   })
 
+  it('spends a small credit only once if its reads miss the page cache', async () => {
+    const { leader, log } = partition()
+    leader!.append(batch(0))
+    const read = log.read.bind(log)
+    log.read = async (request) => read(request)
+    for (const id of IDS) subscribe(id, BATCHES)
+    credit = 1
+    await time.advance(100)
+    expect(sent).to.have.length(1)
+  })
+
   it('serves them in turn when the reader runs out of credit', async () => {
     hasRoom = true
     for (let grants = 0; grants < 5; grants++) {

@@ -1,0 +1,129 @@
+// Tests that lookups in a segment whose files are closed and uncached do not access the disk synchronously.
+
+import { expect } from 'chai'
+
+import { FilePool } from '../../../../broker/log/segment/file-pool.ts'
+import { Segment } from '../../../../broker/log/segment/segment.ts'
+import type { DiskFile } from '../../../../src/lib/ports.ts'
+import { noMetrics } from '../../../support/fake-ports.ts'
+import { FakeTime } from '../../../support/fake-time.ts'
+import { batch, concat, diskWithDir, segmentOf, segmentOptions } from './samples.ts'
+
+const BATCHES = Array.from({ length: 2_000 }, (_, index) => batch(100 + index, { timestamp: index, valueBytes: 100 }))
+const BATCH_BYTES = BATCHES[0]!.length
+const READ = { offset: 600, endOffset: 1_900, maxBytes: 300 * BATCH_BYTES, atLeastOneBatch: true }
+const EXPECTED = concat(...BATCHES.slice(500, 800))
+
+/** Returns a segment as after a reboot. Only the first `cachedBytes` of an asynchronous read stay cached. */
+async function coldSegment(cachedBytes = Infinity, batches = BATCHES) {
+  const disk = await diskWithDir()
+  const { segment: written } = await segmentOf(disk, batches)
+  await written.seal()
+  await written.close()
+  const blocking: string[] = []
+  const lookedUp = new Set<string>()
+  const openNow = disk.openNow.bind(disk)
+  const openCold = (path: string): DiskFile => {
+    lookedUp.add(path)
+    const file = openNow(path)
+    const readNow = file.readNow.bind(file)
+    const cached = new Uint8Array(file.size())
+    const isCached = (from: number, to: number) => !cached.subarray(from, to).includes(0)
+    return Object.assign(file, {
+      isCached,
+      zeroCopyObstacle: () => 'not a real disk',
+      read: async (into: Uint8Array, position: number) => {
+        cached.fill(1, position, position + Math.min(into.length, cachedBytes))
+        return readNow(into, position)
+      },
+      readNow: (into: Uint8Array, position: number) => {
+        if (!isCached(position, position + into.length)) blocking.push(`read ${path}`)
+        return readNow(into, position)
+      }
+    })
+  }
+  const files = new FilePool(
+    Object.assign(disk, {
+      mayBlock: true,
+      open: async (path: string) => openCold(path),
+      openNow: (path: string) => {
+        if (!lookedUp.has(path)) blocking.push(`open ${path}`)
+        return openCold(path)
+      }
+    })
+  )
+  return { blocking, disk, files, segment: Segment.fromSummary(segmentOptions(disk, { files }), written.summary) }
+}
+
+describe('a cold segment', () => {
+  it('is read without blocking, and synchronously once it is cached', async () => {
+    const { blocking, segment } = await coldSegment()
+    expect(concat((await segment.read(READ)).bytes)).to.deep.equal(EXPECTED)
+    expect(segment.read(READ)).to.have.property('nextOffset', 900)
+    expect(blocking).to.deep.equal([])
+  })
+
+  it('is searched by timestamp without blocking', async () => {
+    const { blocking, segment } = await coldSegment()
+    expect(await segment.offsetForTimestamp(700, 0)).to.deep.equal({ offset: 800, timestamp: 700 })
+    expect(blocking).to.deep.equal([])
+  })
+
+  it('has its indexes scrubbed without blocking', async () => {
+    const { blocking, segment } = await coldSegment()
+    expect(await segment.checkIndexes(600, EXPECTED)).to.equal(undefined)
+    expect(blocking).to.deep.equal([])
+  })
+
+  it('returns nothing to a read that must be immediate', async () => {
+    const { blocking, segment } = await coldSegment()
+    expect(segment.read({ ...READ, onlyIfImmediate: true })).to.have.property('nextOffset', 600)
+    expect(blocking).to.deep.equal([])
+  })
+
+  it('does not block a zero-copy read, and reports once why there is none', async () => {
+    const { blocking, files, segment } = await coldSegment()
+    const reasons: string[] = []
+    files.zeroCopy = 'unverified'
+    files.onZeroCopyObstacle = (reason) => reasons.push(reason)
+    const log = { localStartOffset: 100, latestEpoch: 0, epochAt: () => 0 }
+    for (let left = 3; left > 0; left--) {
+      const range = segment.findRange({ metrics: noMetrics, timers: new FakeTime() }, log, { ...READ, minBytes: 1 })
+      expect(range).to.equal(undefined)
+      await segment.read(READ)
+    }
+    expect({ blocking, reasons }).to.deep.equal({ blocking: [], reasons: ['not a real disk'] })
+  })
+
+  it('is read, with one lease of memory, even if every page is evicted at once', async () => {
+    const { segment } = await coldSegment(0)
+    const leases: number[] = []
+    const { bytes } = await segment.read({ ...READ, admit: (size) => leases.push(size) > 0 })
+    expect(concat(bytes)).to.deep.equal(EXPECTED)
+    expect(leases).to.deep.equal([EXPECTED.length])
+  })
+
+  it('returns no batch that was truncated during the load', async () => {
+    const { segment } = await coldSegment()
+    const [{ nextOffset }] = await Promise.all([segment.read(READ), segment.truncateTo(610)])
+    expect(nextOffset).to.equal(610)
+  })
+
+  it('keeps no file open if it is closed during the load', async () => {
+    const { files, segment } = await coldSegment()
+    const [{ bytes }] = await Promise.all([segment.read(READ), segment.close()])
+    expect([bytes.length, files.openFiles]).to.deep.equal([0, 0])
+  })
+
+  it('stops before a corrupt batch', async () => {
+    const corrupt = concat(BATCHES[550]!).fill(0, -5)
+    const { segment } = await coldSegment(0, BATCHES.with(550, corrupt))
+    expect(await segment.read(READ)).to.have.property('nextOffset', 650)
+  })
+
+  it('reports a missing file', async () => {
+    const { disk, segment } = await coldSegment()
+    await disk.remove(segment.files()[0]!)
+    expect(await Promise.resolve(segment.read(READ)).catch(String)).to.include('is missing')
+  })
+})
