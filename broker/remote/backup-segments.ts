@@ -43,6 +43,8 @@ export function isObsolete(image: MetadataImage, topicId: string, { isBackupOnly
 
 /** True if every batch of the log is on this disk, as it was written. */
 export function isWhole({ compaction, localLogStartOffset, logStartOffset }: PartitionLog): boolean {
+  // A broker's configuration file can enable compaction, and a new replica has no record of what its leader had removed.
+  if (compaction.isEnabled) return false
   return Math.max(localLogStartOffset, compaction.appliedOffset) <= logStartOffset
 }
 
