@@ -16,6 +16,8 @@ export class CacheMiss extends Error {
 }
 
 const NOTHING_LOADED: ReadonlySet<string> = new Set()
+/** A lookup in a growing segment can keep missing new pages. After this many loads, it reads the disk directly. */
+const LOADS_MAX = 256
 
 /** While a lookup runs, the keys that have been loaded for it. Lookups are synchronous, so they never overlap. */
 let loadedKeys: ReadonlySet<string> | undefined
@@ -46,7 +48,7 @@ export function whenCached<T>(lookUp: () => T | Promise<T>): T | Promise<T> {
 
 async function loadAndRepeat<T>(lookUp: () => T | Promise<T>, first: CacheMiss): Promise<T> {
   const loaded = new Set<string>()
-  for (let miss = first; ; ) {
+  for (let miss = first; loaded.size < LOADS_MAX; ) {
     await miss.load().catch((error: unknown) => {
       // The lookup gets the error from its own access, and knows how to handle it.
       if (!(error instanceof DiskError)) throw error
@@ -55,6 +57,7 @@ async function loadAndRepeat<T>(lookUp: () => T | Promise<T>, first: CacheMiss):
     if (!(result instanceof CacheMiss)) return result
     miss = result
   }
+  return lookUp()
 }
 
 /** Exempts a part of a lookup. An asynchronous function needs this, because it would reject with the interruption. */

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { interruptToLoad, whenCached } from '../../../../broker/log/segment/cold-reads.ts'
 import { FilePool } from '../../../../broker/log/segment/file-pool.ts'
 import { Segment } from '../../../../broker/log/segment/segment.ts'
 import type { DiskFile } from '../../../../src/lib/ports.ts'
@@ -119,6 +120,14 @@ describe('a cold segment', () => {
     const corrupt = concat(BATCHES[550]!).fill(0, -5)
     const { segment } = await coldSegment(0, BATCHES.with(550, corrupt))
     expect(await segment.read(READ)).to.have.property('nextOffset', 650)
+  })
+
+  it('limits the loads of a lookup that keeps missing new pages', async () => {
+    let loads = 0
+    await whenCached(() => {
+      if (loads < 1_000) interruptToLoad(`page ${loads}`, async () => loads++)
+    })
+    expect(loads).to.equal(256)
   })
 
   it('reports a missing file', async () => {
