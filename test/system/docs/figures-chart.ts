@@ -1,8 +1,9 @@
 // Draws the ratios of Weir's headline results to Kafka's as an SVG bar chart.
 
 import type { BenchmarkResult } from '../../tools/bench/peers/kafka/benchmark.ts'
+import { LOAD_HEADLINES } from '../../tools/bench/peers/kafka/published.ts'
 import { formatNumber, readResults } from '../../tools/bench/peers/kafka/results.ts'
-import { findResult, isWorse, LOAD_HEADLINES } from './figures.ts'
+import { isWorse, resultOf } from './figures.ts'
 
 export const FIGURES_CHART_FILE = 'docs/reference/figures.svg'
 
@@ -21,8 +22,8 @@ const STYLE = [
 
 export function figuresChart(set = readResults()): string {
   const height = BOTTOM + 54
-  const rates = LOAD_HEADLINES.map(([, benchmark, key]) => findResult(set, benchmark, key))
-  const costs = LOAD_HEADLINES.map(([, benchmark]) => findResult(set, benchmark, 'cpuMicros'))
+  const rates = LOAD_HEADLINES.map(({ benchmark, key }) => resultOf(set, benchmark, key))
+  const costs = LOAD_HEADLINES.map(({ benchmark, cpuKey }) => resultOf(set, benchmark, cpuKey!))
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" role="img">`,
     '<title>Throughput and server CPU time of Weir, relative to Kafka</title>',
@@ -30,25 +31,26 @@ export function figuresChart(set = readResults()): string {
     `<rect class="page" width="${WIDTH}" height="${height}" rx="6"/>`,
     text(16, 28, 'Weir ÷ Kafka', 'title'),
     text(16, 46, 'Three replicas; only Weir fsyncs', 'note'),
-    ...LOAD_HEADLINES.map(([label], row) => text(16, TOP + row * ROW_HEIGHT + 18, label)),
+    ...LOAD_HEADLINES.map(({ label }, row) => text(16, TOP + row * ROW_HEIGHT + 18, label)),
     ...panel(295, 'Throughput', 'Higher is better', rates),
     ...panel(590, 'Server CPU time per record', 'Lower is better', costs),
-    text(16, height - 14, `${set.machine}, ${set.code}`, 'note'),
+    text(16, height - 14, `Bars are medians, and lines are ranges. ${set.machine}, ${set.code}`, 'note'),
     '</svg>\n'
   ].join('\n')
 }
 
-function panel(left: number, title: string, note: string, results: readonly (BenchmarkResult | undefined)[]): string[] {
-  const scale = BAR_WIDTH_MAX / Math.max(1, ...results.map((result) => result?.measured.median ?? 0))
+function panel(left: number, title: string, note: string, results: readonly BenchmarkResult[]): string[] {
+  const scale = BAR_WIDTH_MAX / Math.max(1, ...results.map((result) => result.measured.max))
   const parity = left + Math.round(scale)
   const bars = results.flatMap((result, row) => {
     const top = TOP + row * ROW_HEIGHT
-    if (result === undefined) return [text(parity + 6, top + 18, 'not measured', 'note')]
     const width = Math.round(result.measured.median * scale)
+    const [low, high] = [result.measured.min, result.measured.max].map((ratio) => left + Math.round(ratio * scale))
     const label = `${formatNumber(result.measured.median)}${isWorse(result) ? ' (worse)' : ''}`
     return [
       `<rect class="${isWorse(result) ? 'worse' : 'better'}" x="${left}" y="${top + 5}" width="${width}" height="18"/>`,
-      text(Math.max(left + width, parity) + 6, top + 18, label)
+      `<line x1="${low}" x2="${high}" y1="${top + 14}" y2="${top + 14}"/>`,
+      text(Math.max(high!, parity) + 6, top + 18, label)
     ]
   })
   return [

@@ -1,6 +1,6 @@
 // Reads the CPU and memory use of processes from /proc. The values are undefined on systems other than Linux.
 
-import { readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -15,7 +15,19 @@ export function rssMib(pid: number): number | undefined {
 
 /** Returns the user and system CPU time that a process has used since it started. */
 export function cpuSeconds(pid: number): number | undefined {
-  const stat = textOf(`/proc/${pid}/stat`)
+  return cpuSecondsIn(textOf(`/proc/${pid}/stat`))
+}
+
+/** Returns the CPU time of a JVM's JIT compiler threads. It is 0 for Node.js, whose threads have no such names. */
+export function compilerSeconds(pid: number): number {
+  const dir = `/proc/${pid}/task`
+  return (existsSync(dir) ? readdirSync(dir) : [])
+    .map((thread) => textOf(`${dir}/${thread}/stat`))
+    .filter((stat) => /\(C[12] CompilerThre/.test(stat))
+    .reduce((sum, stat) => sum + cpuSecondsIn(stat)!, 0)
+}
+
+function cpuSecondsIn(stat: string): number | undefined {
   // Skip the program name, which is in parentheses and may contain spaces or parentheses.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return stat === '' ? undefined : (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND

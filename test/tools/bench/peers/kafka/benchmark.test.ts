@@ -53,19 +53,19 @@ describe('comparison benchmarks', () => {
     expect([await isMet({ most: 0.1 }, 105), await isMet({ better: 'lower' }, 106)]).to.deep.equal([true, false])
   })
 
-  it('compares the baseline with the early part of a run, and tolerates only failures of the baseline', async () => {
+  it('tolerates only failures of the baseline', async () => {
     const runFailingOn = (failing?: ComparedCluster) => {
       const run: Benchmark['run'] = (side) =>
         side === failing
           ? Promise.reject(new Error('scripted'))
-          : Promise.resolve(side === WEIR ? { values: { rate: 2 }, earlyValues: { rate: 3 } } : { values: { rate: 1 } })
+          : Promise.resolve({ values: { rate: side === WEIR ? 2 : 1 } })
       const metrics = [{ key: 'rate', unit: '', ratio: HIGHER }]
       return runBenchmark({ title: '', metrics, run }, [KAFKA, WEIR, BASE], 1, noop).then(
         ({ Kafka, baseline }) => [...Kafka, ...baseline].map(({ measured }) => measured.median),
         String
       )
     }
-    expect(await runFailingOn()).to.deep.equal([2, 3])
+    expect(await runFailingOn()).to.deep.equal([2, 2])
     expect(await runFailingOn(BASE)).to.deep.equal([2])
     expect(await runFailingOn(KAFKA)).to.include('Kafka: Error: scripted')
   })
@@ -94,15 +94,30 @@ describe('comparison benchmarks', () => {
     expect(() => selectBenchmarks(names, 'commits:0', 3)).to.throw('is not an integer from 1')
   })
 
-  it('warms up until two windows bring no gain, or up to a limit', async () => {
-    const outcomeOf = async (...rates: number[]) => {
+  describe('warm-up', () => {
+    /** Each window takes 20 s. Returns whether the load became steady, and the number of windows. */
+    const outcomeOf = async (rates: number[], compilerShares: number[] = [], hasRunLoad = false) => {
       let windows = 0
-      return [await warmUp(() => Promise.resolve(rates[windows++] ?? 0)), windows]
+      const runWindow = () =>
+        Promise.resolve({ seconds: 20, compilerShare: compilerShares[windows] ?? 0, rate: rates[windows++] ?? 0 })
+      return [await warmUp(runWindow, hasRunLoad), windows]
     }
-    expect(await outcomeOf(100, 104, 99)).to.deep.equal([true, 3])
-    expect(await outcomeOf(100, 90, 150, 140, 155)).to.deep.equal([true, 5])
-    expect(await outcomeOf(100, 103, 106, 109, 112, 115, 119, 123, 127)).to.deep.equal([false, 8])
-    expect(await outcomeOf(0)).to.deep.equal([false, 8])
+
+    it('lasts until two windows bring no gain, or up to a time limit', async () => {
+      expect(await outcomeOf([100, 104, 99])).to.deep.equal([true, 3])
+      expect(await outcomeOf([100, 90, 150, 140, 155])).to.deep.equal([true, 5])
+      expect(await outcomeOf([100, 103, 106, 109, 112, 115, 119, 123, 127, 131])).to.deep.equal([false, 9])
+      expect(await outcomeOf([0])).to.deep.equal([false, 9])
+    })
+
+    it('continues through a flat rate while the compilers are busy', async () => {
+      expect(await outcomeOf([10, 10, 10, 10, 40, 40, 40], [0.4, 0.4, 0.4, 0.4, 0.1])).to.deep.equal([true, 7])
+    })
+
+    it('waits only for the compilers if the cluster has run the load before', async () => {
+      expect(await outcomeOf([10, 20, 30], [], true)).to.deep.equal([true, 1])
+      expect(await outcomeOf([10, 20, 30], [0.2], true)).to.deep.equal([true, 2])
+    })
   })
 
   it('adds results of the same origin to the stored set, and otherwise replaces the set', async () => {

@@ -25,20 +25,13 @@ export interface Fixture {
   tearDown(): Promise<void>
 }
 
-/** The course of one run. */
+/** The evidence that a run was warmed up. */
 export interface Trace {
   readonly warmUpSeconds: number
-  /** False if the rate was still rising when the warm-up reached its limit. */
+  /** False if the warm-up reached its time limit. */
   readonly isSteady: boolean
-  /** The length of the timed period. */
-  readonly seconds: number
-  /** The segment rolls and journal checkpoints of all brokers during the timed period. */
-  readonly rolls?: number
-  readonly checkpoints?: number
-  /** The rate in the first 4 s of the warm-up, relative to that of the timed period. */
-  readonly firstFourSecondsShare?: number
-  /** The operations in each second of the warm-up and of the timed period. */
-  readonly rates?: readonly number[]
+  /** The share of the servers' CPU time in the timed period that JIT compiler threads used. */
+  readonly compilerShare?: number
 }
 
 export interface RunTrace extends Trace {
@@ -47,8 +40,6 @@ export interface RunTrace extends Trace {
 
 export interface Run {
   readonly values: BenchmarkMetrics
-  /** The values over the first part of the run, which is all that the baseline runs. */
-  readonly earlyValues?: BenchmarkMetrics
   readonly trace?: Trace
 }
 
@@ -161,7 +152,7 @@ export function isHigherBetter({ ratio }: Metric): boolean {
 function compareWithBaseline(metric: Metric, title: string, rounds: readonly Round[]): BenchmarkResult[] {
   const { key, unit } = metric
   const pairs = rounds
-    .map(({ Weir, baseline }): Pair => [Weir?.earlyValues?.[key] ?? Weir?.values[key], baseline?.values[key]])
+    .map(({ Weir, baseline }): Pair => [Weir?.values[key], baseline?.values[key]])
     .filter(([, baseline]) => Number.isFinite(baseline))
   const ratio = isHigherBetter(metric) ? { least: BASELINE_SHARE } : { most: 1 / BASELINE_SHARE }
   return pairs.length === 0 ? [] : [resultOf({ key, unit, ratio }, title, pairs)]
@@ -186,7 +177,6 @@ export function spread(values: readonly number[]): Spread {
 
 function formatRun({ values, trace }: Run): string {
   return Object.entries<unknown>({ ...values, ...trace })
-    .filter(([, value]) => !Array.isArray(value))
     .map(([key, value]) => `${key} ${typeof value === 'number' ? Number(value.toPrecision(4)) : String(value)}`)
     .join(', ')
 }

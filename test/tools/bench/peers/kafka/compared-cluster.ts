@@ -3,7 +3,7 @@
 import { LocalCluster } from '../../../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../../../src/client/index.ts'
 import { repoPath } from '../../../../support/paths.ts'
-import { cpuSeconds, rssMib } from '../../process-usage.ts'
+import { compilerSeconds, cpuSeconds, rssMib } from '../../process-usage.ts'
 import { pidsOf } from '../../harness.ts'
 import type { KafkaClients } from './clients.ts'
 import type { KafkaCluster } from './kafka-cluster.ts'
@@ -12,6 +12,8 @@ import type { SdkTarget } from './sdk.ts'
 
 /** The working directory of a comparison. */
 export const DIR = repoPath('.cache/bench-kafka')
+
+const TLS_FOR_CLIENTS = { 'tls.mode': 'accepted' }
 
 export type Durability = 'page cache' | 'fsync'
 export type NodeRole = 'leader' | 'follower' | 'leader and controller'
@@ -44,8 +46,6 @@ export interface ComparedCluster {
   deleteTopic(name: string): Promise<void>
   /** The data directories of the brokers. */
   readonly dataDirs: readonly string[]
-  /** Returns the number of journal checkpoints so far. Absent for Kafka and for a cluster with TLS. */
-  readonly checkpoints?: () => Promise<number>
   /** Sets the durability of an internal topic during `run`. Weir always fsyncs these topics. */
   withStateDurability<T>(topic: string, durability: Durability, run: () => Promise<T>): Promise<T>
   /** Returns the pids of the nodes that have the given role for partition 0 of the topic, for the caller to kill. */
@@ -74,11 +74,7 @@ export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: stri
     },
     withOwnCluster: withOwnKafka(cluster.classpath, DIR),
     withTls(run) {
-      return run({ ...this, bootstrap: cluster.tlsBootstrap }, [
-        'security.protocol=SSL',
-        'ssl.truststore.type=PEM',
-        `ssl.truststore.location=${ca}`
-      ])
+      return run({ ...this, bootstrap: cluster.tlsBootstrap }, tlsSettings(ca))
     },
     createTopic: async (name, { partitions, replicas = 3, durability, configs = {}, isLedByController }) => {
       await clients.client(
@@ -114,6 +110,10 @@ export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: stri
   }
 }
 
+function tlsSettings(ca: string): string[] {
+  return ['security.protocol=SSL', 'ssl.truststore.type=PEM', `ssl.truststore.location=${ca}`]
+}
+
 /** `release` is the directory of the build that the cluster runs, unless it runs this build. */
 export function weirSide(cluster: LocalCluster, weir: Weir, release?: string): ComparedCluster {
   const { admin } = weir
@@ -124,7 +124,6 @@ export function weirSide(cluster: LocalCluster, weir: Weir, release?: string): C
     sdk: { bootstrap: cluster.bootstrap, release },
     pids: () => pidsOf(cluster),
     dataDirs: cluster.brokers.map(({ dir }) => dir),
-    ...(cluster.clientFile === undefined && { checkpoints: () => countCheckpoints(cluster) }),
     withStateDurability: (_topic, _durability, run) => run(),
     withTls: (run) => onSecureCluster(release, run),
     withOwnCluster: withOwnWeir(DIR, release),
@@ -158,20 +157,7 @@ export function weirSide(cluster: LocalCluster, weir: Weir, release?: string): C
   }
 }
 
-async function countCheckpoints(cluster: LocalCluster): Promise<number> {
-  const counts = await Promise.all(
-    cluster.brokers.map(async ({ http }) => {
-      const response = await fetch(`http://${http}/metrics`, {
-        headers: { connection: 'close' },
-        signal: AbortSignal.timeout(30_000)
-      })
-      return Number(/^weir_journal_checkpoints_total\S* (\d+)$/m.exec(await response.text())?.[1] ?? 0)
-    })
-  )
-  return counts.reduce((sum, count) => sum + count)
-}
-
-/** Calls `run` with a second, temporary cluster that is configured like `weir up --secure`. */
+/** Calls `run` with a second, temporary cluster. Like Kafka's, it encrypts only the connections of clients. */
 async function onSecureCluster<T>(
   release: string | undefined,
   run: (side: ComparedCluster, settings: readonly string[]) => Promise<T>
@@ -182,19 +168,15 @@ async function onSecureCluster<T>(
     port: 'free',
     logLevel: 'warn',
     secure: true,
+    brokerConfig: TLS_FOR_CLIENTS,
+    controllerConfig: TLS_FOR_CLIENTS,
     temporaryRoot: DIR,
     ...(release !== undefined && { release })
   })
   const file = readClientFile(cluster.clientFile!)
   const weir = await connect(file)
   try {
-    return await run(weirSide(cluster, weir, release), [
-      'security.protocol=SSL',
-      'ssl.truststore.type=PEM',
-      `ssl.truststore.location=${file.tls!.ca}`,
-      'ssl.keystore.type=PEM',
-      `ssl.keystore.location=${file.tls!.cert}`
-    ])
+    return await run(weirSide(cluster, weir, release), tlsSettings(file.tls!.ca!))
   } finally {
     await weir.close()
     cluster.killAll()
@@ -205,6 +187,14 @@ async function onSecureCluster<T>(
 /** Returns the total CPU seconds that the cluster's nodes have used so far. */
 export function cpuOf(side: ComparedCluster): number {
   return side.pids().reduce((sum, pid) => sum + (cpuSeconds(pid) ?? 0), 0)
+}
+
+/** Returns the result of `run`, and the share of the nodes' CPU time during it that their JIT compilers used. */
+export async function withCompilerShare<T>(side: ComparedCluster, run: () => Promise<T>): Promise<[T, number]> {
+  const compiling = () => side.pids().reduce((sum, pid) => sum + compilerSeconds(pid), 0)
+  const [compilingBefore, cpuBefore] = [compiling(), cpuOf(side)]
+  const result = await run()
+  return [result, (compiling() - compilingBefore) / (cpuOf(side) - cpuBefore || 1)]
 }
 
 /** Returns the highest RSS of any broker. */

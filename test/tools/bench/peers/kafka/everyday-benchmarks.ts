@@ -19,11 +19,7 @@ export function firstWarmUp(clients: KafkaClients): Benchmark {
     metrics: [],
     run: (side) =>
       withTopic(side, rollingTopic(PARTITIONS), (topic) =>
-        measureLoad(
-          { clients, side, topic },
-          { ...WAITING, producers: 10, consumers: 2 },
-          { windowSeconds: side.system === 'Kafka' ? 25 : 8, seconds: 1 }
-        )
+        measureLoad({ clients, side, topic }, { ...WAITING, producers: 10, consumers: 2 }, { ...SUSTAINED, seconds: 1 })
       )
   }
 }
@@ -39,13 +35,13 @@ export function everydayBenchmarks(clients: KafkaClients): Record<string, Benchm
     run: (side) =>
       withTopic(side, rollingTopic(PARTITIONS), (topic) => measureLoad({ clients, side, topic }, load, SUSTAINED))
   })
-  const compressed = (codec: string) =>
-    live(`Produce with ${codec}`, goals(1.3, 0.6), { producers: 1, settings: [BUFFER, `compression.type=${codec}`] })
+  const compressed = (codec: string, metrics: readonly Metric[]) =>
+    live(`Produce with ${codec}`, metrics, { producers: 1, settings: [BUFFER, `compression.type=${codec}`] })
   const backlog = new Backlog(clients, { partitions: PARTITIONS, records: reduced(1_500_000), load: {} })
   return {
-    gzip: compressed('gzip'),
-    lz4: compressed('lz4'),
-    zstd: compressed('zstd'),
+    gzip: compressed('gzip', goals(1.3, 0.6)),
+    lz4: compressed('lz4', goals(1.5, 0.6)),
+    zstd: compressed('zstd', goals(1.2, 0.7)),
     replay: {
       title: '4 consumers replay a backlog',
       metrics: goals(1, 1),

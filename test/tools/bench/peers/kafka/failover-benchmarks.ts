@@ -7,7 +7,7 @@ import type { Benchmark } from './benchmark.ts'
 import type { KafkaClients } from './clients.ts'
 import type { NodeRole } from './compared-cluster.ts'
 import { producePaced } from './latency-benchmarks.ts'
-import { reduced, shortened } from './options.ts'
+import { reduced } from './options.ts'
 import { withTopic } from './topics.ts'
 
 /** The kill comes after half of this time. The run lasts until the last record is acknowledged. */
@@ -35,7 +35,10 @@ function kill(clients: KafkaClients, role: NodeRole): Benchmark {
       withTopic(side, { partitions: 1, isLedByController: role === 'leader and controller' }, async (topic) => {
         const pids = await side.killTargets(topic, role)
         try {
-          return await producePaced({ clients, side, topic }, shortened(SEND_SECONDS), `kill=${pids.join()}`)
+          return await producePaced(
+            { clients, side, topic },
+            { perSecond: 1000, seconds: SEND_SECONDS, options: [`kill=${pids.join()}`] }
+          )
         } finally {
           await side.restartDeadNodes()
         }

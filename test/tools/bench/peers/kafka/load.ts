@@ -1,19 +1,17 @@
 // Runs a load of Load.java without interruption through its warm-up and its timed period, and samples it every second.
 
-import { statfsSync, statSync } from 'node:fs'
+import { statfsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { noop } from '../../../../../src/lib/base/async.ts'
-import type { Run } from './benchmark.ts'
+import type { Run, Trace } from './benchmark.ts'
 import type { BenchmarkMetrics, KafkaClients } from './clients.ts'
-import { brokerRssMib, cpuOf, DIR, type ComparedCluster } from './compared-cluster.ts'
+import { brokerRssMib, cpuOf, DIR, withCompilerShare, type ComparedCluster } from './compared-cluster.ts'
 import { IS_SMOKE, shortened } from './options.ts'
-import { flushPageCache, segmentFiles } from './topics.ts'
+import { flushPageCache } from './topics.ts'
 import { warmUp } from './warm-up.ts'
 
 const FREE_BYTES_MIN = 5e9
-/** The longest timed period of the baseline. It is compared with the same part of this build's period. */
-export const EARLY_SECONDS = 10
 export const LARGE_BATCHES = ['batch.size=131072', 'linger.ms=5']
 
 export interface Load {
@@ -43,7 +41,7 @@ export interface Timing {
   readonly seconds: number
 }
 
-export const SUSTAINED: Timing = { windowSeconds: 4, seconds: 30 }
+export const SUSTAINED: Timing = { windowSeconds: 4, seconds: 12 }
 export const BRIEF: Timing = { windowSeconds: 1, seconds: 5 }
 
 /** A topic on a cluster, and the clients that use it. */
@@ -59,6 +57,9 @@ interface Sample {
   readonly cpuSeconds: number
   readonly rss: number
 }
+
+/** The loads that have warmed up the processes of a cluster. */
+const warmedUp = new Set<string>()
 
 function argumentsOf({ settings = [], ...options }: Load): string[] {
   return [...Object.entries(options).map(([key, value]) => `${key}=${String(value)}`), ...settings]
@@ -88,40 +89,33 @@ export function measureLoad(target: Target, load: Load, timing: Timing): Promise
 }
 
 export async function measureRunningLoad(target: Target, load: Load, timing: Timing): Promise<Run> {
-  const { side, topic } = target
-  const samples = [await takeSample(target)]
-  const runFor = async (seconds: number) => {
-    for (let second = 0; second < seconds; second++) {
+  const warmed = await warmUpRunningLoad(target, load, timing.windowSeconds)
+  const [samples, compilerShare] = await sampleFor(target, shortened(timing.seconds))
+  return { values: metricsOf(samples, load), trace: { ...warmed, compilerShare } }
+}
+
+export async function warmUpRunningLoad(target: Target, load: Load, seconds: number): Promise<Trace> {
+  if (IS_SMOKE) return { warmUpSeconds: 0, isSteady: false }
+  const key = JSON.stringify([target.side.pids(), argumentsOf({ ...load, evictedFiles: '' })])
+  let warmUpSeconds = 0
+  const isSteady = await warmUp(async () => {
+    const [samples, compilerShare] = await sampleFor(target, seconds)
+    warmUpSeconds += seconds
+    return { seconds, rate: rateOf(samples), compilerShare }
+  }, warmedUp.has(key))
+  warmedUp.add(key)
+  return { warmUpSeconds, isSteady }
+}
+
+function sampleFor(target: Target, seconds: number): Promise<[samples: Sample[], compilerShare: number]> {
+  return withCompilerShare(target.side, async () => {
+    const samples = [await takeSample(target)]
+    while (samples.length <= seconds) {
       await sleep(1000)
       samples.push(await takeSample(target))
     }
-    return samples.slice(-seconds - 1)
-  }
-  const isSteady = !IS_SMOKE && (await warmUp(async () => rateOf(await runFor(timing.windowSeconds))))
-  const warmUpSeconds = samples.length - 1
-  const seconds = shortened(side.name === 'baseline' ? Math.min(timing.seconds, EARLY_SECONDS) : timing.seconds)
-  const beganMs = Date.now()
-  const checkpointsBefore = await side.checkpoints?.()
-  const timed = await runFor(seconds)
-  const endedMs = Date.now()
-  const checkpoints = await side.checkpoints?.()
-  const rolls = segmentFiles(side, topic).filter((file) => {
-    const { birthtimeMs } = statSync(file)
-    return !/\/0+\.log$/.test(file) && birthtimeMs >= beganMs && birthtimeMs <= endedMs
+    return samples
   })
-  return {
-    values: metricsOf(timed, load),
-    earlyValues: metricsOf(timed.slice(0, EARLY_SECONDS + 1), load),
-    trace: {
-      warmUpSeconds,
-      isSteady,
-      seconds,
-      rolls: rolls.length,
-      ...(checkpoints !== undefined && { checkpoints: checkpoints - checkpointsBefore! }),
-      firstFourSecondsShare: rateOf(samples.slice(0, 5)) / rateOf(timed),
-      rates: samples.slice(1).map((sample, index) => rateOf([samples[index]!, sample]))
-    }
-  }
 }
 
 export async function takeSample({ clients, side }: Target): Promise<Sample> {

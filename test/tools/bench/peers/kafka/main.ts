@@ -21,11 +21,13 @@ import { firstWarmUp } from './everyday-benchmarks.ts'
 import { rerunInPrivateNetwork } from './network.ts'
 import { IS_SMOKE, selectBenchmarks } from './options.ts'
 import { KAFKA_HEAP_MIB } from './own-cluster.ts'
+import { PUBLISHED } from './published.ts'
 import { currentOrigin, formatNumber, formatSpread, RESULTS_FILE, saveResults, type Named } from './results.ts'
 import { DIR, kafkaSide, weirSide, type ComparedCluster } from './compared-cluster.ts'
 
 const POM = 'test/tools/bench/peers/kafka/pom.xml'
 const PORT = 19_392
+const ROUNDS = 3
 const WARM_UP = 'warm-up'
 /** Kafka would otherwise delete a topic's files a minute later, during a run of another cluster. */
 const KAFKA_SETTINGS = { 'log.segment.delete.delay.ms': '500', 'log.initial.task.delay.ms': '500' }
@@ -80,14 +82,16 @@ async function compare(classpath: string): Promise<number> {
 }
 
 function planSteps(all: ReadonlyMap<string, Benchmark>, warmUp: Benchmark): Step[] {
-  const only = process.env['ONLY'] ?? '*'
+  const only = process.env['ONLY'] ?? PUBLISHED.map(({ benchmark }) => benchmark).join()
   const onBaseline = selectBenchmarks(all, process.env['BASELINE_ONLY'] ?? only, 1)
-  const steps = [...selectBenchmarks(all, only, countFromEnvironment('ROUNDS', 1))].map(([name, rounds]) => ({
-    name,
-    benchmark: all.get(name)!,
-    rounds,
-    hasBaseline: onBaseline.has(name)
-  }))
+  const steps = [...selectBenchmarks(all, only, countFromEnvironment('ROUNDS', IS_SMOKE ? 1 : ROUNDS))].map(
+    ([name, rounds]) => ({
+      name,
+      benchmark: all.get(name)!,
+      rounds,
+      hasBaseline: onBaseline.has(name)
+    })
+  )
   if (IS_SMOKE || steps.every(({ benchmark }) => benchmark.hasOwnCluster === true)) return steps
   return [{ name: WARM_UP, benchmark: warmUp, rounds: 1, hasBaseline: true }, ...steps]
 }

@@ -17,7 +17,7 @@ export function sdkBenchmark(clients: KafkaClients, records: number): Benchmark 
   return {
     title: "Weir's SDK on Weir and the Java client on Kafka, RF 3, 128 KiB batches: neither fsyncs",
     metrics: [
-      { key: 'produce', unit: 'MB/s produced', ratio: { least: 0.7 } },
+      { key: 'produce', unit: 'MB/s produced', ratio: { least: 1 } },
       { key: 'consume', unit: 'MB/s consumed', ratio: { least: 1 } },
       { key: 'batches', unit: 'MB/s consumed, with `batches()` on Weir', ratio: { least: 1 } }
     ],

@@ -3,7 +3,7 @@
 import { Backlog } from './backlog.ts'
 import type { Benchmark, Trace } from './benchmark.ts'
 import type { KafkaClients } from './clients.ts'
-import type { ComparedCluster } from './compared-cluster.ts'
+import { withCompilerShare, type ComparedCluster } from './compared-cluster.ts'
 import { BRIEF } from './load.ts'
 import { IS_SMOKE, shortened } from './options.ts'
 import { warmUp } from './warm-up.ts'
@@ -27,11 +27,12 @@ export function shareBenchmarks(clients: KafkaClients): Record<string, Benchmark
     if (IS_SMOKE || warm.has(side)) return {}
     warm.add(side)
     let warmUpSeconds = 0
-    const isSteady = await warmUp(() => {
+    const isSteady = await warmUp(async () => {
       warmUpSeconds += WINDOW_SECONDS
-      return rateOf(side, 8, WINDOW_SECONDS)
+      const [rate, compilerShare] = await withCompilerShare(side, () => rateOf(side, 8, WINDOW_SECONDS))
+      return { seconds: WINDOW_SECONDS, rate, compilerShare }
     })
-    return { trace: { warmUpSeconds, isSteady, seconds: BRIEF.seconds } }
+    return { trace: { warmUpSeconds, isSteady } }
   }
   const benchmarkOf = (consumers: number): Benchmark => ({
     title: `Share group with ${consumers} ${consumers === 1 ? 'consumer' : 'consumers'} on one partition`,

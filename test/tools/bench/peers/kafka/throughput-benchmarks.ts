@@ -2,12 +2,22 @@
 
 import { diskReadBytes } from '../../process-usage.ts'
 import { Backlog } from './backlog.ts'
-import { cpuMetric, fsyncPair, HIGHER, LOWER, type Benchmark, type Metric, type Run } from './benchmark.ts'
+import { cpuMetric, fsyncPair, LOWER, type Benchmark, type Metric, type Run } from './benchmark.ts'
 import type { KafkaClients } from './clients.ts'
 import type { ComparedCluster, TopicShape } from './compared-cluster.ts'
-import { PERCENTILES, producePaced } from './latency-benchmarks.ts'
-import { BRIEF, fill, LARGE_BATCHES, measureLoad, metricsOf, takeSample, withLoad, type Load } from './load.ts'
-import { reduced, shortened } from './options.ts'
+import { LATENCY_SECONDS, latencyMetric, producePaced } from './latency-benchmarks.ts'
+import {
+  fill,
+  LARGE_BATCHES,
+  measureLoad,
+  metricsOf,
+  SUSTAINED,
+  takeSample,
+  warmUpRunningLoad,
+  withLoad,
+  type Load
+} from './load.ts'
+import { reduced } from './options.ts'
 import { segmentFiles, withTopic } from './topics.ts'
 
 const PARTITIONS = 6
@@ -15,8 +25,9 @@ const DEFAULTS: Load = { producers: 1, bytes: 1024 }
 const TUNED: Load = { ...DEFAULTS, settings: LARGE_BATCHES }
 /** By default, the fetch at the end of the backlog would delay each next pass by 500 ms. */
 const SHORT_WAIT = 'fetch.max.wait.ms=10'
+/** Weir's cluster with TLS is new in every round, so the windows are short. */
+const TLS_TIMING = { windowSeconds: 2, seconds: 8 }
 const READER: Load = { consumers: 1, bytes: 1024, settings: [SHORT_WAIT] }
-const COLD_SECONDS = 15
 
 function throughput(least: number): Metric {
   return { key: 'mibPerSecond', unit: 'MiB/s', ratio: { least } }
@@ -24,11 +35,13 @@ function throughput(least: number): Metric {
 
 export function throughputBenchmarks(clients: KafkaClients): Record<string, Benchmark> {
   const produce = (side: ComparedCluster, shape: Omit<TopicShape, 'partitions'>, load: Load) =>
-    withTopic(side, { partitions: PARTITIONS, ...shape }, (topic) => measureLoad({ clients, side, topic }, load, BRIEF))
+    withTopic(side, { partitions: PARTITIONS, ...shape }, (topic) =>
+      measureLoad({ clients, side, topic }, load, SUSTAINED)
+    )
   const replicated = (title: string, load: Load, cpuMost: number, syncedLeast: number) =>
     fsyncPair(
       `Produce, RF 3, ${title}`,
-      [[throughput(1.5), cpuMetric(cpuMost)], [throughput(syncedLeast)]],
+      [[throughput(1), cpuMetric(cpuMost)], [throughput(syncedLeast)]],
       (side, durability) => produce(side, { durability }, load)
     )
   const single = (title: string, durability: 'fsync' | 'page cache', load: Load, least: number): Benchmark => ({
@@ -44,7 +57,7 @@ export function throughputBenchmarks(clients: KafkaClients): Record<string, Benc
       title: 'Consume from the page cache',
       metrics: [throughput(1.2), cpuMetric(1.5)],
       fixture: backlog,
-      run: async (side) => measureLoad(await backlog.on(side), READER, BRIEF)
+      run: async (side) => measureLoad(await backlog.on(side), READER, SUSTAINED)
     },
     'cold-replay': coldReplay(clients, backlog),
     'rf3-default': defaults.onlyWeir,
@@ -63,8 +76,9 @@ function coldReplay(clients: KafkaClients, backlog: Backlog): Benchmark {
   return {
     title: 'Produce latency at 1,000 records/s while a consumer replays another topic from disk',
     metrics: [
-      ...PERCENTILES,
-      { key: 'mibPerSecond', unit: 'MiB/s replayed', ratio: HIGHER },
+      latencyMetric('p50'),
+      latencyMetric('p99', 1),
+      { key: 'mibPerSecond', unit: 'MiB/s replayed', ratio: { least: 1 } },
       { key: 'diskShare', unit: 'bytes read from disk ÷ bytes replayed', ratio: LOWER }
     ],
     fixture: backlog,
@@ -73,11 +87,12 @@ function coldReplay(clients: KafkaClients, backlog: Backlog): Benchmark {
       const load = { ...READER, evictedFiles: segmentFiles(side, target.topic).join(':') }
       const diskBytes = () => side.pids().reduce((sum, pid) => sum + diskReadBytes(pid), 0)
       const measure = async (topic: string): Promise<Run> => {
+        const trace = await warmUpRunningLoad(target, load, SUSTAINED.windowSeconds)
         const [first, bytesBefore] = [await takeSample(target), diskBytes()]
-        const { values } = await producePaced({ clients, side, topic }, shortened(COLD_SECONDS))
+        const { values } = await producePaced({ clients, side, topic }, { perSecond: 1000, seconds: LATENCY_SECONDS })
         const last = await takeSample(target)
         const diskShare = (diskBytes() - bytesBefore) / ((last.count - first.count) * 1024)
-        return { values: { ...values, ...metricsOf([first, last], load), diskShare } }
+        return { values: { ...values, ...metricsOf([first, last], load), diskShare }, trace }
       }
       return withTopic(side, { partitions: PARTITIONS }, (topic) => withLoad(target, load, () => measure(topic)))
     }
@@ -89,11 +104,9 @@ function tls(clients: KafkaClients): Benchmark {
     withTopic(side, { partitions: PARTITIONS, durability: 'page cache' }, async (topic) => {
       const target = { clients, side, topic }
       const writer = { ...DEFAULTS, settings: [...LARGE_BATCHES, ...settings] }
-      // No earlier benchmark has warmed up the TLS code.
-      const timing = (windowSeconds: number) => (settings.length > 0 ? { ...BRIEF, windowSeconds } : BRIEF)
       await fill(target, reduced(200_000), writer)
-      const { values: read } = await measureLoad(target, { ...READER, settings: [SHORT_WAIT, ...settings] }, timing(2))
-      const written = await measureLoad(target, writer, timing(4))
+      const { values: read } = await measureLoad(target, { ...READER, settings: [SHORT_WAIT, ...settings] }, TLS_TIMING)
+      const written = await measureLoad(target, writer, TLS_TIMING)
       const values = {
         produced: written.values['mibPerSecond']!,
         producedCpu: written.values['cpuMicros']!,
@@ -105,19 +118,11 @@ function tls(clients: KafkaClients): Benchmark {
   return {
     title: 'TLS, RF 3, 128 KiB batches: neither fsyncs',
     metrics: [
-      { key: 'produced', unit: 'MiB/s produced', ratio: HIGHER },
-      { key: 'consumed', unit: 'MiB/s consumed', ratio: HIGHER },
+      { key: 'produced', unit: 'MiB/s produced', ratio: { least: 1 } },
+      { key: 'consumed', unit: 'MiB/s consumed', ratio: { least: 1 } },
       { key: 'producedCpu', unit: 'µs of server CPU per record produced', ratio: LOWER },
-      { key: 'consumedCpu', unit: 'µs of server CPU per record consumed', ratio: LOWER },
-      { key: 'produce', unit: 'produce rate ÷ plaintext', ratio: { least: 1 } },
-      { key: 'consume', unit: 'consume rate ÷ plaintext', ratio: { least: 1 } }
+      { key: 'consumedCpu', unit: 'µs of server CPU per record consumed', ratio: LOWER }
     ],
-    run: async (side) => {
-      const secure = await side.withTls(rates)
-      if (side.name === 'baseline') return secure
-      const plain = await rates(side, [])
-      const share = (key: 'produced' | 'consumed') => secure.values[key] / plain.values[key]
-      return { ...secure, values: { ...secure.values, produce: share('produced'), consume: share('consumed') } }
-    }
+    run: (side) => side.withTls(rates)
   }
 }

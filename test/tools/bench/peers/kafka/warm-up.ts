@@ -1,19 +1,37 @@
-// Decides when a load has warmed up a cluster. The rule is the same for every system.
+// Decides when a load has warmed up a cluster.
+//
+// A steady rate alone proves nothing. While a JVM's compiler threads work through their queue, Kafka's rate stays flat
+// for tens of seconds, and then it rises by a factor of two to four.
 
 /** The smallest increase of the rate that counts as a sign of further JIT compilation. */
 const GAIN_MIN = 1.05
 const FLAT_WINDOWS = 2
-const WINDOWS_MAX = 8
+const COMPILER_SHARE_MAX = 0.05
+const WARM_UP_SECONDS_MAX = 180
+
+export interface WarmUpWindow {
+  readonly seconds: number
+  readonly rate: number
+  /** The share of the servers' CPU time that JIT compiler threads used. It is 0 if they cannot be identified. */
+  readonly compilerShare: number
+}
 
 /**
- * Calls `runWindow`, which returns a rate, until two consecutive windows are not faster than the best one before them.
- * Returns false if the rate is still rising after the last permitted window.
+ * Calls `runWindow` until the compilers are nearly idle in two consecutive windows, neither of which is faster than the
+ * best one before them. If the cluster `hasRunLoad` before, one window with idle compilers is enough. Returns false if
+ * the warm-up reaches its time limit.
  */
-export async function warmUp(runWindow: () => Promise<number>): Promise<boolean> {
-  const rates: number[] = []
-  while (rates.length < WINDOWS_MAX) {
-    rates.push(await runWindow())
-    if (Math.max(...rates.slice(-FLAT_WINDOWS)) < Math.max(...rates.slice(0, -FLAT_WINDOWS)) * GAIN_MIN) return true
+export async function warmUp(runWindow: () => Promise<WarmUpWindow>, hasRunLoad = false): Promise<boolean> {
+  const windows: WarmUpWindow[] = []
+  for (let seconds = 0; seconds < WARM_UP_SECONDS_MAX; seconds += windows.at(-1)!.seconds) {
+    windows.push(await runWindow())
+    const latest = windows.slice(hasRunLoad ? -1 : -FLAT_WINDOWS)
+    if (latest.some(({ compilerShare }) => compilerShare > COMPILER_SHARE_MAX)) continue
+    if (hasRunLoad || bestRate(latest) < bestRate(windows.slice(0, -FLAT_WINDOWS)) * GAIN_MIN) return true
   }
   return false
+}
+
+function bestRate(windows: readonly WarmUpWindow[]): number {
+  return Math.max(...windows.map(({ rate }) => rate))
 }
