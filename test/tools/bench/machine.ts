@@ -1,17 +1,26 @@
 // Measures the hardware limits without any Weir code: loopback TCP throughput and synced writes.
 
 import { spawn } from 'node:child_process'
+import { randomFillSync } from 'node:crypto'
 import { once } from 'node:events'
-import { closeSync, fdatasyncSync, openSync, rmSync, writeSync } from 'node:fs'
-import { connect, createServer, type Server, type Socket } from 'node:net'
+import { closeSync, constants, fdatasyncSync, openSync, rmSync, writeSync } from 'node:fs'
+import { open, rm } from 'node:fs/promises'
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { join } from 'node:path'
 
+import { alignedBuffer } from '../../../src/lib/base/aligned-buffer.ts'
+
 const LOOP_MS = 1_500
+const CONNECT_MS = 30_000
 const CHUNK_BYTES = 1024 * 1024
 const MB = 1e6
 /** A write loop wraps around at this file size, so that it does not fill the disk. */
 const FILE_BYTES_MAX = 512 * 1024 * 1024
+/** The default size of Node's thread pool. */
+const BULK_WRITERS = 4
+const BULK_BYTES = 8 * 1024 * 1024
 
+/** The rates of writers that sync every small write. A broker can exceed them, because it syncs many writes at once. */
 export interface DiskLimits {
   /** The rate of sequential 4 KiB appends, each followed by fdatasync. */
   readonly syncsPerSecond: number
@@ -81,6 +90,36 @@ function diskLoop(
   return { perSecond: took.length / seconds, p50Ms: took.sort((a, b) => a - b)[took.length >> 1] ?? 0 }
 }
 
+/**
+ * Measures the bandwidth of the disk of `dir`, which no server that syncs its writes can exceed. Concurrent writers
+ * write large blocks sequentially, and sync each block. They use direct I/O where the platform has it, because the CPU
+ * cost of the page cache can otherwise halve the result.
+ */
+export async function syncedWriteMbPerSecond(dir: string, seconds: number): Promise<number> {
+  const block = randomFillSync(alignedBuffer(BULK_BYTES))
+  const files = Array.from({ length: BULK_WRITERS }, (_, index) => join(dir, `limit-${index}`))
+  const beganMs = performance.now()
+  let bytes = 0
+  const write = async (file: string) => {
+    const handle = await open(file, constants.O_WRONLY | constants.O_CREAT | constants.O_DIRECT)
+    try {
+      for (let at = 0; performance.now() - beganMs < seconds * 1000; at = (at + BULK_BYTES) % FILE_BYTES_MAX) {
+        const { bytesWritten } = await handle.write(block, 0, BULK_BYTES, at)
+        await handle.datasync()
+        bytes += bytesWritten
+      }
+    } finally {
+      await handle.close()
+    }
+  }
+  try {
+    await Promise.all(files.map(write))
+    return bytes / MB / ((performance.now() - beganMs) / 1000)
+  } finally {
+    await Promise.all(files.map((file) => rm(file, { force: true })))
+  }
+}
+
 /** The subcommand that runs one write loop and prints its syncs per second. */
 export const DISK_LOOP = 'disk-loop'
 
@@ -105,16 +144,18 @@ async function childLoop(mainFile: string, file: string, bytes: number): Promise
 
 /** Measures the throughput of one TCP connection to another process that discards the data. */
 export async function loopbackMbPerSecond(mainFile: string): Promise<number> {
-  const child = spawn(process.execPath, [mainFile, TCP_SINK], { stdio: ['pipe', 'pipe', 'inherit'] })
+  const server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  const child = spawn(process.execPath, [mainFile, TCP_SINK, String(port)], { stdio: ['ignore', 'ignore', 'inherit'] })
   try {
-    const [port] = (await once(child.stdout, 'data')) as [Buffer]
-    const socket = connect(Number(port.toString()), '127.0.0.1')
-    await once(socket, 'connect')
+    const [socket] = (await once(server, 'connection', { signal: AbortSignal.timeout(CONNECT_MS) })) as [Socket]
     const mbPerSecond = await measureThroughput(socket)
     socket.destroy()
     return mbPerSecond
   } finally {
     child.kill('SIGKILL')
+    server.close()
   }
 }
 
@@ -129,18 +170,14 @@ async function measureThroughput(socket: Socket): Promise<number> {
   return (chunks * CHUNK_BYTES) / MB / ((performance.now() - beganMs) / 1000)
 }
 
-/** The subcommand that starts a TCP server, which prints its port and discards all incoming data. */
+/** The subcommand that connects to a port and discards all incoming data. */
 export const TCP_SINK = 'tcp-sink'
 
-export function runTcpSink(): void {
-  const server: Server = createServer((socket) => {
-    socket.resume()
-  })
-  server.listen(0, '127.0.0.1', () => {
-    const address = server.address()
-    process.stdout.write(`${typeof address === 'object' && address !== null ? address.port : 0}\n`)
-  })
-  process.stdin.resume().once('end', () => {
-    process.exit(0)
+export function runTcpSink([port]: readonly string[]): void {
+  // Without `onread`, Node allocates a buffer for every 64 KiB, which would limit the throughput.
+  connect({
+    host: '127.0.0.1',
+    port: Number(port),
+    onread: { buffer: Buffer.alloc(CHUNK_BYTES), callback: () => true }
   })
 }

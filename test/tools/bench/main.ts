@@ -166,6 +166,6 @@ async function measured(harness: Harness, row: string): Promise<RowMeasurement[]
 
 const [first, ...rest] = process.argv.slice(2)
 if (first === DISK_LOOP) runDiskLoop(rest)
-else if (first === TCP_SINK) runTcpSink()
+else if (first === TCP_SINK) runTcpSink(rest)
 else if (first === AUTHENTICATION_LOAD) await runAuthenticationLoad(rest)
 else await main(process.argv.slice(2))
