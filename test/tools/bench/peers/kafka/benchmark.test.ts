@@ -70,6 +70,21 @@ describe('comparison benchmarks', () => {
     expect(await runFailingOn(KAFKA)).to.include('Kafka: Error: scripted')
   })
 
+  it('measures the limit once per round, and stores it with the first metric only', async () => {
+    const limits = [30, 10, 20, 99]
+    const benchmark: Benchmark = {
+      title: '',
+      metrics: ['rate', 'cpu'].map((key) => ({ key, unit: '', ratio: HIGHER })),
+      run: () => Promise.resolve({ values: { rate: 1, cpu: 1 } }),
+      limit: () => Promise.resolve(limits.shift()!)
+    }
+    const { Kafka, baseline } = await runBenchmark(benchmark, [KAFKA, WEIR, BASE], 3, noop)
+    for (const results of [Kafka, baseline]) {
+      expect(results.map(({ limit }) => limit)).to.deep.equal([{ min: 10, median: 20, max: 30 }, undefined])
+    }
+    expect(await evaluate({ ratio: HIGHER }, KAFKA, [1], [1])).not.to.have.property('limit')
+  })
+
   it('runs Weir once per round for both benchmarks of an fsync pair', async () => {
     const runs: string[] = []
     const { onlyWeir, both } = fsyncPair('', [[], []], (side, durability) => {

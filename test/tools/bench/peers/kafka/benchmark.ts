@@ -53,6 +53,8 @@ export interface Benchmark {
   readonly fixture?: Fixture
   /** Runs the benchmark once on one cluster. Rounds count from 0. The baseline may omit metrics. */
   readonly run: (side: ComparedCluster, round: number) => Promise<Run>
+  /** Measures what the hardware allows without any server, in the unit of the first metric. It runs once per round. */
+  readonly limit?: () => Promise<number>
 }
 
 export interface Spread {
@@ -68,6 +70,8 @@ export interface BenchmarkResult extends Metric {
   readonly weir: Spread
   /** The ratios of the rounds. */
   readonly measured: Spread
+  /** Present only for the first metric of a benchmark that has a `limit`. */
+  readonly limit?: Spread
   /** Absent if the metric has no goal. */
   readonly met?: boolean
   readonly rounds: number
@@ -109,14 +113,19 @@ export function fsyncPair(
 
 /** A failure of the baseline is only reported, so that it does not cost the comparison with Kafka. */
 export async function runBenchmark(
-  { title, metrics, run }: Benchmark,
+  { title, metrics, run, limit }: Benchmark,
   sides: readonly ComparedCluster[],
   roundCount: number,
   report: (text: string) => void
 ): Promise<Outcome> {
   const rounds: Round[] = []
   const traces: RunTrace[] = []
+  const limits: number[] = []
   for (let index = 0; index < roundCount; index++) {
+    if (limit !== undefined) {
+      limits.push(await limit())
+      report(formatRun({ values: { limit: limits[index]! } }))
+    }
     const round: Round = {}
     // Alternate the order, so that no cluster always runs right after the same other one.
     for (const side of index % 2 === 0 ? sides : sides.toReversed()) {
@@ -138,9 +147,11 @@ export async function runBenchmark(
       title,
       rounds.map(({ Weir, Kafka }) => [Weir?.values[metric.key], Kafka?.values[metric.key]])
     )
+  const withLimit = (result: BenchmarkResult) =>
+    limit !== undefined && result.key === metrics[0]!.key ? { ...result, limit: spread(limits) } : result
   return {
-    Kafka: sides.some(({ name }) => name === 'Kafka') ? metrics.map(withKafka) : [],
-    baseline: metrics.flatMap((metric) => compareWithBaseline(metric, title, rounds)),
+    Kafka: sides.some(({ name }) => name === 'Kafka') ? metrics.map(withKafka).map(withLimit) : [],
+    baseline: metrics.flatMap((metric) => compareWithBaseline(metric, title, rounds)).map(withLimit),
     traces
   }
 }
