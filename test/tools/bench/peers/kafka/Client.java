@@ -35,6 +35,8 @@
 //       producing one record to each partition that the broker led.
 //   leaders BOOTSTRAP TOPIC
 //       Prints the leader of partition 0 and the active controller.
+//   loopback FILE CONNECTIONS SECONDS
+//       Measures the raw throughput of loopback TCP with Loopback.java. FILE is a temporary file.
 //
 // Every command except `produce` prints one line of JSON. These commands cover what Kafka's own tools do not measure,
 // such as consuming with manual assignment, and microsecond latencies at a steady rate during a fault.
@@ -127,6 +129,8 @@ public class Client {
               quorum.leaderId());
         }
       }
+      case "loopback" -> System.out.printf(Locale.ROOT, "{\"bytesPerSecond\":%.0f}%n",
+          Loopback.measure(Path.of(args[1]), Integer.parseInt(args[2]), Integer.parseInt(args[3])));
       default -> throw new IllegalArgumentException(args[0]);
     }
   }

@@ -7,8 +7,10 @@ import java.util.concurrent.*;
 import java.util.concurrent.atomic.*;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.*;
 
@@ -47,11 +49,30 @@ class Load {
   /** Returns when every client is connected. */
   void start() throws Exception {
     backlog = stored();
-    spawn(writers, number("producers"), this::produce);
+    if (is("isLight")) startLight();
+    else {
+      spawn(writers, number("producers"), this::produce);
+      spawn(readers, number("consumers"), this::consume);
+    }
     spawn(writers, number("groups"), this::commit);
     spawn(writers, number("transactionalProducers"), this::transact);
-    spawn(readers, number("consumers"), this::consume);
     await("the clients to start", () -> starting.get() == 0);
+  }
+
+  /** Starts a thread for each pair of a client and a leader. */
+  void startLight() {
+    if (number("producers") > 0 && number("consumers") > 0) {
+      throw new IllegalArgumentException("a light load cannot have both producers and consumers");
+    }
+    var ends = offsets.endOffsets(partitions, TIMEOUT);
+    for (var led : offsets.partitionsFor(topic).stream().collect(Collectors.groupingBy(PartitionInfo::leader)).values()) {
+      spawn(writers, number("producers"), index -> {
+        try (var client = new LightClient(this, led)) { client.produce(); }
+      });
+      spawn(readers, number("consumers"), index -> {
+        try (var client = new LightClient(this, led)) { client.replay(ends); }
+      });
+    }
   }
 
   /** Returns the records read if there are consumers, and otherwise the acknowledged operations. */

@@ -7,6 +7,7 @@ import { everydayBenchmarks } from './everyday-benchmarks.ts'
 import { failoverBenchmarks } from './failover-benchmarks.ts'
 import { keyedBenchmarks } from './keyed-benchmarks.ts'
 import { latencyBenchmarks } from './latency-benchmarks.ts'
+import { lightBenchmarks } from './light-benchmarks.ts'
 import { reduced } from './options.ts'
 import { idle, manyLeaders, manyPartitions, start } from './scale-benchmarks.ts'
 import { sdkBenchmark } from './sdk-benchmark.ts'
@@ -19,6 +20,7 @@ export function benchmarks(clients: KafkaClients): ReadonlyMap<string, Benchmark
       ...everydayBenchmarks(clients),
       ...keyedBenchmarks(clients),
       ...throughputBenchmarks(clients),
+      ...lightBenchmarks(clients),
       sdk: sdkBenchmark(clients, reduced(500_000)),
       ...latencyBenchmarks(clients),
       ...coordinatorBenchmarks(clients),

@@ -15,7 +15,9 @@ const FLAGS = [
   '-XX:+UseSerialGC',
   `-Dlog4j2.configurationFile=${repoPath('test/tools/bench/peers/kafka/log4j2.xml')}`
 ]
-const SOURCES = ['Client', 'Load'].map((name) => repoPath(`test/tools/bench/peers/kafka/${name}.java`))
+const SOURCES = ['Client', 'LightClient', 'Load', 'Loopback'].map((name) =>
+  repoPath(`test/tools/bench/peers/kafka/${name}.java`)
+)
 const CLASSES = repoPath('.cache/bench-clients')
 
 export type BenchmarkMetrics = Readonly<Record<string, number>>

@@ -27,6 +27,8 @@ export interface Load {
   readonly splitsPartitions?: true
   /** The files that are evicted from the page cache before each pass over the backlog, separated by colons. */
   readonly evictedFiles?: string
+  /** Uses LightClient.java, for either producers or consumers. It requires `bytes` and ignores `settings`. */
+  readonly isLight?: true
   /** The number of groups that commit offsets synchronously. */
   readonly groups?: number
   readonly transactionalProducers?: number

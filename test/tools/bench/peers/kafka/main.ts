@@ -18,6 +18,7 @@ import { KafkaCluster } from './kafka-cluster.ts'
 import { runBenchmark, type Benchmark, type BenchmarkResult } from './benchmark.ts'
 import { benchmarks } from './benchmarks.ts'
 import { firstWarmUp } from './everyday-benchmarks.ts'
+import { FREQUENT_RETENTION } from './light-benchmarks.ts'
 import { rerunInPrivateNetwork } from './network.ts'
 import { IS_SMOKE, selectBenchmarks } from './options.ts'
 import { KAFKA_HEAP_MIB } from './own-cluster.ts'
@@ -135,7 +136,7 @@ async function runSteps(
     })
   }
   for (const [reference, rows] of Object.entries(results)) {
-    const head = ['benchmark', 'unit', reference, 'Weir', `Weir ÷ ${reference}`, 'goal', 'met']
+    const head = ['benchmark', 'unit', reference, 'Weir', 'limit', `Weir ÷ ${reference}`, 'goal', 'met']
     if (rows.length > 0) process.stdout.write(`\n${table(head, rows.map(cells))}\n`)
   }
   return failed
@@ -153,7 +154,7 @@ async function startKafka(classpath: string, clients: KafkaClients): Promise<Com
   const kafka = new KafkaCluster(classpath, DIR, PORT, {
     certificate: `${DIR}/broker-1.pem`,
     heapMib: KAFKA_HEAP_MIB,
-    settings: KAFKA_SETTINGS,
+    settings: { ...KAFKA_SETTINGS, ...FREQUENT_RETENTION },
     isMeasured: !IS_SMOKE
   })
   cleanups.push(() => kafka.stop('SIGKILL'))
@@ -171,7 +172,7 @@ async function startWeir(release?: string): Promise<ComparedCluster> {
     temporaryRoot: DIR,
     ...(release !== undefined && { release }),
     // Kafka and production Weir clusters default to 50 partitions, but `weir up` would use fewer.
-    brokerConfig: { 'offsets.topic.num.partitions': '50' }
+    brokerConfig: { 'offsets.topic.num.partitions': '50', ...FREQUENT_RETENTION }
   })
   const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: 60_000 })
   cleanups.push(async () => {
@@ -194,6 +195,7 @@ function cells(result: Named<BenchmarkResult>): string[] {
     result.unit,
     formatSpread(result.reference),
     formatSpread(result.weir),
+    result.limit === undefined ? '' : formatSpread(result.limit),
     formatSpread(result.measured),
     goals.join(', and '),
     met === undefined ? '' : met ? 'yes' : 'no'
