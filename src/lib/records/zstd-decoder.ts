@@ -1,7 +1,9 @@
 // Decompresses zstd frames in WebAssembly, with one context for all calls.
 //
-// Native zstd is faster, but its 64-bit builds accept many corrupt frames that this build rejects. With it, a broker
-// would store batches that some consumers cannot read.
+// Native zstd is twice as fast, but a broker that used it would store batches that some consumers cannot read. The fast
+// Huffman loops of its 64-bit builds do not check where a stream ends, and only the compile-time macro
+// HUF_DISABLE_FAST_DECODE turns them off. The parameter ZSTD_d_disableHuffmanAssembly merely selects the same loops in
+// C. Versions before 1.5.6 also accept corrupt sequences.
 
 import type { EmscriptenModule } from './zstd-package.ts'
 
