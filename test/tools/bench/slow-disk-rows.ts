@@ -1,21 +1,31 @@
-// Measures how long a fetch of many uncached partitions delays writes to another topic on a slow disk. It needs Linux and
-// a C compiler. BASELINE=dir also measures that built checkout.
+// Measures how long a fetch from, or a write to, many uncached partitions delays writes to another topic on a slow disk.
+// It needs Linux and a C compiler. BASELINE=dir also measures that built checkout.
 
 import { Kafka, logLevel } from 'kafkajs'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../../src/client/index.ts'
 import { until } from '../../support/ledger.ts'
 import { makeTempDir, repoPath } from '../../support/paths.ts'
+import { setPriority } from './environment.ts'
 import type { Measurement } from './measurement.ts'
 
 const READ_MS = 8
 const PARTITIONS = 250
 const TOPIC = 'cold'
+/** By then, a broker has written its buffers, and no longer assumes that the end of a log is cached. */
+const IDLE_MS = 2_500
 
-type Reader = (cluster: LocalCluster, weir: Weir) => Promise<void>
+type Load = (cluster: LocalCluster, weir: Weir) => Promise<void>
+
+const LOADS: Readonly<Record<string, Load>> = {
+  'fetch (SDK)': readWithSdk,
+  'fetch (KafkaJS)': readWithKafkaJs,
+  'write (SDK)': writeWithSdk
+}
 
 export async function slowDiskRow(): Promise<readonly Measurement[]> {
   const dir = makeTempDir('slow-disk')
@@ -27,9 +37,9 @@ export async function slowDiskRow(): Promise<readonly Measurement[]> {
     // With io_uring, reads would bypass the library.
     process.env = { ...env, LD_PRELOAD: library, UV_USE_IO_URING: '0' }
     const results: Measurement[] = []
-    for (const [client, read] of Object.entries({ SDK: readWithSdk, KafkaJS: readWithKafkaJs })) {
-      results.push({ ...(await measure(client, read, undefined)), aim: { most: 50 } })
-      if (env['BASELINE'] !== undefined) results.push(await measure(`${client}, baseline`, read, env['BASELINE']))
+    for (const [name, load] of Object.entries(LOADS)) {
+      results.push({ ...(await measure(name, load, undefined)), aim: { most: 50 } })
+      if (env['BASELINE'] !== undefined) results.push(await measure(`${name}, baseline`, load, env['BASELINE']))
     }
     return results
   } finally {
@@ -38,7 +48,7 @@ export async function slowDiskRow(): Promise<readonly Measurement[]> {
   }
 }
 
-async function measure(name: string, read: Reader, release: string | undefined): Promise<Measurement> {
+async function measure(name: string, load: Load, release: string | undefined): Promise<Measurement> {
   const cluster = await LocalCluster.start({
     controllers: 1,
     brokers: 1,
@@ -47,24 +57,26 @@ async function measure(name: string, read: Reader, release: string | undefined):
     ...(release !== undefined && { release })
   })
   try {
+    setPriority([...cluster.controllers, ...cluster.brokers].map(({ pid }) => pid))
     await using weir = await connect({ bootstrap: cluster.bootstrap })
     await weir.admin.createTopic({ name: TOPIC, partitions: PARTITIONS })
     await weir.admin.createTopic({ name: 'other', partitions: 1 })
     const producer = weir.producer({ lingerMs: 0 })
     const value = Buffer.alloc(16 * 1024)
     for (let partition = 0; partition < PARTITIONS; partition++) await producer.send({ topic: TOPIC, partition, value })
-    const time = () => timeWrites(() => producer.send({ topic: 'other', value: 'x' }), read(cluster, weir))
-    // The first read warms up both processes.
+    const time = () => timeWrites(() => producer.send({ topic: 'other', value: 'x' }), load(cluster, weir))
+    // The first run warms up both processes.
     await time()
     const cached = await time()
+    await sleep(IDLE_MS)
     const evict = 'dd of={} count=0 oflag=nocache conv=notrunc,fdatasync status=none'.split(' ')
     execFileSync('find', [cluster.data, '-type', 'f', '-path', `*/${TOPIC}-*`, '-exec', ...evict, ';'])
     const cold = await time()
-    const figure = `slowest write during a cold fetch (${name})`
-    if (cold.readMs - cached.readMs < (PARTITIONS * READ_MS) / 8) {
+    const figure = `slowest write during a cold ${name}`
+    if (cold.loadMs - cached.loadMs < (PARTITIONS * READ_MS) / 8) {
       return { figure, value: undefined, unit: 'ms', note: 'the reads were not delayed; is TMPDIR on a disk?' }
     }
-    const note = `${Math.round(cached.slowestMs)} ms if cached; the cold fetch took ${Math.round(cold.readMs)} ms`
+    const note = `${Math.round(cached.slowestMs)} ms if cached; the cold run took ${Math.round(cold.loadMs)} ms`
     return { figure, value: cold.slowestMs, unit: 'ms', note }
   } finally {
     cluster.killAll()
@@ -72,19 +84,29 @@ async function measure(name: string, read: Reader, release: string | undefined):
   }
 }
 
-/** Writes one record at a time until `reading` has settled. */
-async function timeWrites(write: () => Promise<unknown>, reading: Promise<void>) {
+/** Writes one record at a time until `load` has settled. */
+async function timeWrites(write: () => Promise<unknown>, load: Promise<void>) {
   const startMs = performance.now()
-  const times = { readMs: -1, slowestMs: 0 }
+  const times = { loadMs: -1, slowestMs: 0 }
   const writeAll = async () => {
-    while (times.readMs < 0) {
+    while (times.loadMs < 0) {
       const sentMs = performance.now()
       await write()
       times.slowestMs = Math.max(times.slowestMs, performance.now() - sentMs)
     }
   }
-  await Promise.all([writeAll(), reading.finally(() => (times.readMs = performance.now() - startMs))])
+  await Promise.all([writeAll(), load.finally(() => (times.loadMs = performance.now() - startMs))])
   return times
+}
+
+/** Uses its own connection, because the responses on one connection are ordered. */
+async function writeWithSdk({ bootstrap }: LocalCluster): Promise<void> {
+  await using weir = await connect({ bootstrap })
+  // With acks=all, the broker could postpone the writes to the segments.
+  await using producer = weir.producer({ acks: 1 })
+  await Promise.all(
+    Array.from({ length: PARTITIONS }, (_, partition) => producer.send({ topic: TOPIC, partition, value: 'x' }))
+  )
 }
 
 async function readWithSdk(_cluster: LocalCluster, weir: Weir): Promise<void> {

@@ -1,10 +1,12 @@
-// Preloaded into a node, this library delays each read that misses the page cache by READ_MS, like a slow volume.
+// Preloaded into a node, this library delays each read that misses the page cache by READ_MS, like a slow volume. A
+// write to a part of an uncached page is delayed too, because the kernel first reads that page.
 
 #define _GNU_SOURCE
 #include <stdbool.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 static bool is_cached(int fd, off64_t from, off64_t to) {
@@ -25,4 +27,21 @@ static bool is_cached(int fd, off64_t from, off64_t to) {
 ssize_t pread64(int fd, void *bytes, size_t length, off64_t position) {
   if (!is_cached(fd, position, position + length)) usleep(READ_MS * 1000);
   return syscall(SYS_pread64, fd, bytes, length, position);
+}
+
+static void delay_write(int fd, off64_t from, off64_t to) {
+  if (from % getpagesize() != 0 && !is_cached(fd, from - 1, from)) usleep(READ_MS * 1000);
+  else if (to % getpagesize() != 0 && !is_cached(fd, to, to + 1)) usleep(READ_MS * 1000);
+}
+
+ssize_t pwrite64(int fd, const void *bytes, size_t length, off64_t position) {
+  delay_write(fd, position, position + length);
+  return syscall(SYS_pwrite64, fd, bytes, length, position);
+}
+
+ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t position) {
+  off64_t end = position;
+  for (int part = 0; part < count; part++) end += parts[part].iov_len;
+  delay_write(fd, position, end);
+  return syscall(SYS_pwritev, fd, parts, count, position, 0);
 }
