@@ -389,7 +389,9 @@ function createLifecycleHooks(
     suspectedPeers: () => membership.peers.suspected,
     onState: (state) => {
       membership.readiness.check()
-      if (state === 'active') listeners.kafka.serve()
+      if (state !== 'active') return
+      components.watchdog.beginServing()
+      listeners.kafka.serve()
     },
     onLoadWanted: () => components.loadReporter.report(),
     onDirectoryEpochWanted: () => void directoryEpochs.advance(),

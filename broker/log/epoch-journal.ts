@@ -18,11 +18,14 @@ import {
   validEpochEntries,
   type EpochEntry
 } from '../../src/lib/storage/log-layout.ts'
+import { interruptToLoad } from './segment/cold-reads.ts'
 import { FilePool } from './segment/file-pool.ts'
 import { SalvagingReader } from './segment/salvaging-reader.ts'
 
 /** The number of entries, on top of twice the live ones, from which obsolete entries are dropped. */
 const PRUNE_ENTRIES = 1024
+/** Many logs share the result of one check of the page cache for this long. */
+const WRITABLE_MS = 1_000
 const NO_ENTRIES: readonly EpochEntry[] = []
 
 export class EpochJournal {
@@ -42,6 +45,8 @@ export class EpochJournal {
   #changes = 0
   #syncedChanges = 0
   #pruneAtChanges = PRUNE_ENTRIES
+  #writableUntilMs = -Infinity
+  #loading: Promise<unknown> | undefined
   /** Set this once feature level 3 is finalized. */
   isEnabled = false
   /** Set this once feature level 4 is finalized. See `FIRST_FILE`. */
@@ -92,6 +97,21 @@ export class EpochJournal {
 
   get #all(): readonly EpochEntry[] {
     return [...this.#entries.values()].flat()
+  }
+
+  /** Interrupts the current lookup unless `add` would find the last page of each copy cached. */
+  requireWritable(nowMs: number): void {
+    if (nowMs < this.#writableUntilMs) return
+    const isCold = (file: DiskFile) => file.isCached?.(Math.max(file.size() - 1, 0), file.size()) === false
+    if (this.#current?.some(isCold) === true) interruptToLoad('epoch journal', () => this.#loadLastPages())
+    else this.#writableUntilMs = nowMs + WRITABLE_MS
+  }
+
+  #loadLastPages(): Promise<unknown> {
+    const load = async () => {
+      for (const file of this.#current ?? []) await file.read(new Uint8Array(1), Math.max(file.size() - 1, 0))
+    }
+    return (this.#loading ??= load().finally(() => (this.#loading = undefined)))
   }
 
   /** Records the epoch of the batches that are appended from `start.startOffset` onward. Throws DiskError. */

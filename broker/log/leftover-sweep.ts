@@ -155,7 +155,7 @@ async function hasNoGaps(deps: SweepDependencies, base: number, { completeBefore
 }
 
 async function scan({ dir, files }: SweepDependencies, base: number) {
-  const file = files.open(`${dir}/${offsetFileName(base, LOG_SUFFIX)}`)
+  const file = await files.openAsync(`${dir}/${offsetFileName(base, LOG_SUFFIX)}`)
   const found = { hasGap: false, lastBase: -1 }
   try {
     const { end, reason } = await scanBatches(new SalvagingReader(file), base, {

@@ -4,7 +4,7 @@
 import { assert } from '../../src/lib/base/assert.ts'
 import { DiskError } from '../../src/lib/ports.ts'
 import type { EpochStart } from '../../src/lib/storage/checkpoint-format.ts'
-import { STALE } from './segment/file-pool.ts'
+import { STALE } from './segment/pooled-file.ts'
 
 export interface CheckedLog {
   readonly logStartOffset: number

@@ -18,7 +18,8 @@ import { parsePartitionDir, partitionDirName } from '../../src/lib/storage/file-
 import { openDataDirectory, type DataDirectory } from './directory/data-directory.ts'
 import { isLogDir, type PartitionDirs } from './directory/partition-dirs.ts'
 import { maxOpenSegmentFiles } from './directory/file-budget.ts'
-import { type ZeroCopyMode, FilePool } from './segment/file-pool.ts'
+import { FilePool } from './segment/file-pool.ts'
+import type { ZeroCopyMode } from './segment/pooled-file.ts'
 import { Flusher } from './flusher.ts'
 import { LOG_CONCURRENCY, type HoldSource, type HostedLog } from './hosted-log.ts'
 import { writeCleanShutdown } from './directory/identity.ts'
@@ -228,6 +229,7 @@ export class LogManager {
       () => SPACE_CHECK_MS,
       'failed to check the free disk space or the log files',
       async () => {
+        for (const load of manager.#files.periodicLoads) load()
         await manager.#files.buffers.writeOutAll(options.timers)
         await space.measure()
         manager.#journal.tick()

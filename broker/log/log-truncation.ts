@@ -1,7 +1,6 @@
 // Removes records from the end of a partition log, or empties it, in an order that is safe at every crash point.
 
 import { assert } from '../../src/lib/base/assert.ts'
-import { noop } from '../../src/lib/base/async.ts'
 import type { EpochStart } from '../../src/lib/storage/checkpoint-format.ts'
 import type { QuarantineKind } from '../../src/lib/storage/quarantine-format.ts'
 import type { StoredHead } from '../../src/lib/storage/tier-state.ts'
@@ -82,11 +81,12 @@ export class LogTruncation {
 
   /**
    * Reads the batch at a truncation point, so that any corruption there is detected first. Otherwise a corrupt header
-   * could make `endBefore` fail or return a wrong offset.
+   * could make `endBefore` fail or return a wrong offset. Then loads what the truncation needs.
    */
   #probe(offset: number): Promise<unknown> | undefined {
     const read = this.#core.reader.read({ offset, endOffset: Infinity, maxBytes: 0, atLeastOneBatch: false }, false)
-    return read instanceof Promise ? read.catch(noop) : undefined
+    const prepare = () => this.#core.segments.prepareTruncation(offset)
+    return read instanceof Promise ? read.then(prepare, prepare) : prepare()
   }
 
   /** See `Durability.lowerTo` for `prepare`. */

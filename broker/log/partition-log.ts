@@ -19,6 +19,7 @@ import {
 } from '../../src/lib/records/batch.ts'
 import { PADDING_OFFSETS_MAX, paddingBatch } from '../../src/lib/records/padding.ts'
 import { RELATIVE_OFFSET_MAX } from '../../src/lib/storage/index-format.ts'
+import { AppendQueue } from './append-queue.ts'
 import { LogCleanup } from './cleanup/log-cleanup.ts'
 import type { LogCompaction } from './compaction/log-compaction.ts'
 import { checkCopied } from './copied-batches.ts'
@@ -66,6 +67,8 @@ export type { LogRead, ReadRequest }
 
 export class PartitionLog {
   readonly #core: LogCore
+  /** Writers pass through this queue before they append. */
+  readonly appends: AppendQueue
   readonly epochs: LogEpochs
   readonly producers: LogProducers
   readonly timestamps: LogTimestamps
@@ -91,6 +94,7 @@ export class PartitionLog {
   constructor(deps: PartitionLogDependencies, config: LogConfig, loaded: LoadedLog) {
     const core = new LogCore(deps, config, loaded, this)
     this.#core = core
+    this.appends = new AppendQueue(core)
     this.epochs = new LogEpochs(core)
     this.producers = new LogProducers(core)
     this.timestamps = new LogTimestamps(core)

@@ -27,7 +27,7 @@ export async function syncInterruptedTruncation({ disk, dir }: LogLocation, name
   await disk.syncDir(dir)
   const last = names.toSorted().findLast((name) => parseOffsetFileName(name)?.suffix === LOG_SUFFIX)
   if (last === undefined) return
-  const file = disk.openNow(`${dir}/${last}`)
+  const file = await disk.open(`${dir}/${last}`, { create: false })
   try {
     // If the truncation's own fsync failed, the file counts as clean, and another fsync would not write its size.
     const size = file.size()

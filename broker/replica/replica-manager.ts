@@ -383,6 +383,11 @@ export class ReplicaManager {
       ? await this.#guard(change, () => this.#deps.logs.retained.missedMarkersOf(change))
       : []
     if (copied === undefined) return this.#stop(change, this.#image)
+    const { log } = partition
+    const hasMissed = copied.length + (this.#image.topics.get(change.topicId)?.missedMarkers?.length ?? 0) > 0
+    // A new leader completes such transactions at once.
+    if ((hasMissed || log.copy !== undefined) && log.producers.transactions.firstOffset < Infinity)
+      await log.appends.whenReady()
     await this.#guard(change, () => partition.lead(change.image, logLevel))
     if (partition.leader === undefined) return
     const missed = [...copied, ...(this.#image.topics.get(change.topicId)?.missedMarkers ?? [])]

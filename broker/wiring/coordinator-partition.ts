@@ -24,6 +24,8 @@ const NOT_LEADER = fault('NOT_LEADER_OR_FOLLOWER', 'this broker is no longer the
 export function createCoordinatorLog(partition: Partition, deps: LeadershipCheckDependencies): CoordinatorLog {
   const { index, leader, leaderEpoch, log } = partition
   const leadership = new LeadershipCheck(deps, partition)
+  // A coordinator appends synchronously, also from its timers.
+  if (leader !== undefined) partition.watchers.add({ lost: log.appends.keepReady() })
   const checkCanAppend = (): Fault | undefined => {
     if (leader === undefined || partition.leader !== leader) return NOT_LEADER
     if (leader.hasMinIsr && leader.canPark) return undefined

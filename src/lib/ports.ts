@@ -146,7 +146,7 @@ export interface DiskFile {
   read(into: Uint8Array, position: number): Promise<number>
   /** The synchronous version of `read`, for small reads from the page cache (a few microseconds). */
   readNow(into: Uint8Array, position: number): number
-  /** Returns false if reading these bytes is known to wait for the device. */
+  /** Returns false if reading these bytes, or writing to a part of their pages, is likely to wait for the device. */
   isCached?(from: number, to: number): boolean
   /**
    * Synchronously writes `parts` to the page cache, in order, starting at `position`. The data is not durable until

@@ -50,6 +50,7 @@ export class CleanedSegment {
       dir: options.dir,
       baseOffset: options.segments[0]!,
       suffix: CLEANED_SUFFIX,
+      hasNoGapIndex: true,
       indexIntervalBytes: options.indexIntervalBytes,
       protection: { isEnabled: options.listsGaps },
       preallocates: false

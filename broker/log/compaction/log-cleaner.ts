@@ -9,7 +9,7 @@ import type { HostedLog } from '../hosted-log.ts'
 import type { PassLimits, PassResult } from './log-compaction.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import type { SegmentCleaning } from './segment-cleaner.ts'
-import { STALE } from '../segment/file-pool.ts'
+import { STALE } from '../segment/pooled-file.ts'
 
 const BACKOFF_MAX_MS = 600_000
 const FAILING = 'weir_log_cleaner_failing'

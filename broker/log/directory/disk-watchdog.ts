@@ -7,7 +7,7 @@ import { every } from '../../../src/lib/base/background-task.ts'
 import { DiskState, isSuspectDisk } from '../../../src/lib/base/disk-state.ts'
 import { DiskError, type Disk, type Ports } from '../../../src/lib/ports.ts'
 import { PROBE_FILE } from '../../../src/lib/storage/file-names.ts'
-import { watchedDisk } from './watched-disk.ts'
+import { watchedDisk, type WatchCall } from './watched-disk.ts'
 
 const TICK_MS = 250
 /** A call is slow after this fraction of the timeout. The gap keeps similar disks from trading leaderships. */
@@ -49,16 +49,23 @@ export class DiskWatchdog {
   #probes = 0
   #probing: Promise<void> | undefined
   #stopChecks = noop
+  #isServing = false
 
   constructor(deps: DiskWatchdogDependencies) {
     this.#deps = deps
-    this.disk = watchedDisk(deps.disk, (operation, path, call) => {
+    const watch: WatchCall = (operation, path, call) => {
       const pending = { operation, path, startMs: this.#nowMs }
       this.#pending.add(pending)
       const finish = () => this.#pending.delete(pending)
       call.then(finish, finish)
       return call
-    })
+    }
+    this.disk = watchedDisk(deps.disk, watch, () => this.#isServing)
+  }
+
+  /** Called when the broker starts to serve clients. See `watchedDisk`. */
+  beginServing(): void {
+    this.#isServing = true
   }
 
   get state(): DiskState {

@@ -17,7 +17,7 @@ import {
 } from '../../../src/lib/storage/properties.ts'
 import { createSmallFile, writeSmallFile } from '../../../src/lib/storage/small-file.ts'
 import { readTextOrEmpty } from '../../../src/lib/storage/unreadable-file.ts'
-import { STALE } from '../segment/file-pool.ts'
+import { STALE } from '../segment/pooled-file.ts'
 import { DirectorySync } from './directory-sync.ts'
 import { StrayDirs } from './stray-dirs.ts'
 

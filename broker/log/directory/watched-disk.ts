@@ -6,13 +6,16 @@ import type { Disk, DiskFile, FilePages, WriteThroughFile } from '../../../src/l
 /** Must return a promise with the same outcome as `call`. */
 export type WatchCall = <T>(operation: string, path: string, call: Promise<T>) => Promise<T>
 
-export function watchedDisk(disk: Disk, watch: WatchCall): Disk {
+/** Until `isServing`, the result denies that it may block, because logs are recovered faster with synchronous calls. */
+export function watchedDisk(disk: Disk, watch: WatchCall, isServing: () => boolean): Disk {
   const watchDirect = (file: WriteThroughFile, path: string): WriteThroughFile => ({
     write: (bytes, position) => watch('write', path, file.write(bytes, position)),
     close: () => file.close()
   })
   return {
-    mayBlock: disk.mayBlock,
+    get mayBlock() {
+      return isServing() && disk.mayBlock
+    },
     open: async (path, options) => new WatchedFile(await watch('open', path, disk.open(path, options)), path, watch),
     createNow: (path) => new WatchedFile(disk.createNow(path), path, watch),
     openNow: (path) => new WatchedFile(disk.openNow(path), path, watch),

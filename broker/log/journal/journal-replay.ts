@@ -8,7 +8,8 @@ import { BLOCK_BYTES, type JournalEntry, type JournalState } from '../../../src/
 import { scanFrames, type FrameHandler } from '../../../src/lib/storage/journal-scan.ts'
 import { unlessMissing } from '../../../src/lib/storage/small-file.ts'
 import { tryRead } from '../../../src/lib/storage/unreadable-file.ts'
-import type { FilePool, PooledFile } from '../segment/file-pool.ts'
+import type { FilePool } from '../segment/file-pool.ts'
+import type { PooledFile } from '../segment/pooled-file.ts'
 
 const SYNC_CONCURRENCY = 16
 

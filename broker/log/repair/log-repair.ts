@@ -7,7 +7,9 @@ import { listSnapshots, loadSnapshot, removeSnapshots } from '../producer/produc
 import type { PartitionLogDependencies } from '../log-core.ts'
 import { LossPlanner, type LossPlan } from './loss-plan.ts'
 import { CorruptRangeError, type CorruptRange, type KnownEpochs } from '../segment/corruption.ts'
-import { STALE, type FilePool } from '../segment/file-pool.ts'
+import { whenCached } from '../segment/cold-reads.ts'
+import type { FilePool } from '../segment/file-pool.ts'
+import { STALE } from '../segment/pooled-file.ts'
 import type { LogReader } from '../log-reader.ts'
 import { DISCARDED, type LogState } from '../log-state.ts'
 import { ProducerState } from '../producer/producer-state.ts'
@@ -128,7 +130,8 @@ export class LogRepairer {
     return this.#log.runExclusive(async () => {
       for (const { fromOffset, toOffset } of overwrites) {
         if (toOffset <= this.#log.logStartOffset) continue
-        segments.find(toOffset - 1).markCorrupt(fromOffset, toOffset, 'the outcome of this transaction is lost')
+        const segment = segments.find(toOffset - 1)
+        await whenCached(() => segment.markCorrupt(fromOffset, toOffset, 'the outcome of this transaction is lost'))
       }
       for (const segment of segments.all) {
         for (const { from, reason, to } of segment.corruptRanges) {

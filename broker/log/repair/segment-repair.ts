@@ -15,6 +15,7 @@ import {
 import { isPadding, isSubstituteMarker, paddingBatch } from '../../../src/lib/records/padding.ts'
 import { offsetFault } from '../../../src/lib/storage/batch-format.ts'
 import { CleanedSegment, type CleanedSegmentOptions } from '../compaction/cleaned-segment.ts'
+import { whenCached } from '../segment/cold-reads.ts'
 import {
   baseOffsetAfter,
   CorruptRangeError,
@@ -132,20 +133,22 @@ export class SegmentRepair {
     let matchesGaps = true
     let hasPadding = false
     let hasMarkers = false
+    const nextBaseOffset = () => whenCached(() => baseOffsetAfter(offset, gaps))
     for await (const bytes of this.#fetchCopy(range, mayBePurged)) {
       sizeBytes += bytes.length
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
-        matchesGaps &&= batchBaseOffset(bytes, at) === baseOffsetAfter(offset, gaps)
+        matchesGaps &&= batchBaseOffset(bytes, at) === (await nextBaseOffset())
         if (recordCount(bytes, at) > 0) timestamp = Math.max(timestamp, maxTimestamp(bytes, at))
         hasPadding ||= isPadding(bytes, at)
         hasMarkers ||= isSubstituteMarker(bytes, at)
         offset = lastOffset(bytes, at) + 1
       }
     }
-    matchesGaps &&= offset === range.to.offset || baseOffsetAfter(offset, gaps) === range.to.offset
+    matchesGaps &&= offset === range.to.offset || (await nextBaseOffset()) === range.to.offset
     const isSameSize = sizeBytes > 0 && sizeBytes === range.to.position - range.from.position
     if (!isSameSize && mayBePurged && range.from.offset < this.#maxPurgedOffset) return this.#survey(range, false)
-    const matchesIndexes = (matchesGaps || !gaps.isEnabled) && segment.coversTimestamp(timestamp, range.to.offset)
+    const matchesIndexes =
+      (matchesGaps || !gaps.isEnabled) && (await whenCached(() => segment.coversTimestamp(timestamp, range.to.offset)))
     // Padding of the same size has replaced no records. Mirrors write such padding too.
     const hasSubstitutes = hasMarkers || (hasPadding && !isSameSize)
     return { sizeBytes, isSameSize, matchesIndexes: matchesIndexes && !hasSubstitutes, hasSubstitutes }
@@ -156,7 +159,8 @@ export class SegmentRepair {
     let { position } = range.from
     for await (const bytes of this.#fetchCopy(range, true)) {
       if (position + bytes.length > range.to.position) return
-      await this.#log.runExclusive(() => {
+      await this.#log.runExclusive(async () => {
+        await segment.prepareOverwrite(position, bytes.length)
         if (segment.corruptRanges.includes(range)) segment.overwrite(range, position, bytes)
       })
       position += bytes.length

@@ -1,9 +1,8 @@
 // Finds batches that can be sent straight from the page cache. Only the headers around both ends are read.
 
-import { noop } from '../../../src/lib/base/async.ts'
 import type { FilePosition, FileRange } from '../../../src/lib/base/file-range.ts'
 import { DiskError, type Metrics, type Timers } from '../../../src/lib/ports.ts'
-import { ifCached, whenCached } from './cold-reads.ts'
+import { ifCached, ignoreDiskError, whenCached } from './cold-reads.ts'
 import { CorruptRangeError, type LogExpectations } from './corruption.ts'
 import type { SegmentContent } from './segment-content.ts'
 import { SegmentReader, WALK_BYTES, type SegmentReadRequest } from './segment-reader.ts'
@@ -49,7 +48,7 @@ export function findBatchRange(
     if (!(range instanceof Promise)) return range
     // The load benefits the next fetch. A read that the tail cache serves would never load the indexes.
     loading.add(content)
-    range.finally(() => loading.delete(content)).catch(noop)
+    void range.finally(() => loading.delete(content)).catch(ignoreDiskError)
     return undefined
   } catch (error) {
     if (error instanceof DiskError) return undefined

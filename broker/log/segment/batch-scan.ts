@@ -10,6 +10,7 @@ import {
 } from '../../../src/lib/records/batch.ts'
 import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../../src/lib/records/preallocation.ts'
 import { epochFault, frameFault, offsetFault } from '../../../src/lib/storage/batch-format.ts'
+import { whenCached } from './cold-reads.ts'
 import type { ReadableFile } from './salvaging-reader.ts'
 
 const CHUNK_BYTES = 1024 * 1024
@@ -70,7 +71,10 @@ export interface ScanRequest {
    * of its preallocated space.
    */
   readonly endPosition?: number
-  /** An additional check for batches that pass the built-in checks. Returns the reason if the batch is invalid. */
+  /**
+   * An additional check for batches that pass the built-in checks. Returns the reason if the batch is invalid. It is a
+   * lookup (see cold-reads.ts), so it may be repeated.
+   */
   fault?(bytes: Uint8Array, at: number, before: BatchBoundary): string | undefined
   /** Called for each valid batch with its file position. `bytes` is valid only during the call. */
   batch?(bytes: Uint8Array, at: number, position: number): void
@@ -103,24 +107,27 @@ export async function scanBatches(
     const got = Math.min(await file.read(buffer, end.position), fileBytes - end.position)
     const filled = buffer.subarray(0, got)
     let at = 0
+    const requestedFault = () => request.fault?.(filled, at, end)
     while (at < got) {
       const left = fileBytes - end.position
       // An incomplete header, like an incomplete batch below, is read again as part of the next chunk.
       if (got - at < Math.min(BATCH_HEADER_BYTES, left)) break
       const frame = frameFault(buffer, at, left)
       if (frame === undefined && batchBytes(buffer, at) > got - at) break
-      const reason =
+      let reason =
         frame !== undefined
           ? frame.problem
           : (checkBatch(buffer, at, got) ??
             offsetFault(buffer, at, { nextOffset: end.offset, segmentBase }) ??
-            epochFault(partitionLeaderEpoch(buffer, at), epoch) ??
-            request.fault?.(filled, at, end) ??
-            (end.position + batchBytes(buffer, at) > FILE_BYTES_MAX
-              ? 'the batch extends past the 4 GiB segment limit'
-              : undefined))
+            epochFault(partitionLeaderEpoch(buffer, at), epoch))
+      if (reason === undefined && request.fault !== undefined) {
+        const fault = whenCached(requestedFault)
+        reason = fault instanceof Promise ? await fault : fault
+      }
+      if (reason === undefined && end.position + batchBytes(buffer, at) > FILE_BYTES_MAX)
+        reason = 'the batch extends past the 4 GiB segment limit'
       if (reason !== undefined) {
-        const isWhole = request.endPosition === undefined && isPreallocationAt(file, end.position)
+        const isWhole = request.endPosition === undefined && (await isPreallocationAt(file, end.position))
         return { end, reason: isWhole ? undefined : `at position ${end.position}: ${reason}` }
       }
       request.batch?.(buffer, at, end.position)
@@ -137,7 +144,7 @@ export async function scanBatches(
   return { end, reason: undefined }
 }
 
-function isPreallocationAt(file: ReadableFile, position: number): boolean {
+async function isPreallocationAt(file: ReadableFile, position: number): Promise<boolean> {
   const rest = Buffer.allocUnsafe(Math.min(file.size() - position, PREALLOCATION_BYTES_MAX + 1))
-  return file.readNow(rest, position) === rest.length && isPreallocation(rest, file.size())
+  return (await file.read(rest, position)) === rest.length && isPreallocation(rest, file.size())
 }

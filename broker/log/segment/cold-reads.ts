@@ -46,13 +46,30 @@ export function whenCached<T>(lookUp: () => T | Promise<T>): T | Promise<T> {
   return result instanceof CacheMiss ? loadAndRepeat(lookUp, result) : result
 }
 
+/**
+ * Loads what `lookUp` needs, for a synchronous step that follows. Returns undefined if nothing is missing. A DiskError
+ * is ignored, because that step gets the error from its own access.
+ */
+export function preload(lookUp: () => void): Promise<void> | undefined {
+  const loading = whenCached(() => {
+    try {
+      lookUp()
+    } catch (error) {
+      ignoreDiskError(error)
+    }
+  })
+  return loading instanceof Promise ? loading : undefined
+}
+
+export function ignoreDiskError(error: unknown): void {
+  if (!(error instanceof DiskError)) throw error
+}
+
 async function loadAndRepeat<T>(lookUp: () => T | Promise<T>, first: CacheMiss): Promise<T> {
   const loaded = new Set<string>()
   for (let miss = first; loaded.size < LOADS_MAX; ) {
-    await miss.load().catch((error: unknown) => {
-      // The lookup gets the error from its own access, and knows how to handle it.
-      if (!(error instanceof DiskError)) throw error
-    })
+    // The lookup gets the error from its own access, and knows how to handle it.
+    await miss.load().catch(ignoreDiskError)
     const result = attempt(lookUp, loaded.add(miss.key))
     if (!(result instanceof CacheMiss)) return result
     miss = result

@@ -15,6 +15,7 @@ import {
 } from '../../../src/lib/records/batch.ts'
 import { headerFault } from '../../../src/lib/storage/batch-format.ts'
 import type { BatchBoundary } from './batch-scan.ts'
+import { whenCached } from './cold-reads.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
 import type { GapIndex } from './gap-index.ts'
 import type { ReadableFile } from './salvaging-reader.ts'
@@ -156,7 +157,7 @@ export function headerAt(file: ReadableFile, position: number): Uint8Array {
 export async function findEndOfCorruption(from: BatchBoundary, expected: SegmentExpectations): Promise<BatchBoundary> {
   const { end, epochs, file, gaps, hasTail = false } = expected
   const chunk = new Uint8Array(SEARCH_BYTES + BATCH_HEADER_BYTES)
-  const header = headerAt(file, from.position)
+  const header = await whenCached(() => headerAt(file, from.position))
   const claimedEnd = from.position + batchBytes(header)
   // If the corrupt batch also claims to end at the recovery point, that offset confirms no other batch.
   const isEndDisputed =
@@ -174,11 +175,13 @@ export async function findEndOfCorruption(from: BatchBoundary, expected: Segment
       const size = batchBytes(chunk, at)
       // The value of a record can itself contain a valid batch. To rule out such a false match, check that another
       // batch or the end of the data follows.
-      if (offset <= from.offset || (position !== claimedEnd && !isBatchEnd(position + size, expected))) continue
+      if (offset <= from.offset) continue
+      if (position !== claimedEnd && !(await whenCached(() => isBatchEnd(position + size, expected)))) continue
       const batch = new Uint8Array(size)
       if (checkBatch(batch, 0, await file.read(batch, position)) !== undefined) continue
-      if (hasTail && offset === baseOffsetAfter(end.offset, gaps)) tailPosition ??= position
-      const limit = Math.min(endLimit(batch, 0, { position, offset }, expected), isEndDisputed ? Infinity : end.offset)
+      if (hasTail && offset === (await whenCached(() => baseOffsetAfter(end.offset, gaps)))) tailPosition ??= position
+      const next = await whenCached(() => endLimit(batch, 0, { position, offset }, expected))
+      const limit = Math.min(next, isEndDisputed ? Infinity : end.offset)
       if (limit > end.offset) continue
       if (lastOffset(batch) + 1 === limit && epochMismatch(batch, 0, epochs) === undefined) return { position, offset }
     }
@@ -186,18 +189,18 @@ export async function findEndOfCorruption(from: BatchBoundary, expected: Segment
   if (!hasTail) return end
   // The file may end in preallocated space or a torn write. If this position is wrong, the repair rewrites the segment.
   const position =
-    countToEnd(from, expected) ?? tailPosition ?? Math.max(claimedEnd, from.position + BATCH_HEADER_BYTES)
+    (await countToEnd(from, expected)) ?? tailPosition ?? Math.max(claimedEnd, from.position + BATCH_HEADER_BYTES)
   return { position: Math.min(position, end.position), offset: end.offset }
 }
 
 /** Returns the position at which the record counts of the batches from `from` onward add up to `end.offset`, if any. */
-function countToEnd(from: BatchBoundary, { end, file, gaps }: SegmentExpectations): number | undefined {
+async function countToEnd(from: BatchBoundary, { end, file, gaps }: SegmentExpectations): Promise<number | undefined> {
   let { offset, position } = from
   while (offset < end.offset) {
-    const header = headerAt(file, position)
+    const header = await whenCached(() => headerAt(file, position))
     if (headerFault(header, 0, end.position - position) !== undefined) return undefined
     if (recordCount(header) !== lastOffsetDelta(header) + 1) return undefined
-    offset = baseOffsetAfter(offset, gaps) + recordCount(header)
+    offset = (await whenCached(() => baseOffsetAfter(offset, gaps))) + recordCount(header)
     position += batchBytes(header)
     // The count is wrong if it starts at an unlisted gap.
     if (position === from.position + batchBytes(header) && lastOffset(header) + 1 !== offset) return undefined

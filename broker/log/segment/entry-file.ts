@@ -4,9 +4,12 @@
 
 import { assert } from '../../../src/lib/base/assert.ts'
 import { DiskError } from '../../../src/lib/ports.ts'
-import { STALE, type PooledFile } from './file-pool.ts'
+import { preload } from './cold-reads.ts'
+import { STALE, type PooledFile } from './pooled-file.ts'
 
-const PENDING_MAX = 64
+const WRITE_ENTRIES = 64
+/** Entries stay in memory while the last page of the file is being loaded, but only this many. */
+const PENDING_MAX = 16 * 1024
 const CHECK_ENTRIES = 16 * 1024
 /** The number of entries that a search reads at once. */
 const BLOCK_ENTRIES = 256
@@ -40,6 +43,7 @@ export class EntryFile {
    * may be corrupt.
    */
   #appended = BEFORE_ALL
+  #isLoading = false
 
   constructor(file: PooledFile, format: EntryFormat) {
     this.file = file
@@ -56,6 +60,13 @@ export class EntryFile {
   /** The last entry. Like all methods of this class, it can throw DiskError. */
   get last(): IndexEntry | undefined {
     return (this.#last ??= this.at(this.count - 1))
+  }
+
+  /** Interrupts the current lookup, on behalf of a writer, unless `last` is available without waiting for the disk. */
+  requireLast(): void {
+    if (this.#last !== undefined || this.count === 0) return
+    this.file.requireWritable((this.#written - 1) * this.#format.entryBytes)
+    this.#last = this.at(this.count - 1)
   }
 
   at(entry: number): IndexEntry | undefined {
@@ -109,17 +120,34 @@ export class EntryFile {
     this.#appended = entry
     this.#last = entry
     this.#pending ??= []
-    if (this.#pending.push(entry) >= PENDING_MAX) this.writePending()
+    const count = this.#pending.push(entry)
+    if (count >= PENDING_MAX || (count >= WRITE_ENTRIES && this.#canWriteNow())) this.writePending()
+  }
+
+  /** Starts a load if the write would wait for the disk. */
+  #canWriteNow(): boolean {
+    if (this.#isLoading) return false
+    const loading = preload(() => this.requireWritable())
+    if (loading === undefined) return true
+    this.#isLoading = true
+    void loading.finally(() => (this.#isLoading = false))
+    return false
+  }
+
+  /** Interrupts the current lookup unless the next entries can be written without waiting for the disk. */
+  requireWritable(): void {
+    this.file.requireWritable(this.#written * this.#format.entryBytes)
   }
 
   writePending(): void {
     const pending = this.#pending ?? []
     if (pending.length === 0) return
     const { entryBytes } = this.#format
+    const bytes = pending.length <= BLOCK_ENTRIES ? block : new Uint8Array(pending.length * entryBytes)
     for (const [index, entry] of pending.entries()) {
-      this.#format.write(block.subarray(index * entryBytes), entry[0], entry[1])
+      this.#format.write(bytes.subarray(index * entryBytes), entry[0], entry[1])
     }
-    this.file.writeNow([block.subarray(0, pending.length * entryBytes)], this.#written * entryBytes)
+    this.file.writeNow([bytes.subarray(0, pending.length * entryBytes)], this.#written * entryBytes)
     this.#written += pending.length
     this.#pending = undefined
   }
@@ -176,6 +204,8 @@ export class EntryFile {
 
   /** Makes all entries durable. */
   async sync(): Promise<void> {
+    const loading = this.#pending === undefined ? this.file.prepareSync() : preload(() => this.requireWritable())
+    if (loading !== undefined) await loading
     this.writePending()
     if (this.#written > 0) await this.file.sync()
   }

@@ -6,8 +6,10 @@
 import { DiskError } from '../../../src/lib/ports.ts'
 import { GAP_INDEX_SUFFIX, offsetFileName } from '../../../src/lib/storage/file-names.ts'
 import { GAP_ENTRY_BYTES, readGapEntry, writeGapEntry } from '../../../src/lib/storage/log-layout.ts'
+import { preload, whenCached } from './cold-reads.ts'
 import { EntryFile, type IndexEntry } from './entry-file.ts'
-import { STALE, type FilePool, type PooledFile } from './file-pool.ts'
+import type { FilePool } from './file-pool.ts'
+import { STALE, type PooledFile } from './pooled-file.ts'
 
 const WINDOW_ENTRIES = 64
 
@@ -122,6 +124,13 @@ export class GapIndex {
     entries.append([from, to])
   }
 
+  /** Interrupts the current lookup unless a gap at `offset` can be added without waiting for the disk. */
+  requireWritable(offset: number): void {
+    if (!this.isEnabled) return
+    this.find(offset)
+    this.#entries?.requireWritable()
+  }
+
   /** Writes the added gaps to the page cache, so that they survive a crash of the process. */
   writeOut(): void {
     this.#entries?.writePending()
@@ -139,12 +148,13 @@ export class GapIndex {
 
   /** Resolves with the first problem in the file, if any. */
   async fault(): Promise<string | undefined> {
-    return (await this.#open()?.check())?.fault
+    const entries = await whenCached(() => this.#open())
+    return (await entries?.check())?.fault
   }
 
   /** Durably removes the first invalid entry and all later ones. */
   async dropInvalid(): Promise<void> {
-    const entries = this.#open()
+    const entries = await whenCached(() => this.#open())
     this.#window = undefined
     if (entries === undefined) return
     const { rising } = await entries.check()
@@ -157,13 +167,23 @@ export class GapIndex {
 
   /** Durably removes the gaps that start at or after `offset`. */
   async truncateTo(offset: number): Promise<void> {
-    const entries = this.#open()
+    const loading = preload(() => {
+      this.#countBefore(offset)
+      this.#entries?.requireWritable()
+    })
+    if (loading !== undefined) await loading
+    const count = this.#countBefore(offset)
     this.#window = undefined
-    await entries?.truncate(entries.countWhile((entry) => this.#checked(entry)[0] < offset))
+    await this.#entries?.truncate(count)
+  }
+
+  #countBefore(offset: number): number {
+    return this.#open()?.countWhile((entry) => this.#checked(entry)[0] < offset) ?? 0
   }
 
   async rename(suffix: string): Promise<void> {
-    await this.#open()?.file.rename(this.#pathWith(suffix))
+    const entries = await whenCached(() => this.#open())
+    await entries?.file.rename(this.#pathWith(suffix))
     this.#suffix = suffix
   }
 

@@ -12,7 +12,7 @@ import {
   writeTimeEntry
 } from '../../../src/lib/storage/index-format.ts'
 import { EntryFile, type IndexEntry, type EntryFormat } from './entry-file.ts'
-import type { PooledFile } from './file-pool.ts'
+import type { PooledFile } from './pooled-file.ts'
 
 const POSITION_MAX = 0xffffffff
 
@@ -105,6 +105,12 @@ export class OffsetIndex {
     await this.entries.truncate(this.#countBefore(offset))
   }
 
+  /** Interrupts the current lookup unless `truncateTo` can start without waiting for the disk. */
+  requireTruncatable(offset: number): void {
+    this.#countBefore(offset)
+    this.entries.requireWritable()
+  }
+
   /** Returns an error message if the last entry points past the end of the .log file. */
   endFault(logSizeBytes: number): string | undefined {
     const { file, last } = this.entries
@@ -151,7 +157,17 @@ export class TimeIndex {
 
   /** Removes the entries at or after `offset`. Lookups see the change immediately. */
   async truncateTo(offset: number): Promise<void> {
-    await this.entries.truncate(this.entries.countWhile(([, relative]) => this.#baseOffset + relative < offset))
+    await this.entries.truncate(this.#countBefore(offset))
+  }
+
+  /** Interrupts the current lookup unless `truncateTo` can start without waiting for the disk. */
+  requireTruncatable(offset: number): void {
+    this.#countBefore(offset)
+    this.entries.requireWritable()
+  }
+
+  #countBefore(offset: number): number {
+    return this.entries.countWhile(([, relative]) => this.#baseOffset + relative < offset)
   }
 
   /** Returns an error message if the last entry points at or past `nextOffset`, the end offset of the segment. */

@@ -17,6 +17,7 @@ import type { LogLayout, SealedSegment } from '../../../src/lib/storage/log-layo
 import type { EpochRecovery } from '../epoch-recovery.ts'
 import { replay } from '../producer/producer-recovery.ts'
 import type { Quarantine } from '../quarantine/quarantine.ts'
+import { whenCached } from './cold-reads.ts'
 import { headerAt } from './corruption.ts'
 import { SalvagingReader, type ReadableFile } from './salvaging-reader.ts'
 import type { InvalidTail } from './segment-recovery.ts'
@@ -88,7 +89,7 @@ export class LogScan {
     const { epochs, hasSegmentList, logStartOffset, opened } = this.#request
     await this.#open()
     const start = Math.max(logStartOffset, opened[0]?.baseOffset ?? 0)
-    const readsAll = epochs.needsAllBatches(start, opened[0])
+    const readsAll = await whenCached(() => epochs.needsAllBatches(start, opened[0]))
     const valid: Segment[] = []
     for (const [index, segment] of opened.entries()) {
       const previousEnd = valid.at(-1)?.nextOffset ?? segment.baseOffset
@@ -140,17 +141,17 @@ export class LogScan {
 
   /** Resolves with true if the leader epoch of the segment's first batch shows that it is not part of this log. */
   #hasWrongEpoch(base: number): Promise<boolean> {
-    return this.#read(base, (file) => {
-      const header = headerAt(file, 0)
+    return this.#read(base, async (file) => {
+      const header = await whenCached(() => headerAt(file, 0))
       return (
         headerFault(header, 0, file.size()) === undefined && this.#request.epochs.tailFault(header, 0) !== undefined
       )
     })
   }
 
-  async #read<T>(base: number, use: (file: ReadableFile) => Promise<T> | T): Promise<T> {
+  async #read<T>(base: number, use: (file: ReadableFile) => Promise<T>): Promise<T> {
     const { dir, files } = this.#request.optionsAt(base)
-    const file = files.open(`${dir}/${offsetFileName(base, LOG_SUFFIX)}`)
+    const file = await files.openAsync(`${dir}/${offsetFileName(base, LOG_SUFFIX)}`)
     try {
       return await use(new SalvagingReader(file))
     } finally {

@@ -3,9 +3,10 @@
 
 import { DiskError, type DiskFile } from '../../../src/lib/ports.ts'
 import { uninterrupted } from './cold-reads.ts'
-import type { PooledFile } from './file-pool.ts'
+import type { PooledFile } from './pooled-file.ts'
 
 const SECTOR_BYTES = 512
+const SECTOR_RETRIES = 2
 /** Zeros would look like preallocated space, and 0xff like a batch without a leader epoch. */
 const FILLER = 0x55
 
@@ -24,12 +25,12 @@ export class SalvagingReader implements ReadableFile {
     return this.#file.size()
   }
 
-  async read(into: Uint8Array, position: number): Promise<number> {
+  async read(into: Uint8Array, position: number, retries = SECTOR_RETRIES): Promise<number> {
     try {
       return await this.#file.read(into, position)
     } catch (error) {
       const half = this.#split(error, into, position)
-      if (half === 0) return this.readNow(into, position)
+      if (half === 0) return retries === 0 ? this.#fill(into, position) : this.read(into, position, retries - 1)
       const got = await this.read(into.subarray(0, half), position)
       return got < half ? got : got + (await this.read(into.subarray(half), position + half))
     }

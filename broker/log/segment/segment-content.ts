@@ -4,7 +4,7 @@
 import { batchBytes, lastOffset, maxTimestamp, recordCount } from '../../../src/lib/records/batch.ts'
 import type { BatchBoundary } from './batch-scan.ts'
 import type { CorruptRange } from './corruption.ts'
-import type { PooledFile } from './file-pool.ts'
+import type { PooledFile } from './pooled-file.ts'
 import { OffsetIndex, TimeIndex } from './index-file.ts'
 import { GapIndex, type GapIndexOptions } from './gap-index.ts'
 import { SalvagingReader } from './salvaging-reader.ts'

@@ -7,7 +7,7 @@
 import { assert } from '../../../src/lib/base/assert.ts'
 import { DiskError, type Disk, type Logger, type Timers } from '../../../src/lib/ports.ts'
 import { LOG_SUFFIX, parseOffsetFileName, replacementFileName } from '../../../src/lib/storage/file-names.ts'
-import { STALE } from './file-pool.ts'
+import { STALE } from './pooled-file.ts'
 import { RetiredSegments } from './retired-segments.ts'
 import type { Segment } from './segment.ts'
 
@@ -90,6 +90,11 @@ export class SegmentList {
     return this.#segments.findLast(({ baseOffset }) => baseOffset <= offset)!.endBefore(offset)
   }
 
+  /** See `Segment.prepareTruncation`. */
+  prepareTruncation(offset: number): Promise<void> | undefined {
+    return this.#segments.findLast(({ baseOffset }) => baseOffset <= offset)?.prepareTruncation(offset)
+  }
+
   /** Truncates the log to `end`, an offset returned by `endBefore`. The change is not synced. */
   async truncateTo(end: number): Promise<void> {
     assert(end >= this.#segments[0]!.baseOffset, 'a truncation must keep the first segment')
@@ -168,7 +173,7 @@ export class SegmentList {
     const paths = this.#segments.map((segment) => segment.files()[0]!)
     const names = new Set(await disk.list(dir))
     if (this.#isUnconfirmed) {
-      for (const segment of this.#segments) segment.confirmFiles()
+      for (const segment of [...this.#segments]) await segment.confirmFiles()
       if (sweep === undefined) this.#rejectUnknownSegments(names)
       else await sweep([...names])
       this.#isUnconfirmed = false

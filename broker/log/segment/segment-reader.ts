@@ -278,7 +278,13 @@ export class SegmentReader {
     try {
       for (let start = from; generation === this.#content.generation; ) {
         this.#checkComplete(range, got)
-        const end = this.#validate(request, start, bytes.subarray(start.position - from.position), BATCHES_PER_TICK)
+        const rest = bytes.subarray(start.position - from.position)
+        // The validation looks up gaps.
+        const validated = whenCached(() =>
+          generation === this.#content.generation ? this.#validate(request, start, rest, BATCHES_PER_TICK) : undefined
+        )
+        const end = validated instanceof Promise ? await validated : validated
+        if (end === undefined || generation !== this.#content.generation) break
         trust?.(start.position, end.position)
         if (!end.isPaused) return resultOf(request, range, bytes, end)
         start = end
@@ -327,7 +333,10 @@ export class SegmentReader {
     const content = this.#content
     const { generation } = content
     const expected = this.#expectedAt(offset)
-    const start = this.boundaryBefore(offset)
+    const boundaryBefore = (before: number) =>
+      whenCached(() => (generation === content.generation ? this.boundaryBefore(before) : undefined))
+    const start = await boundaryBefore(offset)
+    if (start === undefined) return
     let left = error.position - start.position
     const { end: from, reason: fault } = await scanBatches(content.readable, content.baseOffset, {
       from: start,
@@ -340,8 +349,9 @@ export class SegmentReader {
     if (generation !== content.generation) return
     if (reason === undefined || to === undefined || to.offset <= from.offset) throw error
     // The range must include the compaction gap before the batch, which a scan from an index entry has not seen.
-    if (from.position === start.position && this.boundaryBefore(start.offset).position < start.position)
-      return this.#locateCorruption(start.offset, error)
+    const earlier = from.position === start.position ? await boundaryBefore(start.offset) : start
+    if (earlier === undefined || generation !== content.generation) return
+    if (earlier.position < start.position) return this.#locateCorruption(start.offset, error)
     content.addCorruptRange({ from, to, reason })
   }
 

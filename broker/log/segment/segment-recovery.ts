@@ -7,6 +7,7 @@ import { batchBytes, lastOffset, maxTimestamp } from '../../../src/lib/records/b
 import { headerFault } from '../../../src/lib/storage/batch-format.ts'
 import type { SealedSegment } from '../../../src/lib/storage/log-layout.ts'
 import { scanBatches, type BatchBoundary } from './batch-scan.ts'
+import { preload, whenCached } from './cold-reads.ts'
 import {
   headerAt,
   findEndOfCorruption,
@@ -73,14 +74,14 @@ export async function indexFault({ gaps, offsetIndex, timeIndex }: SegmentConten
  */
 export async function readTail(content: SegmentContent): Promise<string | undefined> {
   const { baseOffset, file, offsetIndex, readable, sizeBytes, timeIndex } = content
-  const beyond = offsetIndex.endFault(sizeBytes)
+  const beyond = await whenCached(() => offsetIndex.endFault(sizeBytes))
   if (beyond !== undefined) return beyond
   const entry = offsetIndex.last
-  const from = new SegmentReader(content).boundaryBefore(entry.offset + 1)
+  const from = await whenCached(() => new SegmentReader(content).boundaryBefore(entry.offset + 1))
   if (from.position < entry.position) {
     return `${offsetIndex.entries.file.path}: the last entry (offset ${entry.offset}) does not match its batch`
   }
-  readTimestamps(content)
+  await whenCached(() => readTimestamps(content))
   content.bytesSinceIndexEntry = sizeBytes - entry.position
   const { end, reason } = await scanBatches(readable, baseOffset, {
     from,
@@ -91,9 +92,19 @@ export async function readTail(content: SegmentContent): Promise<string | undefi
   })
   if (reason !== undefined) return `${file.path} ${reason}`
   content.nextOffset = end.offset
-  const agrees = timeIndex.entries.count === 0 || new SegmentReader(content).agreesWith(timeIndex.last)
+  const agrees = await isLastTimeEntryValid(content)
   const mismatch = `${timeIndex.entries.file.path}: the last entry does not match its batch`
   return timeIndex.endFault(end.offset) ?? (agrees ? undefined : mismatch)
+}
+
+function isLastTimeEntryValid(content: SegmentContent): boolean | Promise<boolean> {
+  const { timeIndex } = content
+  return timeIndex.entries.count === 0 || whenCached(() => new SegmentReader(content).agreesWith(timeIndex.last))
+}
+
+/** Returns the batch boundary from which a scan finds every timestamp that the time index lacks. */
+function afterLastTimeEntry(content: SegmentContent): BatchBoundary | Promise<BatchBoundary> {
+  return whenCached(() => new SegmentReader(content).boundaryBefore(content.timeIndex.last.offset + 1))
 }
 
 /**
@@ -109,7 +120,7 @@ export async function shortIndexFault(content: SegmentContent, known?: SealedSeg
     return isSame ? undefined : fault
   }
   const { reason } = await scanBatches(readable, baseOffset, {
-    from: new SegmentReader(content).boundaryBefore(timeIndex.last.offset + 1),
+    from: await afterLastTimeEntry(content),
     batch: (bytes, at) => content.trackTimestamp(bytes, at)
   })
   return content.largestTimestamp === largestTimestamp ? reason : fault
@@ -118,12 +129,11 @@ export async function shortIndexFault(content: SegmentContent, known?: SealedSeg
 /** Loads the largest timestamp from the time index, and the first timestamp from the first batch. */
 function readTimestamps(content: SegmentContent): void {
   const { offset, timestamp } = content.timeIndex.last
+  const header = content.sizeBytes === 0 ? undefined : headerAt(content.readable, 0)
+  const isValid = header !== undefined && headerFault(header, 0, content.sizeBytes) === undefined
   content.largestTimestamp = timestamp
   content.offsetOfLargestTimestamp = offset
-  content.firstTimestamp = -1
-  if (content.sizeBytes === 0) return
-  const header = headerAt(content.readable, 0)
-  if (headerFault(header, 0, content.sizeBytes) === undefined) content.firstTimestamp = maxTimestamp(header)
+  content.firstTimestamp = isValid ? maxTimestamp(header) : -1
 }
 
 /**
@@ -204,24 +214,23 @@ export async function recoverContent(
 /** Rewinds the segment state to a batch boundary before `offset`. It uses the last boundary that both indexes cover. */
 async function rewind(content: SegmentContent, offset: number): Promise<void> {
   const { baseOffset, offsetIndex, timeIndex } = content
-  const reader = new SegmentReader(content)
   content.removeCorruptRanges(() => true)
   for (const index of [offsetIndex, timeIndex]) {
     if (index.entries.count + index.entries.file.size() === 0) continue
     await index.entries.truncate(offset > baseOffset ? (await index.entries.check()).rising : 0)
+    await preload(() => index.requireTruncatable(offset))
     await index.truncateTo(offset)
   }
-  if (timeIndex.entries.count > 0 && !reader.agreesWith(timeIndex.last)) await timeIndex.entries.truncate(0)
+  if (!(await isLastTimeEntryValid(content))) await timeIndex.entries.truncate(0)
   // A crash may have lost more entries from the time index than from the offset index. The scan must start at the last
   // time index entry, because later timestamps are unknown.
-  const from = reader.boundaryBefore(timeIndex.last.offset + 1)
-  await offsetIndex.entries.truncate(
-    from.position === 0 ? 0 : offsetIndex.entries.countWhile(([, position]) => position <= from.position)
-  )
+  const from = await afterLastTimeEntry(content)
+  const countKept = () => offsetIndex.entries.countWhile(([, position]) => position <= from.position)
+  await offsetIndex.entries.truncate(from.position === 0 ? 0 : await whenCached(countKept))
   content.end = from
   content.bytesSinceIndexEntry = 0
   content.emptiedTimestamp = -1
-  readTimestamps(content)
+  await whenCached(() => readTimestamps(content))
 }
 
 async function rewriteFrom({ file, sizeBytes: end }: SegmentContent, from: number): Promise<void> {

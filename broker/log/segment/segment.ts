@@ -29,9 +29,9 @@ import {
 import type { SegmentSummary } from '../../../src/lib/storage/log-summaries.ts'
 import type { ListedSegment, SealedSegment } from '../../../src/lib/storage/log-layout.ts'
 import { findBatchRange, type BatchRange, type RangeDependencies, type RangeRequest } from './batch-range.ts'
-import { whenCached } from './cold-reads.ts'
+import { preload, whenCached } from './cold-reads.ts'
 import { headerAt, type CorruptRange, type LogExpectations } from './corruption.ts'
-import type { PooledFile } from './file-pool.ts'
+import type { PooledFile } from './pooled-file.ts'
 import type { TimestampOffset } from './index-file.ts'
 import { SegmentContent } from './segment-content.ts'
 import {
@@ -87,10 +87,31 @@ function filePaths({ dir, baseOffset }: SegmentOptions, suffix: string): readonl
   return KINDS.map((kind) => [dir, '/', offsetFileName(baseOffset, kind), suffix].join(''))
 }
 
+/** Opens the files of an existing segment, and creates missing indexes. `missing` describes such an index. */
+async function openFiles(options: SegmentOptions) {
+  const files: PooledFile[] = []
+  let missing: string | undefined
+  try {
+    for (const [kind, path] of filePaths(options, options.suffix ?? '').entries()) {
+      const file = await options.files.openAsync(path).catch((error: unknown) => {
+        if (!isIndex(kind) || !(error instanceof DiskError) || error.code !== 'ENOENT') throw error
+        if (files[0]!.size() === 0) return options.files.deferred(path)
+        missing = `index file ${path} is missing`
+        return options.files.create(path)
+      })
+      files.push(file)
+    }
+  } catch (error) {
+    for (const file of files) file.close().catch(noop)
+    throw error
+  }
+  return { files, missing }
+}
+
 /** Returns false if the first sector of a file is unreadable. Such an index is rebuilt in a new file. */
-function isReadable(file: PooledFile): boolean {
+async function isReadable(file: PooledFile): Promise<boolean> {
   const reader = new SalvagingReader(file)
-  if (file.size() > 0) reader.readNow(new Uint8Array(1), 0)
+  if (file.size() > 0) await reader.read(new Uint8Array(1), 0)
   return reader.unreadableEnd === 0
 }
 
@@ -161,21 +182,10 @@ export class Segment {
    * whose code is ENOENT if the .log file is missing.
    */
   static async open(options: SegmentOptions, recoveryReason?: string): Promise<Segment> {
-    let missing: string | undefined
-    let log: PooledFile
-    const segment = new Segment(options, (path, kind) => {
-      if (!isIndex(kind)) return (log = options.files.open(path))
-      try {
-        return options.files.open(path)
-      } catch (error) {
-        if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
-        if (log.size() === 0) return options.files.deferred(path)
-        missing = `index file ${path} is missing`
-        return options.files.create(path)
-      }
-    })
+    const { files, missing } = await openFiles(options)
+    const segment = new Segment(options, (_path, kind) => files[kind]!)
     try {
-      if (!segment.#content.files.slice(1).every(isReadable)) {
+      if (!(await isReadable(files[1]!)) || !(await isReadable(files[2]!))) {
         await segment.close()
         await segment.removeIndexes()
         return await Segment.open(options, recoveryReason)
@@ -311,9 +321,9 @@ export class Segment {
   files(): readonly string[] {
     return this.#content.files.map(({ path }) => path)
   }
-  /** Checks the segment's files that are not open. Throws DiskError if one is missing or has an unexpected size. */
-  confirmFiles(): void {
-    for (const file of this.#content.files) file.confirm()
+  /** Checks the segment's files that are not open. Rejects with DiskError if one is missing or has the wrong size. */
+  async confirmFiles(): Promise<void> {
+    for (const file of this.#content.files) await whenCached(() => file.confirm())
   }
   /** Validates both indexes and resolves with the first problem found. Must not run concurrently with a truncation. */
   indexFault(): Promise<string | undefined> {
@@ -409,6 +419,14 @@ export class Segment {
 
   // ---- append ---------------------------------------------------------------------------------------------
 
+  /** Interrupts the current lookup (see cold-reads.ts) unless an append would not wait for the disk. */
+  requireAppendable(): void {
+    const { file, gaps, nextOffset, sizeBytes, timeIndex } = this.#content
+    file.requireWritable(sizeBytes)
+    timeIndex.entries.requireLast()
+    gaps.requireWritable(nextOffset)
+  }
+
   /**
    * Appends one batch, which starts at index `at` in `bytes` and is `length` bytes long. The batch's base offset must
    * be at least `nextOffset`. Throws DiskError.
@@ -459,6 +477,7 @@ export class Segment {
 
   /** Appends the largest timestamp to the time index. Called when the segment is rolled or about to be closed. */
   sealIndexes(): void {
+    if (this.#isAsSummarized) return
     const { largestTimestamp, offsetOfLargestTimestamp, timeIndex } = this.#content
     timeIndex.append(largestTimestamp, offsetOfLargestTimestamp)
   }
@@ -519,6 +538,11 @@ export class Segment {
       await reader.read(chunk.subarray(0, to.position - position), position)
     }
     return reader.unreadableEnd === 0
+  }
+
+  /** Loads what `overwrite` needs. */
+  prepareOverwrite(position: number, length: number): Promise<void> | undefined {
+    return preload(() => this.#content.file.requireWritable(position, position + length))
   }
 
   /** Overwrites part of a corrupt range with valid batches. Throws DiskError. */
@@ -583,6 +607,17 @@ export class Segment {
 
   // ---- truncate -------------------------------------------------------------------------------------------
 
+  /** Loads what `endBefore`, `positionOf` and `truncateTo` need, because they must not be interrupted. */
+  prepareTruncation(offset: number): Promise<void> | undefined {
+    const content = this.#content
+    return preload(() => {
+      const end = new SegmentReader(content).find(this.endBefore(offset))
+      content.file.requireWritable(end.position, end.position + 1)
+      content.offsetIndex.requireTruncatable(end.offset)
+      content.timeIndex.requireTruncatable(end.offset)
+    })
+  }
+
   /**
    * Removes every batch with a record at or after `offset`, including a batch that starts before it. Resolves with the
    * number of bytes removed. Reads may run concurrently, but appends must not.
@@ -614,13 +649,22 @@ export class Segment {
   async seal(): Promise<void> {
     if (this.#isAsSummarized) return
     this.sealIndexes()
-    if (this.fileBytes > this.sizeBytes) await this.#content.file.truncate(this.sizeBytes)
+    if (this.fileBytes > this.sizeBytes) {
+      const { file } = this.#content
+      const loading = preload(() => file.requireWritable(this.sizeBytes, this.sizeBytes))
+      if (loading !== undefined) await loading
+      await file.truncate(this.sizeBytes)
+    }
     await this.sync()
     await this.syncIndexes()
   }
 
   /** Flushes to disk all batches that were appended before the call. */
   sync(): Promise<void> {
+    return this.#content.file.prepareSync()?.then(() => this.#sync()) ?? this.#sync()
+  }
+
+  #sync(): Promise<void> {
     const { file, gaps } = this.#content
     return gaps.isDirty ? gaps.sync().then(() => file.sync()) : file.sync()
   }

@@ -26,6 +26,11 @@ export class UnsyncedRanges {
     return this.#ranges.reduce((sum, { from, to }) => sum + to - from, 0)
   }
 
+  /** The ranges that `prepareSync` will read and write again. */
+  get toRewrite(): readonly Readonly<WrittenRange>[] {
+    return this.#needsRewrite ? this.#ranges : []
+  }
+
   /** Records a write. Any earlier writes to these positions must have been passed to `remove`. */
   add(bytes: Uint8Array, position: number): void {
     for (let at = 0; at < bytes.length; ) {

@@ -315,6 +315,7 @@ export class SourceLink implements FetchPosition {
       const damage = await this.#gaps.findDamage(batches, end, this.#sourceStart, read)
       if (damage !== undefined) this.suspect('corrupt', `the source's batch at offset ${end} is corrupt: ${damage}`)
     } else this.#gaps.follow(batches)
+    await this.copy.partition.log.appends.whenReady()
     if (!this.isCurrent) return
     trimPadding(batches.bytes, end)
     const appended = this.copy.leader.copies!.append(batches.bytes)

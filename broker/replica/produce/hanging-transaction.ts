@@ -72,10 +72,13 @@ async function abortOnLeader(
       'find the transactional id with `weir transaction list`, then use that id to abort the transaction'
     )
   }
+  await log.appends.whenReady()
   // The producer may have started a transaction and written to this partition since the coordinators responded.
   const now = findOpen()
   const isUnchanged =
     replica.leader === leader &&
+    // A marker that waits could follow batches that this check has not seen.
+    !log.appends.mustWait() &&
     now?.currentTxnStartOffset === before.currentTxnStartOffset &&
     now.lastSequence === before.lastSequence
   if (!isUnchanged) {

@@ -21,6 +21,7 @@ import {
   type Allowance,
   type BatchLimits
 } from '../../../src/lib/records/validate.ts'
+import { APPEND_WAIT_MS_MAX } from '../../log/append-queue.ts'
 import type { AppendOrigin } from '../../log/partition-log.ts'
 import { compressionLevel, RECOMPRESSION_QUEUE_MAX } from './batch-recompression.ts'
 import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'
@@ -85,8 +86,8 @@ export interface ProduceOutcome {
 }
 
 /**
- * Appends the batches synchronously, unless a batch has to wait for validation, transaction verification or
- * recompression. Calls `done` exactly once, possibly synchronously, with one outcome per partition in request order.
+ * Appends the batches synchronously, unless a batch has to wait for validation, transaction verification,
+ * recompression or the disk. Calls `done` exactly once, possibly synchronously, with one outcome per partition in request order.
  * `done` must not throw. A batch that was appended may still be committed even if its outcome is an error, such as a
  * timeout or loss of leadership.
  */
@@ -165,7 +166,7 @@ interface Append {
 type StageResult = 'next' | Fault | 'suspended' | 'reported'
 
 /** Each stage passes on a producer's batches for a partition in the order in which it received them. */
-const STAGES = [validate, rejectIfMirrored, markJobTopic, verifyTransaction, recompress, appendToLeader]
+const STAGES = [validate, rejectIfMirrored, markJobTopic, verifyTransaction, recompress, awaitDisk, appendToLeader]
 
 function advance(append: Append): void {
   let result: StageResult = 'next'
@@ -339,6 +340,16 @@ function recompress(append: Append): StageResult {
   return 'suspended'
 }
 
+/** Holds back the batch while the thread pool loads the end of an idle log. */
+function awaitDisk(append: Append): StageResult {
+  const { partition, pending } = append
+  if (!partition.log.appends.mustWait()) return 'next'
+  const resume = suspend(append)
+  pending.waitsForDisk = true
+  partition.log.appends.wait(() => resume(pending.failure))
+  return 'suspended'
+}
+
 function appendToLeader(append: Append): StageResult {
   const { batch, deps, index, leader, partition, pending, request } = append
   // Check this before appending. If the request failed after the append, a retry could duplicate the batch.
@@ -472,6 +483,8 @@ class PendingProduce {
    */
   readonly boundary: ErrorBoundary
   readonly allowance: Allowance
+  /** True if a batch has had to wait in an `AppendQueue`. */
+  waitsForDisk = false
   readonly #deps: ProduceDependencies
   readonly #request: ProduceRequest
   readonly #done: (outcomes: ProduceOutcome[]) => void
@@ -582,7 +595,10 @@ class PendingProduce {
     if (this.#finished) return
     if (this.#pendingCount === 0) this.#finish()
     else {
-      this.#timer = this.boundary.after(this.#request.timeoutMs, () => {
+      const { acks, timeoutMs } = this.#request
+      // Producers that do not wait for replication may send any timeout, and with acks=0 they would not retry.
+      const timeoutMsMin = this.waitsForDisk && acks !== -1 ? 2 * APPEND_WAIT_MS_MAX : 0
+      this.#timer = this.boundary.after(Math.max(timeoutMs, timeoutMsMin), () => {
         this.#onTimeout()
       })
     }

@@ -4,7 +4,7 @@
 import { auditChange } from '../../../src/lib/access/operation-audit.ts'
 import { actionOf } from '../../../src/lib/access/operations.ts'
 import { assert } from '../../../src/lib/base/assert.ts'
-import { fault, type Fault } from '../../../src/lib/base/error-code.ts'
+import { ErrorCode, fault, type Fault } from '../../../src/lib/base/error-code.ts'
 import { NODE, type Principal } from '../../../src/lib/base/principal.ts'
 import { awaitParked } from '../../../src/lib/base/timed-wait.ts'
 import type { Clock, Timers } from '../../../src/lib/ports.ts'
@@ -17,7 +17,10 @@ export interface MarkerDependencies extends LookupDependencies {
   readonly timers: Timers
 }
 
-/** Appends the marker and waits until it is replicated. Resolves with undefined on success, or with an error. */
+/**
+ * Appends the marker and waits until it is replicated. Resolves with undefined on success, or with an error. The marker
+ * is appended synchronously unless the log's `AppendQueue` makes it wait.
+ */
 export async function writeMarker(
   deps: MarkerDependencies,
   marker: TransactionMarkerRequest,
@@ -26,13 +29,30 @@ export async function writeMarker(
 ): Promise<Fault | undefined> {
   const found = authorizeAndFindLeader(deps, principal, actionOf('WriteTxnMarkers'), { ...marker, leaderEpoch: -1 })
   if (!found.ok) return found.fault
-  const failure = await appendMarker(deps, found.value, marker, timeoutMs)
+  const failure = await appendInOrder(deps, found.value, marker, timeoutMs)
   auditChange(deps.access, principal, 'WriteTxnMarkers', {
     name: marker.topic,
     fault: failure,
     request: { partition: marker.partition, producerId: marker.producerId, marker: markerType(marker) }
   })
   return failure
+}
+
+/** The queue keeps the marker in order with the batches and with any retry of the marker itself. */
+function appendInOrder(
+  deps: MarkerDependencies,
+  partition: Partition,
+  marker: TransactionMarkerRequest,
+  timeoutMs: number
+): Promise<Fault | undefined> {
+  const { leader, log, topicId } = partition
+  if (!log.appends.mustWait()) return appendMarker(deps, partition, marker, timeoutMs)
+  // Another leader may have written the marker, and the producer's next transaction may have begun since.
+  const appendIfLeader = async () =>
+    partition.leader === leader
+      ? await appendMarker(deps, partition, marker, timeoutMs)
+      : leadershipFault(deps.image(), topicId, { ...marker, leaderEpoch: -1 }, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  return new Promise((resolve) => log.appends.wait(() => resolve(appendIfLeader())))
 }
 
 function appendMarker(

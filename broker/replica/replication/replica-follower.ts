@@ -344,6 +344,15 @@ export class ReplicaFollower {
 
   #handlePush(push: ReplicaPush): void {
     this.#deps.sendHeartbeatIfOverdue()
+    const appends = this.#bySubscription.get(push.subscription)?.partition.log.appends
+    if (appends === undefined) return
+    // A push without batches must not overtake those that are waiting for the disk.
+    if (push.batches.length > 0 ? !appends.mustWait() : !appends.hasWaiters) return this.#applyPush(push)
+    const copy = copyOf(push)
+    appends.wait(() => this.#applyPush(copy))
+  }
+
+  #applyPush(push: ReplicaPush): void {
     const followed = this.#bySubscription.get(push.subscription)
     if (followed === undefined || !this.#isCurrent(followed)) return
     const code = push.status?.code ?? 0
@@ -575,6 +584,17 @@ export class ReplicaFollower {
         this.#subscribe(followed)
       })
     )
+  }
+}
+
+/** The bytes of a push are valid only until its message has been handled. */
+function copyOf(push: ReplicaPush): ReplicaPush {
+  const { batches, producerSnapshot, tierState } = push
+  return {
+    ...push,
+    batches: Buffer.from(batches),
+    ...(producerSnapshot !== undefined && { producerSnapshot: Buffer.from(producerSnapshot) }),
+    ...(tierState !== undefined && { tierState: Buffer.from(tierState) })
   }
 }
 

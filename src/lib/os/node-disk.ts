@@ -55,7 +55,7 @@ export function nodeDisk(): Disk {
     createDirect,
     list: (dir, hints) =>
       attempt(dir, 'list', async () => (hints?.isCached === true ? fs.readdirSync(dir) : await readdir(dir)).sort()),
-    exists: (path) => attempt(path, 'look up', () => identityOf(path) !== undefined),
+    exists: (path) => attempt(path, 'look up', () => exists(path)),
     identityOf: (path) => attempt(path, 'look up', () => identityOf(path)),
     modifiedMs: (path) => attempt(path, 'look up', async () => Math.ceil((await fs.promises.stat(path)).mtimeMs)),
     setModifiedMs: (path, ms) =>
@@ -72,7 +72,7 @@ export function nodeDisk(): Disk {
       attempt(dir, 'sync directory', async () => {
         // Windows cannot sync a directory, so only check that the directory exists.
         if (process.platform === 'win32') return fs.promises.access(dir)
-        const fd = fs.openSync(dir, fs.constants.O_RDONLY)
+        const fd = await open(dir, fs.constants.O_RDONLY)
         try {
           await fsync(fd)
         } finally {
@@ -103,6 +103,20 @@ async function attempt<T>(path: string, operation: string, call: () => T | Promi
   }
 }
 
+async function exists(path: string): Promise<boolean> {
+  try {
+    await fs.promises.stat(path)
+    return true
+  } catch (error) {
+    if (isMissing(error)) return false
+    throw error
+  }
+}
+
+function isMissing(error: unknown): boolean {
+  return errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTDIR'
+}
+
 /**
  * Returns the device and inode of `path`, or undefined if it does not exist. This function is synchronous but does not
  * wait for the disk. It is called every second, but only for open files, whose inodes stay in the kernel's cache.
@@ -112,7 +126,7 @@ export function identityOf(path: string): string | undefined {
     const { dev, ino } = fs.statSync(path)
     return `${dev}:${ino}`
   } catch (error) {
-    if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTDIR') return undefined
+    if (isMissing(error)) return undefined
     throw error
   }
 }

@@ -1,5 +1,5 @@
-// Implements DiskFile with node:fs. Writes and small reads are synchronous, because they normally touch only the page
-// cache. Syncs, truncations and larger reads run in the thread pool.
+// Implements DiskFile with node:fs. Writes and small cached reads are synchronous, because they touch only the page
+// cache. Syncs, truncations and other reads run in the thread pool.
 
 import * as fs from 'node:fs'
 import { promisify } from 'node:util'
@@ -7,26 +7,25 @@ import { promisify } from 'node:util'
 import { assert } from '../base/assert.ts'
 import type { DiskFile, FilePages } from '../ports.ts'
 import { asDiskError, diskError } from './disk-error.ts'
+import { RecentRanges } from './recent-ranges.ts'
 import { detachPage } from './zero-copy/detach-page.ts'
 import { watchPages, type NodePages } from './zero-copy/node-pages.ts'
-import { PageResidency } from './zero-copy/page-residency.ts'
+import { isResidencyInUse, PageResidency } from './zero-copy/page-residency.ts'
 
 const read = promisify(fs.read)
 const fdatasync = promisify(fs.fdatasync)
 const ftruncate = promisify(fs.ftruncate)
 
-/**
- * The maximum size of a synchronous read. Reading this much from an SSD takes no longer than handing the read to the
- * thread pool.
- */
+/** Copying this much from the page cache takes less time than handing the read to the thread pool. */
 const SMALL_READ_BYTES = 16 * 1024
-/** Smaller files are not watched, so that a nearly idle broker does not load the native library. */
+/** Smaller files do not cause the native library to be loaded, so that a nearly idle broker does without it. */
 const WATCHED_BYTES_MIN = 8 * 1024
 
 export class NodeFile implements DiskFile {
   readonly #fd: number
   readonly #path: string
   readonly #residency: PageResidency
+  readonly #recent = new RecentRanges()
   #size: number
   /**
    * The number of calls on this file that are running in the thread pool. `close` must wait for them, because the
@@ -51,7 +50,8 @@ export class NodeFile implements DiskFile {
   }
 
   async read(into: Uint8Array, position: number): Promise<number> {
-    if (into.length <= SMALL_READ_BYTES) return this.readNow(into, position)
+    const isSmall = into.length <= SMALL_READ_BYTES
+    if (isSmall && this.#isCached(position, position + into.length, false)) return this.readNow(into, position)
     let done = 0
     while (done < into.length) {
       const from = done
@@ -61,6 +61,7 @@ export class NodeFile implements DiskFile {
       if (bytesRead === 0) break
       done += bytesRead
     }
+    this.#recent.add(position, position + done, performance.now())
     return done
   }
 
@@ -80,8 +81,14 @@ export class NodeFile implements DiskFile {
   }
 
   isCached(from: number, to: number): boolean {
+    return this.#isCached(from, to, this.#size >= WATCHED_BYTES_MIN)
+  }
+
+  #isCached(from: number, to: number, mayLoadLibrary: boolean): boolean {
     const end = Math.min(to, this.#size)
-    return from >= end || this.#closed !== undefined || this.#residency.isCached(from, end) !== false
+    if (from >= end || this.#closed !== undefined) return true
+    const isResident = mayLoadLibrary || isResidencyInUse() ? this.#residency.isCached(from, end) : undefined
+    return isResident ?? this.#recent.has(from, end, performance.now())
   }
 
   writeNow(parts: readonly Uint8Array[], position: number): void {
@@ -95,7 +102,9 @@ export class NodeFile implements DiskFile {
     } catch (error) {
       throw asDiskError(error, this.#path, `write ${length} bytes at ${position}`)
     }
-    if (length > 0) this.#size = Math.max(this.#size, position + length)
+    if (length === 0) return
+    this.#size = Math.max(this.#size, position + length)
+    if (!isResidencyInUse()) this.#recent.add(position, position + length, performance.now())
   }
 
   async sync(): Promise<void> {

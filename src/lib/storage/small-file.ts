@@ -1,6 +1,6 @@
 // Reads small files into memory and replaces them atomically.
 
-import { DiskError, type Disk } from '../ports.ts'
+import { DiskError, type Disk, type DiskFile } from '../ports.ts'
 import { TEMPORARY_SUFFIX } from './file-names.ts'
 
 /**
@@ -64,7 +64,7 @@ export async function readSmallBytes(
   path: string,
   bytesMax = READ_BYTES_MAX
 ): Promise<Uint8Array | undefined> {
-  const file = unlessMissing(() => disk.openNow(path))
+  const file = disk.mayBlock === true ? await openIfExists(disk, path) : unlessMissing(() => disk.openNow(path))
   if (file === undefined) return undefined
   try {
     const size = file.size()
@@ -76,6 +76,13 @@ export async function readSmallBytes(
   } finally {
     await file.close()
   }
+}
+
+function openIfExists(disk: Disk, path: string): Promise<DiskFile | undefined> {
+  return disk.open(path, { create: false }).catch((error: unknown) => {
+    if (error instanceof DiskError && error.code === 'ENOENT') return undefined
+    throw error
+  })
 }
 
 /** Like `readSmallBytes`, but decodes the content as UTF-8. */

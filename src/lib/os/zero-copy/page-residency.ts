@@ -12,6 +12,11 @@ const residency = new Uint8Array(1024)
 const mapped = new Set<PageResidency>()
 let pageBytes: number | undefined
 
+/** Returns true once `isCached` has loaded the native library. */
+export function isResidencyInUse(): boolean {
+  return pageBytes !== undefined
+}
+
 export class PageResidency {
   readonly #fd: number
   #address = 0

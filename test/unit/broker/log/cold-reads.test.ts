@@ -8,7 +8,9 @@ import { Segment } from '../../../../broker/log/segment/segment.ts'
 import type { DiskFile } from '../../../../src/lib/ports.ts'
 import { noMetrics } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
-import { batch, concat, diskWithDir, segmentOf, segmentOptions } from './samples.ts'
+import { createLogFixture, quickDisk } from './log-fixture.ts'
+import { PageCache } from './page-cache.ts'
+import { batch, concat, DIR, diskWithDir, segmentOf, segmentOptions } from './samples.ts'
 
 const BATCHES = Array.from({ length: 2_000 }, (_, index) => batch(100 + index, { timestamp: index, valueBytes: 100 }))
 const BATCH_BYTES = BATCHES[0]!.length
@@ -128,6 +130,69 @@ describe('a cold segment', () => {
       if (loads < 1_000) interruptToLoad(`page ${loads}`, async () => loads++)
     })
     expect(loads).to.equal(256)
+  })
+
+  it('is read across gaps without blocking, if their index is evicted during the read', async () => {
+    const disk = await diskWithDir()
+    const cache = new PageCache(disk)
+    const batches = BATCHES.filter((_, index) => index % 2 === 0)
+    const { segment } = await segmentOf(disk, batches, { protection: { isEnabled: true }, hasNoGapIndex: true })
+    await segment.seal()
+    const reading = segment.read({ ...READ, offset: 100, endOffset: Infinity, maxBytes: 2 ** 20 })
+    cache.evict()
+    expect(concat((await reading).bytes)).to.deep.equal(concat(...batches))
+    expect(cache.blocking).to.deep.equal([])
+  })
+
+  it('keeps new index entries in memory until the last page of the index is loaded', async () => {
+    const disk = await diskWithDir()
+    const cache = new PageCache(disk)
+    const { segment } = await segmentOf(disk, BATCHES.slice(0, 100))
+    cache.evict()
+    await segment.prepareOverwrite(segment.sizeBytes - 1, 1)
+    for (const bytes of BATCHES.slice(100)) segment.append(bytes, 0, bytes.length)
+    await segment.seal()
+    expect(await segment.checkIndexes(100, concat(...BATCHES))).to.equal(undefined)
+    expect([segment.summary.indexBytes, cache.blocking]).to.deep.equal([1_999 * 8, []])
+  })
+
+  it('is recovered without blocking', async () => {
+    const disk = quickDisk()
+    const cache = new PageCache(disk)
+    const fixture = await createLogFixture({}, disk)
+    const config = { segmentBytes: 150_000, flushMode: 'sync' } as const
+    const written = await fixture.open({}, config)
+    for (const bytes of BATCHES) written.append(concat(bytes), 0)
+    await written.flusher.flushNow()
+    await written.abandon()
+    const [first] = written.segments.all[0]!.files()
+    disk.openNow(first!).writeNow([new Uint8Array(100).fill(1)], 50_000)
+    cache.evict()
+    const log = await fixture.open({ recoveryPoint: 500 }, config)
+    expect([log.logEndOffset, log.corruptRanges.length]).to.deep.equal([2_000, 1])
+    expect(cache.blocking).to.deep.equal([])
+  })
+
+  it('leaves a thread for fsyncs, and does not make a cached read wait for uncached ones', async () => {
+    const disk = await diskWithDir()
+    const cache = new PageCache(disk)
+    const files = new FilePool(disk)
+    let started = 0
+    const createNow = disk.createNow.bind(disk)
+    disk.createNow = (path) => {
+      const file = createNow(path)
+      return { ...file, read: (into, position) => (started++, file.read(into, position)) }
+    }
+    const file = files.create(`${DIR}/file`)
+    file.writeNow([new Uint8Array(2 ** 20)], 0)
+    cache.evict()
+    file.writeNow([new Uint8Array(4096)], 0)
+    const resume = cache.pause()
+    const reads = Array.from({ length: 8 }, (_, index) => file.read(new Uint8Array(2 ** 16), (index + 1) * 2 ** 16))
+    expect(await file.read(new Uint8Array(10), 0)).to.equal(10)
+    expect(started).to.equal(3 + 1)
+    resume()
+    await Promise.all(reads)
   })
 
   it('reports a missing file', async () => {
