@@ -10,7 +10,6 @@ import { invalidArgumentError } from '../arguments/argument-rules.ts'
 import { checkRecord } from '../arguments/arguments.ts'
 import type { HeaderValue, OutgoingRecord } from '../types.ts'
 
-const encoder = new TextEncoder()
 const NO_HEADERS: NewRecord['headers'] = []
 
 export interface CheckedRecord extends NewRecord {
@@ -97,7 +96,8 @@ function isList(
 
 function bytesOf(value: HeaderValue | undefined, field: string): Uint8Array | null {
   if (value === null || value === undefined) return null
-  if (typeof value === 'string') return encoder.encode(value)
+  // `TextEncoder` would allocate an ArrayBuffer for each string, which takes several times as long.
+  if (typeof value === 'string') return Buffer.from(value)
   if (value instanceof Uint8Array) return value
   throw weirError(
     'INVALID_REQUEST',

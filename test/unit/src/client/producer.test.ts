@@ -128,6 +128,11 @@ describe('Producer', () => {
     expect(new Set(sticky.map((delivery) => delivery.partition)).size).to.equal(1)
   })
 
+  it('encodes strings as UTF-8, with a replacement character for a lone surrogate', async () => {
+    await time.result(Promise.all(sendAll(weir.producer(), ['é€😀', 'a\ud800b'])))
+    expect(partition().values()).to.deep.equal(['é€😀', 'a\ufffdb'])
+  })
+
   it('compresses batches', async () => {
     const producer = weir.producer({ compression: 'gzip' })
     await time.result(Promise.all(sendAll(producer, new Array<string>(100).fill('y'.repeat(100)))))
