@@ -115,6 +115,7 @@ export class WeirGroupConsumer implements GroupConsumer {
 
   async poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]> {
     const deadlineMs = this.#cluster.nowMs + checkMaxWait(maxWaitMs)
+    this.#beginTake()
     return (await this.#take(POLL_LIMITS, deadlineMs)).map(this.#decode)
   }
 
@@ -157,7 +158,10 @@ export class WeirGroupConsumer implements GroupConsumer {
   async *#iterate<T>(limits: TakeLimits, toItem: (records: readonly FetchedRecord[]) => T): AsyncIterableIterator<T> {
     try {
       for (;;) {
-        const records = await this.#take(limits, undefined)
+        this.#beginTake()
+        // Avoid a promise for records that have already arrived, which are the common case.
+        let records: readonly FetchedRecord[] = this.#canTakeFetched() ? this.#takeFetched(limits) : []
+        if (records.length === 0) records = await this.#take(limits, undefined)
         if (records.length === 0) return
         yield toItem(records)
       }
@@ -168,10 +172,18 @@ export class WeirGroupConsumer implements GroupConsumer {
     }
   }
 
-  async #take(limits: TakeLimits, deadlineMs: number | undefined): Promise<readonly FetchedRecord[]> {
+  #beginTake(): void {
     this.#transactions.notePoll()
     this.#markProcessed()
     if (!this.#isCatchingUp && this.#membership.heartbeats.hasStalled) void this.#catchUp()
+  }
+
+  #canTakeFetched(): boolean {
+    return this.#handover === undefined && !this.#isClosed && !this.#isCatchingUp && !this.#settings.atMostOnce
+  }
+
+  /** Waits for records and takes them. Call `#beginTake` first. */
+  async #take(limits: TakeLimits, deadlineMs: number | undefined): Promise<readonly FetchedRecord[]> {
     for (;;) {
       while (this.#handover !== undefined) await this.#handover
       // Deliver nothing after `close`. The final commit would not cover these records, so they would be delivered
