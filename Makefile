@@ -61,7 +61,7 @@ WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow test-sample release-check e2e lint verify fix proto proto-check proto-breaking demo bench bench-kafka bench-mirror profile cluster fuzz clean test-nodes drill-smoke interop \
 	interop-mirrors bad-network pack pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft sim-traffic mutants compat-sample docs \
-	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas bench-grpc schema-verdicts schema-contracts
+	drill-upgrade drill-disk-fault test-buckets test-console test-deploy test-kubernetes test-memory help coverage soak bench-tiering bench-schemas bench-grpc bench-clients schema-verdicts schema-contracts
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -193,6 +193,10 @@ bench-schemas: build
 # Measures the gRPC API with a Go client. Options: ONLY=forms,calls,rates,latency,idle-*, ROUNDS=n, FORMAT=json, SMOKE=1.
 bench-grpc: build
 	@node dist/test/tools/bench/grpc/main.js
+
+# Compares the SDK with the Kafka clients for Node.js. Options: ROUNDS=n, FORMAT=json, SMOKE=1.
+bench-clients: build
+	@node dist/test/tools/bench/peers/node-clients/main.js
 
 # Records CPU profiles of a broker under Kafka clients in .cache/profiles. NAME=before adds a prefix to the file names.
 profile: build
