@@ -1,7 +1,7 @@
 // A common interface to the compared clusters, for managing topics, listing processes and killing nodes.
 
 import { LocalCluster } from '../../../../../src/cli/local/local-cluster.ts'
-import { connect, readClientFile, type Weir } from '../../../../../src/client/index.ts'
+import { connect, type Weir } from '../../../../../src/client/index.ts'
 import { repoPath } from '../../../../support/paths.ts'
 import { compilerSeconds, cpuSeconds, rssMib } from '../../process-usage.ts'
 import { pidsOf } from '../../harness.ts'
@@ -13,7 +13,10 @@ import type { SdkTarget } from './sdk.ts'
 /** The working directory of a comparison. */
 export const DIR = repoPath('.cache/bench-kafka')
 
-const TLS_FOR_CLIENTS = { 'tls.mode': 'accepted' }
+/** All brokers of both systems share this key and certificate, which `secureNodes` writes to `DIR`. */
+export const CERTIFICATE = `${DIR}/broker-1.pem`
+const CA = `${DIR}/ca.pem`
+const TLS_CLIENT = ['security.protocol=SSL', 'ssl.truststore.type=PEM', `ssl.truststore.location=${CA}`]
 
 export type Durability = 'page cache' | 'fsync'
 export type NodeRole = 'leader' | 'follower' | 'leader and controller'
@@ -53,8 +56,7 @@ export interface ComparedCluster {
   restartDeadNodes(): Promise<void>
 }
 
-/** `ca` is the path of the PEM file with the CA certificate. */
-export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: string): ComparedCluster {
+export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients): ComparedCluster {
   const { bootstrap } = cluster
   return {
     system: 'Kafka',
@@ -74,7 +76,7 @@ export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: stri
     },
     withOwnCluster: withOwnKafka(cluster.classpath, DIR),
     withTls(run) {
-      return run({ ...this, bootstrap: cluster.tlsBootstrap }, tlsSettings(ca))
+      return run({ ...this, bootstrap: cluster.tlsBootstrap }, TLS_CLIENT)
     },
     createTopic: async (name, { partitions, replicas = 3, durability, configs = {}, isLedByController }) => {
       await clients.client(
@@ -108,10 +110,6 @@ export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: stri
       )
     }
   }
-}
-
-function tlsSettings(ca: string): string[] {
-  return ['security.protocol=SSL', 'ssl.truststore.type=PEM', `ssl.truststore.location=${ca}`]
 }
 
 /** `release` is the directory of the build that the cluster runs, unless it runs this build. */
@@ -167,16 +165,13 @@ async function onSecureCluster<T>(
     brokers: 3,
     port: 'free',
     logLevel: 'warn',
-    secure: true,
-    brokerConfig: TLS_FOR_CLIENTS,
-    controllerConfig: TLS_FOR_CLIENTS,
+    brokerConfig: { 'tls.mode': 'accepted', 'tls.cert.file': CERTIFICATE, 'tls.ca.file': CA },
     temporaryRoot: DIR,
     ...(release !== undefined && { release })
   })
-  const file = readClientFile(cluster.clientFile!)
-  const weir = await connect(file)
+  const weir = await connect({ bootstrap: cluster.bootstrap })
   try {
-    return await run(weirSide(cluster, weir, release), tlsSettings(file.tls!.ca!))
+    return await run(weirSide(cluster, weir, release), TLS_CLIENT)
   } finally {
     await weir.close()
     cluster.killAll()

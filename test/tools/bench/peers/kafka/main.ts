@@ -24,7 +24,7 @@ import { IS_SMOKE, selectBenchmarks } from './options.ts'
 import { KAFKA_HEAP_MIB } from './own-cluster.ts'
 import { PUBLISHED } from './published.ts'
 import { currentOrigin, formatNumber, formatSpread, RESULTS_FILE, saveResults, type Named } from './results.ts'
-import { DIR, kafkaSide, weirSide, type ComparedCluster } from './compared-cluster.ts'
+import { CERTIFICATE, DIR, kafkaSide, weirSide, type ComparedCluster } from './compared-cluster.ts'
 
 const POM = 'test/tools/bench/peers/kafka/pom.xml'
 const PORT = 19_392
@@ -66,6 +66,7 @@ async function compare(classpath: string): Promise<number> {
   mkdirSync(DIR, { recursive: true })
   try {
     report('starting the clusters')
+    await secureNodes(DIR, 'kafka', [{ kind: 'broker', id: 1, hosts: ['127.0.0.1'] }], 1)
     // Kafka starts first so that its exit handler runs before Weir's, which takes a while to delete the data.
     const sides = [
       ...(process.env['KAFKA'] === '0' ? [] : [await startKafka(classpath, clients)]),
@@ -150,16 +151,15 @@ function baselineCheckout(): string | undefined {
 }
 
 async function startKafka(classpath: string, clients: KafkaClients): Promise<ComparedCluster> {
-  await secureNodes(DIR, 'kafka', [{ kind: 'broker', id: 1, hosts: ['127.0.0.1'] }], 1)
   const kafka = new KafkaCluster(classpath, DIR, PORT, {
-    certificate: `${DIR}/broker-1.pem`,
+    certificate: CERTIFICATE,
     heapMib: KAFKA_HEAP_MIB,
     settings: { ...KAFKA_SETTINGS, ...FREQUENT_RETENTION },
     isMeasured: !IS_SMOKE
   })
   cleanups.push(() => kafka.stop('SIGKILL'))
   await kafka.start()
-  return kafkaSide(kafka, clients, `${DIR}/ca.pem`)
+  return kafkaSide(kafka, clients)
 }
 
 /** `release` is the directory of another build. By default, this build is started. */
