@@ -19,6 +19,7 @@ export const STALE = 'ESTALE'
 const UNPINNED_BYTES_MAX = 1024 * 1024
 /** A cache miss loads at least this much, which usually covers the rest of its lookup. */
 const LOAD_BYTES = 128 * 1024
+const READ_AHEAD_BYTES_MAX = 1024 * 1024
 
 /** The values of fetch.zero.copy. */
 export type ZeroCopyMode = 'verified' | 'unverified' | 'off'
@@ -137,6 +138,16 @@ export class PooledFile implements DiskFile {
   }
   read(into: Uint8Array, position: number): Promise<number> {
     return this.#isCached(position, into.length) ? this.#read(into, position) : this.#readCold(into, position)
+  }
+
+  /**
+   * Starts loading the bytes that a sequential reader will ask for next, while it sends or processes the previous ones.
+   * Does nothing if other reads are waiting for the disk.
+   */
+  readAhead(position: number, wantedBytes: number): void {
+    const length = Math.min(wantedBytes, READ_AHEAD_BYTES_MAX)
+    if (typeof this.#file === 'number' || !this.#pool.loads.hasFreeSlot || this.#isCached(position, length)) return
+    void this.#load(position, length).catch(ignoreDiskError)
   }
 
   async #readCold(into: Uint8Array, position: number): Promise<number> {

@@ -275,6 +275,7 @@ export class SegmentReader {
     const bytes = request.borrows === true ? borrowBuffer(length) : Buffer.allocUnsafe(length)
     const trust = this.#epochs && this.#content.file.trusted?.beginVerification()
     const got = await file.read(bytes, from.position)
+    if (length === request.maxBytes) this.#content.file.readAhead(from.position + length, length)
     try {
       for (let start = from; generation === this.#content.generation; ) {
         this.#checkComplete(range, got)

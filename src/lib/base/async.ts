@@ -52,6 +52,10 @@ export class Semaphore {
     this.#free = tasksMax
   }
 
+  get hasFreeSlot(): boolean {
+    return this.#free > 0
+  }
+
   /** Runs `task`, starting it synchronously if a slot is free. */
   async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#free > 0) this.#free--

@@ -1,6 +1,7 @@
 // Tests that lookups in a segment whose files are closed and uncached do not access the disk synchronously.
 
 import { expect } from 'chai'
+import { setImmediate } from 'node:timers/promises'
 
 import { interruptToLoad, whenCached } from '../../../../broker/log/segment/cold-reads.ts'
 import { FilePool } from '../../../../broker/log/segment/file-pool.ts'
@@ -64,6 +65,29 @@ describe('a cold segment', () => {
     expect(concat((await segment.read(READ)).bytes)).to.deep.equal(EXPECTED)
     expect(segment.read(READ)).to.have.property('nextOffset', 900)
     expect(blocking).to.deep.equal([])
+  })
+
+  describe('after a large read', () => {
+    const large = Array.from({ length: 40 }, (_, index) => batch(100 + index, { valueBytes: 32 * 1024 }))
+    const read = { offset: 100, endOffset: 140, maxBytes: 12 * large[0]!.length, atLeastOneBatch: true }
+    /** Returns true if a small read near the end of the next range needs no load. */
+    const isNextRangeCached = async (segment: Segment) => {
+      await setImmediate()
+      return (await segment.read({ ...read, offset: 122, maxBytes: 1, onlyIfImmediate: true })).bytes.length > 0
+    }
+
+    it('has the next range loaded', async () => {
+      const { blocking, segment } = await coldSegment(Infinity, large)
+      await segment.read(read)
+      expect(await isNextRangeCached(segment)).to.equal(true)
+      expect(blocking).to.deep.equal([])
+    })
+
+    it('loads nothing more if that read ended before its size limit', async () => {
+      const { segment } = await coldSegment(Infinity, large)
+      await segment.read({ ...read, endOffset: 108 })
+      expect(await isNextRangeCached(segment)).to.equal(false)
+    })
   })
 
   it('is searched by timestamp without blocking', async () => {
