@@ -87,9 +87,9 @@ export interface ProduceOutcome {
 
 /**
  * Appends the batches synchronously, unless a batch has to wait for validation, transaction verification,
- * recompression or the disk. Calls `done` exactly once, possibly synchronously, with one outcome per partition in request order.
- * `done` must not throw. A batch that was appended may still be committed even if its outcome is an error, such as a
- * timeout or loss of leadership.
+ * recompression or the disk. Calls `done` exactly once, possibly synchronously, with one outcome per partition in
+ * request order. `done` must not throw. A batch that was appended may still be committed even if its outcome is an
+ * error, such as a timeout or loss of leadership.
  */
 export function produce(
   deps: ProduceDependencies,
@@ -342,11 +342,12 @@ function recompress(append: Append): StageResult {
 
 /** Holds back the batch while the thread pool loads the end of an idle log. */
 function awaitDisk(append: Append): StageResult {
-  const { partition, pending } = append
+  const { partition, pending, request } = append
   if (!partition.log.appends.mustWait()) return 'next'
   const resume = suspend(append)
   pending.waitsForDisk = true
-  partition.log.appends.wait(() => resume(pending.failure))
+  // With acks=0, the producer would not retry, so a timeout must not discard the batch.
+  partition.log.appends.wait(() => resume(request.acks === 0 ? undefined : pending.failure))
   return 'suspended'
 }
 
@@ -596,7 +597,7 @@ class PendingProduce {
     if (this.#pendingCount === 0) this.#finish()
     else {
       const { acks, timeoutMs } = this.#request
-      // Producers that do not wait for replication may send any timeout, and with acks=0 they would not retry.
+      // Producers that do not wait for replication may send any timeout.
       const timeoutMsMin = this.waitsForDisk && acks !== -1 ? 2 * APPEND_WAIT_MS_MAX : 0
       this.#timer = this.boundary.after(Math.max(timeoutMs, timeoutMsMin), () => {
         this.#onTimeout()

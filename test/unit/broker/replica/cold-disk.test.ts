@@ -158,6 +158,18 @@ describe('a broker with a cold disk', () => {
     expect(await pair.time.result(results)).to.deep.equal(expected)
   })
 
+  it('appends a batch with acks=0 that times out after it has also waited for recompression', async () => {
+    await pair.apply([config('compression.type', 'gzip')])
+    await evictAll()
+    const resume = caches[0]!.pause()
+    void send({ acks: 0, timeoutMs: 100 })
+    await pair.time.advance(1_000)
+    expect(logOf(1).logEndOffset).to.equal(FILLED)
+    resume()
+    await pair.time.settle()
+    expect(logOf(1).logEndOffset).to.equal(FILLED + 1)
+  })
+
   it('appends nothing that waited while the leader epoch changed', async () => {
     await evictAll()
     const resume = caches[0]!.pause()
