@@ -9,7 +9,7 @@ import { WriteBehindBuffers } from './write-behind.ts'
 
 /** All trusted ranges expire after this many calls to `closeCold`. */
 const TRUST_ROUNDS = 5
-/** The thread pool has four threads by default, and flushes must not queue behind cache misses. */
+/** The thread pool has four threads by default. These limits keep a backlog of cache misses out of its queue. */
 const CONCURRENT_LOADS = 3
 const CONCURRENT_WRITE_LOADS = 2
 

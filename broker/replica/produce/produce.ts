@@ -21,7 +21,6 @@ import {
   type Allowance,
   type BatchLimits
 } from '../../../src/lib/records/validate.ts'
-import { APPEND_WAIT_MS_MAX } from '../../log/append-queue.ts'
 import type { AppendOrigin } from '../../log/partition-log.ts'
 import { compressionLevel, RECOMPRESSION_QUEUE_MAX } from './batch-recompression.ts'
 import { authorizeAndFindLeader, checkWritable, leadershipFault, type LookupDependencies } from '../lookup.ts'
@@ -342,12 +341,14 @@ function recompress(append: Append): StageResult {
 
 /** Holds back the batch while the thread pool loads the end of an idle log. */
 function awaitDisk(append: Append): StageResult {
-  const { partition, pending, request } = append
+  const { partition, pending } = append
   if (!partition.log.appends.mustWait()) return 'next'
   const resume = suspend(append)
-  pending.waitsForDisk = true
-  // With acks=0, the producer would not retry, so a timeout must not discard the batch.
-  partition.log.appends.wait(() => resume(request.acks === 0 ? undefined : pending.failure))
+  const endWait = pending.beginDiskWait()
+  partition.log.appends.wait(() => {
+    resume(undefined)
+    endWait()
+  })
   return 'suspended'
 }
 
@@ -484,8 +485,6 @@ class PendingProduce {
    */
   readonly boundary: ErrorBoundary
   readonly allowance: Allowance
-  /** True if a batch has had to wait in an `AppendQueue`. */
-  waitsForDisk = false
   readonly #deps: ProduceDependencies
   readonly #request: ProduceRequest
   readonly #done: (outcomes: ProduceOutcome[]) => void
@@ -494,6 +493,8 @@ class PendingProduce {
   readonly #parked: ParkedBatch[] = []
   #timer: Timer | undefined
   #pendingCount: number
+  /** The number of batches in an `AppendQueue`. */
+  #diskWaits = 0
   readonly #startedMs: number
   #finished = false
   #failure: Fault | undefined
@@ -595,14 +596,7 @@ class PendingProduce {
   awaitOutcomes(): void {
     if (this.#finished) return
     if (this.#pendingCount === 0) this.#finish()
-    else {
-      const { acks, timeoutMs } = this.#request
-      // Producers that do not wait for replication may send any timeout.
-      const timeoutMsMin = this.waitsForDisk && acks !== -1 ? 2 * APPEND_WAIT_MS_MAX : 0
-      this.#timer = this.boundary.after(Math.max(timeoutMs, timeoutMsMin), () => {
-        this.#onTimeout()
-      })
-    }
+    else this.#startTimeout()
   }
 
   #settle(index: number, outcome: ProduceOutcome): void {
@@ -610,6 +604,25 @@ class PendingProduce {
     this.#outcomes[index] = outcome
     this.#pendingCount--
     if (this.#pendingCount === 0 && this.#timer !== undefined) this.#finish()
+  }
+
+  /**
+   * Returns the function that ends the wait. As in Kafka, the timeout does not cover the local disk. The request thus
+   * keeps its share of the memory budget for as long as the queue holds its batch, which is a bounded time.
+   */
+  beginDiskWait(): () => void {
+    this.#diskWaits++
+    return () => {
+      if (--this.#diskWaits > 0 || this.#timer === undefined || this.#finished) return
+      this.boundary.cancel(this.#timer)
+      this.#startTimeout()
+    }
+  }
+
+  #startTimeout(): void {
+    this.#timer = this.boundary.after(this.#request.timeoutMs, () => {
+      if (this.#diskWaits === 0) this.#onTimeout()
+    })
   }
 
   #onTimeout(): void {

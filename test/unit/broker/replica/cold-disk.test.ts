@@ -139,7 +139,7 @@ describe('a broker with a cold disk', () => {
     expect(caches[0]!.blocking).to.deep.equal([])
   })
 
-  it('appends waiting batches and markers in order, whatever the timeout of acks=0', async () => {
+  it('appends waiting batches and markers in order, whatever their timeout', async () => {
     await pair.time.result(send({ batch: nextBatch({ ...TRANSACTION, baseSequence: 0 }) }))
     await evictAll()
     const resume = caches[0]!.pause()
@@ -154,11 +154,11 @@ describe('a broker with a cold disk', () => {
     await pair.time.advance(1_000)
     expect(logOf(1).logEndOffset).to.equal(FILLED + 1)
     resume()
-    const expected = [FILLED + 1, FILLED + 2, 'NONE', 'INVALID_TXN_STATE', 'REQUEST_TIMED_OUT', FILLED + 4]
+    const expected = [FILLED + 1, FILLED + 2, 'NONE', 'INVALID_TXN_STATE', FILLED + 4, FILLED + 5]
     expect(await pair.time.result(results)).to.deep.equal(expected)
   })
 
-  it('appends a batch with acks=0 that times out after it has also waited for recompression', async () => {
+  it('appends a batch with acks=0 and a short timeout that has also waited for recompression', async () => {
     await pair.apply([config('compression.type', 'gzip')])
     await evictAll()
     const resume = caches[0]!.pause()
@@ -168,6 +168,17 @@ describe('a broker with a cold disk', () => {
     resume()
     await pair.time.settle()
     expect(logOf(1).logEndOffset).to.equal(FILLED + 1)
+  })
+
+  it('times out a request that has waited for the disk if its followers do not respond', async () => {
+    await evictAll()
+    const [resumeLeader, resumeFollower] = caches.map((cache) => cache.pause())
+    const result = send({ timeoutMs: 100 })
+    await pair.time.advance(1_000)
+    resumeLeader!()
+    expect(await pair.time.result(result)).to.equal('REQUEST_TIMED_OUT')
+    resumeFollower!()
+    await pair.agree(FILLED + 1)
   })
 
   it('appends nothing that waited while the leader epoch changed', async () => {
