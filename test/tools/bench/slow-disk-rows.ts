@@ -3,18 +3,22 @@
 
 import { Kafka, logLevel } from 'kafkajs'
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Worker } from 'node:worker_threads'
 
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../../src/client/index.ts'
 import { until } from '../../support/ledger.ts'
-import { makeTempDir, repoPath } from '../../support/paths.ts'
+import { builtPath, makeTempDir, repoPath } from '../../support/paths.ts'
 import { setPriority } from './environment.ts'
 import type { Measurement } from './measurement.ts'
 
 const READ_MS = 8
 const PARTITIONS = 250
+const ROUNDS = 3
+const WRITE_MS_MAX = 60_000
 const TOPIC = 'cold'
 /** By then, a broker has written its buffers, and no longer assumes that the end of a log is cached. */
 const IDLE_MS = 2_500
@@ -56,6 +60,7 @@ async function measure(name: string, load: Load, release: string | undefined): P
     brokerConfig: { 'log.tail.cache.bytes': '0', 'group.initial.rebalance.delay.ms': '0' },
     ...(release !== undefined && { release })
   })
+  let writer: Worker | undefined
   try {
     setPriority([...cluster.controllers, ...cluster.brokers].map(({ pid }) => pid))
     await using weir = await connect({ bootstrap: cluster.bootstrap })
@@ -64,44 +69,47 @@ async function measure(name: string, load: Load, release: string | undefined): P
     const producer = weir.producer({ lingerMs: 0 })
     const value = Buffer.alloc(16 * 1024)
     for (let partition = 0; partition < PARTITIONS; partition++) await producer.send({ topic: TOPIC, partition, value })
-    const time = () => timeWrites(() => producer.send({ topic: 'other', value: 'x' }), load(cluster, weir))
+    writer = new Worker(builtPath('test/tools/bench/timed-writer.ts'), {
+      workerData: { bootstrap: cluster.bootstrap, topic: 'other' }
+    })
+    const time = () => timeWrites(writer!, () => load(cluster, weir))
     // The first run warms up both processes.
     await time()
     const cached = await time()
-    await sleep(IDLE_MS)
-    const evict = 'dd of={} count=0 oflag=nocache conv=notrunc,fdatasync status=none'.split(' ')
-    execFileSync('find', [cluster.data, '-type', 'f', '-path', `*/${TOPIC}-*`, '-exec', ...evict, ';'])
-    const cold = await time()
     const figure = `slowest write during a cold ${name}`
-    if (cold.loadMs - cached.loadMs < (PARTITIONS * READ_MS) / 8) {
-      return { figure, value: undefined, unit: 'ms', note: 'the reads were not delayed; is TMPDIR on a disk?' }
+    const slowest: number[] = []
+    while (slowest.length < ROUNDS) {
+      await sleep(IDLE_MS)
+      const evict = 'dd of={} count=0 oflag=nocache conv=notrunc,fdatasync status=none'.split(' ')
+      execFileSync('find', [cluster.data, '-type', 'f', '-path', `*/${TOPIC}-*`, '-exec', ...evict, ';'])
+      const cold = await time()
+      if (cold.loadMs - cached.loadMs < (PARTITIONS * READ_MS) / 8) {
+        return { figure, value: undefined, unit: 'ms', note: 'the reads were not delayed; is TMPDIR on a disk?' }
+      }
+      slowest.push(cold.slowestMs)
     }
-    const note = `${Math.round(cached.slowestMs)} ms if cached; the cold run took ${Math.round(cold.loadMs)} ms`
-    return { figure, value: cold.slowestMs, unit: 'ms', note }
+    const note = `rounds: ${slowest.map(Math.round).join(', ')}; ${Math.round(cached.slowestMs)} ms if cached`
+    return { figure, value: Math.max(...slowest), unit: 'ms', note }
   } finally {
+    await writer?.terminate()
     cluster.killAll()
     await cluster.close()
   }
 }
 
-/** Writes one record at a time until `load` has settled. */
-async function timeWrites(write: () => Promise<unknown>, load: Promise<void>) {
-  const startMs = performance.now()
-  const times = { loadMs: -1, slowestMs: 0 }
-  const writeAll = async () => {
-    while (times.loadMs < 0) {
-      const sentMs = performance.now()
-      await write()
-      times.slowestMs = Math.max(times.slowestMs, performance.now() - sentMs)
-    }
+async function timeWrites(writer: Worker, load: () => Promise<void>) {
+  const takeSlowestMs = async () => {
+    writer.postMessage(null)
+    const [slowestMs] = (await once(writer, 'message', { signal: AbortSignal.timeout(WRITE_MS_MAX) })) as [number]
+    return slowestMs
   }
-  await Promise.all([writeAll(), load.finally(() => (times.loadMs = performance.now() - startMs))])
-  return times
+  await takeSlowestMs()
+  const startMs = performance.now()
+  await load()
+  return { loadMs: performance.now() - startMs, slowestMs: await takeSlowestMs() }
 }
 
-/** Uses its own connection, because the responses on one connection are ordered. */
-async function writeWithSdk({ bootstrap }: LocalCluster): Promise<void> {
-  await using weir = await connect({ bootstrap })
+async function writeWithSdk(_cluster: LocalCluster, weir: Weir): Promise<void> {
   // With acks=all, the broker could postpone the writes to the segments.
   await using producer = weir.producer({ acks: 1 })
   await Promise.all(
