@@ -21,7 +21,7 @@ import { BATCH_BYTES, CHECKSUM_PER_CALL, EVENTS, PARTITIONS } from './events.ts'
 import { installClients, nodeDirectory, versionOfClient } from './install.ts'
 import { formatTable, summarize, type ClientRounds } from './report.ts'
 
-const DIR = repoPath('.cache/bench-clients')
+const DIR = repoPath('.cache/bench-node-clients')
 const CLIENT_SCRIPT = repoPath('dist/test/tools/bench/peers/node-clients/client.js')
 const CLIENT_TIMEOUT_MS = 60_000
 const PRODUCE = { kind: 'produce', warmUpMs: reduced(1_500), timedMs: reduced(3_000) } as const
