@@ -69,7 +69,7 @@ async function measure(name: string, load: Load, release: string | undefined): P
     const producer = weir.producer({ lingerMs: 0 })
     const value = Buffer.alloc(16 * 1024)
     for (let partition = 0; partition < PARTITIONS; partition++) await producer.send({ topic: TOPIC, partition, value })
-    writer = new Worker(builtPath('test/tools/bench/timed-writer.ts'), {
+    writer = new Worker(builtPath('test/tools/bench/timed-writer/main.ts'), {
       workerData: { bootstrap: cluster.bootstrap, topic: 'other' }
     })
     const time = () => timeWrites(writer!, () => load(cluster, weir))

@@ -3,7 +3,7 @@
 
 import { parentPort, workerData } from 'node:worker_threads'
 
-import { connect } from '../../../src/client/index.ts'
+import { connect } from '../../../../src/client/index.ts'
 
 const { bootstrap, topic } = workerData as { readonly bootstrap: string[]; readonly topic: string }
 const producer = (await connect({ bootstrap })).producer({ lingerMs: 0 })
