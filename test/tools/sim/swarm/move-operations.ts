@@ -3,7 +3,12 @@
 import type { BrokerConfig } from '../../../../src/lib/config/keys.ts'
 import { topicByName, type MetadataImage } from '../../../../src/lib/metadata/image.ts'
 import { copyingReplicas, isReassigning } from '../../../../src/lib/metadata/reassignment.ts'
-import { DEAD_JOBS_TOPIC, isReservedName, SCHEMAS_TOPIC } from '../../../../src/lib/metadata/topic-name.ts'
+import {
+  DEAD_JOBS_NAMES,
+  DEAD_JOBS_TOPIC,
+  isReservedName,
+  SCHEMAS_TOPIC
+} from '../../../../src/lib/metadata/topic-name.ts'
 import type { SimCluster } from '../cluster.ts'
 import type { Feature } from './features.ts'
 import {
@@ -22,6 +27,7 @@ const KAFKA_LISTS = { 'leader.replication.throttled.replicas': '*', 'follower.re
 const INTERNAL_FACTOR_KEYS = [
   ['__consumer_offsets', 'offsets.topic.replication.factor'],
   [SCHEMAS_TOPIC, 'offsets.topic.replication.factor'],
+  ...DEAD_JOBS_NAMES.map((name) => [name, 'offsets.topic.replication.factor'] as const),
   ['__transaction_state', 'transaction.state.log.replication.factor']
 ] as const
 
