@@ -11,6 +11,8 @@ import { findTierExpiry, NOT_SEARCHED, type SearchableTier } from './tier-expiry
 /** The settings that a preview can override. */
 export type CleanupSettings = Partial<Pick<LogConfig, 'retentionMs' | 'retentionBytes' | 'holds'>>
 
+type PlanFacts = Pick<PlannedLog, 'tier' | 'checkedEnd'>
+
 export class LogCleanup {
   readonly #core: LogCore
   readonly #tier: LogTier
@@ -110,12 +112,12 @@ export class LogCleanup {
   /** Searches `tier` with the configured limits. The returned function discards the result once they have changed. */
   async search(tier: SearchableTier): Promise<() => CleanupPlan> {
     const { config } = this.#core
-    this.#lastSearch = { config, expiry: await findTierExpiry(tier, { ...config, ...this.#log }) }
+    this.#lastSearch = { config, expiry: await findTierExpiry(tier, { ...config, ...this.#logWith({}) }) }
     return () => this.planWith({ tier: this.#lastExpiry })
   }
 
   planWith(
-    facts: Pick<PlannedLog, 'tier' | 'checkedEnd'>,
+    facts: PlanFacts,
     settings: CleanupSettings = {},
     ofSources = this.#core.deps.holdSources?.holds() ?? []
   ): CleanupPlan {
@@ -128,7 +130,7 @@ export class LogCleanup {
     const sourceStart = holds.some(({ kind }) => kind === 'mirror') ? this.#sourceStart : 0
     const configured = holds.map((hold) => (hold.kind === 'mirror' ? { ...hold, offset: sourceStart } : hold))
     return planCleanup(
-      { ...this.#log, ...facts },
+      this.#logWith(facts),
       { retentionMs, retentionBytes, sourceStart, localRetention: config.localRetention, cleanable: compaction.range },
       [...configured, ...this.#tier.holds, ...this.#added.flatMap((owner) => owner.holds), ...ofSources],
       deps.space
@@ -146,9 +148,10 @@ export class LogCleanup {
     return isCurrent ? last.expiry : NOT_SEARCHED
   }
 
-  get #log(): PlannedLog {
+  #logWith({ checkedEnd, tier }: PlanFacts): PlannedLog {
     const { deps, highWatermark, localStartOffset, logStartOffset, segments } = this.#core
-    return { segments: segments.all, logStartOffset, localStartOffset, highWatermark, nowMs: deps.clock.wallMs() }
+    const nowMs = deps.clock.wallMs()
+    return { segments: segments.all, logStartOffset, localStartOffset, highWatermark, nowMs, checkedEnd, tier }
   }
 
   async #searchOwnTier(settings: CleanupSettings): Promise<TierExpiry | undefined> {
@@ -158,6 +161,6 @@ export class LogCleanup {
       head: core.tierHead!,
       findSegment: (matches) => searchRemote(core, (remote) => remote.findSegment(matches))
     }
-    return await findTierExpiry(tier, { ...core.config, ...settings, ...this.#log })
+    return await findTierExpiry(tier, { ...core.config, ...settings, ...this.#logWith({}) })
   }
 }

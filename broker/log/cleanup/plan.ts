@@ -1,6 +1,7 @@
 // Decides what retention and compaction may remove from a log. Deletions, previews and reports all use this function.
+// Each retention check plans every busy log, so the common path avoids object spreads, which are slow in V8.
 
-import { localNewestMs, segmentsToDelete, type RetentionInput, type RetentionLimits } from '../retention.ts'
+import { localNewestMs, NO_LIMITS, segmentsToDelete, type RetentionInput, type RetentionLimits } from '../retention.ts'
 import type { CleanupStep, Hold } from './hold.ts'
 
 /** How much of a remote tier is past the retention limits. */
@@ -14,7 +15,7 @@ export interface TierExpiry {
 export interface PlannedLog extends Pick<RetentionInput, 'segments' | 'logStartOffset' | 'highWatermark' | 'nowMs'> {
   readonly localStartOffset: number
   /** The end of the last check of the holds. Records that have expired since must wait for the next check. */
-  readonly checkedEnd?: number
+  readonly checkedEnd?: number | undefined
   /** If undefined, the local segments alone decide what has expired. */
   readonly tier?: TierExpiry | undefined
 }
@@ -90,14 +91,16 @@ export function planCleanup(
       hasYielded: hold.yields === true && space.isFull && undeleted + uncompacted > 0
     }
   })
-  const { filesStart, ...bounds } = boundsWith(
+  const { compactionEnd, filesStart, localStartOffset, logStartOffset } = boundsWith(
     planned.filter(({ hasYielded }) => !hasYielded),
     log.checkedEnd
   )
   return {
-    ...bounds,
-    deletedSegments: segmentsToDelete({ ...log, retentionMs: -1, retentionBytes: -1, logStartOffset: filesStart }),
-    deletedBytes: bytesBefore(log, bounds.logStartOffset),
+    logStartOffset,
+    localStartOffset,
+    compactionEnd,
+    deletedSegments: countDeletable(log, NO_LIMITS, filesStart),
+    deletedBytes: bytesBefore(log, logStartOffset),
     unheld,
     holds: planned
   }
@@ -125,9 +128,17 @@ function expiredCopiesEnd(log: PlannedLog, limits: RetentionLimits): number {
   return localExpiredEnd({ ...log, segments }, limits, log.localStartOffset)
 }
 
-function localExpiredEnd(log: PlannedLog, { retentionBytes, retentionMs }: RetentionLimits, start: number): number {
-  const count = segmentsToDelete({ ...log, retentionBytes, retentionMs, logStartOffset: start })
+function localExpiredEnd(log: PlannedLog, limits: RetentionLimits, start: number): number {
+  const count = countDeletable(log, limits, start)
   return count === 0 ? start : Math.max(start, endOf(log, count - 1))
+}
+
+function countDeletable(
+  { highWatermark, nowMs, segments }: PlannedLog,
+  { retentionBytes, retentionMs }: RetentionLimits,
+  logStartOffset: number
+): number {
+  return segmentsToDelete({ segments, retentionMs, retentionBytes, highWatermark, logStartOffset, nowMs })
 }
 
 function endOf({ segments }: PlannedLog, index: number): number {
