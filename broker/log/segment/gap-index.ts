@@ -49,6 +49,7 @@ export class GapIndex {
   #window: Window | undefined
   #isNameDurable = true
   #isDirty = false
+  #isClosed = false
 
   constructor(options: GapIndexOptions) {
     this.#options = options
@@ -78,8 +79,11 @@ export class GapIndex {
 
   #open(): EntryFile | undefined {
     if (this.#isOpened) return this.#entries
+    const path = this.#pathWith(this.#suffix)
+    // A lookup is repeated after its load, and the segment may have been closed meanwhile.
+    if (this.#isClosed) throw new DiskError('EBADF', path, `${path}: the file handle is closed`)
     try {
-      this.#use(this.#options.files.open(this.#pathWith(this.#suffix)))
+      this.#use(this.#options.files.open(path))
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
     }
@@ -188,6 +192,7 @@ export class GapIndex {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true
     await this.#entries?.file.close()
   }
 

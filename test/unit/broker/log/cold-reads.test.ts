@@ -5,8 +5,10 @@ import { setImmediate } from 'node:timers/promises'
 
 import { interruptToLoad, whenCached } from '../../../../broker/log/segment/cold-reads.ts'
 import { FilePool } from '../../../../broker/log/segment/file-pool.ts'
+import { GapIndex } from '../../../../broker/log/segment/gap-index.ts'
 import { Segment } from '../../../../broker/log/segment/segment.ts'
 import type { DiskFile } from '../../../../src/lib/ports.ts'
+import { failureOf } from '../../../support/failures.ts'
 import { noMetrics } from '../../../support/fake-ports.ts'
 import { FakeTime } from '../../../support/fake-time.ts'
 import { createLogFixture, quickDisk } from './log-fixture.ts'
@@ -140,6 +142,21 @@ describe('a cold segment', () => {
     const { files, segment } = await coldSegment()
     const [{ bytes }] = await Promise.all([segment.read(READ), segment.close()])
     expect([bytes.length, files.openFiles]).to.deep.equal([0, 0])
+  })
+
+  it('does not open its gap index if it is closed during the load', async () => {
+    const disk = await diskWithDir()
+    const files = new FilePool(Object.assign(disk, { mayBlock: true }))
+    const options = { files, dir: DIR, baseOffset: 0, protection: { isEnabled: true } }
+    const written = new GapIndex(options)
+    written.add(5, 9)
+    await written.sync()
+    await written.close()
+    const gaps = new GapIndex(options)
+    const check = failureOf(gaps.fault())
+    await gaps.close()
+    expect(await check).to.include({ code: 'EBADF' })
+    expect(files.openFiles).to.equal(0)
   })
 
   it('stops before a corrupt batch', async () => {
