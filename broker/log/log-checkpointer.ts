@@ -7,6 +7,7 @@ import type { Checkpoints } from './directory/checkpoints.ts'
 import type { DataDirectory } from './directory/data-directory.ts'
 import type { Ownership } from './directory/ownership.ts'
 import type { HostedLog } from './hosted-log.ts'
+import { ignoreDiskError } from './segment/cold-reads.ts'
 
 export class LogCheckpointer {
   readonly #checkpoints: Checkpoints
@@ -58,6 +59,16 @@ export class LogCheckpointer {
     await this.#writes.run(async () => {
       if (!isOnDisk()) await this.#write()
     })
+  }
+
+  /**
+   * Must precede the removal of the directories of logs that are not open, or a crash would leave records that make
+   * them look lost. It never rejects with DiskError, because the removal may be needed to free space.
+   */
+  async announceRemoval(names: readonly string[]): Promise<void> {
+    const recorded = names.filter((name) => this.#checkpoints.get(name) !== undefined)
+    for (const name of recorded) this.#checkpoints.set(name, { ...this.#checkpoints.get(name)!, isBeingRemoved: true })
+    if (recorded.length > 0) await this.saveReplicaState().catch(ignoreDiskError)
   }
 
   /** Updates the files that are derived from the replica state. */

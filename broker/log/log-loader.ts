@@ -105,7 +105,8 @@ export class LogLoader {
     stored: ReplicaRecord | undefined,
     owner: string | undefined
   ): ReplicaRecord | undefined {
-    if (stored === undefined || (stored.topicId || (owner ?? topicId)) !== topicId) return undefined
+    if (stored === undefined || stored.isBeingRemoved === true) return undefined
+    if ((stored.topicId || (owner ?? topicId)) !== topicId) return undefined
     // The offset files have no topic ids. After a crash, they may still list a deleted topic with the same name.
     const isSameTopic = stored.topicId === topicId
     if (!isSameTopic && this.#directory.previousBrokerEpoch < 0) return undefined

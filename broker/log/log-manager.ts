@@ -92,6 +92,11 @@ interface OpenLogRequest {
   readonly config: LogConfig
 }
 
+interface DeleteLogRequest extends Omit<OpenLogRequest, 'config'> {
+  /** True if no replica with this topic id can return to the broker, which saves a write of the replica state. */
+  readonly isTopicDeleted?: boolean
+}
+
 export class LogManager {
   /** Called about once per second. */
   onSpaceMeasured: (() => void) | undefined
@@ -496,7 +501,7 @@ export class LogManager {
    * Deletes a partition and its files. Does nothing if the partition is unknown. With `keepRecords`, a non-empty log is
    * set aside instead of deleted. Rejects with DiskError.
    */
-  delete({ partition, topic, topicId }: Omit<OpenLogRequest, 'config'>, keepRecords = false): Promise<void> {
+  delete({ isTopicDeleted, partition, topic, topicId }: DeleteLogRequest, keepRecords = false): Promise<void> {
     const name = partitionDirName(topic, partition)
     return this.#serialize(name, async () => {
       const hosted = this.#hosted.get(name)
@@ -504,6 +509,9 @@ export class LogManager {
       this.#drop(hosted)
       await this.#journal.syncLog(name)
       await hosted.log.abandon()
+      // A checkpoint that failed meanwhile has queued the log again.
+      this.#checkpointer.remove(hosted)
+      if (isTopicDeleted !== true) await this.#checkpointer.announceRemoval([name])
       if (keepRecords && hosted.log.logStartOffset < hosted.log.logEndOffset) {
         // If the log is offline, some of its records may exist only in the journal. A failed replay has been logged.
         if (hosted.log.offline) await this.#journal.restore(name).catch(ignoreDiskError)
@@ -560,8 +568,9 @@ export class LogManager {
       const { topic, partition } = parsePartitionDir(name)!
       return this.retained.owns(name) || expected(topic, partition)
     }
-    for (const name of await this.#dirs.list()) {
-      if (isExpected(name)) continue
+    const strays = (await this.#dirs.list()).filter((name) => !isExpected(name))
+    await this.#checkpointer.announceRemoval(strays)
+    for (const name of strays) {
       this.#opened.summaries.delete(name)
       await this.#dirs.setAside(name, { reason: 'the partition is not assigned to this broker' })
     }

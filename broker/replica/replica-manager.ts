@@ -481,8 +481,9 @@ export class ReplicaManager {
     // Internal topics are never deleted. If the deleted topic has the name of an internal topic, a client must have
     // created it, and the controller has now replaced it with the internal topic. Keep the records that the client
     // wrote.
-    const mayHoldRecords = isReservedName(change.topic) && !image.topics.has(change.topicId)
-    await this.#guard(change, () => this.#deps.logs.delete(change, mayHoldRecords || hasConflict || keepsFiles))
+    const isTopicDeleted = !image.topics.has(change.topicId)
+    const keepsRecords = (isTopicDeleted && isReservedName(change.topic)) || hasConflict || keepsFiles
+    await this.#guard(change, () => this.#deps.logs.delete({ isTopicDeleted, ...change }, keepsRecords))
   }
 
   /** Call it before discarding a whole log. Reports the loss of its conflict, if any, and returns the removal options. */

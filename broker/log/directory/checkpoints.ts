@@ -207,6 +207,7 @@ export class Checkpoints {
 
 function isUnchanged(before: ReplicaRecord | undefined, record: ReplicaRecord): boolean {
   if (before?.damage !== record.damage || before?.firstLocalEpoch !== record.firstLocalEpoch) return false
+  if (before?.isBeingRemoved !== record.isBeingRemoved) return false
   const [old, { tier }] = [before?.tier, record]
   if (old?.head !== tier?.head || old?.localStartOffset !== tier?.localStartOffset) return false
   if (before === undefined)

@@ -67,7 +67,8 @@ export function partitionDirs(dir: string): readonly string[] {
     const entries = readdirSync(at, { withFileTypes: true })
     if (entries.some((entry) => entry.isFile() && isLog(entry.name))) found.push(at)
     if (entries.some(({ name }) => REPLICA_STATE_FILES.includes(name))) {
-      for (const [name, { logStartOffset = 0, recoveryPoint = 0 }] of readStoredState(at).records) {
+      for (const [name, { isBeingRemoved, logStartOffset = 0, recoveryPoint = 0 }] of readStoredState(at).records) {
+        if (isBeingRemoved === true) continue
         if (recoveryPoint > logStartOffset && parsePartitionDir(name)?.suffix === undefined) found.push(join(at, name))
       }
     }

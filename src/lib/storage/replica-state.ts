@@ -6,7 +6,8 @@
 //   Record: partition directory name and topic id (strings), the `RECORD_NUMBERS` (varlongs), layout (uvarint length,
 //           bytes), condition (int8), and unless that is intact, the lost end (varlong) and the reason (string). If
 //           the condition has `COPY_FLAG`, the first local epoch (varlong) directly follows it. With `TIER_FLAG`,
-//           the tier state (see tier-state.ts) comes next.
+//           the tier state (see tier-state.ts) comes next. The reason of a log that is being removed starts with
+//           `REMOVAL_PREFIX`, because earlier releases reject unknown flags. They take an intact one for uncertain.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { CRC_BYTES, isSealed, seal } from '../records/crc32c.ts'
@@ -20,6 +21,7 @@ export const CHECKSUM_MISMATCH = 'checksum mismatch'
 const CONDITIONS = ['intact', 'uncertain', 'incomplete'] as const
 const COPY_FLAG = 0x40
 const TIER_FLAG = 0x20
+const REMOVAL_PREFIX = 'the replica was being removed. '
 /** The stored first local epoch of a copy that has not been promoted. */
 export const UNPROMOTED_EPOCH = 2 ** 31 - 1
 
@@ -65,6 +67,8 @@ export interface ReplicaRecord extends LogOffsets, ProducerChecksums {
   readonly firstLocalEpoch?: number
   /** Set if the log has or had records in the bucket. */
   readonly tier?: TierState | undefined
+  /** Set before the broker removes the directory, whose absence is then no loss. */
+  readonly isBeingRemoved?: boolean
 }
 
 /** Returns the first offset that the segment files must hold. */
@@ -142,7 +146,8 @@ export function encodeReplicaState(state: ReplicaState): Uint8Array {
     for (const name of verifiedLogs) writer.string(name)
   }
   for (const [name, record] of records) {
-    const { damage, firstLocalEpoch, layout, tier, topicId } = record
+    const { firstLocalEpoch, layout, tier, topicId } = record
+    const damage = encodedDamage(record)
     writer.string(name)
     writer.string(topicId)
     for (const field of RECORD_NUMBERS) writer.varlong(record[field])
@@ -157,6 +162,18 @@ export function encodeReplicaState(state: ReplicaState): Uint8Array {
     writer.string(damage.reason)
   }
   return seal(writer.finish(), 0)
+}
+
+function encodedDamage({ damage, isBeingRemoved }: ReplicaRecord): LogDamage | undefined {
+  if (isBeingRemoved !== true) return damage
+  const { condition = 'uncertain', lostEnd = -1, reason = '' } = damage ?? {}
+  return { condition, lostEnd, reason: REMOVAL_PREFIX + reason }
+}
+
+function decodedDamage(damage: LogDamage): Pick<ReplicaRecord, 'damage' | 'isBeingRemoved'> {
+  if (!damage.reason.startsWith(REMOVAL_PREFIX)) return { damage }
+  const reason = damage.reason.slice(REMOVAL_PREFIX.length)
+  return { damage: reason === '' ? undefined : { ...damage, reason }, isBeingRemoved: true }
 }
 
 /** Returns the state, or an error message if the file is invalid. */
@@ -189,7 +206,8 @@ export function decodeReplicaState(bytes: Uint8Array): ReplicaState | string {
     if ((flags & TIER_FLAG) !== 0) record.tier = readTierState(reader)
     const condition = CONDITIONS[flags & ~(COPY_FLAG | TIER_FLAG)]
     if (condition === undefined) return `the record of ${name} has an unknown condition`
-    if (condition !== 'intact') record.damage = { condition, lostEnd: reader.varlong(), reason: reader.string() }
+    if (condition !== 'intact')
+      Object.assign(record, decodedDamage({ condition, lostEnd: reader.varlong(), reason: reader.string() }))
     records.set(name, record)
   }
   return reader.fault ?? { sequence, identity, cleanEpoch, voters, directoryEpoch, verifiedLogs, records }

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 
 import { VotersFile } from '../../../../broker/wiring/voters-file.ts'
 import { clearMarkerName } from '../../../../src/lib/storage/file-names.ts'
+import { decodeReplicaState, type ReplicaState } from '../../../../src/lib/storage/replica-state.ts'
 import { failureOf } from '../../../support/failures.ts'
 import { abortedTransaction, Broker, createHistory, observe, STOPS, type Files } from './faulty-directory.ts'
 import { orders, TOPIC_ID } from './log-fixture.ts'
@@ -58,6 +59,54 @@ describe('log integrity', () => {
       expect((await Broker.boot(await broker.stop(stop, 11))).conditions).to.deep.equal(INTACT)
     })
   }
+
+  const REMOVED = { topic: 'orders', partition: 0, topicId: TOPIC_ID }
+  for (const [how, remove] of Object.entries({
+    deleted: ({ manager }: Broker) => manager.delete(REMOVED),
+    'set aside with its records': ({ manager }: Broker) => manager.delete(REMOVED, true),
+    'set aside as a stray': async (broker: Broker) => {
+      await broker.manager.close(undefined)
+      broker.manager = await broker.fixture.open()
+      await broker.manager.setAsideStrays((_topic, partition) => partition !== 0)
+    }
+  })) {
+    it(`is not incomplete if a replica returns after a crash while it was being ${how}`, async () => {
+      const { broker } = await createHistory()
+      await broker.commit()
+      const [whole] = await observeAll(broker)
+      const crashes: Files[] = []
+      const rename = broker.disk.rename.bind(broker.disk)
+      broker.disk.rename = async (from, to) => {
+        if (from !== '/data/orders-0') return rename(from, to)
+        crashes.push(broker.files)
+        await rename(from, to)
+        crashes.push(broker.files)
+      }
+      await broker.wait(remove(broker))
+      const before = await Broker.boot(crashes[0])
+      expect([(await observeAll(before))[0], before.conditions]).to.deep.equal([whole, INTACT])
+      const after = await Broker.boot(crashes[1])
+      expect(after.conditions).to.deep.equal(['uncertain', 'intact', 'intact'])
+      expect(after.fixture.logger.texts('error')).to.deep.equal([])
+    })
+  }
+
+  it('keeps its damage and its owner if the removal of its directory fails', async () => {
+    let { broker } = await createHistory()
+    broker = await Broker.boot(without(await broker.stop('clean stop'), /orders-0\//))
+    const { damage } = broker.logs[0]!.integrity
+    await broker.commit()
+    broker.disk.failNext('rename', /orders-0/, 'EIO')
+    await failureOf(broker.wait(broker.manager.delete(REMOVED)))
+    const { records } = decodeReplicaState(broker.files.get('/data/replica-state.0')!) as ReplicaState
+    expect(records.get('orders-0')).to.deep.include({ topicId: TOPIC_ID, damage, isBeingRemoved: true })
+
+    broker = await Broker.boot(await broker.stop('power loss'))
+    expect(broker.conditions).to.deep.equal(['incomplete', 'intact', 'intact'])
+    await broker.commit()
+    broker = await Broker.boot(without(await broker.stop('kill'), /orders-0\//))
+    expect(broker.conditions[0], 'a reopened log can be lost again').to.equal('incomplete')
+  })
 
   it('is incomplete if the directory disappears while the log is open', async () => {
     const { broker } = await createHistory()
