@@ -71,7 +71,7 @@ function describeWarmUps({ traces }: ResultSet): string {
   )
   return unsteady.size === 0
     ? 'Every warm-up reached a steady state.'
-    : `These warm-ups reached their time limit instead of a steady state: ${[...unsteady].join(', ')}.`
+    : `These runs did not reach a steady state: ${[...unsteady].join(', ')}.`
 }
 
 function formatRatio(result: BenchmarkResult): string {

@@ -8,7 +8,7 @@ import { fsyncPair, HIGHER, runBenchmark, type Benchmark, type Metric } from './
 import type { ComparedCluster } from './compared-cluster.ts'
 import { selectBenchmarks } from './options.ts'
 import { readResults, saveResults } from './results.ts'
-import { warmUp } from './warm-up.ts'
+import { timeWarmPeriod, warmUp } from './warm-up.ts'
 
 const KAFKA = { system: 'Kafka', name: 'Kafka' } as ComparedCluster
 const WEIR = { system: 'Weir', name: 'Weir' } as ComparedCluster
@@ -110,6 +110,12 @@ describe('comparison benchmarks', () => {
   })
 
   describe('warm-up', () => {
+    it('repeats a timed period in which a compiler was busy, but not indefinitely', async () => {
+      const timed = (shares: number[]) => timeWarmPeriod(() => Promise.resolve({ compilerShare: shares.shift()! }))
+      expect(await timed([0.13, 0.04, 0.01])).to.deep.equal({ compilerShare: 0.04, isWarm: true })
+      expect(await timed([0.4, 0.3, 0.2, 0.1, 0])).to.deep.equal({ compilerShare: 0.1, isWarm: false })
+    })
+
     /** Each window takes 20 s. Returns whether the load became steady, and the number of windows. */
     const outcomeOf = async (rates: number[], compilerShares: number[] = [], hasRunLoad = false) => {
       let windows = 0

@@ -28,7 +28,7 @@ export interface Fixture {
 /** The evidence that a run was warmed up. */
 export interface Trace {
   readonly warmUpSeconds: number
-  /** False if the warm-up reached its time limit. */
+  /** False if the warm-up reached its time limit, or if a JIT compiler was busy in every timed period. */
   readonly isSteady: boolean
   /** The share of the servers' CPU time in the timed period that JIT compiler threads used. */
   readonly compilerShare?: number

@@ -40,7 +40,9 @@ function keyed(clients: KafkaClients, partitions: number, consumers = 0): Benchm
     title: `${titleOf(partitions)}${consumers === 0 ? '' : `, ${consumers} consumers`}`,
     metrics: [{ ...THROUGHPUT, ratio: consumers === 0 ? { least: 2 } : HIGHER }, cpuMetric(), MEMORY],
     run: (side) =>
-      withTopic(side, topicOf(partitions), (topic) => measureLoad({ clients, side, topic }, load, SUSTAINED))
+      withTopic(side, topicOf(partitions), (topic) =>
+        measureLoad({ clients, side, topic, partitions }, load, SUSTAINED)
+      )
   }
 }
 

@@ -9,7 +9,7 @@ import type { BenchmarkMetrics, KafkaClients } from './clients.ts'
 import { brokerRssMib, cpuOf, DIR, withCompilerShare, type ComparedCluster } from './compared-cluster.ts'
 import { IS_SMOKE, shortened } from './options.ts'
 import { flushPageCache } from './topics.ts'
-import { warmUp } from './warm-up.ts'
+import { timeWarmPeriod, warmUp } from './warm-up.ts'
 
 const FREE_BYTES_MIN = 5e9
 export const LARGE_BATCHES = ['batch.size=131072', 'linger.ms=5']
@@ -51,6 +51,8 @@ export interface Target {
   readonly clients: KafkaClients
   readonly side: ComparedCluster
   readonly topic: string
+  /** If set, a load that has run with another number of partitions is warmed up again. */
+  readonly partitions?: number
 }
 
 interface Sample {
@@ -91,17 +93,17 @@ export function measureLoad(target: Target, load: Load, timing: Timing): Promise
 }
 
 export async function measureRunningLoad(target: Target, load: Load, timing: Timing): Promise<Run> {
-  const warmed = await warmUpRunningLoad(target, load, timing.windowSeconds)
-  const [samples, compilerShare] = await sampleFor(target, shortened(timing.seconds))
-  return { values: metricsOf(samples, load), trace: { ...warmed, compilerShare } }
+  const { isSteady, warmUpSeconds } = await warmUpRunningLoad(target, load, timing.windowSeconds)
+  const { compilerShare, isWarm, samples } = await timeWarmPeriod(() => sampleFor(target, shortened(timing.seconds)))
+  return { values: metricsOf(samples, load), trace: { warmUpSeconds, isSteady: isSteady && isWarm, compilerShare } }
 }
 
 export async function warmUpRunningLoad(target: Target, load: Load, seconds: number): Promise<Trace> {
   if (IS_SMOKE) return { warmUpSeconds: 0, isSteady: false }
-  const key = JSON.stringify([target.side.pids(), argumentsOf({ ...load, evictedFiles: '' })])
+  const key = JSON.stringify([target.side.pids(), target.partitions, argumentsOf({ ...load, evictedFiles: '' })])
   let warmUpSeconds = 0
   const isSteady = await warmUp(async () => {
-    const [samples, compilerShare] = await sampleFor(target, seconds)
+    const { compilerShare, samples } = await sampleFor(target, seconds)
     warmUpSeconds += seconds
     return { seconds, rate: rateOf(samples), compilerShare }
   }, warmedUp.has(key))
@@ -109,15 +111,17 @@ export async function warmUpRunningLoad(target: Target, load: Load, seconds: num
   return { warmUpSeconds, isSteady }
 }
 
-function sampleFor(target: Target, seconds: number): Promise<[samples: Sample[], compilerShare: number]> {
-  return withCompilerShare(target.side, async () => {
-    const samples = [await takeSample(target)]
+async function sampleFor(target: Target, seconds: number): Promise<{ samples: Sample[]; compilerShare: number }> {
+  const samples: Sample[] = []
+  const [, compilerShare] = await withCompilerShare(target.side, async () => {
+    samples.push(await takeSample(target))
     while (samples.length <= seconds) {
       await sleep(1000)
       samples.push(await takeSample(target))
     }
-    return samples
   })
+  // A smoke run does not wait for the compilers.
+  return { samples, compilerShare: IS_SMOKE ? 0 : compilerShare }
 }
 
 export async function takeSample({ clients, side }: Target): Promise<Sample> {

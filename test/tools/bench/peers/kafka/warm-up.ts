@@ -8,6 +8,7 @@ const GAIN_MIN = 1.05
 const FLAT_WINDOWS = 2
 const COMPILER_SHARE_MAX = 0.05
 const WARM_UP_SECONDS_MAX = 180
+const TIMED_PERIODS_MAX = 4
 
 export interface WarmUpWindow {
   readonly seconds: number
@@ -30,6 +31,20 @@ export async function warmUp(runWindow: () => Promise<WarmUpWindow>, hasRunLoad 
     if (hasRunLoad || bestRate(latest) < bestRate(windows.slice(0, -FLAT_WINDOWS)) * GAIN_MIN) return true
   }
   return false
+}
+
+/**
+ * A compiler can resume after the warm-up, for example at the first segment roll. Repeats `runPeriod` while that
+ * happens, and returns the last period.
+ */
+export async function timeWarmPeriod<T extends Pick<WarmUpWindow, 'compilerShare'>>(
+  runPeriod: () => Promise<T>
+): Promise<T & { readonly isWarm: boolean }> {
+  for (let count = 1; ; count++) {
+    const period = await runPeriod()
+    const isWarm = period.compilerShare <= COMPILER_SHARE_MAX
+    if (isWarm || count === TIMED_PERIODS_MAX) return { ...period, isWarm }
+  }
 }
 
 function bestRate(windows: readonly WarmUpWindow[]): number {
