@@ -25,6 +25,7 @@ export class PartitionScan {
   rank = -Infinity
   fetchBytes = FIRST_FETCH_BYTES
   hasFetched = false
+  hasAdvanced = false
   readonly #isBackward: boolean
   #windowOffsets = FIRST_WINDOW_OFFSETS
   /** The offset of the first match, in scan order, that is not in the result. */
@@ -82,6 +83,7 @@ export class PartitionScan {
 
   /** Like `passBatch`, for the offsets from `start` up to `end`. */
   pass(start: number, end: number): void {
+    this.hasAdvanced = true
     if (this.#isBackward) this.end = Math.min(this.end, start)
     else this.start = Math.max(this.start, end)
   }

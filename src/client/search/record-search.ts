@@ -19,7 +19,7 @@ import { checkedSearchOptions, searchLimits, type SearchLimits } from './search-
 import { resolveRanges } from './search-ranges.ts'
 import { SearchSession } from './search-session.ts'
 import type { FoundRecord, SearchOptions, SearchResult } from './search-types.ts'
-import { orderWarnings, transactionWarnings } from './search-warnings.ts'
+import { orderWarnings, transactionWarnings, unmergedWarnings } from './search-warnings.ts'
 import { withOutcomes } from './transaction-outcomes.ts'
 
 /** The number of partitions whose first fetch shares one request. */
@@ -52,6 +52,7 @@ export async function searchRecords(cluster: ClusterClient, given: SearchOptions
     const warnings = [
       ...transactionWarnings(session.topic, hidden),
       ...(checksOrder ? await orderWarnings(session, remaining, -cutoff) : []),
+      ...(records.length > 0 ? unmergedWarnings(session.topic, search.unmerged) : []),
       ...(filter?.warnings ?? [])
     ]
     return {
@@ -87,6 +88,8 @@ class RecordSearch {
   readonly page: ResultPage
   readonly scans = new Map<number, PartitionScan>()
   scannedBytes = 0
+  /** The partitions that a limit kept the search from reading at all, if their records may belong in the page. */
+  unmerged: readonly OffsetRange[] = []
   readonly #plan: SearchPlan
   readonly #merge: PartitionMerge
   readonly #isBackward: boolean
@@ -113,7 +116,23 @@ class RecordSearch {
   async run(): Promise<'bytes' | 'time' | undefined> {
     const limit = await this.#scan()
     for (const scan of this.scans.values()) this.#merge.flush(scan)
+    if (limit !== undefined && this.#plan.options.order !== 'partition') this.#endPageInOrder()
     return limit
+  }
+
+  /**
+   * Leaves the records that are ahead of the slowest partition to the next search. If a partition has not been read at
+   * all, that would be every record, and a series of searches would never advance.
+   */
+  #endPageInOrder(): void {
+    const open = [...this.scans.values()].filter((scan) => this.#isOpen(scan))
+    this.unmerged = open.filter(({ hasAdvanced }) => !hasAdvanced)
+    if (this.unmerged.length === 0) this.page.endAt(open.reduce((least, { rank }) => Math.min(least, rank), Infinity))
+  }
+
+  /** Returns true if the partition can still contribute to the page. */
+  #isOpen({ isFinished, partition, rank }: PartitionScan): boolean {
+    return !isFinished && rank < this.page.cutoff && this.#plan.session.leaderOf(partition) !== ''
   }
 
   async #scan(): Promise<'bytes' | 'time' | undefined> {
@@ -151,7 +170,7 @@ class RecordSearch {
     const open: PartitionScan[] = []
     let next: PartitionScan | undefined
     for (const scan of this.scans.values()) {
-      if (scan.isFinished || scan.rank >= this.page.cutoff || session.leaderOf(scan.partition) === '') continue
+      if (!this.#isOpen(scan)) continue
       if (!scan.hasFetched) open.push(scan)
       if (next === undefined || scan.rank < next.rank) next = scan
     }

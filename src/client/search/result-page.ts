@@ -45,13 +45,20 @@ export class ResultPage {
     const bytes = recordBytes(record)
     entries.splice(entries.findLastIndex((entry) => entry.rank <= rank) + 1, 0, { rank, record, bytes })
     this.#bytes += bytes
-    while (entries.length > maxRecords || (this.#bytes > maxResultBytes && entries.length > 1)) {
-      const evicted = entries.pop()!
-      this.#bytes -= evicted.bytes
-      this.cutoff = evicted.rank
-      this.#onEvicted(evicted.record)
-    }
+    while (entries.length > maxRecords || (this.#bytes > maxResultBytes && entries.length > 1)) this.#evictLast()
     if (entries.length === maxRecords) this.cutoff = entries.at(-1)!.rank
+  }
+
+  /** Evicts the records with a higher rank. */
+  endAt(rank: number): void {
+    while (this.#entries.length > 0 && this.#entries.at(-1)!.rank > rank) this.#evictLast()
+  }
+
+  #evictLast(): void {
+    const evicted = this.#entries.pop()!
+    this.#bytes -= evicted.bytes
+    this.cutoff = evicted.rank
+    this.#onEvicted(evicted.record)
   }
 }
 

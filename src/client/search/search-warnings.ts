@@ -1,4 +1,5 @@
-// Explains why a search leaves out records: they follow an open transaction, or their timestamps are out of order.
+// Explains why a page lacks records: they follow an open transaction, their timestamps are out of order, or a limit
+// stopped the search before it read their partition.
 
 import { countText } from '../../lib/base/quantities.ts'
 import { resolvePositions } from '../consumer/offset-lookup.ts'
@@ -20,6 +21,15 @@ export function transactionWarnings(topic: string, hidden: readonly OffsetRange[
     `an open transaction hides up to ${countText(offsets, 'record')} from ${positionsText(topic, hidden)}; ` +
     'see `weir transaction list`, or use the isolation level read_uncommitted'
   return [{ code: 'open-transaction', message }]
+}
+
+/** `unread` holds the partitions that the search did not get to. */
+export function unmergedWarnings(topic: string, unread: readonly OffsetRange[]): SearchWarning[] {
+  if (unread.length === 0) return []
+  const message =
+    `the search reached its time or size limit before it read ${countText(unread.length, 'partition')} of ${topic}, ` +
+    'so their records may be listed out of timestamp order'
+  return [{ code: 'timestamp-order', message }]
 }
 
 /** Asks the leaders whether the ranges that a newest-first page left out have records after its end, `pageEndMs`. */

@@ -90,6 +90,24 @@ describe('searching records', () => {
     })
   }
 
+  for (const order of ['oldest', 'newest'] as const) {
+    const expected = order === 'newest' ? ascending.toReversed() : ascending
+
+    it(`keeps the ${order} order across pages that a limit ends`, async () => {
+      const results = await pages({ topic: 'mixed', order, maxRecords: COUNT, maxBytes: 2_000_000 })
+      expect(results[0]!.stoppedBy).to.equal('bytes')
+      expect(results.flatMap(({ warnings = [] }) => warnings)).to.deep.equal([])
+      expect(numbers(results.flatMap(({ records }) => records))).to.deep.equal(expected)
+    })
+
+    it(`warns if a limit ends a page in ${order} order before every partition is read`, async () => {
+      const { records, warnings } = await fixture.weir.search({ topic: 'mixed', order, maxBytes: 1 })
+      expect(records).to.have.length.above(0)
+      expect(warnings!.map(({ code }) => code)).to.deep.equal(['timestamp-order'])
+      expect(warnings![0]!.message).to.contain('before it read 3 partitions of mixed')
+    })
+  }
+
   it('loses no record if timestamps are out of order', async () => {
     const random = seededRandom(2)
     await create('shuffled', 3)
