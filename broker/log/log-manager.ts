@@ -350,7 +350,10 @@ export class LogManager {
       return known.log
     }
     try {
+      const wasBeingRemoved = this.#opened.checkpoints.get(name)?.isBeingRemoved === true
       const hosted = await this.#host(request, name, known)
+      // Until the mark is gone, a loss of the directory would not be reported.
+      if (wasBeingRemoved) await this.#trySaveReplicaState()
       // The recovered log may end before the checkpointed recovery point.
       await this.#lowerRecoveryPoint(hosted)
       this.#failedDirs.delete(name)

@@ -7,7 +7,7 @@
 //           bytes), condition (int8), and unless that is intact, the lost end (varlong) and the reason (string). If
 //           the condition has `COPY_FLAG`, the first local epoch (varlong) directly follows it. With `TIER_FLAG`,
 //           the tier state (see tier-state.ts) comes next. The reason of a log that is being removed starts with
-//           `REMOVAL_PREFIX`, because earlier releases reject unknown flags. They take an intact one for uncertain.
+//           `REMOVAL_PREFIX`, because earlier releases reject unknown flags. An intact one is stored as uncertain.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { CRC_BYTES, isSealed, seal } from '../records/crc32c.ts'
@@ -172,8 +172,9 @@ function encodedDamage({ damage, isBeingRemoved }: ReplicaRecord): LogDamage | u
 
 function decodedDamage(damage: LogDamage): Pick<ReplicaRecord, 'damage' | 'isBeingRemoved'> {
   if (!damage.reason.startsWith(REMOVAL_PREFIX)) return { damage }
-  const reason = damage.reason.slice(REMOVAL_PREFIX.length)
-  return { damage: reason === '' ? undefined : { ...damage, reason }, isBeingRemoved: true }
+  // An earlier release may have found the log uncertain and kept this reason, so it is never taken for intact.
+  const reason = damage.reason.slice(REMOVAL_PREFIX.length) || 'its removal was interrupted'
+  return { damage: { ...damage, reason }, isBeingRemoved: true }
 }
 
 /** Returns the state, or an error message if the file is invalid. */

@@ -84,7 +84,9 @@ describe('log integrity', () => {
       }
       await broker.wait(remove(broker))
       const before = await Broker.boot(crashes[0])
-      expect([(await observeAll(before))[0], before.conditions]).to.deep.equal([whole, INTACT])
+      expect([(await observeAll(before))[0], before.conditions[0]]).to.deep.equal([whole, 'uncertain'])
+      const lost = await Broker.boot(without(await before.stop('kill'), /orders-0\//))
+      expect(lost.conditions[0], 'a reopened log can be lost at once').to.equal('incomplete')
       const after = await Broker.boot(crashes[1])
       expect(after.conditions).to.deep.equal(['uncertain', 'intact', 'intact'])
       expect(after.fixture.logger.texts('error')).to.deep.equal([])
@@ -103,7 +105,6 @@ describe('log integrity', () => {
 
     broker = await Broker.boot(await broker.stop('power loss'))
     expect(broker.conditions).to.deep.equal(['incomplete', 'intact', 'intact'])
-    await broker.commit()
     broker = await Broker.boot(without(await broker.stop('kill'), /orders-0\//))
     expect(broker.conditions[0], 'a reopened log can be lost again').to.equal('incomplete')
   })
