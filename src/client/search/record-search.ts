@@ -44,15 +44,18 @@ export async function searchRecords(cluster: ClusterClient, given: SearchOptions
     const { hidden, ranges, unresolved, ...topic } = await resolveRanges(session, options, cursor, isolation)
     const search = new RecordSearch({ session, options, limits, filter, isolation }, ranges)
     const limit = await search.run()
+    // A tail does not go back for the records that a page leaves out.
+    const isTail = cursor?.isTail === true
+    const unmerged = limit === undefined || isTail || options.order === 'partition' ? [] : search.endPageInOrder()
     const { cutoff, records } = search.page
     const remaining = [...search.scans.values()].map((scan) => scan.remaining).filter(({ end, start }) => start < end)
     const leaderless = remaining.map(({ partition }) => partition).filter((one) => session.leaderOf(one) === '')
     const isFull = remaining.length > leaderless.length
-    const checksOrder = options.order === 'newest' && cursor?.isTail !== true && limit === undefined && isFull
+    const checksOrder = options.order === 'newest' && !isTail && limit === undefined && isFull
     const warnings = [
       ...transactionWarnings(session.topic, hidden),
       ...(checksOrder ? await orderWarnings(session, remaining, -cutoff) : []),
-      ...(records.length > 0 ? unmergedWarnings(session.topic, search.unmerged) : []),
+      ...(records.length > 0 ? unmergedWarnings(session.topic, unmerged) : []),
       ...(filter?.warnings ?? [])
     ]
     return {
@@ -88,8 +91,6 @@ class RecordSearch {
   readonly page: ResultPage
   readonly scans = new Map<number, PartitionScan>()
   scannedBytes = 0
-  /** The partitions that a limit kept the search from reading at all, if their records may belong in the page. */
-  unmerged: readonly OffsetRange[] = []
   readonly #plan: SearchPlan
   readonly #merge: PartitionMerge
   readonly #isBackward: boolean
@@ -116,18 +117,18 @@ class RecordSearch {
   async run(): Promise<'bytes' | 'time' | undefined> {
     const limit = await this.#scan()
     for (const scan of this.scans.values()) this.#merge.flush(scan)
-    if (limit !== undefined && this.#plan.options.order !== 'partition') this.#endPageInOrder()
     return limit
   }
 
   /**
-   * Leaves the records that are ahead of the slowest partition to the next search. If a partition has not been read at
-   * all, that would be every record, and a series of searches would never advance.
+   * Leaves the records that are ahead of the slowest partition to the next search. If partitions have not been read at
+   * all, it only returns them: it would have to leave every record, and a series of searches would never advance.
    */
-  #endPageInOrder(): void {
+  endPageInOrder(): readonly OffsetRange[] {
     const open = [...this.scans.values()].filter((scan) => this.#isOpen(scan))
-    this.unmerged = open.filter(({ hasAdvanced }) => !hasAdvanced)
-    if (this.unmerged.length === 0) this.page.endAt(open.reduce((least, { rank }) => Math.min(least, rank), Infinity))
+    const unread = open.filter(({ hasAdvanced }) => !hasAdvanced)
+    if (unread.length === 0) this.page.endAt(open.reduce((least, { rank }) => Math.min(least, rank), Infinity))
+    return unread
   }
 
   /** Returns true if the partition can still contribute to the page. */

@@ -108,6 +108,18 @@ describe('searching records', () => {
     })
   }
 
+  it('withholds no match from a tail that a limit ends', async () => {
+    await create('busy', 2)
+    const { tailCursor } = await fixture.weir.search({ topic: 'busy' })
+    await send('busy', [{ partition: 1, timestamp: START_MS, value: 'needle' }])
+    const hay = ascending.map((n) => ({ partition: 0, timestamp: START_MS + 1 + n, value: 'x'.repeat(1000) }))
+    await send('busy', hay, { batchBytes: 1024 })
+    const options = { topic: 'busy', order: 'newest', filter: { text: ['needle'] }, maxBytes: 100_000 } as const
+    const tail = await fixture.weir.search({ ...options, cursor: tailCursor! })
+    expect([tail.stoppedBy, values(tail.records)]).to.deep.equal(['bytes', ['needle']])
+    expect((await fixture.weir.search(options)).records).to.deep.equal([])
+  })
+
   it('loses no record if timestamps are out of order', async () => {
     const random = seededRandom(2)
     await create('shuffled', 3)
